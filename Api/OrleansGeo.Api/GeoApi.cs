@@ -85,6 +85,7 @@ public static class GeoApi
         CountEndpoints.Map(requests);
         RowEndpoints.Map(requests);
         BatchEndpoints.Map(requests);
+        SequenceEndpoints.Map(requests);
         FileEndpoints.Map(requests);
         TransactionEndpoints.Map(requests);
         OpenTransactionEndpoints.Map(requests);

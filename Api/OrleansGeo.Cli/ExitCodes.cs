@@ -37,6 +37,9 @@ internal sealed class CommandFailedException(int code, string message, string? n
     /// <summary>The part of the request that is wrong, or null.</summary>
     public string? Field { get; init; }
 
+    /// <summary>The code of the problem that a node has answered, or null.</summary>
+    public string? ProblemCode { get; init; }
+
     /// <summary>True if the same request may succeed later.</summary>
     public bool IsTemporary { get; init; } = code == ExitCodes.NoAnswer;
 

@@ -18,14 +18,14 @@ internal sealed partial class FileSurvey(RecordSource source, FieldMap fields, C
     public ReadLog Run(bool isProposed, ImmutableArray<int> key, CancellationToken cancellation)
     {
         var log = new ReadLog();
-        var doubts = source is CsvSource csv ? new CsvDoubts(csv, isProposed, TakesText) : null;
+        var doubts = source is CsvSource csv ? new CsvDoubts(csv, isProposed, ColumnOf) : null;
         var keys = Observe(log, doubts, cancellation).Where(_ => !key.IsEmpty && HasNoDoubt(key)).Select(record => KeyOf(record, key));
         MayRepeatKeys = RepeatedKeys.Find(keys, key, options, cancellation).Count > 0 || key.IsEmpty || !HasNoDoubt(key);
         doubts?.Check(log);
         foreach (var reader in readers)
         {
             reader.Settle(readers.Where(other => other.Convention == reader.Convention)
-                .Aggregate(Reading.None, static (all, one) => all | one.Shown));
+                .Aggregate(Reading.None, static (all, one) => all | one.ShownToOthers));
         }
 
         if (options.IgnoresUnknown && fields.LeftOutNames.Select(static name => DatumText.Quote(name)).ToArray() is [_, ..] left)
@@ -41,7 +41,7 @@ internal sealed partial class FileSurvey(RecordSource source, FieldMap fields, C
     public bool IsEmptyRow(FileRecord record) => record.Cells is [{ Kind: not CellKind.Json, Text: null or "" }, ..]
         && record.Cells.All(static cell => cell.Kind != CellKind.Json && cell.Text is null or "")
         && record.Cells.Any(cell => cell.Text is "" && fields.PositionOf(cell.Field) is >= 0 and var at
-            && readers[at].Column.Type is not (DatumType.String or DatumType.Bytes));
+            && readers[at].Column is { TakesText: false, Type: not DatumType.Bytes });
 
     private IEnumerable<FileRecord> Observe(ReadLog log, CsvDoubts? doubts, CancellationToken cancellation)
     {
@@ -57,7 +57,7 @@ internal sealed partial class FileSurvey(RecordSource source, FieldMap fields, C
             doubts?.Observe(record);
             foreach (var cell in record.Cells)
             {
-                if (fields.PositionOf(cell.Field) is >= 0 and var position && cell.Text is { Length: > 0 } text)
+                if (fields.PositionOf(cell.Field) is >= 0 and var position && readers[position].TextOf(cell) is { Length: > 0 } text)
                 {
                     readers[position].Observe(record.Line, text);
                     NoteText(record.Line, cell.Kind, text, readers[position].Column, log);
@@ -96,11 +96,12 @@ internal sealed partial class FileSurvey(RecordSource source, FieldMap fields, C
         return new(record.Line, values.DrainToImmutable());
     }
 
-    private bool TakesText(int field) => fields.PositionOf(field) is var at && (at < 0 || readers[at].Column.Type == DatumType.String);
+    private FileColumn? ColumnOf(int field) => fields.PositionOf(field) is >= 0 and var at ? readers[at].Column : null;
 
     private void NoteText(long line, CellKind kind, string text, FileColumn column, ReadLog log)
     {
-        if (kind == CellKind.Plain && column.Type == DatumType.String && text is [' ', ..] or [.., ' '] && !log.HasNote("spaces"))
+        var hasSpaces = text[0] == ' ' || (text[^1] == ' ' && column.Declared is not { IsPadded: true });
+        if (hasSpaces && kind == CellKind.Plain && column.TakesText && !log.HasNote("spaces"))
         {
             log.Note("spaces", $"Texts keep the spaces around them, as in line {line}, column {column.Name}. "
                 + $"To remove them, use {options.Spell("trim")}.");

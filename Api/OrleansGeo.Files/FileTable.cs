@@ -1,3 +1,5 @@
+using OrleansGeo.Files.Values;
+
 namespace OrleansGeo.Files;
 
 /// <summary>The formats of files with rows.</summary>
@@ -29,9 +31,23 @@ internal sealed record FileColumn(string Name, DatumType Type, bool IsNullable =
     /// <summary>The names that the column had before it was renamed. Files can still use them.</summary>
     public ImmutableArray<string> FormerNames { get; init; } = [];
 
-    /// <summary>Whether the column has a declared type of SQL, and so takes long decimals and infinities.</summary>
-    public bool HasSqlType { get; init; }
+    /// <summary>The declared type of SQL; null if there is none. Only with one does a column take long decimals and infinities.</summary>
+    public DeclaredType? Declared { get; init; }
+
+    /// <summary>The distance between two numbers of the column's sequence; zero if it has none.</summary>
+    public long SequenceIncrement { get; init; }
+
+    /// <summary>How much the column keeps of the spelling of a value.</summary>
+    public ValueForm Form => ValueForms.Of(Declared?.Name);
+
+    /// <summary>True if any text is a value of the column.</summary>
+    public bool TakesText => Type == DatumType.String && Declared is not { IsTimeInString: true };
 }
+
+/// <summary>A foreign key from a table to itself.</summary>
+/// <param name="Columns">The positions of its columns.</param>
+/// <param name="Referenced">The positions of the columns that it refers to.</param>
+internal sealed record SelfReference(ImmutableArray<int> Columns, ImmutableArray<int> Referenced);
 
 /// <summary>The table that a file is read for.</summary>
 /// <param name="Name">The name, for messages.</param>
@@ -39,6 +55,16 @@ internal sealed record FileColumn(string Name, DatumType Type, bool IsNullable =
 /// <param name="Key">The positions of the key columns.</param>
 internal sealed record FileTable(string Name, ImmutableArray<FileColumn> Columns, ImmutableArray<int> Key)
 {
+    /// <summary>The foreign keys by which rows refer to other rows of the table.</summary>
+    public ImmutableArray<SelfReference> SelfReferences { get; init; } = [];
+
+    /// <summary>True if the table has checks or unique indexes.</summary>
+    public bool HasConstraints { get; init; }
+
+    /// <summary>Whether other rows can name a row by the column at a position, or the column names another row.</summary>
+    public bool IdentifiesRows(int position) => Key.Contains(position)
+        || SelfReferences.Any(reference => reference.Columns.Contains(position) || reference.Referenced.Contains(position));
+
     /// <summary>Returns the names of the key columns, for messages.</summary>
     public string DescribeKey() => string.Join(", ", Key.Select(at => Columns[at].Name));
 }
@@ -53,6 +79,9 @@ internal readonly record struct FileValue(int Position, Datum Value);
 /// <param name="Column">The column that caused the error, if a single one did.</param>
 internal readonly record struct FileRow(long Line, ImmutableArray<FileValue> Values, string? Error = null, string? Column = null)
 {
+    /// <summary>Identifies a row that <see cref="Ordering.WriteOrder"/> completes later; null for a row with all its values.</summary>
+    public long? IncompleteId { get; init; }
+
     /// <summary>Returns the values of the columns at these positions. A value that the row lacks is null.</summary>
     public Datum[] ValuesAt(ImmutableArray<int> positions)
     {

@@ -49,6 +49,7 @@ internal sealed class ImportOptions
         TimeZone = given("timeZone") is { } zone
             ? TimeText.FindZone(zone) ?? throw Wrong("timeZone", "use UTC, an offset such as +01:00, or a name such as Europe/Berlin")
             : null;
+        ShortYears = ReadFirstYear() is { } from ? new(from, AreFirst: given("dateOrder") == "ymd") : null;
         Types = [.. List("types").Select(ReadType)];
     }
 
@@ -77,9 +78,13 @@ internal sealed class ImportOptions
         new("names", "the column names, separated by commas, for a file without a header or instead of it; - leaves a column out"),
         new("ignoreUnknown", "leave out the columns of the file that the table does not have", "false", "true"),
         new("decimal", "the decimal mark of numbers", "point", "comma"),
-        new("dateOrder", "the order of day and month in dates such as 01/02/2024", "dmy", "mdy"),
+        new("dateOrder", "the order of day and month in dates such as 01/02/2024; ymd is for dates such as 24/01/31", "dmy", "mdy", "ymd"),
+        new("yearsFrom", "the first of the hundred years that two digits stand for: with 1970, 69 is 2069 and 70 is 1970"),
         new("bytes", "how the values of bytes columns are written", "base64", "hex"),
-        new("timeZone", "the time zone of timestamps that have none: UTC, an offset such as +01:00, or a name such as Europe/Berlin"),
+        new(
+            "timeZone",
+            "the time zone of timestamps that have none, and of columns that keep none: UTC, an offset such as +01:00, or a name such as "
+                + "Europe/Berlin"),
         new("null", "the words that stand for null when they have no quotes, separated by commas, such as NA,NULL"),
         new("comment", "the text that begins lines which are left out, such as #"),
         new("totals", "whether rows with a word such as Total and the sums of other rows are rows of the table", "skip", "keep"),
@@ -133,6 +138,8 @@ internal sealed class ImportOptions
     internal char? Quote => _given("quote") switch { "double" => '"', "single" => '\'', _ => null };
 
     internal TimeZoneInfo? TimeZone { get; }
+
+    internal ShortYears? ShortYears { get; }
 
     internal ImmutableArray<(string Name, DatumType Type)> Types { get; }
 
@@ -197,6 +204,14 @@ internal sealed class ImportOptions
     private long? ReadLine(string name) => _given(name) is not { } text ? null
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var line) && line > 0 ? line
         : throw Wrong(name, "use the number of a line; the first line is 1");
+
+    private int? ReadFirstYear() => _given("yearsFrom") switch
+    {
+        null => null,
+        var text when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var year)
+            && year is >= 1000 and <= 9900 => year,
+        _ => throw Wrong("yearsFrom", "use a year with four digits, such as 1970"),
+    };
 
     private char? ReadDelimiter() => _given("delimiter") switch
     {

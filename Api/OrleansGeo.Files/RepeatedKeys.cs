@@ -61,7 +61,8 @@ internal readonly record struct RepeatedKeys(long Count, long Line, long Earlier
         $"{(Count == 1 ? "1 line repeats" : $"{Count} lines repeat")} the key ({table.DescribeKey()}) of an earlier line; "
         + $"line {Line} repeats line {EarlierLine}.";
 
-    private static ulong? HashOf(FileRow row, ImmutableArray<int> key) =>
+    /// <summary>Returns a hash of some columns of a row; null if one of them has no value.</summary>
+    public static ulong? HashOf(FileRow row, ImmutableArray<int> key) =>
         FileRow.EncodeKey(row.ValuesAt(key)) is { } encoded ? HashOf(encoded.Span) : null;
 
     // Each word is mixed in by steps that can be reversed. So keys of one length that differ in one word never collide.

@@ -23,7 +23,11 @@ internal sealed class RowFile
     {
         (_source, _options, Table, Encoding) = (source, options, table, text.Encoding.WebName);
         _mode = isProposed && table.Columns[table.Key[0]].HasDefault ? "insert" : options.Mode;
-        _readers = [.. table.Columns.Select(column => new ColumnReader(column, options, isPointUsual: Delimiter is null or ','))];
+        var isPointUsual = Delimiter is null or ',' || source is CsvSource { Layout.Dialect.IsDump: true };
+        _readers =
+        [
+            .. table.Columns.Select((one, at) => new ColumnReader(one, options, isPointUsual) { FitsValues = table.IdentifiesRows(at) }),
+        ];
         _fields = new(source, table, isProposed, options);
         _survey = new(source, _fields, _readers, options);
         CheckHeader();
@@ -76,7 +80,7 @@ internal sealed class RowFile
         var source = OpenSource(text, null, options, cancellation);
         var guess = new TableGuess(table, source, options, cancellation);
         var file = ChooseKey();
-        file._notes.AddRange(guess.Notes);
+        file._notes.AddRange(guess.NotesFor(file.Table));
         return file;
 
         RowFile ChooseKey()
@@ -255,7 +259,7 @@ internal sealed class RowFile
             }
             else if (!column.HasDefault)
             {
-                var advice = column.Type == DatumType.String ? "; write \"\" for an empty text" : "";
+                var advice = column.TakesText ? "; write \"\" for an empty text" : "";
                 return new(record.Line, [], $"{column.Name}: the value is missing{advice}", column.Name);
             }
         }

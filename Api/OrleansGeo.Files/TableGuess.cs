@@ -26,7 +26,7 @@ internal sealed class TableGuess
             cancellation.ThrowIfCancellationRequested();
             wrong ??= record.Error is null ? null : record;
             _rows += record.Cells.Any(static cell => cell.Kind == CellKind.Json || cell.HasText) ? 1 : 0;
-            guesses.AddRange(source.Names.Skip(guesses.Count).Select(static _ => new TypeGuess()));
+            guesses.AddRange(source.Names.Skip(guesses.Count).Select(_ => new TypeGuess(options.ShortYears)));
             Array.ForEach(record.Cells, cell => guesses[cell.Field].Observe(record.Line, cell));
         }
 
@@ -36,7 +36,7 @@ internal sealed class TableGuess
         }
 
         _fields = [.. ColumnNames.Propose(source.Names)
-            .Select((proposed, field) => new Field(source.Names[field], proposed, guesses.ElementAtOrDefault(field) ?? new()))
+            .Select((proposed, field) => new Field(source.Names[field], proposed, guesses.ElementAtOrDefault(field) ?? new(null)))
             .Where(field => field.Source == "-" ? options.Names.IsEmpty : field.Source.Length > 0 || field.Guess.CharsMax > 0)];
         if (_fields.Count == 0)
         {
@@ -52,9 +52,10 @@ internal sealed class TableGuess
         ? [Math.Max(0, _names.Find("id"))]
         : [.. _options.PrimaryKey.Select(column => Find("primaryKey", column)).Distinct()];
 
-    /// <summary>Sentences about guesses that the user may not expect, and that the file cannot confirm.</summary>
-    public IEnumerable<string> Notes => _fields.Where((_, at) => !_givenTypes.Contains(at))
-        .Select(one => DescribeStrayText(one) ?? DescribeDecimalComma(one)).Prepend(DescribeHeader()).OfType<string>().Take(NotesMax);
+    /// <summary>Returns sentences about guesses that the user may not expect, and that the file cannot confirm.</summary>
+    public IEnumerable<string> NotesFor(FileTable table) => _fields.Where((_, at) => !_givenTypes.Contains(at))
+        .Select(one => DescribeStrayText(one) ?? DescribeDecimalComma(one) ?? DescribeShortDate(one) ?? DescribeZeroInKey(one, table))
+        .Prepend(DescribeHeader()).OfType<string>().Take(NotesMax);
 
     /// <summary>Returns a sentence that says why a column cannot be a key; null if it can.</summary>
     public string? DescribeUnfitKey(int at) => _fields[at] switch
@@ -108,6 +109,27 @@ internal sealed class TableGuess
                 ? $" If the header has several lines, create the table with {_options.Spell("header", $"{EndOfLeadingTexts()}")}."
                 : "")
         : null;
+
+    private string? DescribeShortDate(Field field) => _options.ShortYears is null && field.Guess.ShortDate is var (line, text)
+        ? $"Column {field.Name} is a string, with values such as {DatumText.Quote(text)} in line {line}. If these are dates, create the "
+            + $"table with {_options.Spell("yearsFrom", $"{ShortYears.UsualFrom}")} or another first year."
+        : null;
+
+    private string? DescribeZeroInKey(Field field, FileTable table)
+    {
+        if (field.Guess.FractionWithZero is not var (line, text) || field.Guess.TypeFor(isKey: false) != DatumType.Decimal
+            || table.Key.Select(at => table.Columns[at]).FirstOrDefault(column => column.Name == field.Name) is not { } key)
+        {
+            return null;
+        }
+
+        var zero = $"the zero at the end of {DatumText.Quote(text)} in line {line}";
+        return key.Type == DatumType.String
+            ? $"Column {field.Name} is a string, because a key of numbers would not keep {zero}. "
+                + $"If its values are numbers, create the table with {_options.Spell("types", $"{field.Name}:decimal")}."
+            : $"Column {field.Name} is a key of numbers, which does not keep {zero}. "
+                + $"If its values are codes, create the table with {_options.Spell("types", $"{field.Name}:string")}.";
+    }
 
     private long? EndOfLeadingTexts() => _fields.Max(static field => field.Guess.EndOfLeadingTexts);
 

@@ -32,8 +32,21 @@ public sealed record ImportedRows(int Written, int Created, HlcTimestamp Version
 [Encoded]
 public sealed record FailedWrite(int Position, GeoError Error);
 
+/// <summary>The result of <see cref="IGeoStore.AdvanceSequenceAsync"/>.</summary>
+/// <param name="WasMoved">False if the sequence had passed the number already.</param>
+[Encoded]
+internal sealed record AdvancedSequence(bool WasMoved);
+
 public partial interface IGeoStore
 {
+    /// <summary>
+    /// Lets the sequence of a column continue after a number. Unlike setval, it never moves the sequence back, so it can be repeated and
+    /// can run beside inserts.
+    /// </summary>
+    internal sealed Task<GeoResult<AdvancedSequence>> AdvanceSequenceAsync(
+        TableRef table, string column, long past, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new AdvanceSequence(table, column, past), options, cancellation);
+
     /// <summary>
     /// Executes writes as <see cref="WriteRowsAsync"/> does, but returns only their number and the failures. Puts and inserts without
     /// preconditions are then many times faster, unless the table has indexes or is regional by row, or a key occurs twice. An idempotency

@@ -66,6 +66,19 @@ public sealed class NewTableTests
         Assert.Equal((rows, 0), (cured.Read().Count(), cured.Notes.Count));
     }
 
+    [Theory]
+    [InlineData("9.5|10.25|-2.5|10.0", "", "decimal", null)]
+    [InlineData("9.50|10.25", "", "decimal", "types=k:string")]
+    [InlineData("1.9|1.10", "", "string", "types=k:decimal")]
+    [InlineData("6/19/17|1/11/99", "", "string", "yearsFrom=1970")]
+    [InlineData("6/19/17|1/11/99", "yearsFrom=1970", "date", null)]
+    public void Key_has_the_type_of_its_values_or_a_note(string values, string options, string type, string? cure)
+    {
+        var file = Sample.Open("k,n\n" + string.Concat(values.Split('|').Select(static value => $"{value},1\n")), null, options);
+        Assert.Equal(($"k:{type},n:int64", cure is null ? 0 : 1), (Describe(file), file.Notes.Count));
+        Assert.All(file.Notes, note => Assert.Contains(cure!, note, StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Amount_of_money_is_not_proposed_as_a_word_for_null() => Assert.DoesNotContain(
         "null", Assert.Single(Sample.Open("k,v\na,500\nb,\"$1,000\"\nc,300\n", null).Notes), StringComparison.Ordinal);

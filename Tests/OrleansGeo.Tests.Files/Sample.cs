@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using OrleansGeo.Files.Values;
 
 namespace OrleansGeo.Tests.Files;
 
@@ -9,13 +10,18 @@ internal static class Sample
     public const string Columns = "id:string,n:int64,note:string";
 
     /// <summary>
-    /// Makes a table from <c>name:type,…</c>. The first column is the key. <c>:default</c> marks a required column with one.
+    /// Makes a table from <c>name:type,…</c>. The first column is the key. <c>:default</c> marks a required column with one. A type
+    /// in angle brackets is a declared one, with a semicolon for its comma.
     /// </summary>
     public static FileTable Table(string columns) => new(
         "t",
         [
-            .. columns.Split(',').Select(static column => column.Split(':')).Select(static (parts, at) => new FileColumn(
-                parts[0], Enum.Parse<DatumType>(parts[1], ignoreCase: true), at > 0 && parts.Length == 2, parts.Length > 2)),
+            .. columns.Split(',').Select(static column => column.Split(':'))
+                .Select(static (parts, at) => Column(parts[0], parts[1]) with
+                {
+                    IsNullable = at > 0 && parts.Length == 2,
+                    HasDefault = parts.Length > 2,
+                }),
         ],
         [0]);
 
@@ -49,7 +55,7 @@ internal static class Sample
     public static byte[] Write(FileFormat format, FileTable table, IEnumerable<Datum[]> rows, bool isForSpreadsheet = false)
     {
         var output = new ArrayBufferWriter<byte>();
-        using var writer = new RowFileWriter(output, format, [.. table.Columns.Select(static column => column.Name)], isForSpreadsheet);
+        using var writer = new RowFileWriter(output, format, table.Columns, isForSpreadsheet);
         foreach (var row in rows)
         {
             writer.Write(row);
@@ -57,5 +63,16 @@ internal static class Sample
 
         writer.Complete();
         return output.WrittenSpan.ToArray();
+    }
+
+    private static FileColumn Column(string name, string type)
+    {
+        if (type is not ['<', .. var text, '>'])
+        {
+            return new(name, Enum.Parse<DatumType>(type, ignoreCase: true));
+        }
+
+        var declared = DeclaredType.Parse(text.Replace(';', ','));
+        return new(name, declared.IsArray ? DatumType.Json : declared.Stored) { Declared = declared };
     }
 }

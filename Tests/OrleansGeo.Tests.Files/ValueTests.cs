@@ -21,6 +21,11 @@ public sealed class ValueTests
     [InlineData("bytes", "\\x010203|0x0102|0x010203", "AQID|AQI=|AQID")]
     [InlineData("bytes", "AQID|deadbeef|AAAA", "AQID|deadbeef|AAAA")]
     [InlineData("uuid", "{123E4567-E89B-12D3-A456-426614174000}", "123e4567-e89b-12d3-a456-426614174000")]
+    [InlineData("<integer[]>", "{1,2}|{}|{ NULL , 3 }|[4]|null", "[1,2]|[]|[null,3]|[4]|null")]
+    [InlineData("<text[]>", """{red,"dark blue"}|{"NULL",null,"","a\"\\"}""", """["red","dark blue"]|["NULL",null,"","a\"\\"]""")]
+    [InlineData("<double precision>", "NaN|inf|-Infinity|-0", "NaN|Infinity|-Infinity|-0")]
+    [InlineData("<numeric[]>", "{1.500,2}", """["1.500","2"]""")]
+    [InlineData("<time without time zone>", "\"\"| 8:30 ", "null|8:30")]
     public void Clear_values_are_read(string type, string values, string expected) => Assert.Equal(expected, Read(type, values));
 
     [Theory]
@@ -31,6 +36,8 @@ public sealed class ValueTests
     [InlineData("date", "01/02/24|45323|31/02/2024|2024-02-01 12:00|2024-02-01T00:00:00Z|1 Foo 2024")]
     [InlineData("datetime", "2024-02-01T12:00:00Z|2024-02-01 24:00|2024-02-01 13:00 PM")]
     [InlineData("timestamp", "1706788800|2024-02-01 12:00 CST")]
+    [InlineData("<integer[]>", "{a}|{1,}|{,}|{{1}}|{1|{\"\"}|{\"1\"2}|{\"1}")]
+    [InlineData("<bytea[]>", "{AQID}")]
     public void Values_that_would_need_a_guess_or_lose_something_fail(string type, string values) =>
         Assert.All(Sample.Open(FileOf(values), $"id:int64,v:{type}").Read(), static row => Assert.Equal("v", row.Column));
 
@@ -73,6 +80,80 @@ public sealed class ValueTests
         Assert.Equal("decimal", Sample.Refusal(Text).Option);
         Assert.Equal("a|25000 / b|730", Sample.Open(Text, options: "decimal=comma").Show());
     }
+
+    [Theory]
+    [InlineData("int64", "a;1.5;2.000\nb;2.25;17.500", "decimal=comma")]
+    [InlineData("int64", "a;1,5;2,000\nb;2,25;17,500", "decimal=point")]
+    [InlineData("int64", "a;1;3.0\nb;2;17.500", "decimal=comma")]
+    [InlineData("<numeric(9;0)>", "a;1.5;2.000\nb;2.25;17.500", "decimal=comma")]
+    public void Fraction_among_whole_numbers_contradicts_the_decimal_mark_of_the_file(string type, string rows, string option)
+    {
+        var (text, columns) = ($"item;weight;sold\n{rows}", $"item:string,weight:decimal,sold:{type}");
+        var refusal = Sample.Refusal(text, columns);
+        Assert.Equal((3, "sold", "decimal"), (refusal.Line, refusal.Column, refusal.Option));
+        Assert.EndsWith("|17500", Sample.Open(text, $"item:string,weight:string,sold:{type}", option).Show(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("6/19/17|1/11/99|1/1/70|1/1/69", "yearsFrom=1970", "2017-06-19|1999-01-11|1970-01-01|2069-01-01")]
+    [InlineData("19.06.47|01.02.29", "yearsFrom=1930", "1947-06-19|2029-02-01")]
+    [InlineData("19-Jun-17|Jun 19, 17|19 June 2017", "yearsFrom=1900", "1917-06-19|1917-06-19|2017-06-19")]
+    [InlineData("17-06-19|99/12/31", "yearsFrom=1970&dateOrder=ymd", "2017-06-19|1999-12-31")]
+    [InlineData("17-06-19", "yearsFrom=1970&dateOrder=dmy", "2019-06-17")]
+    [InlineData("2024-01-31T00:00:00.000Z|2024-01-31T10:00:00Z", "timeZone=UTC", "2024-01-31|?")]
+    [InlineData("2024-01-30T23:00:00Z", "timeZone=+01:00", "2024-01-31")]
+    public void Options_let_a_date_have_a_short_year_or_a_zone(string values, string options, string expected) =>
+        Assert.Equal(expected, Read("date", values, options));
+
+    [Theory]
+    [InlineData("date", "6/19/17", "", "use yearsFrom=1970")]
+    [InlineData("date", "99-12-31", "yearsFrom=1970", "use dateOrder=ymd")]
+    [InlineData("datetime", "2024-01-31T10:00:00Z", "", "use timeZone=UTC")]
+    public void Row_that_needs_an_option_names_it(string type, string value, string options, string advice) =>
+        Assert.Contains(advice, Sample.Open(FileOf(value), $"id:int64,v:{type}", options).Show(), StringComparison.Ordinal);
+
+    [Fact]
+    public void Short_year_that_may_be_first_is_ambiguous() => Assert.Equal(
+        "line 2, column v: \"17-06-19\" can be 2019-06-17 or 2017-06-19; choose with dateOrder=dmy or dateOrder=ymd",
+        Sample.Refusal(FileOf("17-06-19|24-01-05"), "id:int64,v:date", "yearsFrom=1970").Message);
+
+    [Fact]
+    public void Times_in_an_array_need_their_zone_too() =>
+        Assert.Equal("timeZone", Sample.Refusal(FileOf("{2024-01-31 10:00}"), "id:int64,v:<timestamp with time zone[]>").Option);
+
+    [Theory]
+    [InlineData("time without time zone", "8:30|1:05 PM|24:00|23:59:59.9999999", "08:30:00|13:05:00|24:00:00|24:00:00")]
+    [InlineData("time(1) without time zone", "8:30:00.25", "08:30:00.3")]
+    [InlineData("timestamp(0) without time zone", "2024-01-01 0:00:00.5|1999-01-01 0:00:00.5", "2024-01-01T00:00:01|1999-01-01T00:00:00")]
+    [InlineData("character(4)", "AB  | A", "AB| A")]
+    public void Key_has_the_form_in_which_it_is_stored(string type, string values, string expected) => Assert.Equal(
+        expected.Replace("|", " / ", StringComparison.Ordinal), Sample.Open($"k\n{values.Replace('|', '\n')}", $"k:<{type}>").Show());
+
+    [Theory]
+    [InlineData("id,v\n1,null", "", DatumType.Json)]
+    [InlineData("id,v\n1,null", "null=null", DatumType.None)]
+    [InlineData("""{"id":1,"v":null}""", "", DatumType.None)]
+    [InlineData("""{"id":1,"v":null,"$jsonTexts":{"v":"null"}}""", "", DatumType.Json)]
+    [InlineData("""{"id":1,"v":null,"$jsonTexts":{"v":"1"}}""", "", DatumType.None)]
+    public void Null_of_JSON_differs_from_a_missing_value(string text, string options, DatumType type) =>
+        Assert.Equal(type, Assert.Single(Sample.Open(text, "id:int64,v:json", options).Read()).Values[1].Value.Type);
+
+    [Fact]
+    public void Column_that_keeps_the_text_of_JSON_gets_no_invalid_one() =>
+        Assert.Equal("v", Assert.Single(Sample.Open("""{"id":1,"v":[1,]}""", "id:int64,v:<json>").Read()).Column);
+
+    [Theory]
+    [InlineData("int64", @"\N")]
+    [InlineData("json", """{"a": "x\\ny"}""")]
+    [InlineData("<text[]>", """{"a\\\\b"}""")]
+    public void Escapes_of_a_dump_are_doubted_in_columns_of_all_types(string type, string value) =>
+        Assert.Equal("escapes", Sample.Refusal($"id\tv\n1\t{value}\n", $"id:int64,v:{type}").Option);
+
+    [Theory]
+    [InlineData("1\t\n", "names=id,v")]
+    [InlineData("id\tv\n1\t\"a\"\n", "")]
+    public void Value_that_a_dump_would_mean_otherwise_has_a_note(string text, string options) => Assert.Contains(
+        "escapes=backslash", Assert.Single(Sample.Open(text, "id:int64,v:string", options).Notes), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("0x010203", "AQID")]

@@ -1,9 +1,10 @@
 using System.IO.Compression;
+using System.Security;
 using System.Text;
 
 namespace OrleansGeo.Tests.Files;
 
-/// <summary>Workbooks of Excel. In the samples, the styles 1, 2 and 3 are a date, a date with a time, and 00000.</summary>
+/// <summary>Workbooks of Excel. In the samples, the styles 1, 2 and 3 are a date, a date with a time, and by default 00000.</summary>
 public sealed class WorkbookTests
 {
     private const string Main = "http://schemas.openxmlformats.org/spreadsheetml/2006/main";
@@ -23,6 +24,37 @@ public sealed class WorkbookTests
         Assert.Equal("String,Decimal,Date,DateTime,Bool,String", string.Join(',', file.Table.Columns.Select(static column => column.Type)));
         Assert.Equal((FileFormat.Xlsx, 3), (file.Format, file.HeaderLine));
         Assert.Equal([4, 5], file.Read().Select(static row => row.Line));
+    }
+
+    [Theory]
+    [InlineData(@"00000\-0000", "21341234", "02134-1234")]
+    [InlineData("000-00-0000", "1234", "000-00-1234")]
+    [InlineData("[<=99999]00000;00000-0000", "2134", "02134")]
+    [InlineData(@"[<=9999999]###\-####;\(###\)\ ###\-####", "2125551234", "(212) 555-1234")]
+    [InlineData("0#\" \"##\" \"##", "12345", "01 23 45")]
+    [InlineData("00\".\"000\"/\"00", "123456789", "1234.567/89")]
+    [InlineData("\"INV-\"0", "7", "INV-7")]
+    [InlineData("[Red]\"A\"000_);@", "-7", "-A007")]
+    [InlineData("00000-0000", "1.5", "1.5")]
+    [InlineData("#,##0", "1234", "1234")]
+    [InlineData(@"#\ ###\ ##0", "1234", "1234")]
+    [InlineData("0\" kg\"", "12", "12")]
+    [InlineData("\"EUR \"0", "12", "12")]
+    [InlineData("00%", "1", "1")]
+    [InlineData("0.00", "2.5", "2.5")]
+    public void Code_is_read_as_it_is_shown_but_a_column_of_numbers_gets_its_number(string format, string number, string text)
+    {
+        var content = Workbook(format, ("S", [Texts("id", "v"), Texts(@"a\=1") + Number(number, 3)]));
+        Assert.Equal($@"a\=1|{text}", Sample.Open(content, "id:string,v:string").Show());
+        Assert.Equal($@"a\=1|{text}", Sample.Open(content, null).Show());
+        Assert.Equal($@"a\=1|{number}", Sample.Open(content, "id:string,v:decimal").Show());
+    }
+
+    [Fact]
+    public void Padded_fraction_is_a_code_only_in_a_column_of_texts()
+    {
+        var content = Workbook("000.00", ("S", [Texts("id", "v"), Texts("a") + Number("1.5", 3)]));
+        Assert.Equal(("a|001.50", "a|1.5"), (Sample.Open(content, "id:string,v:string").Show(), Sample.Open(content, null).Show()));
     }
 
     [Fact]
@@ -63,7 +95,9 @@ public sealed class WorkbookTests
 
     private static string Number(string number, int style = 0) => $"<c s=\"{style}\"><v>{number}</v></c>";
 
-    private static byte[] Workbook(params (string Name, string[] Rows)[] sheets) => Zip(
+    private static byte[] Workbook(params (string Name, string[] Rows)[] sheets) => Workbook("00000", sheets);
+
+    private static byte[] Workbook(string format, params (string Name, string[] Rows)[] sheets) => Zip(
     [
         ("xl/workbook.xml", $"<workbook xmlns=\"{Main}\" xmlns:r=\"{Relations}\"><sheets>"
             + string.Concat(sheets.Select(static (sheet, at) => $"<sheet name=\"{sheet.Name}\" sheetId=\"{at + 1}\" r:id=\"s{at}\"/>"))
@@ -71,7 +105,8 @@ public sealed class WorkbookTests
         ("xl/_rels/workbook.xml.rels", "<Relationships xmlns=\"http://schemas.openxmlformats.org/package/2006/relationships\">"
             + string.Concat(sheets.Select(static (_, at) => $"<Relationship Id=\"s{at}\" Target=\"worksheets/s{at}.xml\"/>"))
             + "</Relationships>"),
-        ("xl/styles.xml", $"<styleSheet xmlns=\"{Main}\"><numFmts><numFmt numFmtId=\"164\" formatCode=\"00000\"/></numFmts><cellXfs>"
+        ("xl/styles.xml", $"<styleSheet xmlns=\"{Main}\"><numFmts>"
+            + $"<numFmt numFmtId=\"164\" formatCode=\"{SecurityElement.Escape(format)}\"/></numFmts><cellXfs>"
             + string.Concat(new[] { 0, 14, 22, 164 }.Select(static id => $"<xf numFmtId=\"{id}\" applyNumberFormat=\"1\"/>"))
             + "</cellXfs></styleSheet>"),
         .. sheets.Select(static (sheet, at) => ($"xl/worksheets/s{at}.xml", $"<worksheet xmlns=\"{Main}\"><sheetData>"

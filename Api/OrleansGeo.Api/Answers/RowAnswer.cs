@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.Net.Http.Headers;
 using OrleansGeo.Api.Requests;
+using OrleansGeo.Files;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Answers;
@@ -53,6 +54,7 @@ internal sealed class PageAnswer(TableInfo table, ImmutableArray<string> columns
             writer.WriteString("version", RowJson.VersionOf(row));
             writer.WritePropertyName("row");
             RowJson.Write(writer, table, row.Row, int64AsString, columns);
+            JsonTexts.Write(writer, JsonTexts.BesideRow, row.Row.Values);
             writer.WriteEndObject();
         }
 

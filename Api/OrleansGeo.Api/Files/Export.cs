@@ -34,6 +34,7 @@ internal sealed class Export(HttpContext http, IGeoStore store, TableRef name)
             "format", "the format of the file; by default the one that Accept names, or else ndjson",
             [.. Formats.Select(static one => one.Word)]),
         new("bom", RowFileWriter.SpreadsheetOption, "false", "true"),
+        new("bytes", RowFileWriter.BytesOption, "base64", "hex"),
     ];
 
     /// <summary>Executes the request.</summary>
@@ -83,8 +84,11 @@ internal sealed class Export(HttpContext http, IGeoStore store, TableRef name)
         var isText = format is FileFormat.Csv or FileFormat.Tsv;
         var columns = scan.Columns.IsEmpty ? [.. table.Spec.Columns.Select(static column => column.Name)] : scan.Columns;
         var buffer = new ArrayBufferWriter<byte>();
-        using var writer = new RowFileWriter(buffer, format, columns, isForSpreadsheet: _request.Query["bom"] == "true")
+        var described = columns.Select(column =>
+            table.IndexOf(column) is >= 0 and var at ? FileTables.ColumnAt(table, at) with { Name = column } : new(column, DatumType.None));
+        using var writer = new RowFileWriter(buffer, format, [.. described], isForSpreadsheet: _request.Query["bom"] == "true")
         {
+            Bytes = _request.Query["bytes"],
             WritesInt64AsString = Int64Header.WantsStrings(http),
         };
         while (true)

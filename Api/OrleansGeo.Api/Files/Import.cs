@@ -3,6 +3,7 @@ using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Files;
+using OrleansGeo.Files.Ordering;
 
 namespace OrleansGeo.Api.Files;
 
@@ -78,21 +79,6 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
         };
     }
 
-    // The store fills in the region of a row, like a default.
-    private static FileTable ToFileTable(TableInfo table) => new(
-        table.Spec.Name,
-        [
-            .. table.Spec.Columns.Select((column, at) => new FileColumn(
-                column.Name, column.Type, column.Nullable && !table.IsKey(column.Name),
-                column.Default is not null || column.DefaultFunction is not null || column.Sequence is not null
-                    || column.Name == (table.Spec.Locality as TableLocality.RegionalByRow)?.Column)
-            {
-                FormerNames = table.HistoryOf(at)?.FormerNames ?? [],
-                HasSqlType = column.SqlType is not null,
-            }),
-        ],
-        [.. table.Spec.PrimaryKey.Select(table.IndexOf)]);
-
     // The media type is not used for the format: programs send text/csv for any delimiter, and curl sends the type of a form.
     private string? OptionOf(string option) => _request.Query[option]
         ?? (option == "encoding" && MediaTypeHeaderValue.TryParse(http.Request.ContentType, out var type) && type.Charset.HasValue
@@ -119,10 +105,8 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
 
     private async Task<IResult> RunAsync(Upload upload, GeoResult<TableInfo> table, ImportOptions options)
     {
-        // Reading a whole file can take minutes, so it gets a thread of its own.
-        var (known, cancellation) = (table.Value, http.RequestAborted);
-        var (file, wrong) = await Task.Factory.StartNew(
-            () => Open(upload.Content, known, options, cancellation), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        var known = table.Value;
+        var (file, wrong) = await ReadAsync(() => Open(upload.Content, known, options, http.RequestAborted));
         if (wrong.Error is not null)
         {
             var error = ImportRun.AtLine(Refusal.Wrong("body", ImportReport.UnreadableCode, wrong.Error), wrong.Line);
@@ -140,15 +124,46 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
             return await report.PreviewAsync();
         }
 
-        var identity = $"{_request.Options.IdempotencyKey ?? Guid.NewGuid().ToString()} {table.Value!.Id} {upload.Hash} "
-            + string.Join('&', ImportOptions.All.Select(option => OptionOf(option.Name)));
-        var run = new ImportRun(http, store, name, report, identity)
+        using var order = await ReadAsync(() => WriteOrder.Of(file, file.Read(), options, http.RequestAborted));
+        report.AddNote(order.Note);
+        var run = new ImportRun(http, store, name, report, order)
         {
-            KeepsOrder = table.Value.Spec.ForeignKeys.Any(key => key.ReferencedTable == table.Value.Spec.Name),
+            Name = IdentityOf(upload, table.Value!),
+            StopsAtFailure = StopsAtFailure,
         };
-        return await run.WriteAsync(file, Enum.Parse<WriteKind>(options.Mode, ignoreCase: true), StopsAtFailure) is { } stop
-            ? await report.StopAsync(stop)
-            : await report.EndAsync();
+        var stop = await AdvanceSequencesAsync(file, options, report)
+            ?? await run.WriteAsync(file, Enum.Parse<WriteKind>(options.Mode, ignoreCase: true));
+        return stop is null ? await report.EndAsync() : await report.StopAsync(stop);
+    }
+
+    // Reading a whole file can take minutes, so it gets a thread of its own.
+    private Task<T> ReadAsync<T>(Func<T> read) =>
+        Task.Factory.StartNew(read, http.RequestAborted, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    // A node of an earlier version must derive the same keys from a repeated request. It does not know yearsFrom.
+    private string IdentityOf(Upload upload, TableInfo table)
+    {
+        var options = ImportOptions.All.Where(option => option.Name != "yearsFrom" || OptionOf(option.Name) is not null);
+        return $"{_request.Options.IdempotencyKey ?? Guid.NewGuid().ToString()} {table.Id} {upload.Hash} "
+            + string.Join('&', options.Select(option => OptionOf(option.Name)));
+    }
+
+    private async Task<GeoError?> AdvanceSequencesAsync(RowFile file, ImportOptions options, ImportReport report)
+    {
+        foreach (var last in await ReadAsync(() => ImportedNumber.Find(file, file.Read(), options, http.RequestAborted)))
+        {
+            var advanced = await FileSteps.RunAsync(
+                http, (step, cancellation) => store.AdvanceSequenceAsync(name, last.Column, last.Value, step, cancellation));
+            if (!advanced.IsOk)
+            {
+                var reason = advanced.Error.Detail.TrimEnd('.');
+                return advanced.Error with { Detail = $"The sequence of {last.Column} must be moved first: {reason}. No row was written." };
+            }
+
+            report.AddNote(advanced.Value.WasMoved ? last.Note : null);
+        }
+
+        return null;
     }
 
     // Returns the file, and its first wrong row if that stops the import.
@@ -156,7 +171,7 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
     {
         var file = table is null
             ? RowFile.OpenForNewTable(content, name.Table, options, cancellation)
-            : RowFile.Open(content, ToFileTable(table), options, cancellation);
+            : RowFile.Open(content, FileTables.Of(table), options, cancellation);
         var wrong = StopsAtFailure
             ? file.Read().FirstOrDefault(row => row.Error is not null || cancellation.IsCancellationRequested)
             : default;

@@ -18,17 +18,17 @@ internal sealed class ImportChunk(long number)
     /// <summary>The number of chunks before this one.</summary>
     public long Number => number;
 
-    /// <summary>The rows in the order of the file, including those that cannot be read.</summary>
+    /// <summary>The rows in their order, including those that cannot be read.</summary>
     public List<FileRow> Rows { get; } = [];
 
     /// <summary>The writes of each round, with their positions in <see cref="Rows"/>.</summary>
     public List<List<(int At, RowWrite Write)>> Rounds { get; } = [];
 
-    /// <summary>Divides rows into chunks. The same rows always give the same chunks.</summary>
-    public static IEnumerable<ImportChunk> Of(RowFile file, WriteKind kind)
+    /// <summary>Divides rows of a file into chunks. The same rows always give the same chunks.</summary>
+    public static IEnumerable<ImportChunk> Of(RowFile file, IEnumerable<FileRow> rows, WriteKind kind)
     {
         var (chunk, mayRepeat) = (new ImportChunk(0), file.Repeated > 0 || kind == WriteKind.Increment);
-        foreach (var row in file.Read())
+        foreach (var row in rows)
         {
             chunk.Add(row, file.Table, kind, mayRepeat);
             if (chunk.Rows.Count == GeoLimits.BatchWritesMax || chunk._chars >= CharsMax)

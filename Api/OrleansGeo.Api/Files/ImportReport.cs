@@ -5,6 +5,7 @@ using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Resources;
 using OrleansGeo.Api.Views;
 using OrleansGeo.Files;
+using OrleansGeo.Files.Ordering;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Files;
@@ -27,6 +28,7 @@ internal sealed class ImportReport(HttpContext http, RowFile file, string tableS
 
     private readonly bool _isStream = AcceptHeader.Names(http.Request.Headers.Accept, FileEndpoints.Ndjson);
     private readonly List<ImportFailureView> _failures = [];
+    private readonly List<string> _notes = [.. file.Notes];
     private ResponseMeta _meta = meta;
     private HlcTimestamp _newest;
     private long _created;
@@ -36,19 +38,33 @@ internal sealed class ImportReport(HttpContext http, RowFile file, string tableS
 
     public long Failed { get; private set; }
 
+    public void AddNote(string? note) => _notes.AddRange(note is null ? [] : [note]);
+
     public void AddWritten(GeoResult<ImportedRows> batch)
     {
         Written += batch.Value!.Written;
         _created += batch.Value.Created;
+        AddCompleted(batch);
+    }
 
+    /// <summary>Adds second writes of rows that are counted already.</summary>
+    public void AddCompleted(GeoResult<ImportedRows> batch)
+    {
         // The session of the newest write covers all others.
-        if (batch.Value.Version > _newest)
+        if (batch.Value!.Version > _newest)
         {
             (_newest, _meta) = (batch.Value.Version, batch.Meta);
         }
     }
 
     public Task AddFailureAsync(FileRow row) => AddFailureAsync(new ImportFailureView(row.Line, row.Column, UnreadableCode, row.Error!));
+
+    /// <summary>Counts a written row as failed, because its second write has.</summary>
+    public Task AddIncompleteAsync(ImportFailureView failure)
+    {
+        Written--;
+        return AddFailureAsync(failure with { Detail = WriteOrder.DescribeFailedCompletion(failure.Detail) });
+    }
 
     public Task AddFailureAsync(ImportFailureView failure)
     {
@@ -95,7 +111,7 @@ internal sealed class ImportReport(HttpContext http, RowFile file, string tableS
     {
         var columns = file.Table.Columns;
         var view = new ImportView(
-            Written + Failed + _checked, Written, _created, Failed, [.. _failures], [.. file.Notes],
+            Written + Failed + _checked, Written, _created, Failed, [.. _failures], [.. _notes],
             new(file.Format.ToString().ToLowerInvariant(), file.Encoding, file.Delimiter?.ToString(), file.HeaderLine),
             new(
                 tableState, [.. columns.Select((one, at) => new ImportColumnView(one.Name, SchemaWords.Of(one.Type), file.SourceOf(at)))],

@@ -5,36 +5,60 @@ using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Views;
 using OrleansGeo.Files;
+using OrleansGeo.Files.Ordering;
 
 namespace OrleansGeo.Api.Files;
 
 /// <summary>
-/// Writes the rows of a file, a few chunks at once, and reports their results in the order of the file. A chunk waits for earlier ones that
+/// Writes the rows of a file, a few chunks at once, and reports their results in the order of the rows. A chunk waits for earlier ones that
 /// write the same rows, so that the last of several lines with one key wins.
 /// </summary>
 /// <param name="http">The request.</param>
 /// <param name="store">The store.</param>
 /// <param name="table">The table.</param>
 /// <param name="report">Receives the results.</param>
-/// <param name="name">The text from which idempotency keys are derived. A run with the same name writes no row a second time.</param>
-internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef table, ImportReport report, string name)
+/// <param name="order">The rows.</param>
+internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef table, ImportReport report, WriteOrder order)
 {
     private const int SentMax = 4;
 
     private readonly Queue<(ImportChunk Chunk, Task<ChunkResult> Result)> _sent = [];
     private GeoError? _stop;
+    private bool _isCompleting;
 
-    /// <summary>True if rows may need those of earlier lines as their parents. Then only one chunk is sent at a time.</summary>
-    public bool KeepsOrder { get; init; }
+    /// <summary>The text from which idempotency keys are derived. A run with the same name writes no row a second time.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>True if no chunk follows one with a row that the table has refused.</summary>
+    public required bool StopsAtFailure { get; init; }
 
     /// <summary>Writes all rows. Returns null, or the error at which the import stopped.</summary>
-    public async Task<GeoError?> WriteAsync(RowFile file, WriteKind kind, bool stopsAtFailure)
+    public async Task<GeoError?> WriteAsync(RowFile file, WriteKind kind)
     {
-        foreach (var chunk in ImportChunk.Of(file, kind))
+        // A row may need one of an earlier chunk as its parent.
+        var sentMax = StopsAtFailure || !file.Table.SelfReferences.IsEmpty ? 1 : SentMax;
+        await WriteAsync(ImportChunk.Of(file, order.Read(), kind), sentMax);
+        if (_stop is null)
         {
-            while (_sent.Count == (stopsAtFailure || KeepsOrder ? 1 : SentMax) || _sent.Any(sent => sent.Chunk.Overlaps(chunk)))
+            _isCompleting = true;
+            await WriteAsync(ImportChunk.Of(file, order.ReadCompletions(), WriteKind.Merge), sentMax);
+        }
+
+        var incomplete = order.HasIncompleteRows ? " Rows in cycles may still lack a reference." : "";
+        return _stop is null ? null : _stop with
+        {
+            Detail = $"{_stop.Detail}. The import stopped; {report.Written} rows are known to be written.{incomplete}",
+            Facts = _stop.Facts!.SetItem("written", $"{report.Written}").SetItem("failed", $"{report.Failed}"),
+        };
+    }
+
+    private async Task WriteAsync(IEnumerable<ImportChunk> chunks, int sentMax)
+    {
+        foreach (var chunk in chunks)
+        {
+            while (_sent.Count == sentMax || _sent.Any(sent => sent.Chunk.Overlaps(chunk)))
             {
-                await ReportOldestAsync(stopsAtFailure);
+                await ReportOldestAsync();
             }
 
             if (_stop is null && !ApiKeyAuthentication.IsStillAllowed(http))
@@ -52,14 +76,8 @@ internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef tabl
 
         while (_sent.Count > 0)
         {
-            await ReportOldestAsync(stopsAtFailure);
+            await ReportOldestAsync();
         }
-
-        return _stop is null ? null : _stop with
-        {
-            Detail = $"{_stop.Detail}. The import stopped; {report.Written} rows are known to be written.",
-            Facts = _stop.Facts!.SetItem("written", $"{report.Written}").SetItem("failed", $"{report.Failed}"),
-        };
     }
 
     /// <summary>Returns an error with the line at which it happened.</summary>
@@ -75,7 +93,7 @@ internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef tabl
         var result = new ChunkResult([], new GeoError?[chunk.Rows.Count]);
         foreach (var (number, round) in chunk.Rounds.Index())
         {
-            var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{name} {chunk.Number} {number}"));
+            var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{Name} {chunk.Number} {number}{(_isCompleting ? " completion" : "")}"));
             var key = $"import-{Convert.ToHexStringLower(hash.AsSpan(0, 16))}";
             ImmutableArray<RowWrite> writes = [.. round.Select(static one => one.Write)];
             var batch = await FileSteps.RunAsync(
@@ -101,11 +119,11 @@ internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef tabl
     private static bool EndsImport(GeoError? error) =>
         error is not null && (ProblemKinds.Of(error.Kind).Retryable || error is { Kind: GeoErrorKind.NotFound, Code: not "row-not-found" });
 
-    private async Task ReportOldestAsync(bool stopsAtFailure)
+    private async Task ReportOldestAsync()
     {
         var (chunk, sending) = _sent.Dequeue();
         var (batches, errors) = await sending;
-        batches.ForEach(report.AddWritten);
+        batches.ForEach(_isCompleting ? report.AddCompleted : report.AddWritten);
         foreach (var (row, error) in chunk.Rows.Zip(errors))
         {
             if (row.Error is not null)
@@ -114,10 +132,10 @@ internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef tabl
             }
             else if (error is not null)
             {
-                _stop ??= stopsAtFailure || EndsImport(error) ? AtLine(error, row.Line) : null;
+                _stop ??= StopsAtFailure || EndsImport(error) ? AtLine(error, row.Line) : null;
                 if (!EndsImport(error))
                 {
-                    await report.AddFailureAsync(new ImportFailureView(row.Line, null, error.Code, error.Detail));
+                    await ReportRefusedAsync(row, error);
                 }
             }
         }
@@ -126,6 +144,17 @@ internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef tabl
         {
             await report.ShowProgressAsync(chunk.Rows[^1].Line);
         }
+    }
+
+    private Task ReportRefusedAsync(FileRow row, GeoError error)
+    {
+        if (row.IncompleteId is { } id)
+        {
+            order.NoteRefused(id);
+        }
+
+        var failure = new ImportFailureView(row.Line, null, error.Code, error.Detail);
+        return _isCompleting ? report.AddIncompleteAsync(failure) : report.AddFailureAsync(failure);
     }
 
     /// <summary>The answers to the rounds of a chunk that were sent, and the error of each row that has failed.</summary>

@@ -36,9 +36,12 @@ internal static class ConstraintReader
         members.Choice("kind", SequenceBody.Kinds) ?? SequenceKind.ByDefault, Number(members, "start") ?? 1,
         Number(members, "increment") ?? 1, Number(members, "cache") is { } cache ? int.CreateSaturating(cache) : null);
 
-    private static long? Number(JsonMembers members, string name)
+    /// <summary>Reads the number that a sequence must pass.</summary>
+    public static long PassedNumber(JsonMembers members) => Number(members, "past", required: true) ?? 0;
+
+    private static long? Number(JsonMembers members, string name, bool required = false)
     {
-        if (members.Element(name) is not { } given)
+        if (members.Element(name, required) is not { } given)
         {
             return null;
         }

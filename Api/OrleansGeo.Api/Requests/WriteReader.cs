@@ -1,4 +1,6 @@
+using System.Text.Json;
 using OrleansGeo.Api.Answers;
+using OrleansGeo.Files;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Requests;
@@ -54,9 +56,32 @@ internal static class WriteReader
         else if (row is { } columns)
         {
             write.Refuse(RowJson.Read(columns, table, write.PathOf("row"), ref key, out values));
+            values = write.Element(JsonTexts.BesideRow) is { } texts ? WithTexts(write, table, columns, texts, values) : values;
         }
 
         return values;
+    }
+
+    // Each text must be that of a JSON value in the row.
+    private static ImmutableArray<KeyValuePair<string, Datum>> WithTexts(
+        JsonMembers write, TableInfo table, JsonElement row, JsonElement texts, ImmutableArray<KeyValuePair<string, Datum>> values)
+    {
+        var (exact, used) = (values.ToArray(), 0);
+        foreach (var (at, (name, _)) in values.Index())
+        {
+            if (SentColumn.Find(table, name) is { Spec: { Type: DatumType.Json, Form: var form } }
+                && JsonTexts.Find(texts, name, row.GetProperty(name)) is { } text && JsonTexts.TryParse(text, form, out var value, out _))
+            {
+                (exact[at], used) = (new(name, value), used + 1);
+            }
+        }
+
+        if (texts.ValueKind != JsonValueKind.Object || used != texts.GetPropertyCount())
+        {
+            write.Refuse(JsonTexts.BesideRow, "wrong-type", "must be an object with the texts of JSON values in the row, outside its key.");
+        }
+
+        return [.. exact];
     }
 
     private static ImmutableArray<KeyValuePair<string, Datum>> ReadIncrement(JsonMembers write, TableInfo table)

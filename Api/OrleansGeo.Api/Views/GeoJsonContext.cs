@@ -52,6 +52,8 @@ namespace OrleansGeo.Api.Views;
 [JsonSerializable(typeof(Explanation))]
 [JsonSerializable(typeof(SplitBody))]
 [JsonSerializable(typeof(TransferLeaderBody))]
+[JsonSerializable(typeof(AdvanceSequenceBody))]
+[JsonSerializable(typeof(AdvancedSequenceView))]
 [JsonSerializable(typeof(BatchBody))]
 [JsonSerializable(typeof(BatchView))]
 [JsonSerializable(typeof(ImportView))]

@@ -74,11 +74,17 @@ internal sealed record TransferLeaderBody(string Node);
 
 /// <summary>
 /// One write of a batch. <c>op</c> is put, insert, merge, delete or increment. The key may be in <c>key</c> or in the row. An increment
-/// adds <c>by</c> to the column <c>field</c>, and has no row.
+/// adds <c>by</c> to the column <c>field</c>, and has no row. <c>jsonTexts</c> has exact texts of JSON values in the row, as in a scan.
 /// </summary>
 internal sealed record BatchWriteBody(
     string Op, ImmutableArray<JsonElement>? Key = null, JsonObject? Row = null, string? Field = null, JsonElement? By = null,
-    JsonElement? IfMatch = null, JsonElement? IfNoneMatch = null);
+    JsonElement? IfMatch = null, JsonElement? IfNoneMatch = null, JsonObject? JsonTexts = null);
+
+/// <summary>The number that a sequence must not give any more, nor one before it.</summary>
+internal sealed record AdvanceSequenceBody(long Past);
+
+/// <summary>Whether the sequence had not passed the number yet.</summary>
+internal sealed record AdvancedSequenceView(bool Moved);
 
 /// <summary>A batch of independent writes.</summary>
 internal sealed record BatchBody(ImmutableArray<BatchWriteBody> Writes);
@@ -107,7 +113,7 @@ internal sealed record TransactionConditionBody(
 /// <summary>A write of a transaction. It is written as in a batch, and also names its table.</summary>
 internal sealed record TransactionWriteBody(
     string Table, string Op, ImmutableArray<JsonElement>? Key = null, JsonObject? Row = null, string? Field = null, JsonElement? By = null,
-    JsonElement? IfMatch = null, JsonElement? IfNoneMatch = null);
+    JsonElement? IfMatch = null, JsonElement? IfNoneMatch = null, JsonObject? JsonTexts = null);
 
 /// <summary>
 /// A one-shot transaction: its reads, conditions and writes. <c>isolation</c> is serializable or strict. Reads return the rows as they were
@@ -175,8 +181,9 @@ internal sealed record TransactionCommittedView(string CommitTimestamp, Immutabl
 
 /// <summary>
 /// A row of a page. Its version is null if the same open transaction has written it, or if it was read only from an index.
+/// <c>jsonTexts</c> has the exact texts of JSON values that the row cannot show, such as JSON's own null; it is left out if there are none.
 /// </summary>
-internal sealed record ScannedRowView(ImmutableArray<JsonElement> Key, string? Version, JsonObject Row);
+internal sealed record ScannedRowView(ImmutableArray<JsonElement> Key, string? Version, JsonObject Row, JsonObject? JsonTexts = null);
 
 /// <summary>A page of rows. <c>next</c> is null on the last page.</summary>
 internal sealed record PageView(ImmutableArray<ScannedRowView> Rows, string? Next);

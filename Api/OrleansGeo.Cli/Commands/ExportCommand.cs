@@ -34,12 +34,16 @@ internal static class ExportCommand
         };
         format.AcceptOnlyFromAmong([.. s_formats.Keys]);
         var bom = new Option<bool>("--bom") { Description = RowFileWriter.SpreadsheetOption };
+        var bytes = new Option<string?>("--bytes") { Description = RowFileWriter.BytesOption };
+        bytes.AcceptOnlyFromAmong("base64", "hex");
         return cli.New("export", "print all rows of a table, as they were at one time", async session =>
         {
             var schema = await TableSchema.ReadAsync(session, session.Get(table));
             var buffer = new ArrayBufferWriter<byte>();
-            using var writer = new RowFileWriter(
-                buffer, s_formats[session.Get(format)!], [.. schema.Columns.Select(static one => one.Name)], session.Get(bom));
+            using var writer = new RowFileWriter(buffer, s_formats[session.Get(format)!], schema.Columns, session.Get(bom))
+            {
+                Bytes = session.Get(bytes),
+            };
             using var progress = new ProgressLine(session.Host);
             var (count, page) = (0, (string?)null);
             do
@@ -54,7 +58,7 @@ internal static class ExportCommand
                 var reply = await session.RepeatAsync(request);
                 foreach (var item in reply.Json.Items("rows"))
                 {
-                    writer.Write(ValuesOf(item.GetProperty("row"), schema));
+                    writer.Write([.. schema.Columns.Select(column => ValueOf(item, column))]);
                     count++;
                 }
 
@@ -69,15 +73,21 @@ internal static class ExportCommand
                 buffer.ResetWrittenCount();
             }
             while (page is not null);
-        }, [table, format, bom, .. read.All]);
+        }, [table, format, bom, bytes, .. read.All]);
     }
 
-    private static Datum[] ValuesOf(JsonElement row, TableSchema schema) =>
-    [
-        .. schema.Columns.Select(column =>
-            row.TryGetProperty(column.Name, out var json) && DatumJson.TryRead(column.Type, json, out var value, out _)
-                ? value
-                : throw new CommandFailedException(
-                    ExitCodes.Failed, $"the column {column.Name} changed during the export, so the output is incomplete; export again")),
-    ];
+    private static Datum ValueOf(JsonElement item, FileColumn column)
+    {
+        item.TryGetProperty(JsonTexts.BesideRow, out var texts);
+        if (item.GetProperty("row").TryGetProperty(column.Name, out var json)
+            && (JsonTexts.Find(texts, column.Name, json) is { } text
+                ? JsonTexts.TryParse(text, column.Form, out var value, out _)
+                : DatumJson.TryRead(column.Type, json, column.Form, out value, out _)))
+        {
+            return value;
+        }
+
+        throw new CommandFailedException(
+            ExitCodes.Failed, $"the column {column.Name} changed during the export, so the output is incomplete; export again");
+    }
 }

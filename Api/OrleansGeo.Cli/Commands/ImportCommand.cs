@@ -3,16 +3,13 @@ using OrleansGeo.Cli.Printing;
 using OrleansGeo.Cli.Requests;
 using OrleansGeo.Cli.Rows;
 using OrleansGeo.Files;
+using OrleansGeo.Files.Ordering;
 
 namespace OrleansGeo.Cli.Commands;
 
 /// <summary>The command that writes the rows of a file. Nothing is written if a line of the file cannot be read.</summary>
 internal static class ImportCommand
 {
-    private const int RefusedMax = 20;
-    private const int SentMax = 4;
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
-
     /// <summary>Creates <c>geo import</c>.</summary>
     public static Command Make(CommandFactory cli)
     {
@@ -71,8 +68,42 @@ internal static class ImportCommand
         }
         else if (schema is not null)
         {
+            using var order = WriteOrder.Of(file, rows, options, session.Cancellation);
+            if (order.Note is { } cycles)
+            {
+                session.WriteMessage(cycles);
+            }
+
+            foreach (var last in ImportedNumber.Find(file, rows, options, session.Cancellation))
+            {
+                await AdvanceSequenceAsync(session, name, last);
+            }
+
             var begun = await session.SendAsync(RestRequest.Get(RestPath.WithQuery(name.Path("rows"), ("limit", "1"))));
-            await new ImportRun(session, schema, begun, content, chosen).WriteAsync(ImportBatch.Of(rows, schema, options.Mode, run));
+            await new ImportRun(session, schema, begun, content, chosen, order).WriteAsync(options.Mode, run);
+        }
+    }
+
+    private static async Task AdvanceSequenceAsync(CliSession session, TableName name, ImportedNumber last)
+    {
+        var request = RestRequest.Post(name.Path("columns", last.Column, "sequence:advance"), JsonText.Object(("past", last.Value)))
+            .With("Idempotency-Key", $"import-{Guid.NewGuid():N}");
+        if (session.PrintsCurl(request))
+        {
+            return;
+        }
+
+        try
+        {
+            if ((await session.RepeatAsync(request)).Json.IsTrue("moved"))
+            {
+                session.WriteMessage(last.Note);
+            }
+        }
+        catch (CommandFailedException missing) when (missing.ProblemCode == "unknown-path")
+        {
+            session.WriteMessage($"The node has an earlier version, which cannot move the sequence of {last.Column}. "
+                + $"Let it continue after {last.Value} with setval.");
         }
     }
 
@@ -134,7 +165,7 @@ internal static class ImportCommand
     private static long Check(CliSession session, IEnumerable<FileRow> rows, TableSchema? schema)
     {
         var (count, wrong) = (0L, new List<string>());
-        foreach (var row in rows.TakeWhile(_ => wrong.Count < RefusedMax))
+        foreach (var row in rows.TakeWhile(_ => wrong.Count < ImportRun.RefusedMax))
         {
             session.Cancellation.ThrowIfCancellationRequested();
             count++;
@@ -148,158 +179,4 @@ internal static class ImportCommand
             $"nothing was written, because lines of the file are wrong:\n{string.Join('\n', wrong)}",
             schema is null ? null : $"geo table show {schema.Name}");
     }
-
-    /// <summary>
-    /// Writes a few batches at once, and counts their results in the order of the file. A batch waits for earlier ones that write the same
-    /// rows, so that the last of several lines with one key wins. The read <c>begun</c> precedes all writes: its timestamp tells new rows
-    /// from those of an earlier import.
-    /// </summary>
-    private sealed class ImportRun(CliSession session, TableSchema schema, RestReply begun, FileStream content, LineSet chosen)
-    {
-        private readonly Queue<SentBatch> _sent = [];
-        private readonly List<int> _refused = [];
-        private readonly List<(int Line, ImportBatch Batch, CommandFailedException Reason)> _wrong = [];
-        private int _written;
-        private int _earlier;
-        private int _line;
-
-        public async Task WriteAsync(IEnumerable<ImportBatch> batches)
-        {
-            using var progress = new ProgressLine(session.Host);
-            try
-            {
-                foreach (var batch in batches)
-                {
-                    await SendAsync(batch, progress);
-                    if (IsStopped)
-                    {
-                        break;
-                    }
-                }
-
-                await CountAsync(progress, static () => true);
-            }
-            catch (Exception stopped) when (stopped is OperationCanceledException or CommandFailedException { IsTemporary: true })
-            {
-                progress.Clear();
-                session.WriteMessage($"{Summary()} The import was interrupted after line {_line}. "
-                    + "Run the same command again within 24 hours: no row is written twice.");
-                throw;
-            }
-
-            progress.Clear();
-            ThrowIfStopped();
-            session.WriteMessage(Summary());
-            if (_earlier > 0)
-            {
-                session.WriteMessage($"{RowsWere(_earlier)} written by an earlier import of this file. To write them again, add --run 2.");
-            }
-
-            if (_refused.Count > 0)
-            {
-                throw new CommandFailedException(
-                    ExitCodes.Failed, $"{RowsWere(_refused.Count)} refused",
-                    $"correct these lines and import only them with --lines {LineSet.Of(_refused)}");
-            }
-        }
-
-        private bool IsStopped => _wrong.Count > 0 || _refused.Count >= RefusedMax;
-
-        private string Summary() => $"{RowsWere(_written)} written.";
-
-        private static string RowsWere(long count) => count == 1 ? "1 row was" : $"{count:N0} rows were";
-
-        // Names the lines that are not written yet. The batches that were sent before the import stopped are counted.
-        private void ThrowIfStopped()
-        {
-            if (!IsStopped)
-            {
-                return;
-            }
-
-            var rest = _wrong.Aggregate(LineSet.Of(_refused), static (open, wrong) => open.And(wrong.Batch.Lines[0], wrong.Batch.Lines[^1]))
-                .And(_line + 1).Intersect(chosen);
-            throw _wrong is [var (line, _, reason), ..]
-                ? new CommandFailedException(
-                    reason.Code, $"{Summary()} The import stopped, because line {line} is wrong: {reason.Message}",
-                    $"correct the line and import the rest with --lines {rest}")
-                : new CommandFailedException(
-                    ExitCodes.Failed, $"{Summary()} The import stopped after line {_line}, because too many rows were refused",
-                    $"correct these lines and import the rest with --lines {rest}");
-        }
-
-        private async Task SendAsync(ImportBatch batch, ProgressLine progress)
-        {
-            var request = RestRequest.Post(schema.Name.Path("rows:batch"), batch.Json).Within(s_timeout)
-                .With("Idempotency-Key", batch.Key).With("Geo-Session", begun.Header("Geo-Session"))
-                .With("Prefer", batch.ReplacesRows ? "return=minimal" : null);
-            if (session.PrintsCurl(request))
-            {
-                return;
-            }
-
-            var sentMax = schema.RefersToItself ? 1 : SentMax;
-            await CountAsync(progress, () => _sent.Count == sentMax || _sent.Any(sent => sent.Batch.Rows.Overlaps(batch.Rows)));
-            if (!IsStopped)
-            {
-                _sent.Enqueue(new(batch, session.RepeatAsync(request with { IsBatch = true })));
-            }
-        }
-
-        // Waits for the oldest batch and counts its results, as long as the condition holds.
-        private async Task CountAsync(ProgressLine progress, Func<bool> isNeeded)
-        {
-            while (_sent.Count > 0 && isNeeded())
-            {
-                session.Cancellation.ThrowIfCancellationRequested();
-                var sent = _sent.Dequeue();
-                try
-                {
-                    Count(sent, await sent.Reply, progress);
-                }
-                catch (CommandFailedException refused) when (refused.Field is ['w', 'r', 'i', 't', 'e', 's', '[', .. var at]
-                    && int.TryParse(at.Split(']')[0], out var position) && position < sent.Batch.Lines.Length)
-                {
-                    _wrong.Add((sent.Batch.Lines[position], sent.Batch, refused));
-                }
-
-                _line = sent.Batch.Lines[^1];
-                progress.Show($"{_written + _earlier:N0} rows, {100 * content.Position / Math.Max(1, content.Length)} % of the file");
-            }
-        }
-
-        private void Count(SentBatch sent, RestReply reply, ProgressLine progress)
-        {
-            if (reply.FailedWrites.FirstOrDefault(static write => write.Problem.IsRetryable).Problem is { } open)
-            {
-                // The row may be written. Only the same request, with its idempotency key, can repeat it without harm.
-                throw Failures.Of(open, reply.Request);
-            }
-
-            foreach (var (result, line) in reply.Json.Items("results").Zip(sent.Batch.Lines))
-            {
-                if (result.Has("problem"))
-                {
-                    progress.Clear();
-                    session.WriteMessage($"line {line}: {PrintableText.Of(result.GetProperty("problem").Text("detail"))}");
-                    _refused.Add(line);
-                }
-                else if (IsEarlier(result.Has("version") ? result.Text("version") : reply.Json.Text("newestVersion")))
-                {
-                    _earlier++;
-                }
-                else
-                {
-                    _written++;
-                }
-            }
-        }
-
-        // With the session of the read, every version that this import writes is above the timestamp of the read.
-        private bool IsEarlier(string? written) =>
-            HlcTimestamp.TryParse(begun.Header("Geo-Read-Timestamp"), out var began)
-            && HlcTimestamp.TryParse(written, out var version) && version < began;
-    }
-
-    private sealed record SentBatch(ImportBatch Batch, Task<RestReply> Reply);
 }

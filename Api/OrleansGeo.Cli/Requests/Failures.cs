@@ -22,6 +22,7 @@ internal static class Failures
         new(ExitCodes.Failed, PrintableText.Of(problem.Detail ?? ""), Next(problem.Code, request.Path))
         {
             Field = problem.Field,
+            ProblemCode = problem.Code,
             IsTemporary = problem.IsRetryable,
         };
 

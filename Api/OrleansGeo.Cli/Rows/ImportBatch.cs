@@ -21,6 +21,9 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
     /// <summary>True for puts and inserts, which the cluster can write as sorted runs.</summary>
     public bool ReplacesRows { get; private init; }
 
+    /// <summary>The <see cref="FileRow.IncompleteId"/> of each row.</summary>
+    public ImmutableArray<long?> IncompleteIds { get; private init; }
+
     /// <summary>Puts rows into batches, in their order.</summary>
     /// <param name="rows">The rows.</param>
     /// <param name="schema">The table.</param>
@@ -29,6 +32,7 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
     public static IEnumerable<ImportBatch> Of(IEnumerable<FileRow> rows, TableSchema schema, string operation, string run)
     {
         var (lines, writes, keys) = (new List<int>(), new StringBuilder(), new HashSet<Key>());
+        var incompleteIds = new List<long?>();
         foreach (var row in rows)
         {
             ColumnValue[] values = [.. row.Values.Select(one => new ColumnValue(schema.Columns[one.Position], one.Value))];
@@ -42,6 +46,7 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
 
             writes.Append(lines.Count == 0 ? "" : ",").Append(ToWrite(values, keyValues, schema, operation));
             lines.Add(checked((int)row.Line));
+            incompleteIds.Add(row.IncompleteId);
             if (lines.Count == WritesMax || writes.Length > CharactersMax)
             {
                 yield return End();
@@ -60,7 +65,9 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
             var batch = new ImportBatch([.. lines], json, $"import-{Convert.ToHexStringLower(hash.AsSpan(0, 16))}", keys)
             {
                 ReplacesRows = operation is "put" or "insert",
+                IncompleteIds = [.. incompleteIds],
             };
+            incompleteIds.Clear();
             lines.Clear();
             writes.Clear();
             keys = [];
@@ -72,7 +79,10 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
     {
         if (operation != "increment")
         {
-            return JsonText.Object(("op", operation), ("row", RowRequest.RowOf(row)));
+            (string, object?)[] texts =
+                [.. row.Where(static one => JsonTexts.IsNeededFor(one.Value)).Select(static one => (one.Column.Name, one.Value.AsJson()))];
+            return JsonText.Object(
+                ("op", operation), ("row", RowRequest.RowOf(row)), (JsonTexts.BesideRow, texts is [] ? null : JsonText.Object(texts)));
         }
 
         var (counter, by) = row.First(value => !schema.Key.Contains(value.Column));

@@ -2,6 +2,7 @@ using System.Text.Json;
 using OrleansGeo.Cli.Commands;
 using OrleansGeo.Cli.Printing;
 using OrleansGeo.Files;
+using OrleansGeo.Files.Values;
 
 namespace OrleansGeo.Cli.Rows;
 
@@ -23,15 +24,26 @@ internal sealed class TableSchema
         [
             .. table.Items("columns").Select(column => new FileColumn(
                 column.Text("name"), ColumnText.TypeOf(column.Text("type")) ?? DatumType.Json, column.IsTrue("nullable"),
-                column.Has("default") || column.Text("name") == region)
+                column.Has("default") || column.Has("sequence") || column.Text("name") == region)
             {
-                HasSqlType = column.Has("sqlType"),
+                Declared = column.Has("sqlType") ? DeclaredType.Parse(column.Text("sqlType")) : null,
+                SequenceIncrement = column.Has("sequence") ? column.GetProperty("sequence").GetProperty("increment").GetInt64() : 0,
                 FormerNames = [.. column.Items("formerNames").Select(static former => former.GetString()!)],
             }),
         ];
         Key = [.. table.Items("primaryKey").Select(name => Columns.First(column => name.ValueEquals(column.Name)))];
-        RefersToItself = table.Items("foreignKeys").Any(key => key.Text("referencedTable") == table.Text("name"));
-        ForFiles = new(name.ToString(), Columns, [.. Key.Select(column => Columns.IndexOf(column))]);
+        ForFiles = new(name.ToString(), Columns, PositionsOf(table, "primaryKey"))
+        {
+            SelfReferences =
+            [
+                .. table.Items("foreignKeys").Where(key => key.Text("referencedTable") == table.Text("name"))
+                    .Select(key => new SelfReference(PositionsOf(key, "columns"), PositionsOf(key, "referencedColumns"))),
+            ],
+            HasConstraints = table.Items("checks").Any() || table.Items("indexes").Any(static index => index.IsTrue("unique")),
+        };
+
+        ImmutableArray<int> PositionsOf(JsonElement item, string member) =>
+            [.. item.Items(member).Select(column => Columns.IndexOf(Find(column.GetString()!)!))];
     }
 
     public TableName Name { get; }
@@ -42,9 +54,6 @@ internal sealed class TableSchema
     public ImmutableArray<FileColumn> Columns { get; }
 
     public ImmutableArray<FileColumn> Key { get; }
-
-    /// <summary>True if a row may need another one as its parent.</summary>
-    public bool RefersToItself { get; }
 
     /// <summary>The table as the reader of files needs it.</summary>
     public FileTable ForFiles { get; }
@@ -88,14 +97,14 @@ internal sealed class TableSchema
     }
 
     private Datum Parse(FileColumn column, string text) =>
-        DatumText.TryParse(column.Type, text, out var value, out var why) ? value : throw Wrong($"{column.Name}: {why}");
+        DatumText.TryParse(column.Type, text, column.Form, out var value, out var why) ? value : throw Wrong($"{column.Name}: {why}");
 
     private Datum ParseJson(FileColumn column, string text)
     {
         try
         {
             using var json = JsonDocument.Parse(text);
-            return DatumJson.TryRead(column.Type, json.RootElement, out var value, out var why)
+            return DatumJson.TryRead(column.Type, json.RootElement, column.Form, out var value, out var why)
                 ? value
                 : throw Wrong($"{column.Name}: {why}");
         }

@@ -3,14 +3,15 @@ using OrleansGeo.Files.Records;
 namespace OrleansGeo.Files.Doubts;
 
 /// <summary>Observes all records of a CSV file, and refuses it if a line would be stored that may not be a row, or not this row.</summary>
-internal sealed class CsvDoubts(CsvSource source, bool isProposed, Func<int, bool> takesText)
+internal sealed class CsvDoubts(CsvSource source, bool isProposed, Func<int, FileColumn?> columnOf)
 {
     private readonly ImportOptions _options = source.Layout.Dialect.Options;
     private readonly TotalRows _totals = new(source.Layout);
     private readonly Footer _footer = new(source.Layout, source.Names.Count, isProposed);
-    private readonly HiddenSyntax _syntax = new(source.Layout, source.Names.Count);
-    private readonly int[] _textFields =
-        source.Format == FileFormat.Xlsx ? [] : [.. Enumerable.Range(0, source.Names.Count).Where(takesText)];
+    private readonly HiddenSyntax? _syntax = source.Format == FileFormat.Xlsx || source.Layout.Dialect.IsDump
+        ? null
+        : new(source.Layout, [.. Enumerable.Range(0, source.Names.Count).Select(columnOf)]);
+
     private (long Count, FileRecord First) _headings;
     private long _rows;
 
@@ -27,11 +28,7 @@ internal sealed class CsvDoubts(CsvSource source, bool isProposed, Func<int, boo
             _totals.Observe(record);
         }
 
-        foreach (var field in _textFields)
-        {
-            _syntax.Observe(record.Line, record.Cells[field]);
-        }
-
+        _syntax?.Observe(record);
         _rows++;
         if (record.Cells.Length > 2 && record.CountValues() == 1)
         {
@@ -54,7 +51,7 @@ internal sealed class CsvDoubts(CsvSource source, bool isProposed, Func<int, boo
                 ("a row of the table", _options.Spell("totals", "keep")));
         }
 
-        _syntax.Check(source.Names);
+        _syntax?.Check(source.Names, log);
         if (_totals.Unlabelled is { } sum && IsStored(sum))
         {
             log.Note("totals", $"Line {sum.Line} has the sum of the rows above, and is a row too. To leave it out, use "
@@ -86,6 +83,6 @@ internal sealed class CsvDoubts(CsvSource source, bool isProposed, Func<int, boo
     }
 
     // In a column of another type, a text fails like any wrong value.
-    private bool IsStored(FileRecord record) =>
-        record is { Error: null, FirstValue: { Text: { } text } first } && (takesText(first.Field) || TextForms.IsValue(text.Trim()));
+    private bool IsStored(FileRecord record) => record is { Error: null, FirstValue: { Text: { } text } first }
+        && (columnOf(first.Field) is null or { Type: DatumType.String } || TextForms.IsValue(text.Trim()));
 }

@@ -33,15 +33,15 @@ internal static partial class BackslashEscapes
         var decoded = new List<Cell>(cells.Length);
         for (var i = 0; i < cells.Length; i++)
         {
-            var (kind, text) = (cells[i].Kind, cells[i].Text);
-            while (kind == CellKind.Plain && EndsOpen(text) && ++i < cells.Length)
+            var (first, text) = (cells[i], cells[i].Text);
+            while (first.Kind == CellKind.Plain && EndsOpen(text) && ++i < cells.Length)
             {
                 text = $"{text}{delimiter}{cells[i].Text}";
             }
 
             if (text is not null || !dropsEmpty)
             {
-                decoded.Add(new(decoded.Count, kind, text is null ? null : Decode(text)));
+                decoded.Add(first with { Field = decoded.Count, Text = text is null ? null : Decode(text) });
             }
         }
 

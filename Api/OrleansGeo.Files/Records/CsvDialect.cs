@@ -20,9 +20,24 @@ internal enum Escapes
 /// <param name="Options">The options for comments and the last line.</param>
 internal sealed record CsvDialect(char Delimiter, char? Quote, Escapes Escapes, bool IsPadded, ImportOptions Options)
 {
+    /// <summary>True for the text of a <see cref="Text.Sheet"/>.</summary>
+    public bool IsSheet { get; init; }
+
+    /// <summary>True for the text format of COPY. Every line is a row there, and an empty value is an empty text.</summary>
+    public bool IsDump => this is { Escapes: Escapes.Backslash, Quote: null, IsSheet: false, Delimiter: not ' ' };
+
     /// <summary>Converts the texts between the delimiters of a line to its cells.</summary>
     public Cell[] Clean(Cell[] cells)
     {
+        if (IsDump)
+        {
+            cells = Array.ConvertAll(cells, static cell => cell.IsNull ? new(cell.Field, CellKind.Quoted, "") : cell);
+        }
+        else if (IsSheet)
+        {
+            cells = Array.ConvertAll(cells, Text.Sheet.SplitCode);
+        }
+
         if (Escapes == Escapes.Backslash && Array.Exists(cells, static cell => cell.Text.AsSpan().Contains('\\')))
         {
             cells = BackslashEscapes.Decode(cells, Delimiter, dropsEmpty: Delimiter == ' ');

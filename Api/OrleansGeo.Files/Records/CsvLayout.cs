@@ -27,11 +27,16 @@ internal sealed partial class CsvLayoutFinder(TextFile file, string head, FileTa
 
     private long FirstLine => options.Header ?? (_hint.Success ? 2 : 1);
 
+    // A file with one column has the first of these. A dump without quotes has tabs.
+    private IEnumerable<char> Delimiters => options.Escapes == Escapes.Backslash && !head.StartsWith('"')
+        ? s_delimiters.OrderByDescending(static delimiter => delimiter == '\t')
+        : s_delimiters;
+
     /// <summary>Returns the layout, or throws <see cref="FileRefusedException"/>.</summary>
     public CsvLayout Find()
     {
         char? known = file.IsSheet ? '\t' : options.Delimiter ?? (_hint.Success ? _hint.Groups["delimiter"].Value[0] : null);
-        CsvSample[] samples = known is { } given ? [Parse(given)] : [.. s_delimiters.Select(Parse)];
+        CsvSample[] samples = known is { } given ? [Parse(given)] : [.. Delimiters.Select(Parse)];
         var other = known is null && samples.All(static one => one.Width <= 1) && samples[0].FindOtherDelimiter() is { } sign
             ? Parse(sign)
             : null;
@@ -199,7 +204,7 @@ internal sealed partial class CsvLayoutFinder(TextFile file, string head, FileTa
         var escapes = file.IsSheet ? Escapes.Backslash : options.Escapes ?? (file.HasUtf8Mark ? Escapes.Apostrophe : Escapes.None);
         char? quote = file.IsSheet || !options.HasQuotes ? null
             : options.Quote ?? (escapes == Escapes.Backslash && delimiter == '\t' ? null : SingleQuotes().IsMatch(head) ? '\'' : '"');
-        return new(head, new(delimiter, quote, escapes, options.Trims && delimiter != ' ', options), FirstLine);
+        return new(head, new(delimiter, quote, escapes, options.Trims && delimiter != ' ', options) { IsSheet = file.IsSheet }, FirstLine);
     }
 
     // A file with one column shows its delimiter only if its lines end with one.

@@ -42,7 +42,7 @@ internal static class CsvRecords
             }
 
             cells = cells is null ? null : dialect.Clean(cells);
-            if (isComment || (cells is not null && Array.TrueForAll(cells, IsBlank)))
+            if (isComment || (cells is not null && !dialect.IsDump && Array.TrueForAll(cells, IsBlank)))
             {
                 log.Skip(isComment ? SkipReason.Comment : SkipReason.Empty, line, limited.Line - line);
             }

@@ -49,7 +49,13 @@ internal sealed class CsvSource : RecordSource
         foreach (var record in CsvRecords.Read(text, Layout.Dialect, Layout.FirstLine, log))
         {
             next = record.NextLine;
-            var isRule = record.Line == Layout.Header?.NextLine && IsRule(record);
+            if (Layout.Dialect.IsDump && _width != 1 && record.Cells is [{ Text: "" }])
+            {
+                log.Skip(SkipReason.Empty, record.Line, 1);
+                continue;
+            }
+
+            var isRule = record.Line == Layout.Header?.NextLine && !Layout.Dialect.IsDump && IsRule(record);
             if (isRule || _totals.Contains(record.Line))
             {
                 log.Skip(isRule ? SkipReason.Rule : SkipReason.Totals, record.Line, next - record.Line);

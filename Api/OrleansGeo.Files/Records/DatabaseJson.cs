@@ -28,9 +28,10 @@ internal sealed partial class DatabaseJson(FileTable? table)
 
     public IEnumerable<Member> MembersOf(JsonElement row, long line, ReadLog log)
     {
-        // No row of a table has only objects, because its key has another type.
+        // A row of a table has only objects if all its columns have JSON.
         var item = Only(row) is ("Item", { ValueKind: JsonValueKind.Object } inner) ? inner : row;
-        if (item.GetPropertyCount() > 0 && item.EnumerateObject().All(static member => IsAttribute(member.Value)))
+        if (item.EnumerateObject().All(static member => IsAttribute(member.Value)) && item.GetPropertyCount() > 0
+            && !row.EnumerateObject().All(member => IsJsonColumn(member.Name)))
         {
             log.Note("DynamoDB", "The rows are in the format of DynamoDB. Their values are read without its types, such as S and N.");
             return item.EnumerateObject().Select(static member => Member.Of(member.Name, Build(writer => Write(writer, member.Value))));

@@ -8,9 +8,10 @@ internal sealed class JsonSource(TextFile file, JsonLayout layout, FileTable? ta
 {
     private const int NamedMembersMax = 10;
 
-    private static readonly JsonDocumentOptions s_json = new()
+    // A column that keeps the text of JSON also keeps repeated members. All other columns refuse them.
+    private readonly JsonDocumentOptions _json = new()
     {
-        AllowDuplicateProperties = false,
+        AllowDuplicateProperties = table?.Columns.Any(static column => column.Form == ValueForm.Verbatim) == true,
         AllowTrailingCommas = true,
         MaxDepth = DatumJson.DepthMax + 2,
     };
@@ -161,10 +162,10 @@ internal sealed class JsonSource(TextFile file, JsonLayout layout, FileTable? ta
     {
         try
         {
-            var row = JsonElement.Parse(text, s_json);
+            var row = JsonElement.Parse(text, _json);
             var members = row.ValueKind switch
             {
-                JsonValueKind.Object => _typed.MembersOf(row, line, log),
+                JsonValueKind.Object => WithTexts(row, _typed.MembersOf(row, line, log)),
                 JsonValueKind.Array when row.GetArrayLength() == options.Names.Length => options.Names.Zip(row.EnumerateArray(), Member.Of),
                 _ => key is null ? null : [Member.Of("value", row)],
             };
@@ -188,6 +189,12 @@ internal sealed class JsonSource(TextFile file, JsonLayout layout, FileTable? ta
             return new(line, [], "a text of the row has an unpaired surrogate");
         }
     }
+
+    private static IEnumerable<Member> WithTexts(JsonElement row, IEnumerable<Member> members) =>
+        row.TryGetProperty(JsonTexts.InRow, out var texts) && texts.ValueKind == JsonValueKind.Object
+            ? members.Where(static one => one.Name != JsonTexts.InRow)
+                .Select(one => one with { Cell = one.Cell with { JsonText = JsonTexts.Find(texts, one.Name, one.Cell.Json) } })
+            : members;
 
     private FileRecord ToRecord(long line, IEnumerable<Member> members)
     {

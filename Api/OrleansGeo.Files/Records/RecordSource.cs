@@ -17,7 +17,13 @@ internal enum CellKind
 /// <param name="Json">The value in a JSON file.</param>
 internal readonly record struct Cell(int Field, CellKind Kind, string? Text, JsonElement Json = default)
 {
-    public bool IsNull => Kind == CellKind.Json ? Json.ValueKind == JsonValueKind.Null : Text is null;
+    /// <summary>The number in a cell of a workbook whose text is a code, such as 02134-1234; null for other cells.</summary>
+    public string? Number { get; init; }
+
+    /// <summary>The exact text of <see cref="Json"/> that <see cref="JsonTexts"/> gives; null if there is none.</summary>
+    public string? JsonText { get; init; }
+
+    public bool IsNull => Kind == CellKind.Json ? Json.ValueKind == JsonValueKind.Null && JsonText is null : Text is null;
 
     public bool HasText => !string.IsNullOrWhiteSpace(Text);
 }

@@ -2,12 +2,13 @@ using System.Globalization;
 using System.IO.Compression;
 using System.Text;
 using ExcelDataReader;
+using OrleansGeo.Files.Records;
 
 namespace OrleansGeo.Files.Text;
 
 /// <summary>
 /// One sheet of a workbook as text: a line for each row, tabs between the cells, and backslash escapes. So its title, header and totals are
-/// found like those of any other file.
+/// found like those of any other file. A number that is shown as a code follows the code, after an escape that no text has.
 /// </summary>
 internal sealed class Sheet(Stream content, int position, int firstColumn, int lastColumn, CancellationToken cancellation)
 {
@@ -18,6 +19,8 @@ internal sealed class Sheet(Stream content, int position, int firstColumn, int l
     // Workbooks unpack to about ten times their size. A small upload must not take much memory.
     private const long UnpackedFactorMax = 100;
     private const long UnpackedBytesFree = 16L << 20;
+
+    private const string NumberMark = @"\=";
 
     private static readonly (string, string)[] s_escapes = [(@"\", @"\\"), ("\t", @"\t"), ("\n", @"\n"), ("\r", @"\r")];
 
@@ -58,6 +61,13 @@ internal sealed class Sheet(Stream content, int position, int firstColumn, int l
     /// <summary>Returns a reader at the first row.</summary>
     public TextReader Read() => new LineReader(ReadLines().GetEnumerator());
 
+    /// <summary>Divides the text of a cell with a code, before its escapes are decoded, into the code and its number.</summary>
+    public static Cell SplitCode(Cell cell) =>
+        cell.Text?.LastIndexOf(NumberMark, StringComparison.Ordinal) is >= 0 and { } at
+        && !BackslashEscapes.EndsOpen(cell.Text.AsSpan(0, at))
+            ? cell with { Text = cell.Text[..at], Number = cell.Text[(at + NumberMark.Length)..] }
+            : cell;
+
     private IEnumerable<string> ReadLines()
     {
         using var workbook = OpenWorkbook(content);
@@ -66,21 +76,21 @@ internal sealed class Sheet(Stream content, int position, int firstColumn, int l
             workbook.NextResult();
         }
 
-        var line = new StringBuilder();
+        var (line, formats) = (new StringBuilder(), new Dictionary<int, CodeFormat>());
         while (workbook.Read())
         {
             cancellation.ThrowIfCancellationRequested();
             line.Clear();
-            for (var column = firstColumn; column <= lastColumn && line.Length <= Records.CsvRecords.CharsMax * 2; column++)
+            for (var column = firstColumn; column <= lastColumn && line.Length <= CsvRecords.CharsMax * 2; column++)
             {
-                var start = line.Length;
-                line.Append(TextOf(workbook, column));
+                var (start, text, code) = (line.Length, TextOf(workbook, column), CodeOf(workbook, column, formats));
+                line.Append(code ?? text);
                 foreach (var (plain, escaped) in s_escapes)
                 {
                     line.Replace(plain, escaped, start, line.Length - start);
                 }
 
-                line.Append(column < lastColumn ? '\t' : '\n');
+                line.Append(code is null ? "" : NumberMark + text).Append(column < lastColumn ? '\t' : '\n');
             }
 
             yield return line.ToString();
@@ -152,13 +162,27 @@ internal sealed class Sheet(Stream content, int position, int firstColumn, int l
         return last < 0 ? null : (first, last);
     }
 
+    private static string? CodeOf(IExcelDataReader row, int column, Dictionary<int, CodeFormat> formats)
+    {
+        if (row.GetValue(column) is not (double or int))
+        {
+            return null;
+        }
+
+        var index = row.GetNumberFormatIndex(column);
+        if (!formats.TryGetValue(index, out var format))
+        {
+            formats[index] = format = new(row.GetNumberFormatString(column) ?? "");
+        }
+
+        return format.Show(Convert.ToDouble(row.GetValue(column), CultureInfo.InvariantCulture));
+    }
+
     private static string? TextOf(IExcelDataReader row, int column) => row.GetValue(column) switch
     {
         null => null,
         bool truth => truth ? "TRUE" : "FALSE",
-        double number when double.IsInteger(number) && Math.Abs(number) < 1e18 => ((long)number).ToString(
-            row.GetNumberFormatString(column) is ['0', '0', ..] zeros && !zeros.AsSpan().ContainsAnyExcept('0') ? zeros : null,
-            CultureInfo.InvariantCulture),
+        double number when double.IsInteger(number) && Math.Abs(number) < 1e18 => ((long)number).ToString(CultureInfo.InvariantCulture),
         DateTime { Year: < 1900 } time => time.ToString("HH:mm:ss.FFF", CultureInfo.InvariantCulture),
         DateTime time => time.ToString(time.TimeOfDay == default ? "yyyy-MM-dd" : "yyyy-MM-dd HH:mm:ss.FFF", CultureInfo.InvariantCulture),
         TimeSpan span => string.Create(

@@ -51,6 +51,15 @@ internal static class NumberText
         return new(Read(sign, number, exponent, '.', ','), Read(sign, number, exponent, ',', '.'));
     }
 
+    /// <summary>Returns NaN, Infinity or -Infinity for the words that PostgreSQL reads as these; null for other texts.</summary>
+    public static string? ReadNonFinite(string text) => text.ToUpperInvariant() switch
+    {
+        "NAN" => "NaN",
+        "INF" or "+INF" or "INFINITY" or "+INFINITY" => "Infinity",
+        "-INF" or "-INFINITY" => "-Infinity",
+        _ => null,
+    };
+
     private static char ToAscii(char c) => c switch
     {
         '\u2212' => '-',

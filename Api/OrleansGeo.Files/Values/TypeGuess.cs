@@ -9,7 +9,8 @@ namespace OrleansGeo.Files.Values;
 /// Finds the type for a column of a new table from all its values. A type is chosen only if it loses nothing: 007, +49, NA and numbers with
 /// too many digits make the column a string. JSON files have types of their own, so their strings stay strings.
 /// </summary>
-internal sealed partial class TypeGuess
+/// <param name="shortYears">The way to read years with two digits; null if they are texts.</param>
+internal sealed partial class TypeGuess(ShortYears? shortYears)
 {
     // In the order of preference.
     private static readonly DatumType[] s_types =
@@ -27,6 +28,9 @@ internal sealed partial class TypeGuess
     private long _lastTextLine;
     private long _firstTypedLine = long.MaxValue;
     private (long Line, string Text)? _firstText;
+    private bool _hasOtherThanShortDates;
+    private int _decimalsMin = int.MaxValue;
+    private int _decimalsWithZeroMax;
 
     /// <summary>The number of values that are not null.</summary>
     public long Count { get; private set; }
@@ -43,10 +47,17 @@ internal sealed partial class TypeGuess
     /// <summary>The first value that is a number only with a decimal comma, and could as well be a list; null if there is none.</summary>
     public (long Line, string Text)? FirstWithComma { get; private set; }
 
-    /// <summary>Returns the type. A key drops the zeros at the end of a decimal, so that 1.10 and 1.1 would be one row.</summary>
+    /// <summary>The first text if all texts are dates with a year of two digits; otherwise null.</summary>
+    public (long Line, string Text)? ShortDate => _hasOtherThanShortDates ? null : _firstText;
+
+    /// <summary>The first of the longest fractions that end with a zero, such as 1.10; null if none has two digits or more.</summary>
+    public (long Line, string Text)? FractionWithZero { get; private set; }
+
+    /// <summary>Returns the type. A key drops the zeros at the end of a decimal. But beside 1.9, 1.10 may be a version.</summary>
     public DatumType TypeFor(bool isKey)
     {
-        var possible = isKey && Has(_possible, DatumType.String) ? _possible & ~Bit(DatumType.Decimal) : _possible;
+        var needsZeros = isKey && Has(_possible, DatumType.String) && _decimalsMin < _decimalsWithZeroMax;
+        var possible = needsZeros ? _possible & ~Bit(DatumType.Decimal) : _possible;
         return _possible is -1 or 0 ? DatumType.String : Array.Find(s_types, type => Has(possible, type));
     }
 
@@ -56,11 +67,17 @@ internal sealed partial class TypeGuess
         CharsMax = Math.Max(CharsMax, cell.Text?.Length ?? 0);
         if (cell.Kind == CellKind.Json && !cell.IsNull)
         {
-            _possible &= TypesOf(cell.Json) | Bit(DatumType.Json);
+            _possible &= (cell.JsonText is null ? TypesOf(cell.Json) : 0) | Bit(DatumType.Json);
         }
-        else if (cell.Text is { Length: > 0 } text && _texts < _typed + TextsSure)
+        else if (TextOf(cell) is { Length: > 0 } text && _texts < _typed + TextsSure)
         {
             var types = TypesOf(text.Trim());
+            if (types == Bit(DatumType.Decimal))
+            {
+                ObserveFraction(line, text.Trim());
+            }
+
+            _hasOtherThanShortDates = _hasOtherThanShortDates || !TimeText.HasShortYear(text);
             _possible &= types | Bit(DatumType.String);
             (_typed, _texts) = types == 0 ? (_typed, _texts + 1) : (_typed + 1, _texts);
             (_lastTextLine, _firstTypedLine) = types == 0 ? (line, _firstTypedLine) : (_lastTextLine, Math.Min(_firstTypedLine, line));
@@ -69,6 +86,29 @@ internal sealed partial class TypeGuess
 
             // Digits such as 007 are a code, as the user knows.
             _firstText ??= types == 0 && text.AsSpan().ContainsAnyExceptInRange('0', '9') ? (line, text) : null;
+        }
+    }
+
+    // The format 00.0 shows a quantity, whose leading zero has no meaning.
+    private static string? TextOf(Cell cell)
+    {
+        var isQuantity = cell is { Number: { } number, Text: { } code } && code.Contains('.', StringComparison.Ordinal)
+            && double.TryParse(code, CultureInfo.InvariantCulture, out var shown)
+            && shown == double.Parse(number, CultureInfo.InvariantCulture);
+        return isQuantity ? cell.Number : cell.Text;
+    }
+
+    // A number such as 1,200 may be whole.
+    private void ObserveFraction(long line, string text)
+    {
+        if (NumberText.Read(text) is { IsAmbiguous: false } readings && readings.By(Reading.None)?.Split('.') is [_, var decimals]
+            && !decimals.AsSpan().ContainsAnyExceptInRange('0', '9'))
+        {
+            _decimalsMin = Math.Min(_decimalsMin, decimals.Length);
+            if (decimals is [_, .., '0'] && decimals.Length > _decimalsWithZeroMax)
+            {
+                (_decimalsWithZeroMax, FractionWithZero) = (decimals.Length, (line, text));
+            }
         }
     }
 
@@ -98,7 +138,7 @@ internal sealed partial class TypeGuess
             | Fits(DatumType.Decimal, text);
     }
 
-    private static int TypesOf(string text)
+    private int TypesOf(string text)
     {
         if (Quantity().IsMatch(text))
         {
@@ -113,7 +153,7 @@ internal sealed partial class TypeGuess
 
         return text.ToUpperInvariant() is "TRUE" or "FALSE" ? Bit(DatumType.Bool)
             : text.Length == 36 && !text.Any(char.IsAsciiLetterUpper) && Fits(DatumType.Uuid, text) != 0 ? Bit(DatumType.Uuid)
-            : TimeText.Read(text) switch
+            : TimeText.Read(text, shortYears) switch
             {
                 null => 0,
                 { Offset: not null } => Bit(DatumType.Timestamp),

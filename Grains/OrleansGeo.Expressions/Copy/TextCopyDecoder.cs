@@ -7,6 +7,7 @@ internal sealed class TextCopyDecoder(CopyLayout layout, ReadOnlyMemory<byte> da
     private readonly CopyLines _lines = new(layout.Options, data);
     private readonly bool _hasByteOrderMark = data.Span.StartsWith("\uFEFF"u8);
     private readonly List<string?> _fields = [];
+    private ExportCheck? _export;
 
     protected override long Line => Math.Max(1, _lines.Line);
 
@@ -19,6 +20,7 @@ internal sealed class TextCopyDecoder(CopyLayout layout, ReadOnlyMemory<byte> da
 
         if (!_lines.TryRead(_fields, row.Length))
         {
+            _export?.End();
             return false;
         }
 
@@ -34,6 +36,7 @@ internal sealed class TextCopyDecoder(CopyLayout layout, ReadOnlyMemory<byte> da
             Column = Columns[i];
             var text = _fields[i] is not { } given ? (Column.IsNeverNull ? _options.Null : null)
                 : Column.IsNullInQuotes && given == _options.Null ? null : given;
+            _export?.Observe(i, text ?? "");
             row[i] = text is null ? SqlValue.Null : Column.Type.Parse(text, context);
         }
 
@@ -48,6 +51,7 @@ internal sealed class TextCopyDecoder(CopyLayout layout, ReadOnlyMemory<byte> da
             throw Malformed("the data begins with a byte order mark; save it as UTF-8 without one");
         }
 
+        _export = _options.Header == CopyHeader.None ? null : new(Columns, _hasByteOrderMark);
         if (_options.Header == CopyHeader.None || !_lines.TryRead(_fields, Columns.Length) || _options.Header == CopyHeader.Present)
         {
             return;

@@ -17,6 +17,7 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
     // Otherwise every insert into a table that is regional by row would ask one region.
     private const int RegionalBlock = 256;
     private const int BlockMax = 10_000;
+    private const int ExactAdvancesMax = 3;
 
     public TableInfo Table => table;
 
@@ -70,9 +71,9 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
         .WithState(SqlStates.SequenceExhausted, table, Column);
 
     /// <summary>Takes values with one write, and returns the first. After an error, the values may be lost.</summary>
-    public async Task<(decimal First, GeoError? Error)> TakeAsync(RequestState scope, int count)
+    public async Task<(decimal First, GeoError? Error)> TakeAsync(RequestState scope, decimal count)
     {
-        var distance = (decimal)count * Sequence.Increment;
+        var distance = count * Sequence.Increment;
         var sum = RowPatch.Encode([new(ValueId, PatchAction.Add, Datum.FromDecimal(distance), Datum.FromDecimal(0))]);
         while (true)
         {
@@ -100,6 +101,46 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
         }
     }
 
+    /// <summary>
+    /// Skips all values up to a number, and returns whether there were any. The counter never moves back. It is replaced if it has not
+    /// changed, because two calls that both added the distance could exhaust it. Only a counter that keeps changing gets an addition.
+    /// </summary>
+    public async Task<(bool WasMoved, GeoError? Error)> AdvanceAsync(RequestState scope, long past)
+    {
+        for (var attempt = 0; ; attempt++)
+        {
+            var end = await core.AskAsync(scope, Key, new RangeOperation.Get([Key], null));
+            if (end.Outcome is not RangeOutcome.Found { Values: [var found] })
+            {
+                return (false, ErrorOf(end));
+            }
+
+            var next = found.Value is { } row ? Decode(row) : First;
+            var skipped = Math.Floor((past - next) / Sequence.Increment) + 1;
+            if (skipped <= 0)
+            {
+                return (false, null);
+            }
+
+            if (CheckBounds(past) is { } invalid)
+            {
+                return (false, invalid);
+            }
+
+            if (attempt == ExactAdvancesMax)
+            {
+                return (true, (await TakeAsync(scope, skipped)).Error);
+            }
+
+            var unchanged = Precondition.None with { IfAbsent = found.Value is null, IfMatch = found.Value is null ? [] : [found.Version] };
+            end = await WriteAsync(scope, WriteKind.Put, Encode(next + (skipped * Sequence.Increment)), unchanged);
+            if (end.Outcome is not RangeOutcome.Refused)
+            {
+                return (true, end.Outcome is RangeOutcome.Written ? null : ErrorOf(end));
+            }
+        }
+    }
+
     /// <summary>Sets the next value. With <paramref name="onlyIfUnused"/>, a counter that exists stays as it is.</summary>
     public async Task<GeoError?> SetAsync(RequestState scope, decimal next, bool onlyIfUnused = false) =>
         await WriteAsync(scope, onlyIfUnused ? WriteKind.Insert : WriteKind.Put, Encode(next)) is var end
@@ -117,10 +158,9 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
 
     private static GeoError ErrorOf(CallEnd end) => end.Error ?? CatalogReader.Unexpected(end.Outcome);
 
-    private Task<CallEnd> WriteAsync(RequestState scope, WriteKind kind, byte[] value)
+    private Task<CallEnd> WriteAsync(RequestState scope, WriteKind kind, byte[] value, Precondition? condition = null)
     {
-        var name = RowWrites.Unnamed(core);
-        return core.AskAsync(
-            scope, Key, new RangeOperation.Write([new(kind, Key, value, Precondition.None)], name.Id, name.BodyHash, name.RetainMs, false));
+        var (name, write) = (RowWrites.Unnamed(core), new KeyWrite(kind, Key, value, condition ?? Precondition.None));
+        return core.AskAsync(scope, Key, new RangeOperation.Write([write], name.Id, name.BodyHash, name.RetainMs, false));
     }
 }

@@ -14,7 +14,7 @@ internal sealed class GroupedWrites(GatewayServices core, RegionalByRowRequests 
     private const int HalvedRowsMin = 16;
 
     /// <summary>
-    /// Executes the groups at once, in half of the time that is left, so that one row that is blocked does not fail the others. Returns the
+    /// Executes the groups in half of the time that is left, so that one row that is blocked does not fail the others. Returns the
     /// positions of the writes that were executed, each with its result, and of those that may have been, without one.
     /// </summary>
     public async Task<IEnumerable<(int Position, TransactionWritten? Written)>> WriteAsync(
@@ -26,8 +26,21 @@ internal sealed class GroupedWrites(GatewayServices core, RegionalByRowRequests 
         return written;
     }
 
-    private async Task<IEnumerable<(int, TransactionWritten?)>> WriteAllAsync(RequestState scope, IReadOnlyList<RowGroup> groups) =>
-        (await scope.InParallelAsync(groups, WriteOneAsync)).SelectMany(static written => written);
+    private async Task<IEnumerable<(int, TransactionWritten?)>> WriteAllAsync(RequestState scope, IReadOnlyList<RowGroup> groups)
+    {
+        if (groups is not [{ KeepsOrder: true }, ..])
+        {
+            return (await scope.InParallelAsync(groups, WriteOneAsync)).SelectMany(static written => written);
+        }
+
+        var all = new List<(int, TransactionWritten?)>();
+        foreach (var group in groups.TakeWhile(_ => !scope.IsOver))
+        {
+            all.AddRange(await WriteOneAsync(scope, group));
+        }
+
+        return all;
+    }
 
     private async Task<IEnumerable<(int, TransactionWritten?)>> WriteOneAsync(RequestState scope, RowGroup group)
     {

@@ -17,11 +17,17 @@ internal sealed record GroupedRow(
     public Key Id { get; } = new([.. Name.Id]);
 }
 
-/// <summary>Writes of an import that one transaction can execute, in the order of their anchors. Pure.</summary>
+/// <summary>
+/// Writes of an import that one transaction can execute. They are in the order of their anchors, or of the batch if they
+/// <see cref="KeepsOrder">may need earlier ones</see>. Pure.
+/// </summary>
 internal sealed record RowGroup(TableInfo Table, GroupedRow[] Rows)
 {
     private const int RowsMax = 200;
     private const int BytesMax = 128 << 10;
+
+    /// <summary>True in a table that refers to itself, where a row may need a row of an earlier group as its parent.</summary>
+    public bool KeepsOrder => RefersToItself(Table);
 
     /// <summary>
     /// Forms groups of the writes at some positions of a batch. It leaves out writes that are not plain or not valid, that share their row
@@ -36,8 +42,8 @@ internal sealed record RowGroup(TableInfo Table, GroupedRow[] Rows)
     {
         var rows = positions.Select(position => Map(table, batch, position, idempotencyKey, region)).OfType<GroupedRow>()
             .GroupBy(static row => row.Mapped.Key).Where(static same => same.Count() == 1).Select(static same => same.First())
-            .Where(row => SortedBatch.IsPlain(row.Write) && EarlierRequest.Of(table, row.Write, row.Name.Id, region).Count == 0)
-            .OrderBy(static row => row.Anchor);
+            .Where(row => SortedBatch.IsPlain(row.Write) && EarlierRequest.Of(table, row.Write, row.Name.Id, region).Count == 0);
+        rows = RefersToItself(table) ? rows.OrderBy(PartitionOf) : rows.OrderBy(static row => row.Anchor);
         var (groups, group, bytes) = (new List<RowGroup>(), new List<GroupedRow>(), 0);
         foreach (var row in rows)
         {
@@ -62,6 +68,8 @@ internal sealed record RowGroup(TableInfo Table, GroupedRow[] Rows)
             new([], [], [.. Rows.Select(static row => row.Mapped)], [.. Rows.Select(static row => row.Key)]),
             ImmutableDictionary<string, TableInfo>.Empty.Add(Table.Spec.Name, Table), [.. Rows.Select(static row => row.Regional)]),
         Rows.ToDictionary(static row => row.Anchor, static row => row.Name));
+
+    private static bool RefersToItself(TableInfo table) => table.Spec.ForeignKeys.Any(key => key.Link!.Parent == table.Id);
 
     private static long PartitionOf(GroupedRow row) => TableKeys.TableOf(row.Anchor.Span);
 

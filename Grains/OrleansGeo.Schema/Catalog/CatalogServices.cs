@@ -62,6 +62,7 @@ internal sealed class CatalogServices
             Changes.ChangeTableAsync(scope, request.Table, request.Change));
         handlers.Add("alter-table", (RequestState scope, AlterTable request) =>
             Alterations.AlterAsync(scope, request.Table, request.Alteration));
+        handlers.Add<AdvanceSequence, AdvancedSequence>("advance-sequence", new SequenceAdvance(_core, Reader).RunAsync);
         handlers.Add("set-expiry", (RequestState scope, SetExpiry request) =>
             expiry.SetAsync(scope, request.Table, request.Expiry));
         handlers.Add("drop-table", (RequestState scope, DropTable request) =>

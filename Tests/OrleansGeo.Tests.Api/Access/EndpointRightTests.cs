@@ -63,7 +63,8 @@ public sealed class EndpointRightTests : IDisposable
             // Deleting by filter begins an operation, which only administrators may do.
             var isRows = path.Contains("/rows", StringComparison.Ordinal) && !path.EndsWith("/rows:delete", StringComparison.Ordinal);
             var isTransaction = path.Contains("/transactions", StringComparison.Ordinal);
-            var isWrite = isRows || (isTransaction && path.EndsWith("/write", StringComparison.Ordinal));
+            var isWrite = isRows || path.EndsWith("/sequence:advance", StringComparison.Ordinal)
+                || (isTransaction && path.EndsWith("/write", StringComparison.Ordinal));
             var isQuery = path is "/v1/explain" or "/v1/databases/{db}/sql";
             var least = method == "GET" ? Right.Observe : isWrite ? Right.Write : isTransaction || isQuery ? Right.Read : Right.Admin;
             var most = method == "GET" ? Right.Read : least;

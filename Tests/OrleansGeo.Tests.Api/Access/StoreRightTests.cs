@@ -100,6 +100,7 @@ public sealed class StoreRightTests : IDisposable
         Of(new WriteRow(s_table, s_write), "putRow"),
         Of(new WriteRows(s_table, [s_write]), "writeRows"),
         Of(new ImportRows(s_table, [s_write]), "importRows"),
+        Of(new AdvanceSequence(s_table, "id", 1), "advanceSequence"),
         Of(new Transact(Database, s_reading), "transact"),
         Of(new BeginTransaction(Database, new()), "beginTransaction"),
         Of(new StepTransaction(Database, "t", new TransactionStep.Read([])), "readInTransaction"),

@@ -63,7 +63,7 @@ public sealed class ImportOrderTests
             return Task.FromResult($$"""{"results":[{{string.Join(',', Enumerable.Repeat(result, 20))}}]}""");
         });
         using var geo = new Geo(node.Url);
-        var file = geo.File("t.csv", "id,n\n" + string.Concat(Enumerable.Range(0, 4_500).Select(static i => $"{i},1\n")));
+        var file = geo.File("t.csv", "id,n\n" + string.Concat(Enumerable.Range(0, 4_500).Select(static i => $"{i},0\n")));
         await geo.FailAsync(ExitCodes.Failed, "import", table, file);
         Assert.Equal(batches, sent);
     }

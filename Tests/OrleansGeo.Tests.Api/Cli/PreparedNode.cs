@@ -14,7 +14,7 @@ internal sealed class PreparedNode : IAsyncDisposable
 
     private const string Tree = """
         {"id":"2","name":"tree","columns":[{"name":"id","type":"string"},{"name":"n","type":"string"}],"primaryKey":["id"],
-         "foreignKeys":[{"name":"up","columns":["n"],"referencedTable":"tree"}]}
+         "foreignKeys":[{"name":"up","columns":["n"],"referencedTable":"tree","referencedColumns":["id"]}]}
         """;
 
     private readonly WebApplication _app;

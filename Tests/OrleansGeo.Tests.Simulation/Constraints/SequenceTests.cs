@@ -157,6 +157,29 @@ public sealed class SequenceTests
 
     [Fact]
     [Long]
+    [ShowsPlantedBug(Schema.SequenceAdvance.BugKeepsCaches, "Expected: 257")]
+    public void No_node_hands_out_a_cached_number_that_an_import_has_passed()
+    {
+        var table = _story.Create(s_spec with { Locality = new TableLocality.RegionalByRow("region") });
+        Assert.Equal(1, Insert(table, 7));
+        Assert.False(Ok(_story.Host.Ask(1, store => store.AdvanceSequenceAsync(table, "id", 100, SqlHost.Patient, default))).WasMoved);
+        Assert.Equal(257, Insert(table, 7));
+    }
+
+    [Fact]
+    [Long]
+    public void Imports_that_advance_a_sequence_at_once_do_not_add_their_distances()
+    {
+        var table = _story.Create(s_spec);
+        Assert.Equal(1, Insert(table, 1));
+        Ok(_story.Host.Ask(7, async store => (await Task.WhenAll(
+            store.AdvanceSequenceAsync(table, "id", 30_000, SqlHost.Patient, default),
+            store.AdvanceSequenceAsync(table, "id", 20_000, SqlHost.Patient, default)))[0]));
+        Assert.Equal(30_001, Insert(table, 1));
+    }
+
+    [Fact]
+    [Long]
     [ShowsPlantedBug(Schema.ColumnChanges.BugKeepsCounter, "Expected: 1000")]
     public void A_restart_drops_all_caches_happens_once_and_is_restored()
     {
