@@ -19,7 +19,8 @@ internal sealed class LimitOperator(Operator input, Calculation numbers) : Opera
             yield break;
         }
 
-        await foreach (var batch in input.RunAsync(frame, (int)Int128.Min((Int128)skipped + left, AllRows)))
+        var wanted = (Int128)skipped + (values[1].IsNull ? goal : left);
+        await foreach (var batch in input.RunAsync(frame, (int)Int128.Min(wanted, AllRows)))
         {
             var start = (int)Math.Min(skipped, batch.Count);
             var count = (int)Math.Min(left, batch.Count - start);

@@ -69,10 +69,20 @@ internal static class Locking
             foreach (var table in clause.Tables)
             {
                 scope.Budget.SpendOnSearch(scope.Relations.Length, table.Offset);
-                if (!scope.Relations.Any(relation => relation.Name == table.Text))
-                    throw new SqlException(SqlStates.UndefinedTable, $"relation \"{table.Text}\" is not in FROM", table.Offset);
+                var relation = scope.Relations.FirstOrDefault(relation => relation.Name == table.Text)
+                    ?? throw new SqlException(SqlStates.UndefinedTable, $"relation \"{table.Text}\" is not in FROM", table.Offset);
+                if (!relation.IsStored && !HasSubquery((query as SelectSyntax)?.From, table.Text))
+                    throw SqlException.Unsupported($"{clause.Name} OF a WITH query, a join, a function or a system table", table.Offset);
             }
         }
+    }
+
+    private static bool HasSubquery(FromSyntax? from, string name)
+    {
+        PlanTraversal.CheckStack();
+        return from is JoinSyntax { Alias: null } join
+            ? HasSubquery(join.Left, name) || HasSubquery(join.Right, name)
+            : from is DerivedTableSyntax && from.Alias?.Name.Text == name;
     }
 
     private static IEnumerable<LockSyntax> Of(string? name, ImmutableArray<LockSyntax> clauses) =>

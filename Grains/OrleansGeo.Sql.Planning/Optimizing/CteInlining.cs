@@ -19,7 +19,7 @@ internal static class CteInlining
                 case WithNode { Writes: false } with when !readers.ContainsKey(with.Id):
                     return Inline(with.Body);
                 case WithNode { Materialized: false } with when readers[with.Id] == 1 && !with.Definition.IsVolatile():
-                    inlined[with.Id] = Inline(with.Definition);
+                    inlined[with.Id] = Fence(Inline(with.Definition));
                     return Inline(with.Body);
                 case CteScanNode scan when inlined.TryGetValue(scan.Id, out var definition):
                     return new ProjectNode(
@@ -29,4 +29,8 @@ internal static class CteInlining
             }
         }
     }
+
+    // A query with FOR UPDATE also locks the rows that its reader leaves out. No condition moves through a limit.
+    private static PlanNode Fence(PlanNode definition) =>
+        definition.Descendants().Any(node => node is LockNode) ? new LimitNode(definition, null, null) : definition;
 }
