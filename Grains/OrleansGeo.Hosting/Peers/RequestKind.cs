@@ -26,7 +26,7 @@ internal static class RequestKinds
         RangeOperation.TransactionalGet or RangeOperation.TransactionalScan or RangeOperation.WriteIntents or RangeOperation.Refresh
             or RangeOperation.FindIntents or RangeOperation.UpdateTransactionRecord or RangeOperation.Finish
             or RangeOperation.CommitSpans or RangeOperation.ResolveIntents or RangeOperation.CountIntents
-            or RangeOperation.RefuseRequest or RangeOperation.LockRows => RequestKind.Transact,
+            or RangeOperation.RefuseRequest or RangeOperation.LockRows or RangeOperation.CheckLocks => RequestKind.Transact,
         RangeOperation.Split => RequestKind.Split,
         RangeOperation.Freeze => RequestKind.Merge,
         RangeOperation.TransferLeader => RequestKind.TransferLease,

@@ -74,6 +74,7 @@ internal sealed class OpenEntries(OpenReads reads)
         {
             transaction.Writes = transaction.Writes.With(
                 entry, new(left.Table, left.Row, left.Value, transaction.Writes.NextOrder) { IsEntry = true });
+            transaction.Statement?.NoteWritten(entry);
         }
 
         return null;

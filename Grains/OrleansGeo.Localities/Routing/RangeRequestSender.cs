@@ -327,6 +327,7 @@ internal sealed class RangeRequestSender
         RangeOperation.WriteIntents intents => intents.Writes.Length > 1,
         RangeOperation.TransactionalGet get => get.Keys.Length > 1,
         RangeOperation.LockRows rows => rows.Keys.Length > 1,
+        RangeOperation.CheckLocks check => check.Keys.Length > 1,
         RangeOperation.Refresh refresh => refresh.Keys.Length > 1 || !refresh.Spans.IsEmpty,
         RangeOperation.LatestTimestamp or RangeOperation.Fence => true,
         RangeOperation.EstimateRows or RangeOperation.CountIntents => true,

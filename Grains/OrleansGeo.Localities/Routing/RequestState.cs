@@ -201,11 +201,14 @@ internal sealed class RequestState
     public void EndTurns() => _whole._turns?.ForEach(static turn => turn.End(isDone: true));
 
     /// <summary>Returns a write with the owner of the request's row locks, if it has any. Other operations stay as they are.</summary>
-    public RangeOperation WithLocks(RangeOperation operation) =>
-        (PassesLocks ? RangeOperation.Holding.AnyOwner : Holder?.Owner?.Id) is { } owner
-        && operation.Unwrapped is RangeOperation.Write or RangeOperation.WriteIntents
-            ? new RangeOperation.Holding(owner, operation)
-            : operation;
+    public RangeOperation WithLocks(RangeOperation operation) => operation.Unwrapped switch
+    {
+        RangeOperation.Write or RangeOperation.WriteIntents when PassesLocks =>
+            new RangeOperation.Holding(RangeOperation.Holding.AnyOwner, operation),
+        RangeOperation.Write write when Holder is { } holder => holder.Wrap(operation, write.Checks),
+        RangeOperation.WriteIntents intents when Holder is { } holder => holder.Wrap(operation, intents.Checks),
+        _ => operation,
+    };
 
     /// <summary>Records the time at which this part ended, for <see cref="Join"/>.</summary>
     public void Finish() => _finished = _host.Time.GetTimestamp();

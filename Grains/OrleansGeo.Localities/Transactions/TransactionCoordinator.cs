@@ -25,6 +25,10 @@ namespace OrleansGeo.Localities;
 /// staged for the later timestamp. This takes one round instead of two.
 /// </para>
 /// <para>
+/// <b>Row locks.</b> A range checks the lock of a row when it writes it. Other locks are checked after all intents are written, and the
+/// record is then committed explicitly. So a transaction that takes such a lock after its check meets the intents, and waits for them.
+/// </para>
+/// <para>
 /// <b>The outcome of an attempt.</b> An attempt is certainly not committed if a range answered a request to write intents with anything
 /// else, and no earlier copy of that request can still be in flight: then an intent is permanently missing. In every other case the record
 /// decides. If the record cannot be reached, the outcome is unknown and is reported as unknown.
@@ -46,6 +50,9 @@ internal sealed class TransactionCoordinator(
     /// <summary>Test builds only: a transaction commits after a row that it has read has expired.</summary>
     public const string BugCommitsExpired = "expiry.commits-expired";
 
+    /// <summary>Test builds only: the locks of rows that are not written are checked before the intents are written.</summary>
+    public const string BugChecksLocksEarly = "locks.checks-before-intents";
+
     private const int ConflictsMax = 2;
 
     private readonly TransactionRecovery _recovery = resolver.Recovery;
@@ -58,6 +65,9 @@ internal sealed class TransactionCoordinator(
     // Identifies the request in transactions over several ranges.
     private RequestName Request => isNamed || _wasTriedInOneRange ? name : RequestName.None;
 
+    // A staged record would commit the transaction before its locks are checked.
+    private bool MayStage => body.LockedKeys.IsEmpty;
+
     private HlcTimestamp ExpiresAt => PlantedBug.Is(BugCommitsExpired) ? HlcTimestamp.Max : body.ExpiresAt;
 
     public async Task<GeoResult<TransactionResult>> RunAsync()
@@ -67,6 +77,11 @@ internal sealed class TransactionCoordinator(
         {
             var isLarge = LargePlan.Of(body.Plan, core.Host.TransactionPartBytes) is not null;
             _intents = await core.RunAsync(isLarge, () => body.Plan.WithAnchor(anchor));
+        }
+
+        if (PlantedBug.Is(BugChecksLocksEarly) && !MayStage && !(await scope.Holder!.CheckAsync(scope, body.LockedKeys)).Holds)
+        {
+            return Refused(OpenBody.Changed);
         }
 
         for (var round = 0; !scope.IsOver; round++)
@@ -112,9 +127,14 @@ internal sealed class TransactionCoordinator(
 
         Key[] all = [.. body.Plan.Keys, .. body.ReadOnlyKeys];
         var (parts, error) = await KeysByRange.ByRangeAsync(core, scope, all, Enumerable.Range(0, all.Length));
-        return parts is null ? Fail(error!)
-            : parts.Count == 1 && scope.Conflicts == 0 ? await WriteInOneRangeAsync()
-            : await WriteOverRangesAsync();
+        if (parts is null)
+        {
+            return Fail(error!);
+        }
+
+        // The next holder of a lock might read a global range at a replica that has not yet received the write.
+        var isOneWrite = parts is [var only] && scope.Conflicts == 0 && (body.LockedKeys.IsEmpty || !only.Range.IsGlobal);
+        return isOneWrite ? await WriteInOneRangeAsync() : await WriteOverRangesAsync();
     }
 
     private async Task<GeoResult<TransactionResult>?> WriteInOneRangeAsync()
@@ -181,7 +201,7 @@ internal sealed class TransactionCoordinator(
     private async Task<GeoResult<TransactionResult>?> LockAllAsync(WritePlan plan, HlcTimestamp at)
     {
         var attempt = Begin(plan);
-        return await attempt.WriteIntentsAsync(at, mayMove: ExpiresAt == HlcTimestamp.Max, stages: body.Parents is null)
+        return await attempt.WriteIntentsAsync(at, mayMove: ExpiresAt == HlcTimestamp.Max, stages: body.Parents is null && MayStage)
             ? await CommitAsync(attempt, null, [])
             : await EndFailedAttemptAsync(attempt);
     }
@@ -216,12 +236,12 @@ internal sealed class TransactionCoordinator(
         var hasParents = await ConfirmParentsAsync(read.At) is { Holds: true, Error: null };
         var at = hasParents ? read.At : HlcTimestamp.Later(read.At, body.Parents!.SeenFrom);
         var (hopsAfterReads, attempt) = (scope.Hops, Begin(_intents));
-        if (!await attempt.WriteIntentsAsync(at, mayMove: false, stages: !body.IsStrict && hasParents))
+        if (!await attempt.WriteIntentsAsync(at, mayMove: false, stages: !body.IsStrict && hasParents && MayStage))
         {
             return await EndFailedAttemptAsync(attempt);
         }
 
-        var areBothFar = hopsAfterReads > hopsBefore && scope.Hops > hopsAfterReads && body.Parents is null;
+        var areBothFar = hopsAfterReads > hopsBefore && scope.Hops > hopsAfterReads && body.Parents is null && MayStage;
         return areBothFar && body.Spans.IsEmpty && !attempt.IsStaged && CanLockReads && attempt.Latest < ExpiresAt
             && attempt.Spans is null && TransactionAttempt.ListsKeys(core, body.Plan.Keys.Length + body.ReadOnlyKeys.Length)
             ? await LockReadsAsync(attempt, read.Found)
@@ -289,6 +309,13 @@ internal sealed class TransactionCoordinator(
                 resolver.Abandon(attempt);
                 var isParentGone = isRefreshed && refresh is { MayHoldLater: false, Error: null } && commitAt >= body.Parents!.SeenFrom;
                 return isParentGone ? await RefuseAsync(OpenBody.Changed) : EndOrRetry(refresh.Error);
+            }
+
+            if (!MayStage && !PlantedBug.Is(BugChecksLocksEarly)
+                && await scope.Holder!.CheckAsync(scope, body.LockedKeys) is not { Holds: true, Error: null } and var locks)
+            {
+                resolver.Abandon(attempt);
+                return locks.Error is null ? await RefuseAsync(body.Plan.FailedCheckOf(locks.Changed)) : EndOrRetry(locks.Error);
             }
 
             var end = await core.AskAsync(scope, attempt.Tag.Anchor, attempt.CommitAt(commitAt));

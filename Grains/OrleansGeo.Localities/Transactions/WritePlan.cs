@@ -111,6 +111,10 @@ internal sealed class WritePlan
         return null;
     }
 
+    /// <summary>Returns the refusal for the check of a key, or for an unknown one.</summary>
+    public RangeOutcome.Refused FailedCheckOf(Key? key) =>
+        new(key is { } known ? _firstCheckOf.GetValueOrDefault(known, -1) : -1, RefusalReason.Check, HlcTimestamp.Zero);
+
     /// <summary>Converts the refusal of a range: its position becomes that among all checks or all writes.</summary>
     public RangeOutcome.Refused Whole(RangeOutcome.Refused refused, KeyPart part) => refused with
     {
@@ -145,6 +149,9 @@ internal interface ITransactionBody
 
     /// <summary>Spans in which every row must be unchanged since it read them.</summary>
     ImmutableArray<KeySpan> Spans { get; }
+
+    /// <summary>Those of <see cref="ReadOnlyKeys"/> whose row locks <see cref="RequestState.Holder"/> must not have lost.</summary>
+    ImmutableArray<Key> LockedKeys => [];
 
     /// <summary>The keys that must have a value at the commit; null for none.</summary>
     RequiredParents? Parents => null;

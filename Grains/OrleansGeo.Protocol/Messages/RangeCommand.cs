@@ -144,6 +144,11 @@ internal static class RangeCommand
 
     public static byte[] Fence(int schemaVersion) => Encode(CommandKind.Fence, writer => writer.WriteInt32(schemaVersion));
 
+    /// <summary>A fence that rejects nothing. It tells the followers that the leader has dropped row locks.</summary>
+    public static byte[] LocksDropped() => Fence(0);
+
+    public static bool IsLocksDropped(ReadOnlySpan<byte> payload) => KindOf(payload) == CommandKind.Fence && ReadFence(payload) == 0;
+
     public static int ReadFence(ReadOnlySpan<byte> payload) => Decode(payload, "a fence command", static (ref r) => r.ReadInt32());
 
     public static byte[] SetWitnessLogTruncated(bool isTruncated) =>

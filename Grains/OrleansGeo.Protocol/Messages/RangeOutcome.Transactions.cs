@@ -59,6 +59,10 @@ internal abstract partial record RangeOutcome
         /// </summary>
         [NotEncoded]
         public HlcTimestamp Clock { get; init; } = HlcTimestamp.Max;
+
+        /// <summary>In the answer to <see cref="RangeOperation.LockRows"/>, the grant of the locks.</summary>
+        [Since(3)]
+        internal LockGrant? Grant { get; init; }
     }
 
     /// <summary>Another attempt is executing the same request.</summary>

@@ -8,7 +8,33 @@ internal sealed record LockOwner(TransactionId Id, NodeId Node);
 
 /// <summary>A key and the transaction that has locked it.</summary>
 [Encoded]
-internal sealed record RowLock(Key Key, LockOwner Owner);
+internal sealed record RowLock(Key Key, LockOwner Owner)
+{
+    /// <summary>The latest <see cref="RangeOperation.LockRows.Serial"/> with which the owner has asked for the key.</summary>
+    [Since(3)]
+    internal long Serial { get; init; }
+
+    /// <summary>In <see cref="RangeOperation.AdoptLocks"/>, the grant since which the owner has had the lock; null if unknown.</summary>
+    [Since(3)]
+    internal LockGrant? Grant { get; init; }
+}
+
+/// <summary>The moment at which a leaseholder has granted locks. With it, a leaseholder can tell whether another took them since.</summary>
+/// <param name="Range">The range.</param>
+/// <param name="Index">The last entry that the leaseholder had applied.</param>
+/// <param name="Number">Counts the grants of the leaseholder's node.</param>
+[Encoded]
+internal sealed record LockGrant(RangeId Range, LogIndex Index, long Number)
+{
+    public bool IsAtOrBefore(LockGrant other) =>
+        Range == other.Range && (Index < other.Index || (Index == other.Index && Number <= other.Number));
+}
+
+/// <summary>A lock on which a write relies.</summary>
+/// <param name="Position">The position of its key among the checks of the write.</param>
+/// <param name="Grant">The grant of the lock.</param>
+[Encoded]
+internal readonly record struct HeldLock(int Position, LockGrant Grant);
 
 /// <summary>A transaction with row locks, as its own node knows it.</summary>
 /// <param name="Id">The transaction.</param>
@@ -18,7 +44,7 @@ internal sealed record RowLock(Key Key, LockOwner Owner);
 [Encoded]
 internal sealed record LockOwnerState(TransactionId Id, HlcTimestamp Began, bool IsRepeatable, RowLock? WaitsFor);
 
-// The operations of row locks, all from ClusterVersion.TaggedFields. See docs/adr/0042.
+// The operations of row locks, from ClusterVersion.TaggedFields. See docs/adr/0042.
 internal abstract partial record RangeOperation
 {
     /// <summary>
@@ -33,11 +59,21 @@ internal abstract partial record RangeOperation
     /// a <see cref="RangeOutcome.ConditionChecked"/>.
     /// </param>
     [Encoded(160)]
-    public sealed record LockRows(LockOwner Owner, ImmutableArray<Key> Keys, int WaitMs, HlcTimestamp? ReadAt) : RangeOperation;
+    public sealed record LockRows(LockOwner Owner, ImmutableArray<Key> Keys, int WaitMs, HlcTimestamp? ReadAt) : RangeOperation
+    {
+        /// <summary>Counts the requests of the owner.</summary>
+        [Since(3)]
+        internal long Serial { get; init; }
+    }
 
     /// <summary>Releases some locks of a transaction on the receiving node, or all of them if no key is given.</summary>
     [Encoded(161)]
-    public sealed record UnlockRows(TransactionId Owner, ImmutableArray<Key> Keys) : RangeOperation;
+    public sealed record UnlockRows(TransactionId Owner, ImmutableArray<Key> Keys) : RangeOperation
+    {
+        /// <summary>Given keys stay locked if the owner has asked for them again, with a higher <see cref="LockRows.Serial"/>.</summary>
+        [Since(3)]
+        internal long Serial { get; init; }
+    }
 
     /// <summary>A write of a transaction with row locks. Only the locks of other transactions stop it.</summary>
     [Encoded(162)]
@@ -45,6 +81,10 @@ internal abstract partial record RangeOperation
     {
         /// <summary>The owner of a write that no lock stops.</summary>
         public static TransactionId AnyOwner { get; } = new(0, 1);
+
+        /// <summary>The check of such a key fails if another transaction may have taken its lock since the grant.</summary>
+        [Since(3)]
+        internal ImmutableArray<HeldLock> Locks { get; init; } = [];
     }
 
     /// <summary>Asks the gateway of the receiving node which of some transactions still need their locks, or the lock on one key.</summary>
@@ -53,5 +93,17 @@ internal abstract partial record RangeOperation
 
     /// <summary>Gives the receiving node the locks of a range whose lease it is about to get.</summary>
     [Encoded(164)]
-    public sealed record AdoptLocks(ImmutableArray<RowLock> Locks) : RangeOperation;
+    public sealed record AdoptLocks(ImmutableArray<RowLock> Locks) : RangeOperation
+    {
+        /// <summary>The moment until which the sender knows that no other transaction has taken them.</summary>
+        [Since(3)]
+        internal LockGrant? Until { get; init; }
+    }
+
+    /// <summary>
+    /// Checks that no other transaction has taken the locks of some keys since their grants. Answered with
+    /// <see cref="RangeOutcome.ConditionChecked"/>. From <see cref="ClusterVersion.Third"/>.
+    /// </summary>
+    [Encoded(165)]
+    public sealed record CheckLocks(TransactionId Owner, ImmutableArray<Key> Keys, ImmutableArray<LockGrant> Grants) : RangeOperation;
 }

@@ -91,6 +91,7 @@ internal static class NodeTraces
         RangeOperation.LatestTimestamp or RangeOperation.LatestTimestamps => "latest-timestamp",
         RangeOperation.AskGateway => "ask-gateway",
         RangeOperation.LockRows => "lock-rows",
+        RangeOperation.CheckLocks => "check-locks",
         RangeOperation.UnlockRows => "unlock-rows",
         RangeOperation.AdoptLocks => "adopt-locks",
         RangeOperation.FindLockOwners => "find-lock-owners",

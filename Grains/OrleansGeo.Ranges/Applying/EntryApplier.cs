@@ -27,6 +27,7 @@ internal sealed class EntryApplier(Node node, RangeReplica replica)
         switch (entry.Kind)
         {
             case EntryKind.LeaderStart:
+                replica.Locks.NoteLeader(entry);
                 break;
             case EntryKind.Configuration:
                 replica.Log.RequireStoredIndex();
@@ -103,6 +104,10 @@ internal sealed class EntryApplier(Node node, RangeReplica replica)
                 var (goal, preferences, isGlobal) = RangeCommand.ReadDeclare(payload);
                 var declared = replica.Descriptor! with { Goal = goal, LeasePreferences = preferences, IsGlobal = isGlobal };
                 replica.Content.SetDescriptor(declared with { Generation = declared.Generation + 1 }, turn);
+                break;
+            case CommandKind.Fence when RangeCommand.IsLocksDropped(payload):
+                replica.Locks.NoteLeader(entry);
+                turn.ServeAfterTurn(replica);
                 break;
             case CommandKind.Fence:
                 ApplyFence(RangeCommand.ReadFence(payload), turn);

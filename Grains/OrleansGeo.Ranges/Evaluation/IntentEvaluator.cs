@@ -98,9 +98,9 @@ internal sealed class IntentEvaluator(
             return new NextStep.Answer(heavy);
         }
 
-        if (existing is null && FindDecided(operation) is { } decided)
+        if (existing is null && (FindDecided(operation) ?? view.RefuseForLostLock(pending)) is { } refused)
         {
-            pending.Result = pending.Result with { Refusal = decided };
+            pending.Result = pending.Result with { Refusal = refused };
         }
 
         // The versions of an earlier copy lie at or above the timestamp that it asked for. After a refusal not all keys were checked, so

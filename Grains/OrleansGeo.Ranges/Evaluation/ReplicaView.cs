@@ -24,6 +24,9 @@ internal interface IRangeView
     /// <inheritdoc cref="RowLocks.Against"/>
     RangeOutcome? RefuseForRowLocks(PendingChange request);
 
+    /// <inheritdoc cref="RangeLocks.RefuseIfLost"/>
+    RangeOutcome.Refused? RefuseForLostLock(PendingChange request);
+
     /// <summary>The first key that the request must wait for; null if there is none.</summary>
     Key? LockAgainst(PendingChange request);
 
@@ -56,7 +59,13 @@ internal sealed class ReplicaView(Node node, RangeReplica replica) : IRangeView
 
     public RangeOutcome? RefuseForSpace(ImmutableArray<KeyWrite> writes) => node.Space.Refuse(replica, writes);
 
-    public RangeOutcome? RefuseForRowLocks(PendingChange request) => node.IncomingRequests.RowLocks.Against(request.Caller, request.Writes);
+    // A transaction that has lost a lock need not wait to be refused.
+    public RangeOutcome? RefuseForRowLocks(PendingChange request) =>
+        node.IncomingRequests.RowLocks.Against(request.Caller, request.Writes) is { } locked && RefuseForLostLock(request) is null
+            ? locked
+            : null;
+
+    public RangeOutcome.Refused? RefuseForLostLock(PendingChange request) => replica.Locks.RefuseIfLost(request);
 
     public Key? LockAgainst(PendingChange request) => replica.Sequencer.LockAgainst(request);
 

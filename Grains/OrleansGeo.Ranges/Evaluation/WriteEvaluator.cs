@@ -51,7 +51,7 @@ internal sealed class WriteEvaluator(
             return new NextStep.AwaitBound(write, pending.Timestamp);
         }
 
-        if (pending.Result.Refusal is { } refusal)
+        if ((pending.Result.Refusal ?? view.RefuseForLostLock(pending)) is { } refusal)
         {
             if (!write.MayRepeat || !IsAboutRequest(write, refusal))
             {

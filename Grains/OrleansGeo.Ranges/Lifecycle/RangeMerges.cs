@@ -110,6 +110,7 @@ internal sealed class RangeMerges(Node node, RangeReplica replica)
             replica.Content.DropData(turn);
         }
 
+        replica.Locks.Merge(merged, right.Range);
         node.Removal.RemoveMerged(merged);
         replica.Content.SetDescriptor(merged, turn);
         node.Counters.MergesApplied++;

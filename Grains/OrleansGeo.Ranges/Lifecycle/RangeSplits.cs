@@ -149,8 +149,10 @@ internal sealed class RangeSplits(Node node, RangeReplica replica)
         {
             created.Content.Inherit(replica, turn);
             created.Timestamps.Keep(replica.Timestamps.PromiseForNewRange());
+            created.Locks.Inherit(replica);
         }
 
+        replica.Locks.Inherit(replica);
         replica.Garbage.Rewind();
         replica.Data.Intents.DropFrom(right.Span.Start);
         replica.Data.Records.DropFrom(right.Span.Start);

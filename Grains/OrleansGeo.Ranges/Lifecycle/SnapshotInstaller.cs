@@ -146,6 +146,7 @@ internal sealed class SnapshotInstaller(Node node, RangeReplica replica, MonoTim
         replica.Content.TakeTransactions(staged.InMemory);
         replica.Log.StartAfter(staged.Point, descriptor, staged.IsLogOnly, turn);
         replica.GlobalReads.NoteSnapshot();
+        replica.Locks.Restart();
         _installedAt = node.Clock.Mono();
         node.Counters.SnapshotsApplied++;
         node.GlobalReadLeases.Track(replica);

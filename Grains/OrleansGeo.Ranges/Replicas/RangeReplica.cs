@@ -50,6 +50,7 @@ internal sealed class RangeReplica
         RecordCleanup = new(node, this);
         GlobalReads = new(node, this);
         Changes = new(node, this);
+        Locks = new(node, this);
         Applier = new(node, this);
         Content = new(node, this);
         Splits = new(node, this);
@@ -63,6 +64,7 @@ internal sealed class RangeReplica
         stored.Log.ForEach(entry => GlobalReads.NoteAppended(entry));
         Timestamps.Load(node.Storage);
         Content.Load(stored.Swept);
+        Locks.Restart();
         RefreshCampaignDelay();
         node.GlobalReadLeases.Track(this);
     }
@@ -107,6 +109,8 @@ internal sealed class RangeReplica
     public GlobalReadReplica GlobalReads { get; }
 
     public ChangeScans Changes { get; }
+
+    public RangeLocks Locks { get; }
 
     public EntryApplier Applier { get; }
 
@@ -412,7 +416,7 @@ internal sealed class RangeReplica
 
         if (_core.IsTransferring)
         {
-            _node.IncomingRequests.RowLocks.HandOver(Descriptor!.Span, _core.TransferTarget);
+            Locks.HandOver(_core.TransferTarget);
         }
 
         _node.Closed.Touch(this);

@@ -15,8 +15,14 @@ namespace OrleansGeo.Ranges;
 internal readonly record struct Caller(
     NodeId From, long CallId, WanPath? Path, MonoTime Deadline, Activity? Span = null, int SchemaVersion = 0, long Generation = 0)
 {
-    /// <summary>The transaction whose row locks the caller has; zero for none.</summary>
-    public TransactionId LockOwner { get; init; }
+    /// <summary>The row locks that the caller has; null for none.</summary>
+    public RangeOperation.Holding? Holding { get; init; }
+
+    /// <summary>The transaction of these locks; zero for none.</summary>
+    public TransactionId LockOwner => Holding?.Owner ?? default;
+
+    /// <summary>The grant of the row locks that the caller has just got, for the answer to their read; else null.</summary>
+    public LockGrant? Grant { get; init; }
 
     /// <summary>The time until the deadline; zero after it.</summary>
     public long MicrosLeft(MonoTime now) => Deadline > now ? Deadline.MicrosSince(now) : 0;

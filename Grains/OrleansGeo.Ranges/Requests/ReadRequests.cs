@@ -99,15 +99,16 @@ internal sealed class ReadRequests(Node node, RangeReplica replica)
         {
             node.Reply(caller, moved);
         }
-        else if (node.IncomingRequests.RowLocks.TryLock(replica.Id, caller, request))
+        else if (!replica.Locks.MustLogDrops(caller, request) && node.IncomingRequests.RowLocks.TryLock(replica.Id, caller, request))
         {
+            var grant = replica.Locks.Grant(request.Keys);
             if (request.ReadAt is null)
             {
                 node.Reply(caller, new RangeOutcome.ConditionChecked(true));
             }
             else
             {
-                ReadForTransaction(caller, get);
+                ReadForTransaction(caller with { Grant = grant }, get);
             }
         }
     }

@@ -64,6 +64,9 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
             case RangeOperation.LockRows rows:
                 _reads.Lock(caller, rows);
                 break;
+            case RangeOperation.CheckLocks check:
+                replica.Locks.Check(caller, check);
+                break;
             case RangeOperation.UpdateTransactionRecord or RangeOperation.Finish or RangeOperation.RefuseRequest
                 or RangeOperation.CommitSpans or RangeOperation.ResolveIntents
                 or RangeOperation.ReportProgress or RangeOperation.AskProgress:

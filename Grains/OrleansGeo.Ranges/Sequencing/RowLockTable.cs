@@ -6,35 +6,41 @@ namespace OrleansGeo.Ranges;
 /// The row locks of a node, and the transactions that wait for them in the order of their arrival. A transaction waits for one key at a
 /// time. A released lock goes directly to the first waiter, so no other request can take it in between. Pure.
 /// </summary>
-/// <param name="bytesMax">Above this estimate of its memory, free keys count as locked without being recorded.</param>
-internal sealed class RowLockTable(long bytesMax)
+internal sealed class RowLockTable
 {
     /// <summary>Test builds only: a released lock goes to the waiter that came last.</summary>
     public const string BugServesLast = "locks.serves-last-waiter";
+
+    /// <summary>Test builds only: a late release also ends a lock that its owner has asked for again.</summary>
+    public const string BugReleasesLate = "locks.releases-late";
 
     private const int EntryBytes = 200;
 
     private readonly Dictionary<Key, Entry> _locks = [];
     private readonly SortedDictionary<TransactionId, Holder> _holders = [];
-    private long _bytes;
 
     public int Count => _locks.Count;
+
+    /// <summary>The estimated memory.</summary>
+    public long Bytes { get; private set; }
 
     /// <summary>The transactions that hold locks or wait for one, in the order of their ids.</summary>
     public IReadOnlyCollection<Holder> Holders => _holders.Values;
 
     public Holder? Find(TransactionId id) => _holders.GetValueOrDefault(id);
 
+    public Entry? EntryOf(Key key) => _locks.GetValueOrDefault(key);
+
     /// <summary>Returns the locks that other transactions have on some keys.</summary>
     public ImmutableArray<RowLock> Against(IEnumerable<Key> keys, TransactionId self) =>
     [
         .. keys.Select(key => _locks.TryGetValue(key, out var entry) && entry.Holder.Owner.Id != self
-            ? new RowLock(key, entry.Holder.Owner) : null).OfType<RowLock>(),
+            ? new RowLock(key, entry.Holder.Owner) { Serial = entry.Serial } : null).OfType<RowLock>(),
     ];
 
     /// <summary>Locks keys in their order. It stops at the first that another transaction has locked, and joins its queue.</summary>
     /// <returns>The transaction. It has all keys unless it <see cref="Holder.WaitsFor"/> one.</returns>
-    public Holder Lock(LockOwner owner, ImmutableArray<Key> keys)
+    public Holder Lock(LockOwner owner, ImmutableArray<Key> keys, long serial)
     {
         if (!_holders.TryGetValue(owner.Id, out var holder))
         {
@@ -45,9 +51,15 @@ internal sealed class RowLockTable(long bytesMax)
         {
             if (!_locks.TryGetValue(key, out var entry))
             {
-                Add(holder, key);
+                _locks.Add(key, new() { Holder = holder, Serial = serial });
+                holder.Keys.Add(key);
+                Bytes += EntryBytes + key.Length;
             }
-            else if (entry.Holder != holder)
+            else if (entry.Holder == holder)
+            {
+                entry.Serial = Math.Max(entry.Serial, serial);
+            }
+            else
             {
                 if (holder.WaitsFor != key)
                 {
@@ -63,19 +75,20 @@ internal sealed class RowLockTable(long bytesMax)
         return holder;
     }
 
-    /// <summary>Releases keys of a transaction, or with none all of them. It also leaves their queues.</summary>
+    /// <summary>Releases keys of a transaction, unless it has asked for them after a serial. It also leaves their queues.</summary>
     /// <returns>The waiters that have got a lock.</returns>
-    public List<Holder> Unlock(Holder holder, ImmutableArray<Key> keys)
+    public List<Holder> Unlock(Holder holder, ImmutableArray<Key> keys, long serial)
     {
-        if (holder.WaitsFor is { } awaited && (keys.IsEmpty || keys.Contains(awaited)))
+        if (holder.WaitsFor is { } awaited && keys.Contains(awaited))
         {
             StopWaiting(holder);
         }
 
         var granted = new List<Holder>();
-        foreach (var key in keys.IsEmpty ? [.. holder.Keys] : keys)
+        foreach (var key in keys)
         {
-            if (holder.Keys.Remove(key) && PassOn(key) is { } next)
+            var isNeeded = EntryOf(key)?.Serial > serial && !PlantedBug.Is(BugReleasesLate);
+            if (!isNeeded && holder.Keys.Remove(key) && PassOn(key) is { } next)
             {
                 granted.Add(next);
             }
@@ -89,27 +102,18 @@ internal sealed class RowLockTable(long bytesMax)
         return granted;
     }
 
-    private void Add(Holder holder, Key key)
-    {
-        if (_bytes < bytesMax)
-        {
-            _locks.Add(key, new() { Holder = holder });
-            holder.Keys.Add(key);
-            _bytes += EntryBytes + key.Length;
-        }
-    }
-
     private Holder? PassOn(Key key)
     {
         var entry = _locks[key];
         if (entry.Waiters is not { Count: > 0 } waiters)
         {
             _locks.Remove(key);
-            _bytes -= EntryBytes + key.Length;
+            Bytes -= EntryBytes + key.Length;
             return null;
         }
 
         entry.Holder = PlantedBug.Is(BugServesLast) ? waiters[^1] : waiters[0];
+        (entry.Serial, entry.Proof) = (0, null);
         StopWaiting(entry.Holder);
         entry.Holder.Keys.Add(key);
         return entry.Holder;
@@ -143,9 +147,16 @@ internal sealed class RowLockTable(long bytesMax)
         public int SilentChecks { get; set; }
     }
 
-    private sealed class Entry
+    /// <summary>The lock of one key.</summary>
+    internal sealed class Entry
     {
         public required Holder Holder { get; set; }
+
+        /// <inheritdoc cref="RowLock.Serial"/>
+        public long Serial { get; set; }
+
+        /// <summary>Null until the lock is granted.</summary>
+        public LockProof? Proof { get; set; }
 
         public List<Holder>? Waiters { get; set; }
     }

@@ -3,9 +3,9 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// Grants the row locks of the ranges that this node leads. They only order the work of transactions, whose commits still check all that
-/// they have read. So they are kept in memory, and any of them may be lost. They belong to the node, and so outlast splits and merges.
-/// A leader that transfers its lease sends them to its successor.
+/// Grants the row locks of the ranges that this node leads. They are kept in memory, and any of them may be lost; a commit finds that out
+/// through <see cref="LockGrants"/>. They belong to the node, and so outlast splits and merges. A leader that transfers its lease sends
+/// them to its successor.
 /// <para>
 /// A short transaction sends no message to keep its locks. When one has been silent for a second, this node asks its gateway, and drops
 /// its locks if it has ended or if no answer comes.
@@ -25,20 +25,28 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
     /// <summary>Test builds only: locks stay behind when a lease is transferred.</summary>
     public const string BugStayBehind = "locks.stay-behind";
 
-    private const long BytesMax = 64 << 20;
+    private const long BytesMax = 256 << 20;
+
+    // Large transactions leave room for small ones.
+    private const long LargeBytesMax = BytesMax / 4 * 3;
     private const int HoldersMax = 20_000;
     private const int ReportedMax = 1_000;
-    private const int HandedOverMax = 2_000;
+    private const int KeysPerStep = 2_000;
     private const long CheckMs = 500;
     private const int ChecksBeforeAsking = 2;
     private const int SilentChecksMax = 6;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromMilliseconds(CheckMs * SilentChecksMax);
 
-    private readonly RowLockTable _table = new(BytesMax);
+    private readonly RowLockTable _table = new();
     private bool _isCheckScheduled;
 
     public int Count => _table.Count;
+
+    public LockGrants Grants => field ??= new(_table);
+
+    /// <summary>Rises whenever this node drops locks whose owner may still rely on them.</summary>
+    public long Drops { get; private set; }
 
     /// <summary>The answer to writes of keys that other transactions have locked; null if there are none. Shared locks only read.</summary>
     public RangeOutcome.RowsLocked? Against(in Caller caller, ImmutableArray<KeyWrite> writes) =>
@@ -57,13 +65,13 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
             return false;
         }
 
-        if (_table.Holders.Count >= HoldersMax && _table.Find(request.Owner.Id) is null)
+        if (!HasRoom(request.Owner, request.Keys))
         {
             node.Reply(caller, new RangeOutcome.Overloaded("transactions with row locks"));
             return false;
         }
 
-        var holder = _table.Lock(request.Owner, request.Keys);
+        var holder = _table.Lock(request.Owner, request.Keys, request.Serial);
         holder.SilentChecks = 0;
         ScheduleCheck();
         if (holder.WaitsFor is not { } awaited || !request.Keys.Contains(awaited))
@@ -83,21 +91,30 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
     }
 
     /// <summary>Sends the locks in a span to the next leaseholder. They also stay here, because the transfer may fail.</summary>
-    public void HandOver(KeySpan span, NodeId heir)
+    public async Task HandOverAsync(KeySpan span, NodeId heir, LockHistory history, LockGrant now)
     {
-        ImmutableArray<RowLock> locks =
-        [
-            .. _table.Holders.SelectMany(holder => holder.Keys.Select(key => new RowLock(key, holder.Owner)))
-                .Where(one => span.Contains(one.Key)).Take(HandedOverMax),
-        ];
-        if (!locks.IsEmpty && !PlantedBug.Is(BugStayBehind))
+        var locks = new List<RowLock>();
+        foreach (var holder in PlantedBug.Is(BugStayBehind) ? [] : _table.Holders.OrderBy(static one => one.Keys.Count).ToArray())
         {
-            foreach (var holder in locks.Select(one => _table.Find(one.Owner.Id)!))
+            for (var from = span.Start; KeysOf(holder, new(from, span.End)) is [.., var last] keys; from = last.Successor)
             {
                 holder.Heirs = holder.Heirs.Add(heir);
+                locks.AddRange(keys.Select(key =>
+                    new RowLock(key, holder.Owner) { Serial = _table.EntryOf(key)!.Serial, Grant = Grants.UnbrokenSince(key, history) }));
+                if (locks.Count >= KeysPerStep && !await SendAsync())
+                {
+                    return;
+                }
             }
+        }
 
-            _ = CallAsync(heir, new RangeOperation.AdoptLocks(locks));
+        _ = locks.Count > 0 && await SendAsync();
+
+        async Task<bool> SendAsync()
+        {
+            var adopt = new RangeOperation.AdoptLocks([.. locks]) { Until = now };
+            locks.Clear();
+            return (await CallAsync(heir, adopt)).Outcome is not null;
         }
     }
 
@@ -106,37 +123,78 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
     {
         if (operation is RangeOperation.AdoptLocks adopted)
         {
-            foreach (var (key, owner) in adopted.Locks.Where(one => _table.Against([one.Key], one.Owner.Id).IsEmpty))
-            {
-                _table.Lock(owner, [key]);
-            }
-
-            ScheduleCheck();
+            Adopt(adopted);
         }
         else if (operation is RangeOperation.UnlockRows unlock && _table.Find(unlock.Owner) is { } holder)
         {
+            var (heirs, before) = (holder.Heirs, holder.Keys.Count);
+            if (unlock.Keys.IsEmpty)
+            {
+                holder.Heirs = [];
+                UnlockAll(unlock.Owner, hasEnded: true);
+            }
+            else
+            {
+                Unlock(holder, unlock.Keys, unlock.Serial);
+            }
+
             // Two nodes may be each other's heirs, so only a message that releases something is passed on.
-            var heirs = unlock.Keys.IsEmpty || holder.Keys.Overlaps(unlock.Keys) ? holder.Heirs : [];
-            Unlock(unlock.Owner, unlock.Keys);
-            foreach (var heir in heirs)
+            foreach (var heir in unlock.Keys.IsEmpty || holder.Keys.Count < before ? heirs : [])
             {
                 _ = CallAsync(heir, unlock);
             }
         }
     }
 
+    private static ImmutableArray<Key> KeysOf(RowLockTable.Holder holder, KeySpan span) =>
+        span.IsEmpty ? [] : [.. holder.Keys.GetViewBetween(span.Start, span.End).Where(span.Contains).Take(KeysPerStep)];
+
+    private bool HasRoom(LockOwner owner, ImmutableArray<Key> keys)
+    {
+        var holder = _table.Find(owner.Id);
+        var bytesMax = holder?.Keys.Count > KeysPerStep ? LargeBytesMax : BytesMax;
+        return (holder is not null || _table.Holders.Count < HoldersMax)
+            && (_table.Bytes < bytesMax || keys.All(key => _table.EntryOf(key) is not null));
+    }
+
+    private void Adopt(RangeOperation.AdoptLocks adopted)
+    {
+        foreach (var one in adopted.Locks.Where(one => _table.Against([one.Key], one.Owner.Id).IsEmpty && HasRoom(one.Owner, [one.Key])))
+        {
+            _table.Lock(one.Owner, [one.Key], one.Serial);
+            if (one.Grant is { } since && adopted.Until is { } until)
+            {
+                Grants.Adopt(one.Key, since, until);
+            }
+        }
+
+        ScheduleCheck();
+    }
+
     private Task<CallResult> CallAsync(NodeId to, RangeOperation operation) =>
         node.CallAsync(to, SystemKeys.RangeId, operation, s_timeout, CancellationToken.None);
 
-    private void Unlock(TransactionId owner, ImmutableArray<Key> keys)
+    // In steps, so that a large transaction does not hold the node's thread.
+    private void UnlockAll(TransactionId owner, bool hasEnded)
     {
         if (_table.Find(owner) is not { } holder)
         {
             return;
         }
 
+        Drops += hasEnded ? 0 : 1;
+        ImmutableArray<Key> keys = [.. holder.Keys.Take(KeysPerStep)];
+        Unlock(holder, holder.WaitsFor is { } awaited ? keys.Add(awaited) : keys, long.MaxValue);
+        if (holder.Keys.Count > 0)
+        {
+            node.Timers.At(node.Clock.Mono().AddMicros(1), () => UnlockAll(owner, hasEnded));
+        }
+    }
+
+    private void Unlock(RowLockTable.Holder holder, ImmutableArray<Key> keys, long serial)
+    {
         // An answer may release the next lock at once, so a long queue would nest too deeply.
-        foreach (var next in _table.Unlock(holder, keys))
+        foreach (var next in _table.Unlock(holder, keys, serial))
         {
             if (next.Request is { } request)
             {
@@ -177,7 +235,7 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
         {
             if (++holder.SilentChecks > SilentChecksMax && !PlantedBug.Is(BugNeverExpire))
             {
-                Unlock(holder.Owner.Id, []);
+                UnlockAll(holder.Owner.Id, hasEnded: false);
             }
             else if (holder.SilentChecks >= ChecksBeforeAsking && !PlantedBug.Is(BugNeverConfirmed))
             {
@@ -208,7 +266,7 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
 
         foreach (var ended in owners.Except(found.Owners.Select(static alive => alive.Id)))
         {
-            Unlock(ended, []);
+            UnlockAll(ended, hasEnded: true);
         }
     }
 }

@@ -46,7 +46,18 @@ internal sealed class InsertOperator(Operator input, InsertNode node, Func<IEnum
                 SqlStates.CardinalityViolation, "ON CONFLICT DO UPDATE cannot affect a row a second time; remove the rows with equal keys");
         }
 
-        return _condition.Test(frame, row) && _updater!.TryUpdate(frame, row) ? [.. row, SqlValue.True] : null;
+        if (_condition.Test(frame, row))
+        {
+            return _updater!.TryUpdate(frame, row) ? [.. row, SqlValue.True] : null;
+        }
+
+        // DO UPDATE locks the row also if its WHERE is false.
+        if (_updater is not null)
+        {
+            changes.Lock(node.Table, _handles.Evaluate(frame, row)[0]);
+        }
+
+        return null;
     }
 
     /// <summary>The values of a unique key in the rows that the statement has inserted or updated.</summary>

@@ -1,4 +1,5 @@
 using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Execution;
 
@@ -6,9 +7,11 @@ namespace OrleansGeo.Sql.Execution;
 internal sealed class PendingChanges(long bytesMax)
 {
     private const int ChangeBytes = 56;
+    private const int LockedAtOnceMax = 128;
 
     private readonly List<RowChange> _changes = [];
     private readonly Dictionary<string, TableChanges> _tables = [];
+    private readonly List<(SqlTable Table, SqlValue Row)> _locked = [];
     private readonly List<SqlTable> _restarted = [];
 
     /// <summary>The estimated memory.</summary>
@@ -35,6 +38,13 @@ internal sealed class PendingChanges(long bytesMax)
     /// <summary>Notes the deletion of a row that is not changed yet.</summary>
     public void Delete(SqlTable table, SqlValue row) => Add(new RowChange.Delete(table, row), Mark(table, row));
 
+    /// <summary>Notes a stored row that the statement locks without changing it.</summary>
+    public void Lock(SqlTable table, SqlValue row)
+    {
+        Reserve(MemoryBudget.BytesOf([row]));
+        _locked.Add((table, row));
+    }
+
     public void RestartSequences(SqlTable table) => _restarted.Add(table);
 
     /// <summary>Tells if the stored row with this handle is updated or deleted.</summary>
@@ -45,6 +55,11 @@ internal sealed class PendingChanges(long bytesMax)
 
     public async ValueTask ApplyAsync(IRowSink sink)
     {
+        foreach (var rows in _locked.GroupBy(static one => one.Table.Name).SelectMany(static table => table.Chunk(LockedAtOnceMax)))
+        {
+            await sink.LockAsync(rows[0].Table, Array.ConvertAll(rows, static one => one.Row), RowLocking.Wait);
+        }
+
         if (_changes.Count > 0)
         {
             await sink.WriteAsync(_changes);

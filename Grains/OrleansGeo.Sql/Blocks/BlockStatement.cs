@@ -62,7 +62,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         }
         finally
         {
-            block.Locks.Transaction.EndStatement(hasFailed: result is null);
+            await block.Locks.Transaction.EndStatementAsync(hasFailed: result is null);
         }
     }
 

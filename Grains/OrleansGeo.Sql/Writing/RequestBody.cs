@@ -16,6 +16,8 @@ internal sealed class RequestBody(OpenBody open) : ITransactionBody
 
     public RequiredParents? Parents => open.Parents;
 
+    public ImmutableArray<Key> LockedKeys => open.LockedKeys;
+
     public bool ChecksAreGuards => true;
 
     public HlcTimestamp ExpiresAt => open.ExpiresAt;

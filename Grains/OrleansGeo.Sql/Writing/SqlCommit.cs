@@ -17,21 +17,22 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
     public async Task<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> RunAsync(RequestName name, Key? anchor)
     {
         (scope.Tables, scope.ReliesOnSchema) = (state.Tables, true);
-        if (Locks is not null && await Locks.PrepareCommitAsync(scope) is { } lost)
+        var (locked, error) = Locks is null ? ([], null) : await Locks.PrepareCommitAsync(scope);
+        if (error is not null)
         {
-            return (default, [], lost);
+            return (default, [], error);
         }
 
         var body = state.Writes.Count + state.Rows.Count <= KeysOnThreadMax ? MakeBody() : await core.Host.ScanBesideAsync(MakeBody);
         if (body.Plan.Writes.IsEmpty)
         {
-            return (state.ReadAt ?? core.Host.Clock, [], null);
+            return (state.ReadAt ?? core.Host.Clock, [], locked.IsEmpty ? null : await Locks!.ConfirmAsync(scope, locked));
         }
 
         var named = name.IsSome ? name : RowWrites.Unnamed(core);
         var made = await new TransactionCoordinator(core, rows.Resolver, rows.TransactionReads, scope, body, named, name.IsSome).RunAsync();
         return (made.Value?.CommitTimestamp ?? default, body.EarlierAnswer, made.Error);
 
-        RequestBody MakeBody() => new(new(core, new(core, rows.TransactionReads), state, anchor));
+        RequestBody MakeBody() => new(new(core, new(core, rows.TransactionReads), state, anchor) { LockedKeys = locked });
     }
 }

@@ -8,9 +8,6 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class StatementLocks(GatewayServices core, RowServices services, OpenTransaction state, LockHolder holder)
 {
-    // Each step of a statement searches all its rows. Random keys use no room for locks, so a large insert would take quadratic time.
-    private const int SearchedRowsMax = 4 * LockHolder.KeysAtOnceMax;
-
     private readonly TransactionRowLocator _locator = new(core, new(core, services.TransactionReads));
 
     public LockingTransaction Transaction { get; } = new(core, new(core, services.TransactionReads), state, holder);
@@ -86,10 +83,23 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
     /// <summary>Locks the other keys that the applied writes have read and changed: new unique values, and cascaded rows.</summary>
     public async Task<GeoError?> LockEntriesAsync(RequestState scope)
     {
-        var read = Transaction.HasRoom && state.Statement!.Rows.Count <= SearchedRowsMax ? state.Statement.Rows : [];
-        var keys = read.Where(key => state.Writes.ContainsKey(key) && !holder.Has(key))
-            .ToDictionary(static key => key, key => (state.Rows[key].Table, state.Rows[key].Key));
-        return keys.Count == 0 ? null : (await Transaction.LockAsync(scope, keys, LockWaiting.Wait, isNeeded: true)).Error;
+        foreach (var (step, written) in state.Statement!.TakeWritten().Chunk(LockHolder.KeysPerCall).Index())
+        {
+            // A replica of this node answers at once. Without a pause, all steps would be one piece of work.
+            if (step > 0)
+            {
+                await Task.Yield();
+            }
+
+            var keys = written.Where(key => !holder.Has(key) && state.Rows.ContainsKey(key) && state.Writes.ContainsKey(key)).Distinct()
+                .ToDictionary(static key => key, key => (state.Rows[key].Table, state.Rows[key].Key));
+            if (keys.Count > 0 && (await Transaction.LockAsync(scope, keys, LockWaiting.Wait, isNeeded: true)).Error is { } error)
+            {
+                return error;
+            }
+        }
+
+        return null;
     }
 
     private static Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> Named(IEnumerable<(RowLocations Row, Key Place)> rows) =>

@@ -100,7 +100,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         try
         {
             results = await statements.RunAsync();
-            locking?.EndStatement(hasFailed: false);
+            await (locking?.EndStatementAsync(hasFailed: false) ?? default);
         }
         catch (StoreFailedException failure) when (LockErrors.IsDeadlock(failure.Error))
         {
@@ -151,6 +151,12 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         if (LockErrors.IsUnavailable(error) && name.IsSome && outcome.Error is null)
         {
             return await RecordAsync(SqlErrors.OfRefusal(error!));
+        }
+
+        if (LockErrors.IsDeadlock(error))
+        {
+            _holder.ReleaseAll();
+            return null;
         }
 
         if (error is not null)

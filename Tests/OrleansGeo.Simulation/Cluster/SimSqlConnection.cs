@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using OrleansGeo.Expressions;
 using OrleansGeo.Sql;
 
 namespace OrleansGeo.Simulation.Cluster;
@@ -11,6 +12,10 @@ internal sealed record SimSqlAnswer(SqlBatchAnswer Batch)
     public string? State => Batch.Error?.Facts?[SqlFacts.State];
 
     public GeoError? Error => Batch.Error;
+
+    /// <summary>True after success, and after an error that faults or other transactions explain.</summary>
+    public bool IsDoneOrDisturbed =>
+        State is null or ['4', '0', ..] or ['5', '3' or '7', ..] or SqlStates.LockNotAvailable or SqlStates.SnapshotTooOld;
 
     /// <summary>The SQLSTATE after an error, else the rows of all statements, as in "1 a; 2 b".</summary>
     public string Text => State ?? string.Join("; ", Rows.Select(static row => string.Join(' ', row)));

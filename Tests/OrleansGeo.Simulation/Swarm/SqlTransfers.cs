@@ -182,7 +182,7 @@ internal sealed class SqlTransfers : SwarmFeature
 
     private void RequireExpected(string request, SimSqlAnswer reply)
     {
-        if (reply.State is not (null or ['4', '0', ..] or ['5', '3' or '7', ..] or SqlStates.LockNotAvailable or SqlStates.SnapshotTooOld))
+        if (!reply.IsDoneOrDisturbed)
         {
             Fail($"{request} was refused: {reply.Error}");
         }

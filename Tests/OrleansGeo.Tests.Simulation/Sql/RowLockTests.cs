@@ -176,7 +176,7 @@ public sealed class RowLockTests
 
     [Fact]
     [Long]
-    public void A_statement_keeps_only_the_locks_of_its_rows_and_at_most_a_thousand()
+    public void A_statement_keeps_only_the_locks_of_its_rows()
     {
         var story = new LockStory();
         var holder = story.Begin(1, ReadCommitted, "UPDATE items SET n = 1 WHERE id = 1 AND n = 5; DELETE FROM items WHERE id = 9");
@@ -185,7 +185,7 @@ public sealed class RowLockTests
         Assert.Equal(1, story.CountLocks());
 
         Assert.Equal("", story.Send(holder, "INSERT INTO items (id) SELECT generate_series(10, 1509)"));
-        Assert.Equal(1 + LockHolder.KeysAtOnceMax, story.CountLocks());
+        Assert.Equal(1 + 1_500, story.CountLocks());
         Assert.Equal("1504", story.Send(holder, "COMMIT; SELECT count(*) FROM items"));
     }
 

@@ -123,6 +123,8 @@ internal sealed class ScriptedRange : IReplicaHost, ILease, IRangeView, IDisposa
 
     public RangeOutcome? RefuseForSpace(ImmutableArray<KeyWrite> writes) => null;
 
+    public RangeOutcome.Refused? RefuseForLostLock(PendingChange request) => null;
+
     public RangeOutcome? RefuseForRowLocks(PendingChange request) => null;
 
     public Key? LockAgainst(PendingChange request) => Locked;

@@ -17,6 +17,13 @@ internal static class LockErrors
         GeoErrorKind.Conflict, DeadlockCode, SqlStates.Deadlock, view, key,
         row => $"deadlock detected while waiting for {row}; roll the transaction back, and begin it again");
 
+    public static GeoError Lost(SystemView view, Key key)
+    {
+        var table = TableOf(view, key);
+        var conflict = OpenTransactionErrors.Conflict($"the lock on {Describe(table)} was lost, and another transaction may have taken it");
+        return table is null ? conflict : conflict with { Facts = ImmutableSortedDictionary<string, string>.Empty.Add("table", table) };
+    }
+
     public static GeoError NotFree(SystemView view, Key key) => Make(
         GeoErrorKind.Unprocessable, UnavailableCode, SqlStates.LockNotAvailable, view, key, row => $"could not obtain lock on {row}");
 

@@ -24,10 +24,8 @@ internal readonly record struct LockResult(List<RangeOutcome.TransactionalRows> 
 /// <param name="began">The age of the transaction, by which the victim of a deadlock is chosen.</param>
 internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
 {
-    /// <summary>The maximum number of keys that one statement or write locks.</summary>
-    public const int KeysAtOnceMax = 1_000;
-
-    private const int KeysPerCall = 128;
+    /// <summary>The maximum number of keys in one call to a range.</summary>
+    public const int KeysPerCall = 1_000;
 
     // A search for a deadlock follows each answer. Both times are shorter than the time after which a call counts as lost.
     private const int FirstWaitMs = 100;
@@ -35,10 +33,11 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
 
     private static readonly TimeSpan s_unlockTimeout = TimeSpan.FromSeconds(2);
 
-    // False for a key that was asked for, and may or may not be locked.
-    private readonly Dictionary<Key, bool> _isGranted = [];
+    // A key that is not granted was asked for, and may or may not be locked.
+    private readonly Dictionary<Key, (bool IsGranted, LockGrant? Grant)> _locks = [];
     private readonly SortedSet<NodeId> _nodes = [];
     private RowLock? _waitsFor;
+    private long _serial;
 
     /// <summary>Its name in the ranges; null while it has no locks.</summary>
     public LockOwner? Owner { get; private set; }
@@ -49,23 +48,29 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
     /// <summary>How long it may wait for one lock; null for as long as its request lasts.</summary>
     public TimeSpan? Timeout { get; set; }
 
-    public int Count => _isGranted.Count;
+    public int Count => _locks.Count;
 
-    public IEnumerable<Key> Keys => _isGranted.Keys;
+    public IEnumerable<Key> Keys => _locks.Keys;
+
+    /// <summary>True if its transaction relies on some lock, and so must not commit after a release.</summary>
+    public bool HasGrants => _locks.Values.Any(static one => one.Grant is not null);
 
     public LockOwnerState State => new(Owner!.Id, began, IsRepeatable, _waitsFor);
 
     /// <summary>True if it has locked a key, or has asked for it.</summary>
-    public bool Needs(Key key) => _isGranted.ContainsKey(key);
+    public bool Needs(Key key) => _locks.ContainsKey(key);
 
-    public bool Has(Key key) => _isGranted.GetValueOrDefault(key);
+    public bool Has(Key key) => _locks.GetValueOrDefault(key).IsGranted;
+
+    /// <summary>Returns the grant of a lock that was taken for a read, which the commit must check; else null.</summary>
+    public LockGrant? GrantOf(Key key) => _locks.GetValueOrDefault(key).Grant;
 
     /// <summary>Keeps a lock, but makes <see cref="Has"/> false until the range has granted it again.</summary>
     public void Doubt(Key key)
     {
         if (Has(key))
         {
-            _isGranted[key] = false;
+            _locks[key] = default;
         }
     }
 
@@ -90,7 +95,7 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
                     break;
                 case RangeOutcome.RowsLocked locked when waiting == LockWaiting.Skip:
                     result.Skipped.UnionWith(locked.Locks.Select(static one => one.Key));
-                    Array.ForEach([.. locked.Locks], one => _isGranted.Remove(one.Key));
+                    Array.ForEach([.. locked.Locks], one => _locks.Remove(one.Key));
                     left.RemoveAll(result.Skipped.Contains);
                     break;
                 case RangeOutcome.RowsLocked locked:
@@ -98,7 +103,7 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
                 case RangeOutcome.TransactionalRows or RangeOutcome.ConditionChecked:
                     result.Answers.AddRange(end.Outcome is RangeOutcome.TransactionalRows rows ? [rows] : []);
                     left.RemoveAll(asked.ToHashSet().Contains);
-                    Note(asked, isGranted: true);
+                    NoteGranted(asked, (end.Outcome as RangeOutcome.TransactionalRows)?.Grant);
                     break;
                 default:
                     return result with { Error = end.Error ?? CatalogReader.Unexpected(end.Outcome) };
@@ -108,16 +113,45 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
         return result;
     }
 
+    /// <summary>Checks that no other transaction has taken the locks of some keys, each of which has a grant.</summary>
+    public async Task<Refreshed> CheckAsync(RequestState scope, ImmutableArray<Key> keys)
+    {
+        var result = new Refreshed(Holds: true, MayHoldLater: true, Error: null);
+        for (var first = 0; first < keys.Length && result is { Holds: true, Error: null }; first += KeysPerCall)
+        {
+            var (some, ends) = (keys.Slice(first, Math.Min(KeysPerCall, keys.Length - first)), new List<CallEnd>());
+            var error = await KeysByRange.AskAsync(core, scope, some, part => Ask(part.Of(some)), (_, end) => ends.Add(end));
+            result = TransactionReads.Summed(ends, error);
+        }
+
+        return result;
+
+        RangeOperation Ask(ImmutableArray<Key> asked) =>
+            new RangeOperation.CheckLocks(Owner!.Id, asked, [.. asked.Select(key => GrantOf(key)!)]);
+    }
+
+    /// <summary>Returns a write with the name of this transaction, and with its locks on the keys that the write checks.</summary>
+    public RangeOperation Wrap(RangeOperation write, ImmutableArray<KeyCheck> checks)
+    {
+        if (Owner is null)
+        {
+            return write;
+        }
+
+        var locks = checks.Select((check, i) => GrantOf(check.Key) is { } grant ? new HeldLock(i, grant) : default(HeldLock?));
+        return new RangeOperation.Holding(Owner.Id, write) { Locks = [.. locks.OfType<HeldLock>()] };
+    }
+
     public void Release(ImmutableArray<Key> keys)
     {
-        ImmutableArray<Key> released = [.. keys.Where(_isGranted.Remove)];
-        if (_isGranted.Count == 0)
+        ImmutableArray<Key> released = [.. keys.Where(_locks.Remove)];
+        if (_locks.Count == 0)
         {
             ReleaseAll();
         }
         else if (!released.IsEmpty)
         {
-            Unlock(new(Owner!.Id, released), [.. _nodes]);
+            _ = UnlockInStepsAsync(new(Owner!.Id, released) { Serial = _serial }, [.. _nodes]);
         }
     }
 
@@ -129,26 +163,39 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
             NodeId[] nodes = [.. _nodes];
             core.Locks.Remove(owner.Id);
             (Owner, _waitsFor) = (null, null);
-            _isGranted.Clear();
+            _locks.Clear();
             _nodes.Clear();
-            Unlock(new(owner.Id, []), nodes);
+            _ = UnlockAsync(new(owner.Id, []), nodes);
+        }
+    }
+
+    private async Task UnlockInStepsAsync(RangeOperation.UnlockRows unlock, NodeId[] nodes)
+    {
+        foreach (var keys in unlock.Keys.Chunk(KeysPerCall))
+        {
+            await UnlockAsync(unlock with { Keys = [.. keys] }, nodes);
+            await Task.Yield();
         }
     }
 
     // If the message is lost, the node asks for the transaction later.
-    private void Unlock(RangeOperation.UnlockRows unlock, NodeId[] nodes)
+    private Task<CallResult[]> UnlockAsync(RangeOperation.UnlockRows unlock, NodeId[] nodes) => Task.WhenAll(
+        Array.ConvertAll(nodes, node => core.Host.CallAsync(node, SystemKeys.RangeId, unlock, s_unlockTimeout, CancellationToken.None)));
+
+    private void NoteAsked(ImmutableArray<Key> keys)
     {
-        foreach (var node in nodes)
+        foreach (var key in keys)
         {
-            _ = core.Host.CallAsync(node, SystemKeys.RangeId, unlock, s_unlockTimeout, CancellationToken.None);
+            _locks.TryAdd(key, default);
         }
     }
 
-    private void Note(ImmutableArray<Key> keys, bool isGranted)
+    // The first grant stays, because the transaction relies on what it has read since.
+    private void NoteGranted(ImmutableArray<Key> keys, LockGrant? grant)
     {
         foreach (var key in Owner is null ? [] : keys)
         {
-            _isGranted[key] = isGranted || Has(key);
+            _locks[key] = (true, GrantOf(key) ?? grant);
         }
     }
 
@@ -162,10 +209,11 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
             while (true)
             {
                 Owner ??= core.Locks.Add(this);
-                Note(keys, isGranted: false);
+                NoteAsked(keys);
                 var leftMs = (Timeout - core.Host.Time.GetElapsedTime(started))?.TotalMilliseconds ?? int.MaxValue;
                 var waitMs = waits ? (int)Math.Clamp(Math.Ceiling(leftMs), 1, met is null ? FirstWaitMs : LaterWaitMs) : 0;
-                var end = await core.AskAsync(scope, keys[0], new RangeOperation.LockRows(Owner, keys, waitMs, readAt));
+                var request = new RangeOperation.LockRows(Owner, keys, waitMs, readAt) { Serial = ++_serial };
+                var end = await core.AskAsync(scope, keys[0], request);
                 if ((end.Outcome is null ? core.LeaseholderHint(range) : scope.ServedBy) is { IsSome: true } node)
                 {
                     _nodes.Add(node);
@@ -177,7 +225,8 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
                 }
 
                 // The search runs during the next wait, so that a lock that is granted meanwhile is used at once.
-                isVictim = blocking == met && isVictim is not ({ IsCompleted: true, Result: false }) ? isVictim : null;
+                var isSameLock = blocking.Key == met?.Key && blocking.Owner == met.Owner;
+                isVictim = isSameLock && isVictim is not ({ IsCompleted: true, Result: false }) ? isVictim : null;
                 _waitsFor = met = blocking;
                 isVictim ??= core.Locks.IsVictimAsync(this, blocking, scope.ServedBy);
                 if (isVictim is { IsCompleted: true, Result: true })

@@ -66,7 +66,7 @@ internal sealed class LockHolders(GatewayServices core)
 
             if (found.Owners.IsEmpty && next == awaited)
             {
-                await CallAsync(grantor, new RangeOperation.UnlockRows(next.Owner.Id, [next.Key]));
+                await CallAsync(grantor, new RangeOperation.UnlockRows(next.Owner.Id, [next.Key]) { Serial = next.Serial });
             }
 
             // A transaction that seems to wait for its own lock has just got it.

@@ -4,8 +4,8 @@ namespace OrleansGeo.Localities;
 /// Divides an open transaction into statements that lock rows. A statement that meets a newer version begins again, at a later timestamp
 /// and with its locks. When it ends, it releases those that it has not needed.
 /// <para>
-/// Nothing relies on a lock. A locked row is left out when the timestamp moves, but the commit checks its version: with its write, or by
-/// reading it again. So a lost lock costs a conflict.
+/// A locked row is left out when the timestamp moves. The commit checks its version, with its write or by reading it again, and that no
+/// other transaction has taken its lock. So a lost lock costs a conflict.
 /// </para>
 /// </summary>
 internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, OpenTransaction transaction, LockHolder holder)
@@ -18,8 +18,6 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
 
     /// <summary>Test builds only: a statement begins again at a later timestamp without a check of the earlier statements' reads.</summary>
     public const string BugRestartsUnchecked = "locks.restarts-unchecked";
-
-    private const int KeysMax = 10_000;
 
     // The keys that the statement has asked for in any of its runs, and those that this run needs.
     private readonly HashSet<Key> _asked = [];
@@ -36,10 +34,6 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
 
     /// <summary>The number of locks that its statements have kept. A savepoint can return to it.</summary>
     public int Count => _kept.Count;
-
-    /// <summary>True if the statement may lock more keys.</summary>
-    public bool HasRoom => _asked.Count < LockHolder.KeysAtOnceMax && holder.Count < KeysMax
-        && core.View.Version >= ClusterVersion.TaggedFields;
 
     /// <summary>Begins a statement.</summary>
     /// <param name="isReadCommitted">It sees all that is committed now, and its plain reads are forgotten afterwards.</param>
@@ -58,7 +52,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         }
     }
 
-    /// <summary>Locks rows and adds their newest versions to the reads. Above the limits of locks, it only reads them.</summary>
+    /// <summary>Locks rows and adds their newest versions to the reads.</summary>
     /// <param name="scope">The request.</param>
     /// <param name="rows">The stored keys.</param>
     /// <param name="waiting">The reaction to a locked row.</param>
@@ -71,6 +65,12 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         Key[] keys = [.. rows.Keys.Order().Where(key => !skipped.Contains(key) && MustAskFor(key))];
         if (keys.Length > 0)
         {
+            if (await RefusalOfAsync(scope, keys) is { } refusal)
+            {
+                return (skipped, refusal);
+            }
+
+            _asked.UnionWith(keys);
             var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Session);
             var (answers, locked, error) = await holder.LockAsync(scope, keys, at, waiting);
             _asked.ExceptWith(locked);
@@ -111,7 +111,98 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     }
 
     /// <summary>Ends a statement. One that has failed leaves no writes and no locks.</summary>
-    public void EndStatement(bool hasFailed)
+    public async ValueTask EndStatementAsync(bool hasFailed)
+    {
+        // A transaction runs one step at a time, so another thread may work on it while the step waits.
+        holder.Release(await core.RunAsync(_asked.Count > LockHolder.KeysPerCall, () => KeepNeeded(hasFailed)));
+        _asked.Clear();
+        _needed.Clear();
+        _skipped.Clear();
+    }
+
+    /// <summary>Releases the locks after the first so many. The writes of their statements must be undone.</summary>
+    public void ReleaseAfter(int count)
+    {
+        var released = _kept[Math.Min(count, _kept.Count)..];
+        _kept.RemoveRange(_kept.Count - released.Count, released.Count);
+        released.FindAll(static one => one.MayForget).ForEach(one => transaction.ForgetRow(one.Key));
+        released.ForEach(one => transaction.NoteReleased(one.Key));
+        holder.Release([.. released.Select(static one => one.Key)]);
+    }
+
+    /// <summary>
+    /// Makes the locked rows that are not written valid at the transaction's timestamp, so that the commit can check them like other
+    /// reads. Returns the keys whose locks no write will check, or the error that ends the transaction.
+    /// </summary>
+    public async Task<(ImmutableArray<Key> Unwritten, GeoError? Error)> PrepareCommitAsync(RequestState scope)
+    {
+        if (PlantedBug.Is(BugTrustsLocks))
+        {
+            Array.ForEach(
+                [.. transaction.LockedRows.Where(key => transaction.Writes.Find(key) is not { Value: null })], transaction.ForgetRow);
+            return ([], null);
+        }
+
+        var unwritten = await core.RunAsync(
+            transaction.LockedRows.Count > LockHolder.KeysPerCall,
+            () => transaction.LockedRows.Where(key => !transaction.IsCheckedByWrite(key)).Order().ToArray());
+        var granted = ImmutableArray.CreateBuilder<Key>();
+        foreach (var keys in unwritten.Chunk(LockHolder.KeysPerCall))
+        {
+            var (found, error) = await reads.ReadStoredAsync(scope, transaction, keys);
+            if (found is null)
+            {
+                return ([], error);
+            }
+
+            foreach (var key in keys)
+            {
+                if (found[key].Version != transaction.Rows[key].Version)
+                {
+                    return ([], OpenTransactionErrors.RowChanged(core.View, transaction, key));
+                }
+
+                transaction.SetLocked(key, false);
+            }
+
+            granted.AddRange(keys.Where(key => holder.GrantOf(key) is not null));
+        }
+
+        return (granted.DrainToImmutable(), null);
+    }
+
+    /// <summary>Ends a transaction that writes nothing. Returns null unless another may have taken one of these locks.</summary>
+    public async Task<GeoError?> ConfirmAsync(RequestState scope, ImmutableArray<Key> keys)
+    {
+        var locks = await holder.CheckAsync(scope, keys);
+        return locks.Error ?? (locks.Holds ? null : LockErrors.Lost(core.View, locks.Changed ?? keys[0]));
+    }
+
+    /// <summary>Counts the locks of an earlier attempt as those of the first statement, which releases them unless it needs them.</summary>
+    public void AdoptLocks()
+    {
+        _asked.UnionWith(holder.Keys);
+        foreach (var key in _asked)
+        {
+            holder.Doubt(key);
+        }
+    }
+
+    // A key that is taken as free is random, or belongs to an attempt that its commit checks.
+    private bool MustAskFor(Key key) => transaction.Rows.GetValueOrDefault(key) is var read
+        && read is not { IsAssumed: true } && (read is null || !holder.Has(key));
+
+    // The index entries that the transaction writes have a limit of their own.
+    private ValueTask<GeoError?> RefusalOfAsync(RequestState scope, Key[] keys)
+    {
+        var (rowsMax, entries) = (transaction.Limits.RowsMax, transaction.Writes.Count - transaction.Writes.Rows);
+        return holder.Count + keys.Count(key => !holder.Needs(key)) - entries > rowsMax
+            ? new(OpenTransactionErrors.TooMany("writes", "the transaction locks or writes too many rows", rowsMax))
+            : core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, "a statement of SQL locks rows", "sql");
+    }
+
+    // Returns the keys to release.
+    private ImmutableArray<Key> KeepNeeded(bool hasFailed)
     {
         var statement = transaction.Statement!;
         if (hasFailed && _isReadCommitted)
@@ -132,64 +223,8 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
             _kept.Add((key, _isReadCommitted && statement.HasAdded(key)));
         }
 
-        holder.Release([.. isKept[false]]);
-        _asked.Clear();
-        _needed.Clear();
-        _skipped.Clear();
+        return [.. isKept[false]];
     }
-
-    /// <summary>Releases the locks after the first so many. The writes of their statements must be undone.</summary>
-    public void ReleaseAfter(int count)
-    {
-        var released = _kept[Math.Min(count, _kept.Count)..];
-        _kept.RemoveRange(_kept.Count - released.Count, released.Count);
-        released.FindAll(static one => one.MayForget).ForEach(one => transaction.ForgetRow(one.Key));
-        released.ForEach(one => transaction.NoteReleased(one.Key));
-        holder.Release([.. released.Select(static one => one.Key)]);
-    }
-
-    /// <summary>
-    /// Makes the locked rows that are not written valid at the transaction's timestamp, so that the commit can check them like other
-    /// reads. Returns null, or the error that ends the transaction.
-    /// </summary>
-    public async Task<GeoError?> PrepareCommitAsync(RequestState scope)
-    {
-        Key[] keys = [.. transaction.LockedRows.Where(key => !transaction.IsCheckedByWrite(key)).Order()];
-        if (PlantedBug.Is(BugTrustsLocks))
-        {
-            Array.ForEach(
-                [.. transaction.LockedRows.Where(key => transaction.Writes.Find(key) is not { Value: null })], transaction.ForgetRow);
-            return null;
-        }
-
-        var (found, error) = keys.Length == 0 ? ([], null) : await reads.ReadStoredAsync(scope, transaction, keys);
-        foreach (var key in found is null ? [] : keys)
-        {
-            if (found![key].Version != transaction.Rows[key].Version)
-            {
-                return OpenTransactionErrors.RowChanged(core.View, transaction, key);
-            }
-
-            transaction.SetLocked(key, false);
-        }
-
-        return error;
-    }
-
-    /// <summary>Counts the locks of an earlier attempt as those of the first statement, which releases them unless it needs them.</summary>
-    public void AdoptLocks()
-    {
-        _asked.UnionWith(holder.Keys);
-        foreach (var key in _asked)
-        {
-            holder.Doubt(key);
-        }
-    }
-
-    // A key that is taken as free is random, or belongs to an attempt that its commit checks.
-    private bool MustAskFor(Key key) => transaction.Rows.GetValueOrDefault(key) is var read
-        && read is not { IsAssumed: true } && (read is null || !holder.Has(key))
-        && (_asked.Contains(key) || (HasRoom && _asked.Add(key)));
 
     // A row that was answered at an earlier timestamp than another, or that may have expired, is left to a plain read.
     private async Task<GeoError?> AddAsync(

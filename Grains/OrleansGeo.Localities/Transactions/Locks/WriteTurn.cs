@@ -30,14 +30,14 @@ internal sealed class WriteTurn(GatewayServices core, HlcTimestamp began)
         }
 
         var holder = scope.Holder;
-        Key[] keys = writes.Length <= LockHolder.KeysAtOnceMax
-            ? [.. writes.Where(static write => !write.IsSharedLock).Select(static write => write.Key)]
-            : [.. locked.Locks.Select(static one => one.Key)];
+        var needed = writes.Length > LockHolder.KeysPerCall ? []
+            : writes.Where(write => !write.IsSharedLock && holder.GrantOf(write.Key) is null).Select(static write => write.Key);
+        Key[] keys = [.. needed.Union(locked.Locks.Select(static one => one.Key))];
         scope.Turn?._uses += 1;
         while (true)
         {
             var error = (await holder.LockAsync(scope, keys, readAt: null, LockWaiting.Wait)).Error;
-            if (!holder.IsRepeatable || !LockErrors.IsDeadlock(error))
+            if (!holder.IsRepeatable || !LockErrors.IsDeadlock(error) || holder.HasGrants)
             {
                 return error;
             }

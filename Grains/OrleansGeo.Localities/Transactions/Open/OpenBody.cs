@@ -36,6 +36,8 @@ internal sealed class OpenBody : ITransactionBody
 
     public RequiredParents? Parents { get; }
 
+    public ImmutableArray<Key> LockedKeys { get; init; } = [];
+
     public async Task<ReadOnlyRows> LoadReadOnlyRowsAsync(RequestState scope, HlcTimestamp at)
     {
         // If the reads are recent, the writes can probably commit at the same timestamp, so skip the refresh. This fails if a row that is
@@ -50,7 +52,8 @@ internal sealed class OpenBody : ITransactionBody
         _wasCalled = true;
 
         // After a conflict the writes go first too. Only a refused write gives the next attempt a position in the queue of its row.
-        if ((isFirst && (IsStrict || (scope.Conflicts > 0 && Plan.Keys.Length > 0))) || isNow)
+        // Row locks need an explicit commit, before which the reads are refreshed.
+        if ((isFirst && (IsStrict || !LockedKeys.IsEmpty || (scope.Conflicts > 0 && Plan.Keys.Length > 0))) || isNow)
         {
             return new(readAt, found, null, null);
         }
@@ -73,9 +76,15 @@ internal sealed class OpenBody : ITransactionBody
         }
 
         // The refusal of an earlier commit has a position in the plan of that commit, and the transaction may have read more since.
-        return refused is { Reason: RefusalReason.Check, Position: >= 0, IsRecorded: false }
-            ? OpenTransactionErrors.RowChanged(_core.View, _transaction, Plan.Checks[refused.Position].Key)
-            : _conflict ?? OpenTransactionErrors.RowChanged(_core.View, _transaction, null);
+        if (refused is not { Reason: RefusalReason.Check, Position: >= 0, IsRecorded: false })
+        {
+            return _conflict ?? OpenTransactionErrors.RowChanged(_core.View, _transaction, null);
+        }
+
+        var key = Plan.Checks[refused.Position].Key;
+        return _transaction.LockedRows.Contains(key) || LockedKeys.Contains(key)
+            ? LockErrors.Lost(_core.View, key)
+            : OpenTransactionErrors.RowChanged(_core.View, _transaction, key);
     }
 
     public TransactionResult Result(HlcTimestamp at, IReadOnlyDictionary<Key, FoundValue> before, IReadOnlyList<bool> created) =>

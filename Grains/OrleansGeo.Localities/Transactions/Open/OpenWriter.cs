@@ -117,6 +117,11 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         RequestState scope, OpenTransaction transaction, WriteBuffer before, Dictionary<Key, FoundValue> found, StepWrite[] writes)
     {
         UncheckedWrite.Note(transaction, before, found, writes);
+        foreach (var place in transaction.Statement is null ? [] : writes.SelectMany(static write => write.Row.Places))
+        {
+            transaction.Statement!.NoteWritten(place);
+        }
+
         return _entries.AddEntriesAsync(scope, transaction, before, found, writes);
     }
 }

@@ -29,6 +29,7 @@ internal sealed class StatementReads(OpenTransaction transaction, bool forgetsQu
     private readonly List<(KeySpan Span, bool Stays)> _spans = [];
     private (HlcTimestamp At, Key? Key) _stayingExpiry = (transaction.ExpiresAt, transaction.FirstToExpire);
     private ScannedSpans? _spansBefore;
+    private List<Key> _written = [];
 
     public ReadPurpose Purpose { get; set; }
 
@@ -57,8 +58,15 @@ internal sealed class StatementReads(OpenTransaction transaction, bool forgetsQu
     public void NoteExpiry(Key key, HlcTimestamp expiresAt) =>
         _stayingExpiry = Stays && expiresAt < _stayingExpiry.At ? (expiresAt, key) : _stayingExpiry;
 
-    /// <summary>Returns the rows that the statement has read for the first time.</summary>
-    public IReadOnlyCollection<Key> Rows => _staysByRow.Keys;
+    /// <summary>Notes a key that the statement may have written.</summary>
+    public void NoteWritten(Key key) => _written.Add(key);
+
+    /// <summary>Returns the keys that were noted as written since the last call.</summary>
+    public List<Key> TakeWritten()
+    {
+        (var written, _written) = (_written, []);
+        return written;
+    }
 
     public bool HasAdded(Key key) => _staysByRow.ContainsKey(key);
 

@@ -121,6 +121,11 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
             span.End(node.Time, name, isError);
         }
 
+        if (caller.Grant is { } grant && outcome is RangeOutcome.TransactionalRows rows)
+        {
+            outcome = rows with { Grant = grant };
+        }
+
         Deliver(caller.From, caller.CallId, caller.Path, outcome);
     }
 
@@ -149,7 +154,7 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
     private static (Caller Caller, RangeOperation Operation) Unwrap(Caller caller, RangeOperation operation) => operation switch
     {
         RangeOperation.Versioned versioned => Unwrap(caller with { SchemaVersion = versioned.SchemaVersion }, versioned.Operation),
-        RangeOperation.Holding holding => Unwrap(caller with { LockOwner = holding.Owner }, holding.Operation),
+        RangeOperation.Holding holding => Unwrap(caller with { Holding = holding }, holding.Operation),
         RangeOperation.Routed routed => Unwrap(caller with { Generation = routed.Generation }, routed.Operation),
         _ => (caller, operation),
     };

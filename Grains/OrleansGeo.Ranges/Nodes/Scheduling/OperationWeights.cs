@@ -16,6 +16,7 @@ internal static class OperationWeights
         RangeOperation.Get get => get.Keys.Length,
         RangeOperation.TransactionalGet get => get.Keys.Length,
         RangeOperation.LockRows rows => rows.Keys.Length,
+        RangeOperation.CheckLocks check => check.Keys.Length,
         RangeOperation.Scan { IsBulk: true } => 0,
         RangeOperation.Scan { ChangesAfter: null } => ScanStart,
         RangeOperation.Scan => LightMax,

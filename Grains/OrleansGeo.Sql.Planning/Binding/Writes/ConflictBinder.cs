@@ -29,6 +29,9 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
         var where = syntax.Where is null
             ? null
             : ExpressionBinder.BindCondition(syntax.Where, scope with { Clause = Clause.Where }, "WHERE");
+
+        // It locks rows that it does not write, so the commit alone would not wait for their holders.
+        target.Scope.Statement.LocksRows |= where is not null;
         return BindUpdate(arbiter, stored, where, assignments => assignments.Bind(syntax.Assignments, scope));
     }
 
