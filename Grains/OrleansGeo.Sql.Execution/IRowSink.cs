@@ -36,7 +36,11 @@ internal abstract record RowChange(SqlTable Table)
     /// <summary>A new row.</summary>
     /// <param name="Values">A value for each column of the table.</param>
     /// <param name="RandomColumns">The columns with a call of gen_random_uuid() for this row alone, so no other row has it.</param>
-    public sealed record Insert(SqlTable Table, SqlValue[] Values, ImmutableArray<int> RandomColumns) : RowChange(Table);
+    public sealed record Insert(SqlTable Table, SqlValue[] Values, ImmutableArray<int> RandomColumns) : RowChange(Table)
+    {
+        /// <summary>True if RETURNING may show the values.</summary>
+        public bool IsReturned { get; init; }
+    }
 
     /// <summary>New values for a stored row.</summary>
     /// <param name="Row">The value of <see cref="SqlTable.RowHandle"/>.</param>

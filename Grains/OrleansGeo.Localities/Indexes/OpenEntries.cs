@@ -84,8 +84,7 @@ internal sealed class OpenEntries(OpenReads reads)
     private async Task<GeoError?> ReadAsync(RequestState scope, OpenTransaction transaction, IndexChanges changes, StepWrite[] writes)
     {
         var toRead = new Dictionary<Key, (string Table, ImmutableArray<Datum> Key)>();
-        UniquenessCheck[] checks =
-            [.. changes.UniquenessChecks().Where(check => check.IsWritten || !HasRandomValue(check.Index, writes[check.Position]))];
+        var checks = NeededChecks(transaction, changes, writes);
         foreach (var check in checks.Where(check => !transaction.Writes.ContainsKey(check.Entry)))
         {
             toRead[check.Entry] = (check.Table.Spec.Name, check.Row);
@@ -139,6 +138,25 @@ internal sealed class OpenEntries(OpenReads reads)
         }
 
         return null;
+    }
+
+    // No other region has a new random value.
+    private static List<UniquenessCheck> NeededChecks(OpenTransaction transaction, IndexChanges changes, StepWrite[] writes)
+    {
+        var checks = new List<UniquenessCheck>();
+        foreach (var check in changes.UniquenessChecks())
+        {
+            if (check.IsWritten || !HasRandomValue(check.Index, writes[check.Position]))
+            {
+                checks.Add(check);
+            }
+            else
+            {
+                transaction.RandomKeys?.Add(check.Entry, check.Table, check.Row);
+            }
+        }
+
+        return checks;
     }
 
     private static GeoError ErrorOf(TableInfo table, RangeOutcome.Refused refusal) =>

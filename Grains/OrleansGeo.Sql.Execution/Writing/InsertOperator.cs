@@ -35,7 +35,7 @@ internal sealed class InsertOperator(Operator input, InsertNode node, Func<IEnum
         if (!meetsWritten
             && Array.TrueForAll(_handles.Evaluate(frame, row), stored => stored.IsNull || changes.IsChanged(node.Table, stored)))
         {
-            changes.Insert(node.Table, values, node.RandomColumns);
+            changes.Insert(node, values);
             return _updater is null ? row : [.. row, SqlValue.False];
         }
 

@@ -1,4 +1,5 @@
 using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Execution;
@@ -17,10 +18,10 @@ internal sealed class PendingChanges(long bytesMax)
     /// <summary>The estimated memory.</summary>
     public long Bytes { get; private set; }
 
-    public void Insert(SqlTable table, SqlValue[] values, ImmutableArray<int> randomColumns)
+    public void Insert(InsertNode node, SqlValue[] values)
     {
-        Add(new RowChange.Insert(table, values, randomColumns), MemoryBudget.BytesOf(values));
-        Of(table).NewRows.Add(values);
+        Add(new RowChange.Insert(node.Table, values, node.RandomColumns) { IsReturned = node.IsReturned }, MemoryBudget.BytesOf(values));
+        Of(node.Table).NewRows.Add(values);
     }
 
     /// <summary>Notes an update of a row that is not changed yet.</summary>

@@ -32,6 +32,9 @@ internal sealed record InsertNode(PlanNode Input, SqlTable Table, ImmutableArray
     /// <summary>The columns whose value is a new random UUID in each row.</summary>
     public ImmutableArray<int> RandomColumns { get; init; } = [];
 
+    /// <summary>True if the statement has RETURNING, which may show these values.</summary>
+    public bool IsReturned { get; init; }
+
     /// <summary>The unique keys of ON CONFLICT. A row whose value of one of them exists is not inserted.</summary>
     public ImmutableArray<Arbiter> Arbiters { get; init; } = [];
 

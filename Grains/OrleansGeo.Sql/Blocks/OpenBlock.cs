@@ -52,6 +52,8 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     {
         var (request, results, bytes) = (step.Request, ImmutableArray.CreateBuilder<SqlResult>(), 0L);
         (scope.Began, _holder.IsRepeatable) = (began, request.Step is { Number: 0, End: not SqlStepEnd.None });
+        var random = State.RandomKeys ??= new();
+        random.AreResultsHeld = request.Step.End == SqlStepEnd.Commit;
         ApplySavepoints(request.Step);
         var error = refusal ?? (request.Statements.IsEmpty ? null : await sql.Core.AwaitViewAsync(scope, new(request.Step.CatalogIndex)));
         for (var i = 0; i < request.Statements.Length && error is null; i++)
@@ -68,15 +70,26 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             }
         }
 
+        if (error is not null)
+        {
+            random.NoteError();
+        }
+
         // The block can continue only at a savepoint, so other transactions need not wait for its client.
         if (error is not null && _savepoints.Count > 0)
         {
             ReturnTo(_savepoints.Last().Value);
         }
 
-        return error is not null || request.Step.End == SqlStepEnd.None
-            ? new(results.DrainToImmutable(), error, IsOpen: request.Step.Number > 0 || !IsEmpty)
-            : new(results.DrainToImmutable(), request.Step.End == SqlStepEnd.Discard ? null : await CommitAsync(scope), IsOpen: false);
+        if (error is not null || request.Step.End == SqlStepEnd.None)
+        {
+            return new(results.DrainToImmutable(), error, IsOpen: request.Step.Number > 0 || !IsEmpty);
+        }
+
+        // A commit with an unknown outcome may still be on its way, so its random keys must stay secret.
+        error = request.Step.End == SqlStepEnd.Discard ? null : await CommitAsync(scope);
+        var isSecret = error is { Kind: GeoErrorKind.OutcomeUnknown } && random.HasSecrets;
+        return new(isSecret ? [] : results.DrainToImmutable(), error, IsOpen: false);
     }
 
     /// <summary>Called once, when the transaction has ended in any way and no step runs.</summary>

@@ -18,6 +18,7 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
     {
         (scope.Tables, scope.ReliesOnSchema) = (state.Tables, true);
         var (locked, error) = Locks is null ? ([], null) : await Locks.PrepareCommitAsync(scope);
+        error ??= state.RandomKeys is { } random ? await random.ReadShownAsync(core, new(core, rows.TransactionReads), scope, state) : null;
         if (error is not null)
         {
             return (default, [], error);

@@ -58,6 +58,9 @@ internal sealed class SqlTransaction : IStoreReads
     /// <summary>True if <see cref="EndStatementAsync"/> has work to do.</summary>
     public bool HasUncheckedWrites => !_state.Writes.Unchecked.IsEmpty;
 
+    /// <summary>True if the client gets the results of the statement before the commit.</summary>
+    public bool ShowsResults => _state.RandomKeys is { AreResultsHeld: false } && !PlantedBug.Is(RandomKeys.BugTrustsShown);
+
     public bool HasAssumed => IsBlind || _state.HasAssumed;
 
     /// <summary>The estimated memory of its reads and writes.</summary>
@@ -104,6 +107,7 @@ internal sealed class SqlTransaction : IStoreReads
     /// <summary>Returns the row of each key, or null.</summary>
     public async Task<VersionedRow?[]> FindAsync(TableInfo table, IEnumerable<ImmutableArray<Datum>> keys)
     {
+        NoteRead(table);
         RowLocations?[] rows = [.. keys.Select(key => LocationsOf(table, key))];
         if (IsBlind)
         {
@@ -121,6 +125,8 @@ internal sealed class SqlTransaction : IStoreReads
 
     public async Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall)
     {
+        NoteRead(table);
+
         // A key is cheaper to check at the commit than a span.
         if (scans.All(scan => scan is { Index: null, From: null, To: null } && scan.Prefix.Length == table.Spec.PrimaryKey.Length))
         {
@@ -194,6 +200,8 @@ internal sealed class SqlTransaction : IStoreReads
     private static RowLocations? LocationsOf(TableInfo table, ImmutableArray<Datum> key) =>
         (RowMapper.TryKey(table, key, out var name) ?? RowLayout.Of(table).Regions?.PartitionOf(key.AsSpan()).Error) is null
             ? new(table, key, name) : null;
+
+    private void NoteRead(TableInfo table) => (ShowsResults ? _state.RandomKeys : null)?.NoteRead(table);
 
     private (ScanPageBuilder Page, KeySpan Span) Plan(TableInfo table, ScanRequest scan)
     {

@@ -33,7 +33,10 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         {
             var described = table.First().Table;
             var stepRows = StoreCatalog.InfoOf(described).Spec.Locality is TableLocality.RegionalByRow ? RegionalStepRows : StepRows;
-            var writes = new TableWrites(described, run.Prepared.Plan.CallerRegion, isDivided: table.Skip(stepRows / 2).Any());
+            var writes = new TableWrites(described, run.Prepared.Plan.CallerRegion, isDivided: table.Skip(stepRows / 2).Any())
+            {
+                ShowsResults = transaction.ShowsResults,
+            };
             foreach (var some in table.Chunk(stepRows))
             {
                 var keys = some.OfType<RowChange.Update>().Select(static update => RowHandles.KeyOf(update.Row)).ToArray();

@@ -21,6 +21,9 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
 
     public bool IsDivided => isDivided;
 
+    /// <inheritdoc cref="SqlTransaction.ShowsResults"/>
+    public bool ShowsResults { get; init; }
+
     /// <summary>Adds changes.</summary>
     /// <param name="changes">The changes.</param>
     /// <param name="stored">The row of each update among them.</param>
@@ -32,8 +35,8 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
             switch (change)
             {
                 case RowChange.Insert insert:
-                    _rows.Add(
-                        Map(WriteKind.Insert, Stored(insert.Values), namesRegion: true) with { RandomColumns = insert.RandomColumns });
+                    var secret = insert.IsReturned && ShowsResults ? [] : insert.RandomColumns;
+                    _rows.Add(Map(WriteKind.Insert, Stored(insert.Values), namesRegion: true) with { RandomColumns = secret });
                     break;
                 case RowChange.Update update:
                     Add(update, rows.Dequeue() ?? throw SqlTransaction.WrongAssumption());

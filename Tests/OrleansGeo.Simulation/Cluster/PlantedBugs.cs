@@ -98,6 +98,7 @@ internal static class PlantedBugs
         new(Sql.Snapshot.BugReadsAtManyTimestamps, Scenario.Swarm),
         new(Sql.SqlTransaction.BugLeavesExpiredRows, Scenario.Swarm, 8),
         new(RangeLocks.BugFindsNoLoss, Scenario.Swarm, 19),
+        new(Localities.RandomKeys.BugTrustsShown, Scenario.Swarm, 2),
         new(Localities.MovedChildren.BugMovesTwice, Scenario.Swarm, 34),
         new(Localities.StatementReads.BugForgetsAll, Scenario.Swarm, 27),
     ];

@@ -122,12 +122,16 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>The <see cref="RowStamp"/> of all rows that it writes; null until a statement has shown it.</summary>
     public uint? Stamp { get; set; }
 
+    /// <summary>Null unless it both takes random keys as free and answers its client before the commit.</summary>
+    public RandomKeys? RandomKeys { get; set; }
+
     /// <summary>A merge into a row that must exist. A transaction that has one reads and writes nothing else.</summary>
     public KeyWrite? Patch { get; set; }
 
     /// <summary>The estimated memory of all its keys and values. Savepoints count as if they shared nothing.</summary>
     public long Bytes =>
-        _readBytes + Parents.Bytes + Writes.HeapBytes + _savepoints.Sum(static savepoint => savepoint.Mark.Writes.HeapBytes);
+        _readBytes + Parents.Bytes + Writes.HeapBytes + (RandomKeys?.Bytes ?? 0)
+        + _savepoints.Sum(static savepoint => savepoint.Mark.Writes.HeapBytes);
 
     /// <summary>The moment to which <see cref="ReturnTo"/> can return.</summary>
     public WriteMark Mark => new(Writes, Parents.Count);
@@ -422,7 +426,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         _spansRead.TrimExcess();
         _keysRead.Clear();
         _keysRead.TrimExcess();
-        (Spans, Writes, Parents) = (new(), WriteBuffer.Empty, new());
+        (Spans, Writes, Parents, RandomKeys) = (new(), WriteBuffer.Empty, new(), null);
         _savepoints.Clear();
         _locked.Clear();
         _released.Clear();

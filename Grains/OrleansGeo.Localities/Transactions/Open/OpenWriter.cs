@@ -96,6 +96,14 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
             return unread;
         }
 
+        foreach (var row in writes.Where(static write => write.IsNewEverywhere).Select(static write => write.Row))
+        {
+            foreach (var place in row.Places)
+            {
+                transaction.RandomKeys?.Add(place, row.Table, row.Key);
+            }
+        }
+
         var extended = new StepWrite[writes.Length];
         foreach (var (i, write) in writes.Index())
         {

@@ -6,7 +6,7 @@ namespace OrleansGeo.Localities;
 /// <param name="Regional">The write with its region; null unless the table is regional by row.</param>
 internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite? Regional)
 {
-    /// <summary>The columns with new random values, for which no other region has to be asked.</summary>
+    /// <summary>The columns with new random values that no client has seen, for which no other region has to be asked.</summary>
     public ImmutableArray<int> RandomColumns { get; init; } = [];
 
     /// <summary>For the insert of an update that is made as a deletion and an insert, the name of the deleted row; else null.</summary>
@@ -16,8 +16,9 @@ internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite
     public int? Cause { get; init; }
 
     /// <summary>True if the table is regional by row, and the key is known to be in no partition.</summary>
-    public bool IsNewEverywhere =>
-        Regional is not null && (Regional.HasGeneratedKey || RowLayout.Of(Row.Table).KeyPositions.Any(RandomColumns.Contains));
+    public bool IsNewEverywhere => Regional is not null
+        && (RowLayout.Of(Row.Table).KeyPositions.Any(RandomColumns.Contains)
+            || (Regional.HasGeneratedKey && PlantedBug.Is(RandomKeys.BugTrustsShown)));
 
     /// <summary>Maps a write. Returns null, or the error that prevents it.</summary>
     /// <param name="table">The table.</param>

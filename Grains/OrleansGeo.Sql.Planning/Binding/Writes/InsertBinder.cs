@@ -58,7 +58,11 @@ internal sealed class InsertBinder
 
         // Another part of the statement could write a value of RETURNING into the same table.
         var random = Enumerable.Range(0, row.Length).Where(column => IsRandom(complete[column]) || _randomInValues.Contains(column));
-        var insert = new InsertNode(plan.Root, _target.Table, row) { RandomColumns = _target.Writers.Count() == 1 ? [.. random] : [] };
+        var insert = new InsertNode(plan.Root, _target.Table, row)
+        {
+            RandomColumns = _target.Writers.Count() == 1 ? [.. random] : [],
+            IsReturned = !_syntax.Returning.IsEmpty,
+        };
         var conflicts = new ConflictBinder(_target, insert);
         return _syntax.IsUpsert ? conflicts.BindUpsert(_listed)
             : _syntax.OnConflict is { } conflict ? conflicts.Bind(conflict)
