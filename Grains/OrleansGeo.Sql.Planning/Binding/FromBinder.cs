@@ -33,7 +33,7 @@ internal static class FromBinder
     {
         scope.Budget.Spend(columns.Length, offset);
         var values = columns.Select((column, i) =>
-            new NamedValue(column.Name, column.Reference) { IsHidden = table?.Columns[i].IsHidden == true });
+            table is null ? new(column.Name, column.Reference) : NamedValue.Of(table.Columns[i], column.Reference));
         var relation = Rename(name, [.. values], alias);
         foreach (var (column, named) in columns.Zip(relation.Columns))
             scope.Columns[column.Id] = new(column, scope.Level, ColumnRole.Input) { Label = $"{relation.Name}.{named.Name}" };

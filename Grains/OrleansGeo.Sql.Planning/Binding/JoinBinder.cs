@@ -71,7 +71,7 @@ internal static class JoinBinder
         JoinSyntax join, Relation left, Relation right, Scope scope)
     {
         var names = !join.IsNatural ? join.Using : left.Columns
-            .Where(column => !column.IsHidden && right.Find(column.Name, ignoresCase: false).Any(other => !other.IsHidden))
+            .Where(column => !column.IsHidden && right.Find(column.Name, NameMatch.Exact).Any(other => !other.IsHidden))
             .Select(column => new Identifier(column.Name, IsQuoted: true, join.Offset));
         var used = new HashSet<NamedValue>(ReferenceEqualityComparer.Instance);
         var equalities = new List<Expression>();
@@ -84,7 +84,8 @@ internal static class JoinBinder
             used.Add(second);
             try
             {
-                merged.Add(first with { Value = MergeValues(join.Form, first.Value, second.Value, scope.Resolver) });
+                var named = first.IsImplicit ? second : first;
+                merged.Add(named with { Value = MergeValues(join.Form, first.Value, second.Value, scope.Resolver) });
                 equalities.Add(scope.Resolver.Operator("=", first.Value, second.Value));
             }
             catch (SqlException error)
@@ -98,8 +99,7 @@ internal static class JoinBinder
 
     private static NamedValue FindShared(Relation side, Identifier name, string sideName)
     {
-        var ignoresCase = !name.IsQuoted && !side.Find(name.Text, ignoresCase: false).Any();
-        return side.Find(name.Text, ignoresCase).Take(2).ToList() switch
+        return side.FindBest(name) switch
         {
             [var single] => single,
             [] => throw new SqlException(

@@ -2,10 +2,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
 
-/// <summary>
-/// Finds the columns and relations that names mean. Unlike in PostgreSQL, a column without quotes that matches nothing in any scope takes
-/// the one that differs only in case, because tables that the SDK creates have columns such as <c>createdAt</c>.
-/// </summary>
+/// <summary>Finds the columns and relations that names mean. <see cref="NameMatch"/> ranks the columns.</summary>
 internal static class NameResolution
 {
     public static Expression BindColumn(ColumnSyntax column, Scope scope)
@@ -27,11 +24,11 @@ internal static class NameResolution
     public static ImmutableArray<NamedValue> VisibleColumns(ImmutableArray<Relation> relations) =>
         [.. relations.Where(relation => !relation.NeedsQualifier).SelectMany(relation => relation.Columns)];
 
-    /// <summary>Tells whether the FROM clause of the innermost query has a column with exactly this name.</summary>
-    public static bool IsLocalColumn(Identifier name, Scope scope) => FindIn(scope, name, ignoresCase: false) is not null;
+    /// <summary>Tells whether the FROM clause of the innermost query has a declared column with exactly this name.</summary>
+    public static bool IsLocalColumn(Identifier name, Scope scope) => FindIn(scope, name, NameMatch.Exact) is not null;
 
-    /// <summary>Tells whether any visible FROM clause has a column with exactly this name.</summary>
-    public static bool IsColumn(Identifier name, Scope scope) => FindOutwards(scope, name, ignoresCase: false) is not null;
+    /// <summary>Tells whether any visible FROM clause has a declared column with exactly this name.</summary>
+    public static bool IsColumn(Identifier name, Scope scope) => FindOutwards(scope, name, NameMatch.Exact) is not null;
 
     /// <summary>Returns the relation whose whole row an expression means, or null.</summary>
     public static Relation? FindWholeRow(ExpressionSyntax syntax, Scope scope) => syntax switch
@@ -51,7 +48,7 @@ internal static class NameResolution
     private static NamedValue FindUnqualified(ColumnSyntax column, Scope scope)
     {
         var name = column.Name;
-        if (FindOutwards(scope, name, ignoresCase: false) is { } exact)
+        if (FindOutwards(scope, name, NameMatch.Exact) is { } exact)
             return exact;
         if (FindRelation(name, scope) is { } relation)
         {
@@ -59,19 +56,20 @@ internal static class NameResolution
                 ? relation.Columns[0] with { Name = name.Text }
                 : throw SqlException.Unsupported($"the whole row of \"{name.Text}\" as a value", name.Offset);
         }
-        return (name.IsQuoted ? null : FindOutwards(scope, name, ignoresCase: true)) ?? throw Missing(column, $"\"{name.Text}\"");
+        return NameMatch.Of(name).Skip(1).Select(match => FindOutwards(scope, name, match)).FirstOrDefault(found => found is not null)
+            ?? throw Missing(column, $"\"{name.Text}\"");
     }
 
-    private static NamedValue? FindOutwards(Scope scope, Identifier name, bool ignoresCase) =>
-        scope.Outwards().Select(outer => FindIn(outer, name, ignoresCase)).FirstOrDefault(found => found is not null);
+    private static NamedValue? FindOutwards(Scope scope, Identifier name, NameMatch match) =>
+        scope.Outwards().Select(outer => FindIn(outer, name, match)).FirstOrDefault(found => found is not null);
 
-    private static NamedValue? FindIn(Scope scope, Identifier name, bool ignoresCase)
+    private static NamedValue? FindIn(Scope scope, Identifier name, NameMatch match)
     {
         scope.Budget.SpendOnSearch(scope.Relations.Length, name.Offset);
         NamedValue? found = null;
         foreach (var relation in scope.Relations)
         {
-            foreach (var column in relation.NeedsQualifier ? [] : relation.Find(name.Text, ignoresCase))
+            foreach (var column in relation.NeedsQualifier ? [] : relation.Find(name.Text, match))
             {
                 RequireAllowed(relation, name);
                 found = found is null ? column : throw Ambiguous(name);
@@ -84,10 +82,7 @@ internal static class NameResolution
     {
         var name = column.Name;
         var relation = FindRelation(column.Qualifier, scope);
-        var found = relation.Find(name.Text, ignoresCase: false).Take(2).ToList();
-        if (found.Count == 0 && !name.IsQuoted)
-            found = [.. relation.Find(name.Text, ignoresCase: true).Take(2)];
-        return found switch
+        return relation.FindBest(name) switch
         {
             [] => throw Missing(column, $"{relation.Name}.{name.Text}"),
             [var single] => single,

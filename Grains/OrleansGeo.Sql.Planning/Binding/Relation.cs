@@ -1,3 +1,6 @@
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Syntax;
+
 namespace OrleansGeo.Sql.Planning.Binding;
 
 /// <summary>A column that a name can mean. A column of USING can be computed from both sides of its join.</summary>
@@ -5,6 +8,12 @@ internal sealed record NamedValue(string Name, Expression Value)
 {
     /// <summary>Whether only its name finds the column: a star, NATURAL and the columns of an alias leave it out.</summary>
     public bool IsHidden { get; init; }
+
+    /// <summary>See <see cref="SqlColumn.IsImplicit"/>.</summary>
+    public bool IsImplicit { get; init; }
+
+    public static NamedValue Of(SqlColumn column, Expression value) =>
+        new(column.Name, value) { IsHidden = column.IsHidden, IsImplicit = column.IsImplicit };
 }
 
 /// <summary>An item of FROM as names see it.</summary>
@@ -37,8 +46,11 @@ internal sealed record Relation(string? Name, ImmutableArray<NamedValue> Columns
     /// <summary>That version; null if it is computed from the columns.</summary>
     public Expression? Version { get; init; }
 
-    public IEnumerable<NamedValue> Find(string name, bool ignoresCase) =>
+    /// <summary>Returns the one or two columns that match a name best, or none.</summary>
+    public List<NamedValue> FindBest(Identifier name) => NameMatch.FindBest(name, match => Find(name.Text, match));
+
+    public IEnumerable<NamedValue> Find(string name, NameMatch match) =>
         IsStored && name == RowVersion.ColumnName && !Columns.Any(column => column.Name == name)
             ? [new(name, Version ?? RowVersion.OfValues(Columns.Select(column => column.Value)))]
-            : _byName[name].Where(column => ignoresCase || column.Name == name);
+            : _byName[name].Where(column => match.Accepts(name, column.Name, column.IsImplicit));
 }

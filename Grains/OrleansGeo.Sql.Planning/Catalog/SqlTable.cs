@@ -18,6 +18,9 @@ internal sealed record SqlColumn(string Name, SqlType Type, bool IsNullable)
     /// <summary>Whether <c>*</c> and an INSERT without a list of columns leave it out. It can be named.</summary>
     public bool IsHidden { get; init; }
 
+    /// <summary>Whether it is hidden and serves the store, as a region column does. It gets only a name that means nothing else.</summary>
+    public bool IsImplicit { get; init; }
+
     /// <summary>Gives a written value the spelling with which it is stored; null if the column keeps every value as it is.</summary>
     public ScalarFunction? AsStored { get; init; }
 }

@@ -114,17 +114,7 @@ internal sealed class PlanRun(GatewayServices core, StoreCalls calls, RequestSta
                 return null;
             default:
                 var operation = (DefinitionStep.Operation)step;
-                if (await CallAsync(operation.Call, step, name) is not { } begun)
-                {
-                    return null;
-                }
-
-                if (operation.Meanwhile is { } other)
-                {
-                    await RunAsync(other, $"during {name}");
-                }
-
-                return await AwaitEndAsync(operation, begun);
+                return await CallAsync(operation.Call, step, name) is { } begun ? await AwaitEndAsync(operation, begun) : null;
         }
     }
 

@@ -58,6 +58,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         return new(column.Name, type.Sql, column.Nullable && !layout.Table.IsKey(column.Name) && !isRegion)
         {
             IsHidden = column.Hidden,
+            IsImplicit = ImplicitColumns.IsImplicit(layout.Table, column),
             AsStored = type is { Form: ValueForm.Canonical, HasSpellings: true } ? AsStored(type, layout.Table.IsKey(column.Name)) : null,
             Default = isRegion ? RegionOf(layout.Table, column)
                 : column.Sequence is { } sequence ?

@@ -89,8 +89,7 @@ internal static class ColumnChanges
                 Columns = spec.Columns.SetItem(position, spec.Columns[position] with { Name = name }),
                 PrimaryKey = InList(spec.PrimaryKey),
                 Indexes = [.. spec.Indexes.Select(one => one with { Columns = InList(one.Columns), Storing = InList(one.Storing) })],
-                Locality = spec.Locality is TableLocality.RegionalByRow { As: { } rule } byRow
-                    ? byRow with { As = new([.. rule.Cases.Select(InCase)]) } : spec.Locality,
+                Locality = spec.Locality is TableLocality.RegionalByRow byRow ? InLocality(byRow) : spec.Locality,
             },
         };
         return WithHistory(renamed, position, history => history with
@@ -101,6 +100,12 @@ internal static class ColumnChanges
 
         ImmutableArray<string> InList(ImmutableArray<string> columns) =>
             [.. columns.Select(one => one == former ? name : one == IndexSpec.Lower(former) ? IndexSpec.Lower(name) : one)];
+
+        TableLocality InLocality(TableLocality.RegionalByRow locality) => locality with
+        {
+            Column = locality.Column == former ? name : locality.Column,
+            As = locality.As is { } rule ? new([.. rule.Cases.Select(InCase)]) : null,
+        };
 
         RegionCase InCase(RegionCase one) =>
             one with { When = [.. one.When.Select(test => test.Column == former ? test with { Column = name } : test)] };

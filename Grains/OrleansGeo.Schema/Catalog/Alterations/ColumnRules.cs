@@ -43,7 +43,8 @@ internal static class ColumnRules
                 name, "be dropped",
                 KeyUse(table, name) ?? RegionUse(table, name) ?? RuleUse(table, name) ?? IndexUse(table, name) ?? ExpiryUse(table, name)),
             TableAlteration.RenameColumn rename =>
-                InUse(name, "be renamed", RegionUse(table, name)) ?? CheckName(table, name, rename.Name),
+                InUse(name, "be renamed", column.Hidden && table.Becomes is null ? null : RegionUse(table, name))
+                ?? CheckName(table, name, rename.Name),
             TableAlteration.SetDefault set => InUse(name, "get another default", KeyUse(table, name) ?? RegionUse(table, name))
                 ?? ColumnDefinitions.Check(ColumnChanges.WithDefault(column, set), out _),
             TableAlteration.SetHidden => null,

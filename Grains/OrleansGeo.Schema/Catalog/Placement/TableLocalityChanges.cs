@@ -73,6 +73,13 @@ internal static class TableLocalityChanges
         return null;
     }
 
+    /// <summary>Hides the region column that a change has added, so that statements of SQL keep their meaning.</summary>
+    public static TableInfo HideAddedColumn(TableInfo before, TableInfo after)
+    {
+        var columns = after.Spec.Columns.Select((column, i) => i < before.Spec.Columns.Length ? column : column with { Hidden = true });
+        return after with { Spec = after.Spec with { Columns = [.. columns] } };
+    }
+
     /// <summary>
     /// Returns the tables of a database after a change of the database. Partitions that are new in them have no real ids yet.
     /// </summary>

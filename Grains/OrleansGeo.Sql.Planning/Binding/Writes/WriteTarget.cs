@@ -22,15 +22,13 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
     public IEnumerable<SqlIndex> UniqueKeys => Table.Indexes.Where(index => index.IsUnique).Concat(Table.ConflictKeys)
         .Prepend(new(Table.PrimaryKeyName, Table.KeyOf(null), IsUnique: true)).Where(index => !index.Columns.IsEmpty);
 
-    /// <summary>Returns the position of a column. Like every name without quotes, it may differ in case if nothing else matches.</summary>
+    /// <summary>Returns the position of the column that <see cref="NameMatch"/> prefers.</summary>
     public static int FindColumn(SqlTable table, Identifier name)
     {
-        List<int> Find(StringComparison comparison) =>
-            [.. Enumerable.Range(0, table.Columns.Length).Where(column => table.Columns[column].Name.Equals(name.Text, comparison))];
-        return Find(StringComparison.Ordinal) is [var exact] ? exact
-            : !name.IsQuoted && Find(StringComparison.OrdinalIgnoreCase) is [var similar] ? similar
-            : throw new SqlException(
-                SqlStates.UndefinedColumn, $"column \"{name.Text}\" of relation \"{table.Name}\" does not exist", name.Offset);
+        var found = NameMatch.FindBest(name, match => table.Columns.Index()
+            .Where(column => match.Accepts(name.Text, column.Item.Name, column.Item.IsImplicit)));
+        return found is [var single] ? single.Index : throw new SqlException(
+            SqlStates.UndefinedColumn, $"column \"{name.Text}\" of relation \"{table.Name}\" does not exist", name.Offset);
     }
 
     public int FindColumn(TargetSyntax target)
@@ -62,8 +60,7 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
     /// <summary>Does the same for a row that was read.</summary>
     public Relation Expose(StoredRow row) => Expose(row.Values) with { Version = Table.HasRowVersions ? row.Version : null };
 
-    public Relation Expose(ImmutableArray<Expression> row, string name) =>
-        new(name, [.. Table.Columns.Zip(row, (column, value) => new NamedValue(column.Name, value) { IsHidden = column.IsHidden })]);
+    public Relation Expose(ImmutableArray<Expression> row, string name) => new(name, [.. Table.Columns.Zip(row, NamedValue.Of)]);
 
     /// <summary>Returns a written row as a later read sees it.</summary>
     public Relation AsStored(Relation written) => Table.Columns.All(column => column.AsStored is null) ? written : Expose(

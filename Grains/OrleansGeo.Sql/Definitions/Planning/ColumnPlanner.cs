@@ -13,6 +13,11 @@ internal sealed class ColumnPlanner(TableSteps steps)
     public bool Add(TableAction.AddColumn add)
     {
         var name = add.Column.Name;
+        if (!add.Column.IsHidden && !RegionColumns.IsRegionType(add.Column.Type))
+        {
+            steps.FreeImplicitName(name.Text);
+        }
+
         if (_table.FindColumn(name.Text) is not null)
         {
             steps.Plan.Skip(add.IfNotExists, _table.Exists(name));
@@ -44,7 +49,8 @@ internal sealed class ColumnPlanner(TableSteps steps)
     {
         switch (action)
         {
-            case TableAction.DropColumn drop when _table.FindColumn(drop.Column.Text) is null:
+            case TableAction.DropColumn drop when _table.FindColumn(drop.Column.Text) is null
+                || (drop.IfExists && IsInternal(drop.Column)):
                 steps.Plan.Skip(drop.IfExists, _table.Missing(drop.Column));
                 break;
             case TableAction.DropColumn drop:
@@ -111,6 +117,11 @@ internal sealed class ColumnPlanner(TableSteps steps)
 
     private void Rename(ColumnSpec column, Identifier name)
     {
+        if (column.Name != name.Text)
+        {
+            steps.FreeImplicitName(name.Text);
+        }
+
         steps.Alter(new TableAlteration.RenameColumn(
             column.Name, _table.FindColumn(name.Text) is null ? DefinitionNames.CheckedColumn(name) : throw _table.Exists(name)));
         steps.Alter(new TableAlteration.DropFormerColumnName(column.Name));
@@ -179,6 +190,10 @@ internal sealed class ColumnPlanner(TableSteps steps)
     private ColumnSpec WithoutIdentity(Identifier name) => _table.ColumnOf(name) is var column && !IsIdentity(column) ? column
         : throw new SqlException(
             SqlStates.SyntaxError, $"column \"{name.Text}\" of relation \"{_table.Spec.Name}\" is an identity column", name.Offset);
+
+    // The table has such a column only because of how it is stored.
+    private bool IsInternal(Identifier name) => _table.ColumnOf(name).Hidden
+        && (PrimaryKeys.IsRowId(_table.ColumnOf(name)) || (_table.Spec.Locality as TableLocality.RegionalByRow)?.Column == name.Text);
 
     // Returns a column that does not decide where its row is stored.
     private ColumnSpec Ordinary(Identifier name, string change) =>

@@ -57,9 +57,6 @@ internal abstract record DefinitionStep
     /// <param name="IsInEffect">Tells from the catalog whether the operation was done, when its record is not kept any more.</param>
     public sealed record Operation(StoreRequest<OperationInfo> Call, Func<SystemView, bool> IsInEffect) : DefinitionStep
     {
-        /// <summary>A step that must follow the call at once, however long the operation takes.</summary>
-        public DefinitionStep? Meanwhile { get; init; }
-
         /// <summary>The error if rows violate the change, instead of that of the operation.</summary>
         public SqlException? Violation { get; init; }
 

@@ -34,7 +34,7 @@ internal sealed class LocalityPlanner(TableSteps steps)
         {
             var name = locality.Name is { } given ? NameGivenColumn(given) : NameImplicitColumn(locality.Offset);
             steps.FreeColumnName(name);
-            Move(new TableLocality.RegionalByRow(name), steps.StepOf(new TableAlteration.SetHidden(name, IsHidden: true)));
+            Move(new TableLocality.RegionalByRow(name));
         }
     }
 
@@ -99,6 +99,6 @@ internal sealed class LocalityPlanner(TableSteps steps)
         && steps.Before.IndexOf(column.Name) is >= 0 and var position && ReferenceEquals(steps.Before.Spec.Columns[position], column)
         && steps.Before.FormerLayouts.Any(layout => layout.RegionColumnId == steps.Before.ColumnIds[position]);
 
-    private void Move(TableLocality locality, DefinitionStep? meanwhile = null) => steps.Plan.Add(
-        steps.StepOf(new MoveTable(_table.Name, new(locality)), now => IsSame(now.Spec.Locality, locality)) with { Meanwhile = meanwhile });
+    private void Move(TableLocality locality) => steps.Plan.Add(
+        steps.StepOf(new MoveTable(_table.Name, new(locality)), now => IsSame(now.Spec.Locality, locality)));
 }

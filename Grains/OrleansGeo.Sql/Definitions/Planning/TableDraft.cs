@@ -33,6 +33,15 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
     public void SetColumn(ColumnSpec column) =>
         Spec = Spec with { Columns = [.. Spec.Columns.Select(one => one.Name == column.Name ? column : one)] };
 
+    /// <summary>Renames a column that is in no index, check or foreign key.</summary>
+    public void RenameUnusedColumn(string column, string name) => Spec = Spec with
+    {
+        Columns = [.. Spec.Columns.Select(one => one.Name == column ? one with { Name = name } : one)],
+        PrimaryKey = [.. Spec.PrimaryKey.Select(one => one == column ? name : one)],
+        Locality = Spec.Locality is TableLocality.RegionalByRow byRow && byRow.Column == column
+            ? byRow with { Column = name } : Spec.Locality,
+    };
+
     public bool ComputesRegionFrom(string column) =>
         Spec.Locality is TableLocality.RegionalByRow { As: { } rule } && rule.Cases.Any(one => one.When.Any(test => test.Column == column));
 

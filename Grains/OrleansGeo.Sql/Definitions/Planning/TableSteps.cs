@@ -71,18 +71,24 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         }
 
         DropDependents();
-        var aside = DefinitionNames.Generated(
-            name, [], "dropped", one => Before.IndexOf(one) >= 0 || table.FindColumn(one) is not null
-                || _droppedColumns.Exists(column => column.Name == one));
+        var aside = DefinitionNames.Generated(name, [], "dropped", IsColumnNameTaken);
         _droppedColumns[position] = (aside, _droppedColumns[position].Offset);
+        RenameRevertibly(name, aside);
+    }
 
-        // The reverse has the same two steps: first the rename, then the drop of the former name.
-        Alter(new TableAlteration.RenameColumn(name, aside), undo: new TableAlteration.DropFormerColumnName(aside));
-        plan.Add(StepOf(new TableAlteration.DropFormerColumnName(name)) with
+    /// <summary>Gives an implicit column another name if it has this one, so that a column of the user can take that.</summary>
+    public void FreeImplicitName(string name)
+    {
+        if (table.FindColumn(name) is not { } column || Before.IndexOf(name) < 0 || IsUsed(name)
+            || table.Spec.ForeignKeys.Any(key => key.Columns.Contains(name))
+            || ImplicitColumns.NextNameOf(column, IsColumnNameTaken) is not { } next)
         {
-            Undo = StepOf(new TableAlteration.RenameColumn(aside, name)),
-            GuardsEarlierSteps = true,
-        });
+            return;
+        }
+
+        RenameRevertibly(name, next);
+        table.RenameUnusedColumn(name, next);
+        plan.Notices.Add($"the hidden column \"{name}\" is renamed to \"{next}\"");
     }
 
     /// <summary>Drops the indexes and checks of dropped columns now, if one of them would prevent a new type of another column.</summary>
@@ -218,6 +224,20 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         _droppedChecks.ForEach(one => plan.Add(DropOf(one.Check)));
         _droppedIndexes.Clear();
         _droppedChecks.Clear();
+    }
+
+    private bool IsColumnNameTaken(string name) =>
+        Before.IndexOf(name) >= 0 || table.FindColumn(name) is not null || _droppedColumns.Exists(column => column.Name == name);
+
+    // The reverse has the same two steps: first the rename, then the drop of the former name.
+    private void RenameRevertibly(string column, string name)
+    {
+        Alter(new TableAlteration.RenameColumn(column, name), undo: new TableAlteration.DropFormerColumnName(name));
+        plan.Add(StepOf(new TableAlteration.DropFormerColumnName(column)) with
+        {
+            Undo = StepOf(new TableAlteration.RenameColumn(name, column)),
+            GuardsEarlierSteps = true,
+        });
     }
 
     private List<string> ColumnsOf(CheckSpec check) => table.ColumnsIn(table.Bind(SchemaExpressions.Parse(check.Expression)));
