@@ -66,6 +66,7 @@ internal static class SqlStates
     public const string UndefinedParameter = "42P02";
     public const string DuplicateDatabase = "42P04";
     public const string DuplicateTable = "42P07";
+    public const string AmbiguousParameter = "42P08";
     public const string AmbiguousAlias = "42P09";
     public const string InvalidColumnReference = "42P10";
     public const string InvalidTableDefinition = "42P16";

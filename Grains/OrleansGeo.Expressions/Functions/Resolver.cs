@@ -52,6 +52,7 @@ internal sealed class Resolver(EvaluationContext context)
 
         if (operand is Parameter { Type.Kind: TypeKind.Unknown } unknown)
         {
+            context.Deduction?.Add(unknown.Index, type.WithoutModifiers);
             return Cast(context.ParameterCasts!.Add(unknown, type.WithoutModifiers), type, castContext);
         }
 
@@ -71,6 +72,10 @@ internal sealed class Resolver(EvaluationContext context)
     /// <summary>Makes an unknown literal a text, as an output column or a sort key needs it.</summary>
     public Expression Known(Expression operand) =>
         operand.Type.Kind == TypeKind.Unknown ? Cast(operand, SqlType.Text, CastContext.Implicit) : operand;
+
+    /// <summary>Does the same, but leaves a parameter free to get its type from a later place.</summary>
+    public Expression KnownForNow(Expression operand) =>
+        operand is Parameter { Type.Kind: TypeKind.Unknown } unknown ? context.ParameterCasts!.Add(unknown, SqlType.Text) : Known(operand);
 
     /// <summary>
     /// Resolves an operator with one or two operands. A comparison becomes a <see cref="Comparison"/>. LIKE is "~~", ILIKE "~~*", and

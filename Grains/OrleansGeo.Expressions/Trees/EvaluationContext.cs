@@ -44,6 +44,12 @@ internal sealed class EvaluationContext
     /// <summary>If it is set, binding reads no value of a parameter.</summary>
     public ParameterCasts? ParameterCasts { get; init; }
 
+    /// <summary>If it is set, binding only serves to find the types of the parameters. It needs <see cref="ParameterCasts"/>.</summary>
+    public ParameterDeduction? Deduction { get; init; }
+
+    /// <summary>The type that all uses of a parameter without a declared type have. If it is missing, each use gets its own.</summary>
+    public IReadOnlyList<SqlType?> DeducedTypes { get; init; } = [];
+
     public Prng Random { get; init; } = new(0);
 
     /// <summary>Makes UUIDs unpredictable, and gives them more random bits than the seed of <see cref="Random"/> has.</summary>

@@ -32,9 +32,6 @@ internal sealed class ParameterCasts(int given)
 
     public bool AreCheap(ImmutableArray<Datum> values) => _casts.TrueForAll(cast => IsCheap(values[cast.Index], cast.Type));
 
-    /// <summary>Returns the type that the first use of a parameter gives to it; null if no use does.</summary>
-    public SqlType? TypeOf(int index) => _casts.Find(cast => cast.Index == index).Type;
-
     /// <summary>Returns the given values, and then the further ones.</summary>
     /// <exception cref="SqlException">A text is not a value of its type.</exception>
     public SqlValue[] Apply(EvaluationContext context) =>

@@ -32,6 +32,9 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
 
     public bool LocksRows { get; set; }
 
+    /// <summary>Whether the plan is discarded, because the caller needs only the types of the parameters.</summary>
+    public bool DeducesTypes => context.Deduction is not null;
+
     public int NextCommonTableId() => _commonTables++;
 
     /// <summary>Fails if the statement reads the past.</summary>
@@ -57,9 +60,16 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
         var index = parameter.Number - 1;
         if (index >= parameterTypes.Count)
             throw new SqlException(SqlStates.UndefinedParameter, $"there is no parameter ${parameter.Number}", parameter.Offset);
-        if (parameterTypes[index].Kind != TypeKind.Unknown || context.ParameterCasts is not null)
+        if (parameterTypes[index].Kind != TypeKind.Unknown)
             return new Parameter(index, parameterTypes[index]);
-        var literal = Constant.OfParameter(index, context);
+
+        var text = context.ParameterCasts is null ? BindText(parameter) : (Expression)new Parameter(index, SqlType.Unknown);
+        var deduced = (context.Deduction?.Types ?? context.DeducedTypes).ElementAtOrDefault(index);
+        return deduced is null ? text : Resolver.Cast(text, deduced, CastContext.Implicit);
+    }
+
+    private Constant BindText(ParameterSyntax parameter)
+    {        var literal = Constant.OfParameter(parameter.Number - 1, context);
         Budget.Measure(literal, parameter.Offset);
         return literal;
     }

@@ -136,6 +136,11 @@ internal static class ExpressionBinder
         foreach (var branch in choice.Branches)
         {
             var when = operand is null ? BindCondition(branch.Condition, scope, "CASE/WHEN") : Bind(branch.Condition, scope);
+
+            // A parameter gets the type of the operand before the result uses it again.
+            if (operand is not null && scope.Statement.DeducesTypes)
+                scope.Resolver.Operator("=", scope.Resolver.Known(operand), when);
+
             branches.Add(new(when, Bind(branch.Result, scope)));
         }
         var otherwise = choice.Else is null ? null : Bind(choice.Else, scope);

@@ -20,14 +20,14 @@ internal static class QueryBinder
 {
     /// <summary>Binds a query within the scope.</summary>
     /// <param name="defined">The query of a WITH clause that this one defines, or null.</param>
-    public static BoundRows Bind(QuerySyntax query, Scope outer, CommonTable? defined = null)
+    public static BoundRows Bind(QuerySyntax query, Scope outer, CommonTable? defined = null, QueryUse use = QueryUse.Rows)
     {
         outer.Budget.Enter(query.Offset);
         try
         {
             return query.With is { } with
-                ? CommonTable.BindWith(with, outer, scope => BindBody(query, scope.EnterQuery(), defined))
-                : BindBody(query, outer.EnterQuery(), defined);
+                ? CommonTable.BindWith(with, outer, scope => BindBody(query, scope.EnterQuery(use), defined))
+                : BindBody(query, outer.EnterQuery(use), defined);
         }
         catch (SqlException error) when (error.Offset is null)
         {

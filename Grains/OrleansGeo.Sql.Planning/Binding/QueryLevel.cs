@@ -12,6 +12,18 @@ internal sealed record BoundWindow(ImmutableArray<Expression> Partition, Immutab
     public override int GetHashCode() => Partition.Aggregate(Order.Aggregate(0, HashCode.Combine), HashCode.Combine);
 }
 
+/// <summary>What the enclosing construct needs from a query.</summary>
+internal enum QueryUse
+{
+    Rows,
+
+    /// <summary>Rows for a set operation or an INSERT, which give their own types to literals and parameters without one.</summary>
+    UntypedRows,
+
+    /// <summary>Only whether there is a row.</summary>
+    Existence,
+}
+
 /// <summary>
 /// One query of a statement. It collects the calls that its plan computes in nodes of their own. An expression has a column in their place.
 /// </summary>
@@ -21,6 +33,8 @@ internal sealed class QueryLevel(int depth)
     private Dictionary<CallKey, PlanColumn>? _calls;
 
     public int Depth => depth;
+
+    public QueryUse Use { get; init; }
 
     public List<AggregateColumn> Aggregates => field ??= [];
 

@@ -48,7 +48,7 @@ internal sealed record Scope(BindingContext Statement, Scope? Parent, QueryLevel
     public static Scope Outermost(BindingContext statement) => new(statement, null, new(depth: 0));
 
     /// <summary>Returns the scope of a query within this one.</summary>
-    public Scope EnterQuery() => new(Statement, this, new(Level.Depth + 1));
+    public Scope EnterQuery(QueryUse use = QueryUse.Rows) => new(Statement, this, new(Level.Depth + 1) { Use = use });
 
     /// <summary>Returns this scope and all that enclose it, from the inside.</summary>
     public IEnumerable<Scope> Outwards()

@@ -45,7 +45,8 @@ internal static class SelectBinder
     {
         // All expressions are lifted first, because lifting can add keys to the grouping.
         var scope = targets.Scope;
-        var values = targets.Items.Select(item => grouping.Lift(scope.Resolver.Known(item.Value))).ToList();
+        Func<Expression, Expression> known = scope.Level.Use == QueryUse.UntypedRows ? scope.Resolver.KnownForNow : scope.Resolver.Known;
+        var values = targets.Items.Select(item => grouping.Lift(known(item.Value))).ToList();
         having = having is null ? null : grouping.Lift(having);
         var windows = WindowBinder.Lift(scope.Level, grouping);
         var setFunctions = grouping.LiftSetFunctions();

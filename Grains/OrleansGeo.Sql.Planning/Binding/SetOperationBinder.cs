@@ -31,7 +31,8 @@ internal sealed class SetOperationBinder
             if (defined is not null && index == _syntax.Operands.Length - 1)
                 defined.AllowRecursion([.. _operands[0].Columns.Zip(_types, (column, type) => column with { Type = KnownType(type) })]);
             var forbidsRecursion = _syntax.Form != SetForm.Union && (_syntax.IsAll || (_syntax.Form == SetForm.Except && index > 0));
-            var operand = QueryBinder.Bind(syntax, _scope with { RecursionBarrier = forbidsRecursion ? Keyword : null });
+            var scope = _scope with { RecursionBarrier = forbidsRecursion ? Keyword : null };
+            var operand = QueryBinder.Bind(syntax, scope, use: QueryUse.UntypedRows);
             if (defined is { IsRecursive: true })
                 return Recurse(defined, operand, syntax.Offset);
             Add(operand, syntax.Offset);
@@ -57,7 +58,22 @@ internal sealed class SetOperationBinder
     {
         if (operand.Columns.Length != _types.Length)
             throw new SqlException(SqlStates.SyntaxError, $"each {Keyword} query must have the same number of columns", offset);
-        return [.. _types.Zip(TypesOf(operand), (left, right) => Resolver.CommonType([left, right], Keyword))];
+        ImmutableArray<SqlType> types = [.. _types.Zip(TypesOf(operand), (left, right) => Resolver.CommonType([left, right], Keyword))];
+        if (_operands is [var first])
+            DeduceParameters(first, types);
+
+        DeduceParameters(operand, types);
+        return types;
+    }
+
+    // The next operand may use the parameter again, and must find its type.
+    private void DeduceParameters(BoundRows rows, ImmutableArray<SqlType> types)
+    {
+        foreach (var (literal, type) in _scope.Statement.DeducesTypes ? rows.Literals.Zip(types) : [])
+        {
+            if (literal is Parameter)
+                _scope.Resolver.Cast(literal, type, CastContext.Implicit);
+        }
     }
 
     private BoundRows Collapse() => Combine(0, _operands.Count, _syntax.IsAll);

@@ -27,7 +27,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     /// <exception cref="SqlException">A statement or a parameter is wrong.</exception>
     public PreparedPart Bind()
     {
-        var context = CreateContext();
+        var context = CreateContext(FindSharedTypes());
         var bound = SystemTimeClause.BoundOf(part.Queries, request.Bound, ParameterTypes, context);
         return Prepared(new(part, CatalogAt(bound), ParameterTypes, context, node.View.Version), context, bound);
     }
@@ -38,7 +38,12 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     /// </summary>
     public PartPlan? TryBindForAll()
     {
-        var context = new EvaluationContext { TimeZones = SystemTimeZones.Instance, ParameterCasts = new(ParameterTypes.Length) };
+        var context = new EvaluationContext
+        {
+            TimeZones = SystemTimeZones.Instance,
+            ParameterCasts = new(ParameterTypes.Length),
+            DeducedTypes = FindSharedTypes(),
+        };
         PartPlan plan;
         try
         {
@@ -61,7 +66,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     {
         try
         {
-            var context = CreateContext();
+            var context = CreateContext(deducedTypes: []);
             context.Parameters = plan.Casts!.Apply(context);
             return Prepared(plan, context, request.Bound);
         }
@@ -75,27 +80,62 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     /// <exception cref="SqlException">The statement is wrong.</exception>
     public SqlDescription Describe()
     {
+        var types = ParameterTypes;
+        if (types.Contains(SqlType.Unknown))
+        {
+            types = [.. types.Zip(Deduce().Types, static (given, found) => given == SqlType.Unknown ? found ?? SqlType.Text : given)];
+        }
+
+        var query = BindWithoutValues(types, deduction: null);
+        var columns = query.Copy is null ? query.Columns : [];
+        return new(
+            [.. request.Sql.Connection!.ParameterTypes.Select((oid, i) => ParameterTypes[i] == types[i] ? oid : TypeNames.Oid(types[i]))],
+            [.. columns.Select(static column => ConnectionRows.ColumnOf(column.Name, column.Type))],
+            ReturnsRows: query is { ReturnsRows: true, Copy: null });
+    }
+
+    private ParameterDeduction Deduce()
+    {
+        var deduction = new ParameterDeduction(ParameterTypes.Length);
+        BindWithoutValues(ParameterTypes, deduction);
+        return deduction;
+    }
+
+    // On a connection, a statement that PostgreSQL accepts has its types. In any other, each use of a parameter gets its own.
+    private IReadOnlyList<SqlType?> FindSharedTypes()
+    {
+        if (request.Sql.Connection is null || part.Queries.Length != 1 || !StatementParameters.MayRepeat(request.Sql, ParameterTypes))
+        {
+            return [];
+        }
+
+        try
+        {
+            return Deduce() is { HasConflict: false } deduction ? deduction.Types : [];
+        }
+        catch (SqlException)
+        {
+            return [];
+        }
+    }
+
+    private PreparedQuery BindWithoutValues(SqlType[] types, ParameterDeduction? deduction)
+    {
         var context = new EvaluationContext
         {
             TimeZones = SystemTimeZones.Instance,
-            ParameterCasts = new(ParameterTypes.Length),
+            ParameterCasts = new(types.Length),
+            Deduction = deduction,
             Catalog = new CatalogSnapshot(node.View, request.Database, request.Sql.Rights),
         };
-        var query =
-            new PreparedQuery(part.Statements[0], CatalogAt(ReadBound.Strong), ParameterTypes, context, new() { Optimizes = false });
-        var columns = query.Copy is null ? query.Columns : [];
-        return new(
-            [.. request.Sql.Connection!.ParameterTypes.Select((oid, i) =>
-                ParameterTypes[i].Kind != TypeKind.Unknown ? oid : TypeNames.Oid(context.ParameterCasts.TypeOf(i) ?? SqlType.Text))],
-            [.. columns.Select(static column => ConnectionRows.ColumnOf(column.Name, column.Type))],
-            ReturnsRows: query is { ReturnsRows: true, Copy: null });
+        return new(part.Queries[0], CatalogAt(ReadBound.Strong), types, context, new() { Optimizes = false });
     }
 
     private PreparedPart Prepared(PartPlan plan, EvaluationContext context, ReadBound bound) =>
         plan.NeedsPresent && bound is not ReadBound.StrongRead ? throw SqlErrors.StaleWrite(part.FirstWritten?.Offset ?? part.Offset)
             : new(plan, context, bound);
 
-    private EvaluationContext CreateContext()
+    private EvaluationContext CreateContext(IReadOnlyList<SqlType?> deducedTypes)
     {
         var (user, settings) = request.Sql.Connection is { } connection ? (connection.User, connection.Settings)
             : (EvaluationContext.DefaultUser, SqlSession.NoSettings);
@@ -107,6 +147,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             UuidSecret = node.UuidSecret,
             TimeZones = SystemTimeZones.Instance,
             GatewayRegion = node.GatewayRegion,
+            DeducedTypes = deducedTypes,
             ArrayParameters = request.Sql.Arrays,
             CopyData = request.Sql.Connection?.CopyData?.Bytes.AsMemory() ?? default,
             Database = request.Database,

@@ -136,7 +136,7 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog)
                 text[i] = (char)TypeNames.Oid(all[i]);
             }
         });
-        var key = new PlanKey(part.Statements, whole.Database, node.CallerRegion, types);
+        var key = new PlanKey(part.Statements, whole.Database, node.CallerRegion, types, IsOfConnection: whole.Sql.Connection is not null);
         var plans = PlansFor(node.View);
         if (plans.TryGet(key, out var plan))
         {
@@ -172,5 +172,6 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog)
     }
 
     // The statements are compared by reference. The types are one character for each parameter.
-    private readonly record struct PlanKey(ImmutableArray<SqlStatement> Statements, string Database, string CallerRegion, string Types);
+    private readonly record struct PlanKey(
+        ImmutableArray<SqlStatement> Statements, string Database, string CallerRegion, string Types, bool IsOfConnection);
 }

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>Gives parameters their types and values: those of a request have the values of rows, those of a connection have oids.</summary>
@@ -21,6 +23,24 @@ internal static class StatementParameters
     /// <summary>True if <see cref="ValuesOf"/> is little work for small values.</summary>
     public static bool AreCheap(SqlText sql, SqlType[] types) =>
         sql.Connection is null || sql.Parameters.Zip(types).All(static one => ParameterCasts.IsCheap(one.First, one.Second));
+
+    /// <summary>False if no parameter without a type has several uses. BETWEEN uses its operand twice.</summary>
+    public static bool MayRepeat(SqlText sql, SqlType[] types) => types.Contains(SqlType.Unknown)
+        && (sql.Text.Contains("between", StringComparison.OrdinalIgnoreCase)
+            || NumbersIn(sql.Text).CountBy(static number => number).Any(static uses => uses.Value > 1));
+
+    /// <summary>Returns the number of each parameter in a text, as often as it occurs.</summary>
+    public static IEnumerable<int> NumbersIn(string text)
+    {
+        for (var piece = SqlPiece.Read(text, 0); piece.Kind != SqlPieceKind.End; piece = SqlPiece.Read(text, piece.End))
+        {
+            if (piece.Kind == SqlPieceKind.Parameter
+                && ushort.TryParse(text.AsSpan((piece.Start + 1)..piece.End), CultureInfo.InvariantCulture, out var number))
+            {
+                yield return number;
+            }
+        }
+    }
 
     // As for a literal, a small number is an integer. Few functions take a bigint.
     private static SqlType TypeOf(Datum value) => value.Type switch

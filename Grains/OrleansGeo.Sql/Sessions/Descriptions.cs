@@ -1,4 +1,3 @@
-using System.Globalization;
 using OrleansGeo.Requests;
 using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
@@ -27,16 +26,7 @@ internal sealed class Descriptions(SqlServices sql)
     // The given types, and a zero for each further parameter of the text.
     private static ImmutableArray<int> TypesOf(DescribeSql request)
     {
-        var count = request.ParameterTypes.Length;
-        for (var piece = SqlPiece.Read(request.Text, 0); piece.Kind != SqlPieceKind.End; piece = SqlPiece.Read(request.Text, piece.End))
-        {
-            if (piece.Kind == SqlPieceKind.Parameter
-                && ushort.TryParse(request.Text.AsSpan((piece.Start + 1)..piece.End), CultureInfo.InvariantCulture, out var number))
-            {
-                count = Math.Max(count, number);
-            }
-        }
-
+        var count = StatementParameters.NumbersIn(request.Text).Append(request.ParameterTypes.Length).Max();
         return [.. request.ParameterTypes, .. new int[count - request.ParameterTypes.Length]];
     }
 

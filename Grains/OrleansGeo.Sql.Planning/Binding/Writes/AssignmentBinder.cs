@@ -26,9 +26,14 @@ internal sealed class AssignmentBinder(WriteTarget target, WritePlan plan, Store
     {
         var scope = outer with { Clause = Clause.Update };
         var subqueries = assignments.Where(item => item is { IsRow: true, Value: SubquerySyntax { Form: SubqueryForm.Scalar } }).ToList();
-        foreach (var item in assignments.Except(subqueries, ReferenceEqualityComparer.Instance).Cast<AssignmentSyntax>())
-            Set(item, BindValues(item, scope));
+        var others = assignments.Except(subqueries, ReferenceEqualityComparer.Instance).Cast<AssignmentSyntax>()
+            .Select(item => (Item: item, Values: BindValues(item, scope))).ToList();
         var queries = subqueries.ConvertAll(item => SubqueryBinder.BindQuery((SubquerySyntax)item.Value, scope));
+
+        // As in PostgreSQL, no column gives its type to a parameter before all values are bound.
+        foreach (var (item, values) in others)
+            Set(item, values);
+
         var rows = plan.Add(queries.Select(query => new NamedValue("row", WritePlan.Guard(Pack(query, scope), guard))));
         foreach (var (item, query, row) in subqueries.Zip(queries, rows))
             Set(item, [.. query.Columns.Select((column, index) => (Field(row, index, column.Type), item.Value.Offset))]);

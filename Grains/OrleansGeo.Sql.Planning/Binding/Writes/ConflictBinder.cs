@@ -26,6 +26,11 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
         var arbiter = FindKeys(syntax).First();
         var stored = Join(arbiter);
         var scope = target.Scope with { Relations = [target.Expose(stored), target.Expose(insert.Values, "excluded")] };
+
+        // The plan needs WHERE first, but a parameter gets its type from SET.
+        if (syntax.Where is not null && scope.Statement.DeducesTypes)
+            new AssignmentBinder(target, new(_plan.Root, target), stored, guard: null).Bind(syntax.Assignments, scope);
+
         var where = syntax.Where is null
             ? null
             : ExpressionBinder.BindCondition(syntax.Where, scope with { Clause = Clause.Where }, "WHERE");

@@ -80,7 +80,7 @@ internal sealed class InsertBinder
 
     private PlanNode BindQuery(QuerySyntax query)
     {
-        var rows = QueryBinder.Bind(query, Scope);
+        var rows = QueryBinder.Bind(query, Scope, use: QueryUse.UntypedRows);
         RequireLength(rows.Columns.Length, query.Offset);
         foreach (var (index, column) in _listed.Take(rows.Columns.Length).Index())
         {
@@ -103,8 +103,10 @@ internal sealed class InsertBinder
         {
             if (row.Length != width)
                 throw new SqlException(SqlStates.SyntaxError, "VALUES lists must all be the same length", row[0].Offset);
+            // As in PostgreSQL, no column gives its type to a parameter before the whole row is bound.
+            var values = row.Select(value => value is DefaultSyntax ? null : ExpressionBinder.Bind(value, scope)).ToList();
             for (var i = 0; i < width; i++)
-                lists[i].Add(row[i] is DefaultSyntax ? null : Accept(ExpressionBinder.Bind(row[i], scope), _listed[i], row[i].Offset));
+                lists[i].Add(values[i] is { } value ? Accept(value, _listed[i], row[i].Offset) : null);
         }
 
         var used = _listed.Zip(lists).Where(pair => pair.Second.Exists(value => value is not null))

@@ -29,6 +29,11 @@ internal static class WriteBinder
     private static BoundFrom BindUpdate(UpdateSyntax syntax, WriteTarget target)
     {
         var (stored, rows) = BindRows(target, syntax.From, syntax.Where);
+
+        // The plan needs SET first, but a parameter gets its type from RETURNING.
+        foreach (var item in target.Scope.Statement.DeducesTypes ? syntax.Returning : [])
+            TargetList.BindItem(item, target.Scope with { Relations = rows.Relations, Clause = Clause.Returning });
+
         var plan = new WritePlan(rows.Plan, target);
         var assignments = new AssignmentBinder(target, plan, stored, guard: null);
         var (update, row) = assignments.Bind(syntax.Assignments, target.Scope with { Relations = rows.Relations });
