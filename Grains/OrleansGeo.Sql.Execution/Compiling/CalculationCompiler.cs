@@ -16,21 +16,38 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
     public Calculation Compile(IEnumerable<Expression> expressions, Scope scope)
     {
         var (slots, nodes) = (0, 1L);
-        var (evaluators, sequences) = (new List<Evaluator>(), new List<SequenceCall>());
+        var (evaluators, effects) = (new List<Evaluator>(), new List<Expression>());
         foreach (var expression in expressions)
         {
             nodes += expression.Descendants().Count(node => node is not Constant) + 1;
             var waits = expression.Contains(node => node is Subquery or SequenceCall or SleepCall);
-            sequences.AddRange(waits ? expression.Descendants().OfType<SequenceCall>() : []);
+            effects.AddRange(waits ? expression.Descendants().Where(IsEffect) : []);
             evaluators.Add(ExpressionCompiler.Compile(Lower(expression, scope, waits ? () => slots++ : null), scope.SlotOf));
         }
 
-        return new([.. evaluators], slots, nodes * NodeWorkBytes) { SequenceRowsMax = SequenceRunner.RowsMaxOf(sequences) };
+        return new([.. evaluators], slots, nodes * NodeWorkBytes) { EffectRowsMax = RowsMaxOf(effects) };
     }
 
     /// <summary>Compiles expressions without subqueries.</summary>
     public KeyReader CompileKey(IEnumerable<Expression> parts, Scope scope) =>
         new([.. parts.Select(part => ExpressionCompiler.Compile(Lower(part, scope, takeSlot: null), scope.SlotOf))]);
+
+    private static bool IsEffect(Expression node) => Effects.IsCall(node) || (node is Subquery query && query.Plan.HasEffects());
+
+    // Rows are evaluated column by column, and their subqueries side by side. Two calls for one sequence would then get their values in
+    // another order than in PostgreSQL.
+    private static int? RowsMaxOf(List<Expression> effects)
+    {
+        if (effects.Count == 0)
+        {
+            return null;
+        }
+
+        var sequences = effects.OfType<SequenceCall>().CountBy(call => (call.Table.Name, call.Column));
+        var repeats = sequences.Any(calls => calls.Value > 1)
+            || effects.Exists(effect => effect is Subquery { OuterColumns.IsEmpty: false });
+        return repeats ? 1 : Operator.BatchRowsMax;
+    }
 
     private Expression Lower(Expression expression, Scope scope, Func<int>? takeSlot) => expression.Rewrite(node => node switch
     {

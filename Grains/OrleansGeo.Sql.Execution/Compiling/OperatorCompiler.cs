@@ -45,9 +45,7 @@ internal sealed class OperatorCompiler
             AggregateNode aggregate => CompileAggregate(aggregate, outer),
             WindowNode window => CompileWindow(window, outer),
             SortNode sort => CompileSort(sort, outer, isBounded),
-            LimitNode limit => new LimitOperator(
-                Compile(limit.Input, outer, isBounded: true),
-                Calculate([limit.Offset ?? Constant.Null, limit.Count ?? Constant.Null], [], outer)),
+            LimitNode limit => CompileLimit(limit, outer),
             LockNode rows => new LockOperator(Compile(rows.Input, outer), rows, Calculate([rows.Row], rows.Columns, outer)),
             DistinctNode distinct => CompileDistinct(distinct, outer),
             JoinNode join => CompileJoin(join, outer),
@@ -61,7 +59,7 @@ internal sealed class OperatorCompiler
             WriteNode write =>
                 WriteOperator.Create(write, Compile(write.Input, outer), values => Calculate(values, write.Input.Columns, outer)),
             WithNode with => new WithOperator(
-                with.Id, Compile(with.Definition, outer), Compile(with.Body, outer), _invariance.IsInvariant(with.Definition), with.Writes),
+                with, Compile(with.Definition, outer), Compile(with.Body, outer), _invariance.IsInvariant(with.Definition)),
             CteScanNode scan => new CteScanOperator(scan.Id),
             RecursiveUnionNode union => new RecursiveUnionOperator(
                 union.Id, Compile(union.Anchor, outer), Compile(union.Step, outer), union.All ? null : CompareRows(union)),
@@ -111,6 +109,17 @@ internal sealed class OperatorCompiler
         var values = project.Items.Select(item => item.Value).ToList();
         return values.Select(value => (value as ColumnRef)?.Column).SequenceEqual(columns.Select(column => (int?)column.Id)) ? input
             : new CalculateOperator(input, Calculate(values, columns, outer), isFilter: false);
+    }
+
+    // A bounded sort relies on the whole count.
+    private LimitOperator CompileLimit(LimitNode limit, ImmutableArray<int> outer)
+    {
+        var isLazy = limit.Input.HasEffects()
+            && (limit.Count is null || !limit.Descendants(entersSubqueries: false).Any(node => node is SortNode));
+        return new(
+            Compile(limit.Input, outer, isBounded: !isLazy),
+            Calculate([limit.Offset ?? Constant.Null, limit.Count ?? Constant.Null], [], outer),
+            isLazy);
     }
 
     private Operator CompileSort(SortNode sort, ImmutableArray<int> outer, bool isBounded)

@@ -52,7 +52,7 @@ internal sealed class CalculateOperator(Operator input, Calculation calculation,
 
     private async IAsyncEnumerable<Batch> RunWithSubqueriesAsync(Frame frame, int goal)
     {
-        await foreach (var batch in GatherAsync(input, frame, goal, calculation.SequenceRowsMax))
+        await foreach (var batch in GatherAsync(input, frame, goal, calculation.EffectRowsMax))
         {
             var (results, error) = await calculation.EvaluateAllAsync(frame, batch);
             var output = isFilter ? [.. batch.Take(results.Count).Where((_, index) => results[index][0].IsTrue)] : results;

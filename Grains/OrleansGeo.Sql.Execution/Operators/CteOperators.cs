@@ -1,22 +1,25 @@
+using OrleansGeo.Sql.Planning.Plans;
+
 namespace OrleansGeo.Sql.Execution;
 
 /// <summary>Gives its body the rows of a common table expression.</summary>
 /// <param name="isInvariant">Whether the definition has the same rows in every run of this operator.</param>
-/// <param name="writes">Whether the definition writes, and so must run to its end.</param>
-internal sealed class WithOperator(int id, Operator definition, Operator body, bool isInvariant, bool writes) : Operator
+internal sealed class WithOperator(WithNode node, Operator definition, Operator body, bool isInvariant) : Operator
 {
+    // A row with effects must not be computed before a reader needs it.
+    private readonly bool _isLazy = !node.Writes && node.Definition.HasEffects();
     private Spool? _shared;
 
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
-        await using var own = isInvariant ? null : new Spool(definition, frame);
-        var spool = own ?? (_shared ??= frame.Run.Keep(new Spool(definition, frame.Detach())));
-        await foreach (var batch in body.RunAsync(frame with { Tables = frame.Tables.SetItem(id, spool) }, goal))
+        await using var own = isInvariant ? null : new Spool(definition, frame, _isLazy);
+        var spool = own ?? (_shared ??= frame.Run.Keep(new Spool(definition, frame.Detach(), _isLazy)));
+        await foreach (var batch in body.RunAsync(frame with { Tables = frame.Tables.SetItem(node.Id, spool) }, goal))
         {
             yield return batch;
         }
 
-        if (writes)
+        if (node.Writes)
         {
             await spool.FinishAsync();
         }
@@ -25,7 +28,7 @@ internal sealed class WithOperator(int id, Operator definition, Operator body, b
 
 internal sealed class CteScanOperator(int id) : Operator
 {
-    public override IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal) => frame.Tables[id].ReadAsync();
+    public override IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal) => frame.Tables[id].ReadAsync(goal);
 }
 
 internal sealed class WorkTableOperator(int id) : Operator

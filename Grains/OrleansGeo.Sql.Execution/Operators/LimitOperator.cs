@@ -2,7 +2,8 @@ namespace OrleansGeo.Sql.Execution;
 
 /// <summary>OFFSET and LIMIT. It tells its input how many rows it needs.</summary>
 /// <param name="numbers">The offset and the count.</param>
-internal sealed class LimitOperator(Operator input, Calculation numbers) : Operator
+/// <param name="isLazy">Whether it asks for fewer rows if its caller needs fewer.</param>
+internal sealed class LimitOperator(Operator input, Calculation numbers, bool isLazy) : Operator
 {
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
@@ -19,8 +20,8 @@ internal sealed class LimitOperator(Operator input, Calculation numbers) : Opera
             yield break;
         }
 
-        var wanted = (Int128)skipped + (values[1].IsNull ? goal : left);
-        await foreach (var batch in input.RunAsync(frame, (int)Int128.Min(wanted, AllRows)))
+        var needed = (Int128)skipped + (isLazy || values[1].IsNull ? Math.Min(left, goal) : left);
+        await foreach (var batch in input.RunAsync(frame, (int)Int128.Min(needed, AllRows)))
         {
             var start = (int)Math.Min(skipped, batch.Count);
             var count = (int)Math.Min(left, batch.Count - start);

@@ -38,6 +38,7 @@ internal sealed class UnionAllOperator(Operator left, Operator right) : Operator
         {
             await foreach (var batch in input.RunAsync(frame, goal))
             {
+                goal = goal == AllRows ? goal : Math.Max(goal - batch.Count, 1);
                 yield return batch;
             }
         }

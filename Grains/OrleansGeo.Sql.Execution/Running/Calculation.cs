@@ -33,8 +33,8 @@ internal sealed class Calculation(Evaluator[] evaluators, int slotCount, long wo
 
     public long WorkBytes => workBytes;
 
-    /// <summary>If the expressions change sequences, the number of rows that may be evaluated together; else null.</summary>
-    public int? SequenceRowsMax { get; init; }
+    /// <summary>If the expressions have effects, the number of rows that may be evaluated together; else null.</summary>
+    public int? EffectRowsMax { get; init; }
 
     /// <summary>Evaluates the only expression, which has no subquery.</summary>
     public bool Test(Frame frame, SqlValue[] row) => frame.Evaluate(evaluators[0], row).IsTrue;

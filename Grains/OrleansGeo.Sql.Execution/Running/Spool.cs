@@ -5,16 +5,18 @@ namespace OrleansGeo.Sql.Execution;
 /// <summary>
 /// Stores the rows of a common table expression as its readers ask for them. So a recursion without an end can have a LIMIT.
 /// </summary>
-internal sealed class Spool(Operator definition, Frame frame) : IAsyncDisposable
+/// <param name="isLazy">Whether the definition gets the goal of the first reader, and so computes no rows ahead.</param>
+internal sealed class Spool(Operator definition, Frame frame, bool isLazy) : IAsyncDisposable
 {
-    private readonly IAsyncEnumerator<Batch> _input = definition.RunAsync(frame, Operator.AllRows).GetAsyncEnumerator();
     private readonly MemoryBudget.Reservation _memory = frame.Run.Memory.Reserve();
     private readonly List<Batch> _batches = [];
+    private IAsyncEnumerator<Batch>? _input;
     private SqlException? _error;
 
-    public async IAsyncEnumerable<Batch> ReadAsync()
+    public async IAsyncEnumerable<Batch> ReadAsync(int goal)
     {
-        for (var next = 0; next < _batches.Count || await ExtendAsync(); next++)
+        var input = Open(isLazy ? goal : Operator.AllRows);
+        for (var next = 0; next < _batches.Count || await ExtendAsync(input); next++)
         {
             await frame.Run.SpendAsync(_batches[next].Count * StatementRun.RowWorkBytes);
             yield return _batches[next];
@@ -24,7 +26,7 @@ internal sealed class Spool(Operator definition, Frame frame) : IAsyncDisposable
     /// <summary>Runs the rest of the definition after its last reader, without storing the rows.</summary>
     public async ValueTask FinishAsync()
     {
-        while (_error is null ? await _input.MoveNextAsync() : throw _error)
+        while (_error is null ? await Open(Operator.AllRows).MoveNextAsync() : throw _error)
         {
             await frame.Run.SpendAsync();
         }
@@ -33,15 +35,17 @@ internal sealed class Spool(Operator definition, Frame frame) : IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         _memory.Dispose();
-        return _input.DisposeAsync();
+        return _input?.DisposeAsync() ?? default;
     }
 
-    private async ValueTask<bool> ExtendAsync()
+    private IAsyncEnumerator<Batch> Open(int goal) => _input ??= definition.RunAsync(frame, goal).GetAsyncEnumerator();
+
+    private async ValueTask<bool> ExtendAsync(IAsyncEnumerator<Batch> input)
     {
         PlanTraversal.CheckStack();
         try
         {
-            if (_error is not null || !await _input.MoveNextAsync())
+            if (_error is not null || !await input.MoveNextAsync())
             {
                 return _error is null ? false : throw _error;
             }
@@ -53,8 +57,8 @@ internal sealed class Spool(Operator definition, Frame frame) : IAsyncDisposable
             throw;
         }
 
-        _memory.Add(KeyComparer.EntryBytes + _input.Current.Sum(MemoryBudget.BytesOf));
-        _batches.Add(_input.Current);
+        _memory.Add(KeyComparer.EntryBytes + input.Current.Sum(MemoryBudget.BytesOf));
+        _batches.Add(input.Current);
         return true;
     }
 }

@@ -7,14 +7,6 @@ internal sealed class SequenceRunner(SequenceCall call) : IDeferredValues
 {
     public Outcome? Shared => null;
 
-    /// <summary>Returns how many rows may be evaluated together, or null if the expressions use no sequence.</summary>
-    public static int? RowsMaxOf(IEnumerable<SequenceCall> calls)
-    {
-        // Rows are evaluated column by column. Two calls for one sequence would get their values in another order than in PostgreSQL.
-        var sequences = calls.Select(item => (item.Table.Name, item.Column)).ToList();
-        return sequences.Count == 0 ? null : sequences.Distinct().Count() < sequences.Count ? 1 : Operator.BatchRowsMax;
-    }
-
     public Outcome? Recall(SqlValue[] arguments) => null;
 
     public async ValueTask AnswerAsync(Frame frame, List<SubqueryRequest> requests, MemoryBudget.Reservation memory)

@@ -25,11 +25,11 @@ internal sealed record Ordering(ImmutableArray<(int Target, OrderSyntax Syntax)>
         Skip: BindCount(query.Skip, scope with { Clause = Clause.Offset }),
         Count: BindCount(query.Limit, scope with { Clause = Clause.Limit }));
 
-    /// <summary>Sorts the rows, and removes duplicates. As in PostgreSQL, nextval numbers the sorted rows unless it is a key.</summary>
+    /// <summary>Sorts the rows, and removes duplicates. As in PostgreSQL, nextval and its like follow the sort, except in a key.</summary>
     /// <param name="targets">Computes each target.</param>
     public PlanNode Apply(ProjectNode targets)
     {
-        var late = targets.Items.Where((item, target) => !Keys.IsEmpty && SequenceCall.IsIn(item.Value)
+        var late = targets.Items.Where((item, target) => !Keys.IsEmpty && item.Value.Contains(Effects.IsCall)
             && !Keys.Any(key => key.Target == target) && !Distinct.Contains(target)).Select(item => item.Column.Id).ToHashSet();
         if (late.Count == 0)
             return Apply(targets, targets.Columns);

@@ -35,7 +35,8 @@ internal static class SelectBinder
             throw SqlException.Unsupported("a set-returning function in a query with DISTINCT ON", select.DistinctOn[0].Offset);
         Locking.Check(select, scope);
         var grouping = new Grouping(scope, select.GroupBy.IsEmpty && having is null ? null : keys);
-        return Finish(plan, grouping, having, targets, ordering, limit, locked);
+        var rows = Finish(plan, grouping, having, targets, ordering, limit, locked);
+        return SkipsEffects(select, targets, limit) ? new(new ProjectNode(plan, []), []) : rows;
     }
 
     /// <summary>Builds the plan from the filtered rows of FROM to the result.</summary>
@@ -68,6 +69,13 @@ internal static class SelectBinder
             targets.Items.Select(item => item.Value is (Constant or Parameter) and { Type.Kind: TypeKind.Unknown } ? item.Value : null);
         return new(plan, visible) { Literals = [.. literals.Take(visible.Length)] };
     }
+
+    // PostgreSQL does not evaluate the select list of a simple query under EXISTS.
+    private static bool SkipsEffects(SelectSyntax select, TargetList targets, RowLimit limit) =>
+        targets.Scope.Level is { Use: QueryUse.Existence, Aggregates.Count: 0, WindowCalls.Count: 0, SetFunctions.Count: 0 }
+        && select is { Having: null, Locks.IsEmpty: true }
+        && limit is { Skip: null, Count: null or Constant { Value: { IsNull: true } or { AsInt64: > 0 } } }
+        && targets.Items.Any(item => item.Value.HasEffects());
 
     // GROUP BY (a, b) means GROUP BY a, b.
     private static IEnumerable<ExpressionSyntax> Flatten(ImmutableArray<ExpressionSyntax> keys) =>

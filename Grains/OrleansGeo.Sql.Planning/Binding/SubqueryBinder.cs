@@ -73,7 +73,8 @@ internal static class SubqueryBinder
     {
         if (scope.Clause == Clause.AsOfSystemTime)
             throw SqlException.Unsupported("a subquery in AS OF SYSTEM TIME");
-        var rows = QueryBinder.Bind(syntax.Query, scope with { RecursionBarrier = "a subquery" });
+        var use = syntax.Form == SubqueryForm.Exists ? QueryUse.Existence : QueryUse.Rows;
+        var rows = QueryBinder.Bind(syntax.Query, scope with { RecursionBarrier = "a subquery" }, use: use);
         scope.Budget.Measure(rows.Plan, syntax.Offset);
         return rows;
     }

@@ -2,7 +2,10 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Planning.Optimizing;
 
-/// <summary>Removes the columns that nothing reads. It visits each reader of a column before the node that produces the column.</summary>
+/// <summary>
+/// Removes the columns that nothing reads, unless they have <see cref="Effects"/>. It visits each reader of a column before the node that
+/// produces the column.
+/// </summary>
 internal sealed class ColumnPruning
 {
     private readonly HashSet<int> _needed = [];
@@ -13,6 +16,11 @@ internal sealed class ColumnPruning
         _needed.UnionWith(plan.ColumnIds());
         return Prune(plan);
     }
+
+    private static bool HasEffects(AggregateColumn call) =>
+        call.Call.Arguments.Concat(call.Order.Select(key => key.Value)).Any(Effects.HasEffects) || call.Filter?.HasEffects() == true;
+
+    private static bool HasEffects(WindowColumn call) => call.Arguments.Any(Effects.HasEffects) || call.Filter?.HasEffects() == true;
 
     private PlanNode Prune(PlanNode node)
     {
@@ -25,7 +33,7 @@ internal sealed class ColumnPruning
                 return apply with { Left = Prune(apply.Left), Right = right };
             case WithNode with:
                 return with with { Definition = Apply(with.Definition), Body = Prune(with.Body) };
-            case WindowNode { Functions.IsEmpty: true } window:
+            case WindowNode { Functions.IsEmpty: true } window when !window.Expressions().Exists(Effects.HasEffects):
                 return Prune(window.Input);
             default:
                 return node.Map(node is SetOperationNode or RecursiveUnionNode ? Apply : Prune, expression => expression);
@@ -46,10 +54,13 @@ internal sealed class ColumnPruning
         },
         ProjectNode project => project with
         {
-            Items = [.. project.Items.Where(item => IsNeeded(item.Column) || SequenceCall.IsIn(item.Value))],
+            Items = [.. project.Items.Where(item => IsNeeded(item.Column) || item.Value.HasEffects())],
         },
-        AggregateNode aggregate => aggregate with { Aggregates = [.. aggregate.Aggregates.Where(item => IsNeeded(item.Column))] },
-        WindowNode window => window with { Functions = [.. window.Functions.Where(item => IsNeeded(item.Column))] },
+        AggregateNode aggregate => aggregate with
+        {
+            Aggregates = [.. aggregate.Aggregates.Where(item => IsNeeded(item.Column) || HasEffects(item))],
+        },
+        WindowNode window => window with { Functions = [.. window.Functions.Where(item => IsNeeded(item.Column) || HasEffects(item))] },
         _ => node,
     };
 

@@ -25,8 +25,12 @@ internal sealed class ConstantFolding
         Or or => or.Operands.Contains(Constant.True) ? Constant.True : Or.Of(or.Operands.Where(item => item != Constant.False)),
         Not { Operand: Not twice } => twice.Operand,
         Not { Operand: Comparison comparison } => comparison with { Operator = Negate(comparison.Operator) },
+        Comparison or Call { Function.IsStrict: true } when expression.Children.Any(IsNull) && expression.HasEffects() =>
+            new Constant(SqlValue.Null, expression.Type),
         _ => expression,
     };
+
+    private static bool IsNull(Expression operand) => operand is Constant { Value.IsNull: true };
 
     private static ComparisonOperator Negate(ComparisonOperator comparison) => comparison switch
     {

@@ -71,8 +71,8 @@ internal static class FilterPushdown
         var (below, above) = (new List<Expression>(), new List<Expression>());
         foreach (var conjunct in conjuncts)
         {
-            var moved = conjunct.Reads(blocked) || (mergesRows && TellsEqualValuesApart(conjunct)) ? null
-                : conjunct.ReplaceColumns(column => values.GetValueOrDefault(column.Column));
+            var stays = conjunct.Reads(blocked) || (mergesRows && TellsEqualValuesApart(conjunct)) || WouldSkipEffects(conjunct, node);
+            var moved = stays ? null : conjunct.ReplaceColumns(column => values.GetValueOrDefault(column.Column));
             if (moved is not null && moved.Descendants().Count() > Math.Max(SubstitutedNodesMax, conjunct.Descendants().Count()))
             {
                 moved = null;
@@ -87,6 +87,10 @@ internal static class FilterPushdown
 
         return Conjuncts.Attach(node with { Input = Sink(node.Input, below) }, above);
     }
+
+    // PostgreSQL moves no ANY or ALL over a query into a subquery.
+    private static bool WouldSkipEffects(Expression conjunct, PlanNode node) =>
+        conjunct.Contains(part => part is Subquery { Test: not null }) && node.HasEffects();
 
     private static bool IsSubstitutable(Expression value) => !value.Descendants().Skip(SubstitutedNodesMax).Any() && value.IsRepeatable();
 

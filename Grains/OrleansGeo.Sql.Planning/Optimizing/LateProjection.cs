@@ -19,9 +19,19 @@ internal static class LateProjection
         }
 
         var early = project.Items.Where(item => !IsLate(item)).Concat(project.Input.Columns.Select(Projection.Keep));
-        var rows = limit with { Input = sort with { Input = project with { Items = [.. early.DistinctBy(item => item.Column.Id)] } } };
-        return new ProjectNode(rows, [.. project.Items.Select(item => IsLate(item) ? item : Projection.Keep(item.Column))]);
+        var sorted = sort with { Input = project with { Items = [.. early.DistinctBy(item => item.Column.Id)] } };
+        ImmutableArray<Projection> items = [.. project.Items.Select(item => IsLate(item) ? item : Projection.Keep(item.Column))];
 
-        bool IsLate(Projection item) => item.Value.HasSubquery() && !keys.Contains(item.Column.Id);
+        // The rows that OFFSET skips have their effects too.
+        return items.Any(item => item.Value.HasEffects())
+            ? limit with { Input = new ProjectNode(sorted, items) }
+            : new ProjectNode(limit with { Input = sorted }, items);
+
+        bool IsLate(Projection item) =>
+            item.Value.HasSubquery() && !keys.Contains(item.Column.Id) && (!item.Value.HasEffects() || ReadsTables(item.Value));
     }
+
+    // PostgreSQL delays only the subqueries that it takes for expensive.
+    private static bool ReadsTables(Expression value) =>
+        value.Contains(node => node is Subquery query && query.Plan.Descendants().Any(part => part is ScanNode));
 }

@@ -94,8 +94,10 @@ internal sealed class Pushdown
 
     private static PlanNode Unprojected(PlanNode node) => node is ProjectNode project ? project.Input : node;
 
+    // The rows of partial groups never pass the projection, so it must have no effects.
     private PushedWork? Aggregate(AggregateNode node) =>
         node.Aggregates.All(static one => one is { Distinct: false, Order.IsEmpty: true, Call.CanMerge: true })
+        && !_items.Any(static item => item.Value.HasEffects())
             ? Extend(_filtered.Fragment with
             {
                 Grouping = new(

@@ -1,0 +1,16 @@
+namespace OrleansGeo.Sql.Planning.Plans;
+
+/// <summary>
+/// Finds the calls that have an effect besides their value: nextval, setval and pg_sleep. They must run as often as in PostgreSQL, also
+/// where nothing reads their value. Other volatile calls only must not be repeated, or shared by rows.
+/// </summary>
+internal static class Effects
+{
+    public static bool IsCall(Expression node) => node is SequenceCall or SleepCall;
+
+    public static bool HasEffects(this Expression expression) => expression.Contains(node =>
+        IsCall(node) || (node is Subquery { OwnVolatility: Volatility.Volatile } query && query.Plan.HasEffects()));
+
+    public static bool HasEffects(this PlanNode plan) =>
+        plan.Descendants(entersSubqueries: false).Any(node => node.Expressions().Exists(HasEffects));
+}
