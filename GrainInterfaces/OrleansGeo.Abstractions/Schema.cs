@@ -167,14 +167,22 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
     /// <summary>Returns the element of <see cref="Columns"/> that indexes a string column without its letter case.</summary>
     public static string Lower(string column) => $"lower({column})";
 
-    /// <summary>True if an element of <see cref="Columns"/> has the form of <see cref="Lower"/>.</summary>
-    public static bool IsLower(string element) => element is ['l', 'o', 'w', 'e', 'r', '(', .., ')'];
+    /// <summary>True if an element of <see cref="Columns"/> has the form of <see cref="Lower"/>, or is <c>lowercase(column)</c>.</summary>
+    public static bool IsLower(string element) => element is ['l', 'o', 'w', 'e', 'r', '(', .., ')'] || IsLowerCase(element);
 
     /// <summary>Returns the name of the column in an element of <see cref="Columns"/>.</summary>
-    public static string ColumnOf(string element) => IsLower(element) ? element["lower(".Length..^1] : element;
+    public static string ColumnOf(string element) => IsLower(element) ? element[(element.IndexOf('(') + 1)..^1] : element;
 
     /// <summary>Returns the names of the columns in <see cref="Columns"/>.</summary>
     public ImmutableArray<string> ColumnNames() => [.. Columns.Select(ColumnOf)];
+
+    /// <summary>
+    /// Returns the element that indexes exactly what <c>lower</c> of SQL returns. Unlike <see cref="Lower"/>, it keeps the forms of a small
+    /// letter apart, such as both sigmas. It needs cluster version 3.
+    /// </summary>
+    internal static string LowerCase(string column) => $"lowercase({column})";
+
+    internal static bool IsLowerCase(string element) => element.StartsWith("lowercase(", StringComparison.Ordinal) && element.EndsWith(')');
 }
 
 /// <summary>The state of an index. Different nodes may use two consecutive states at the same time.</summary>

@@ -75,7 +75,7 @@ public static class CaseFolding
         });
     }
 
-    private static int Fold(int codePoint)
+    internal static int Fold(int codePoint)
     {
         var (low, high) = (0, s_runs.Length - 1);
         while (low < high)

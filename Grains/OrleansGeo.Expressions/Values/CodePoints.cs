@@ -59,17 +59,7 @@ internal static class CodePoints
         return upper.Replace('ı', 'I').Replace('ſ', 'S').Replace('\u00B5', '\u039C');
     }
 
-    /// <summary>Keeps a letter whose lower case has another folding, because an index on lower(c) would not find its row.</summary>
-    public static string ToLower(string text)
-    {
-        var lower = text.ToLowerInvariant();
-        return Ascii.IsValid(text) || HasSameFolding(text, lower)
-            ? lower
-            : string.Concat(text.EnumerateRunes().Zip(lower.EnumerateRunes())
-                .Select(static pair => HasSameFolding($"{pair.First}", $"{pair.Second}") ? pair.Second : pair.First));
-    }
-
-    private static bool HasSameFolding(string one, string other) => CaseFolding.Fold(one) == CaseFolding.Fold(other);
+    public static string ToLower(string text) => LowerCase.Of(text);
 
     private static int FirstSurrogate(ReadOnlySpan<char> text) =>
         text.IndexOfAnyInRange('\uD800', '\uDFFF') is >= 0 and var index ? index : text.Length;

@@ -27,8 +27,8 @@ internal readonly record struct IndexEntry(Key Key, byte[] Value, bool IsSole)
 /// So equal values have the same entry, and null is equal to nothing. Pure.
 /// </para>
 /// <para>
-/// For <c>lower(column)</c>, the key has the folded text. The entry then does not contain the column itself, unless the column is also in
-/// the row's key or is stored.
+/// For <c>lower(column)</c>, the key has the folded text, and for <c>lowercase(column)</c> the text in lower case. The entry then does not
+/// contain the column itself, unless the column is also in the row's key or is stored.
 /// </para>
 /// </summary>
 internal sealed class RowIndex
@@ -235,5 +235,8 @@ internal sealed class RowIndex
         type is { Storage: DatumType.Decimal } or { IsDeclared: true, HasSpellings: true };
 
     private Datum InKey(Datum value, int column) =>
-        _isFolded[column] && !value.IsNull ? Datum.FromString(CaseFolding.Fold(value.AsString())) : value;
+        _isFolded[column] && !value.IsNull ? Datum.FromString(WithoutCase(value.AsString(), column)) : value;
+
+    private string WithoutCase(string text, int column) =>
+        IndexSpec.IsLowerCase(Spec.Columns[column]) ? LowerCase.Of(text) : CaseFolding.Fold(text);
 }

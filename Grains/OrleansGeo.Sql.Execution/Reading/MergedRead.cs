@@ -29,7 +29,8 @@ internal sealed class MergedRead : IAsyncDisposable
         {
             foreach (var span in requests[request]?.Spans ?? [])
             {
-                Add(request, span.Prefix.Length == length ? span : new(span.Prefix[..length]), types.ElementAtOrDefault(length));
+                var cut = span.Prefix.Length == length ? span : new(span.Prefix[..length]);
+                Add(request, cut, columns, types.ElementAtOrDefault(length));
             }
         }
 
@@ -87,24 +88,29 @@ internal sealed class MergedRead : IAsyncDisposable
     private static Evaluator CompileKeyPart(TableRead read, SqlIndexColumn column, EvaluationContext context)
     {
         Expression value = new ColumnRef(read.Columns.IndexOf(column.Column), read.Table.Columns[column.Column].Type);
-        return ExpressionCompiler.Compile(column.IsLower ? new Resolver(context).Function("lower", value) : value, slot => slot);
+        return ExpressionCompiler.Compile(column.KeyOf(value, new(context)), slot => slot);
     }
 
     private static SpanBound? Widen(SpanBound? x, SpanBound? y, SqlType? type, int direction) =>
         x is not { } a || y is not { } b ? null
         : (direction * Math.Sign(type!.Compare(a.Value, b.Value))) switch { > 0 => a, < 0 => b, _ => a.Inclusive ? a : b };
 
-    private void Add(int request, IndexSpan span, SqlType? boundType)
+    private void Add(int request, IndexSpan span, ImmutableArray<SqlIndexColumn> columns, SqlType? boundType)
     {
         SqlValue[] prefix = [.. span.Prefix];
+        for (var i = 0; i < prefix.Length; i++)
+        {
+            prefix[i] = columns[i].KeyOf(prefix[i]);
+        }
+
         if (!_byPrefix.TryGetValue(prefix, out var shared))
         {
-            _spans.Add(_byPrefix[prefix] = shared = new() { Index = _spans.Count, Span = span });
+            _spans.Add(_byPrefix[prefix] = shared = new() { Index = _spans.Count, Span = span with { Prefix = [.. prefix] } });
         }
         else if (shared.Span.Lower != span.Lower || shared.Span.Upper != span.Upper)
         {
             var (lower, upper) = (Widen(shared.Span.Lower, span.Lower, boundType, -1), Widen(shared.Span.Upper, span.Upper, boundType, 1));
-            (shared.Span, shared.IsWidened) = (new(span.Prefix, lower, upper), true);
+            (shared.Span, shared.IsWidened) = (new(shared.Span.Prefix, lower, upper), true);
         }
 
         if (shared.Requests.Count == 0 || shared.Requests[^1] != request)

@@ -78,8 +78,7 @@ internal sealed class InsertOperator(Operator input, InsertNode node, Func<IEnum
             _keys = new(new KeyComparer(parts.Select(part => part.Type)));
 
             Expression PartOf(SqlIndexColumn part) =>
-                new ColumnRef(part.Column, table.Columns[part.Column].Type) is var column && part.IsLower
-                    ? new Resolver(run.Context).Function("lower", column) : column;
+                part.KeyOf(new ColumnRef(part.Column, table.Columns[part.Column].Type), new(run.Context));
         }
 
         /// <summary>Returns false if it has the keys of all written rows.</summary>

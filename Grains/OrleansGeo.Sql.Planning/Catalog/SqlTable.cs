@@ -46,11 +46,6 @@ internal abstract record ColumnDefault
     public sealed record Computed(string Text) : ColumnDefault;
 }
 
-/// <summary>A column of a key or index.</summary>
-/// <param name="Column">The position of the column in its table.</param>
-/// <param name="IsLower">Whether the index holds <c>lower(column)</c>. Such a column serves only equality, and gives no order.</param>
-internal readonly record struct SqlIndexColumn(int Column, bool IsLower = false);
-
 /// <summary>A primary key or a secondary index. Its entries ascend, with nulls first.</summary>
 internal sealed record SqlIndex(string Name, ImmutableArray<SqlIndexColumn> Columns, bool IsUnique)
 {

@@ -6,7 +6,8 @@ namespace OrleansGeo.Sql.Planning.Optimizing;
 internal static class Conjuncts
 {
     /// <summary>The functions and operators that accept all values of their types.</summary>
-    private static readonly HashSet<string> s_total = ["lower", "upper", "length", "starts_with", "@>", "<@", "&&", "?", "->", "->>"];
+    private static readonly HashSet<string> s_total =
+        ["lower", "casefold", "upper", "length", "starts_with", "@>", "<@", "&&", "?", "->", "->>"];
 
     public static List<Expression> Of(Expression? condition) =>
         condition is And and ? [.. and.Operands.SelectMany(Of)] : condition is null || condition == Constant.True ? [] : [condition];

@@ -61,13 +61,21 @@ internal sealed class KeyConditions(ScanNode scan)
             or (TypeKind.VarChar, TypeKind.Text)
             ? column : operand;
 
+    // Returns the text whose letter case an operand removes, and the indexes that can find its rows.
+    private static (Expression Value, TextCase[] Cases) WithoutCase(Expression operand) => operand switch
+    {
+        Call { Function.Name: "lower", Arguments: [var text] } => (text, [TextCase.Lower, TextCase.Folded]),
+        Call call when call.Function == SqlIndexColumn.Folding => (call.Arguments[0], [TextCase.Folded]),
+        _ => (operand, [TextCase.Kept]),
+    };
+
     private List<KeyCondition> Create(Expression operand, KeyComparison comparison, KeyForm form, ImmutableArray<Expression> values)
     {
-        var lowered = comparison == KeyComparison.Equal && operand is Call { Function.Name: "lower", Arguments: [var text] } ? text : null;
-        var column = Uncast(lowered ?? operand);
+        var (value, cases) = comparison == KeyComparison.Equal ? WithoutCase(operand) : (operand, [TextCase.Kept]);
+        var column = Uncast(value);
         return PositionOf(column) is { } position && column.Type.Kind is not (TypeKind.Jsonb or TypeKind.Json or TypeKind.Array)
-            && !values.Any(value => value.IsVolatile || value.Reads(_own) || value.Contains(node => node is Subquery { Test: not null }))
-            ? [new(new(position, lowered is not null), comparison, form, values)] : [];
+            && !values.Any(item => item.IsVolatile || item.Reads(_own) || item.Contains(node => node is Subquery { Test: not null }))
+            ? [.. cases.Select(textCase => new KeyCondition(new(position, textCase), comparison, form, values))] : [];
     }
 
     /// <summary>Joins equalities to a list, and <c>a &lt; x OR a = x AND …</c> to a bound.</summary>

@@ -52,7 +52,9 @@ internal sealed class DefinitionRunner(GatewayServices core)
             TimeZones = SystemTimeZones.Instance,
             GatewayRegion = origin.Region,
         };
-        var plan = await core.Host.ScanBesideAsync(() => DefinitionPlanner.Plan(statement, origin.Database, origin.Tables, context));
+        var version = core.View.Version;
+        var plan = await core.Host.ScanBesideAsync(
+            () => DefinitionPlanner.Plan(statement, origin.Database, origin.Tables, context, version));
         await new PlanRun(core, calls, request.Scope, plan).RunAsync();
         return new([], []) { Command = statement.Command, Notices = [.. plan.Notices] };
     }

@@ -86,7 +86,14 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         .Select(index => new SqlIndex(index.Name, [.. index.Columns.Select(element => PartOf(table, element))], IsUnique: true));
 
     private static SqlIndexColumn PartOf(TableInfo table, string element) =>
-        new(table.IndexOf(IndexSpec.ColumnOf(element)), IndexSpec.IsLower(element));
+        new(table.IndexOf(IndexSpec.ColumnOf(element)), CaseOf(element));
+
+    private static TextCase CaseOf(string element) => element switch
+    {
+        _ when IndexSpec.IsLowerCase(element) => TextCase.Lower,
+        _ when IndexSpec.IsLower(element) => TextCase.Folded,
+        _ => TextCase.Kept,
+    };
 
     // Stored times that SQL sees as equal can differ in their nanoseconds. So the columns after a time have no order, and the index is not
     // unique for SQL. JSON has another order in keys than in SQL.

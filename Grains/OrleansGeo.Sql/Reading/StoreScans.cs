@@ -59,7 +59,7 @@ internal sealed class StoreScans
 
     private ImmutableArray<Datum> Folded(ImmutableArray<Datum> prefix) =>
         [.. prefix.Select((value, i) =>
-            _columns[i].IsLower && !value.IsNull ? Datum.FromString(CaseFolding.Fold(value.AsString())) : value)];
+            _columns[i].IsLower && !value.IsNull ? Datum.FromString(_columns[i].KeyOf(SqlValue.Text(value.AsString())).AsText) : value)];
 
     private StoredType TypeOf(int column) => RowLayout.Of(_table).Types[column];
 

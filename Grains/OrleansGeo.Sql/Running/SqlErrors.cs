@@ -110,7 +110,8 @@ internal static class SqlErrors
         var values = columns.Select(column => layout.PositionOf(IndexSpec.ColumnOf(column)))
             .Select(position => layout.Types[position] is var type && type.ToSql(row[position], new()) is { IsNull: false } value
                 ? ValueLimits.Excerpt(type.Sql.Format(value)) : "null");
-        var key = $"({string.Join(", ", columns)})=({string.Join(", ", values)})";
+        var names = columns.Select(static one => IndexSpec.IsLower(one) ? IndexSpec.Lower(IndexSpec.ColumnOf(one)) : one);
+        var key = $"({string.Join(", ", names)})=({string.Join(", ", values)})";
         var duplicate = With(
             Make(SqlStates.UniqueViolation, $"duplicate key value violates unique constraint \"{constraint}\": {key}"), SqlFacts.Detail,
             $"Key {key} already exists.");

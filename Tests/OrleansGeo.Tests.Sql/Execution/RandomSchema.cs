@@ -19,7 +19,7 @@ internal sealed class RandomSchema
     private static readonly SqlTable[] s_tables =
     [
         new("p", [], [0], [Index("p_a", 1), Index("p_t_b", 3, 2)]),
-        new("q", [], [1, 0], [Index("q_b_id", 2, 0), new("q_lower", [new(3, IsLower: true)], IsUnique: false)]),
+        new("q", [], [1, 0], [Index("q_b_id", 2, 0), new("q_lower", [new(3, TextCase.Lower)], IsUnique: false)]),
         new("r", [], [0], [Index("r_a_b", 1, 2), Index("r_b_id", 2, 0) with { IsUnique = true }]),
         new("s", [], [], []),
     ];

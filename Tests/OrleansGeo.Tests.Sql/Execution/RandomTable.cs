@@ -96,7 +96,8 @@ internal sealed class RandomTable
         var key = DrawKey(keyable, idChance: isUnique ? 0.3 : 0.1);
         var others = Columns.Where((_, position) => !key.Contains(position)).Select(column => column.Name);
         _included[name] = _random.Maybe(0.4, () => $" INCLUDE ({string.Join(", ", _random.Some(5, others))})");
-        var parts = key.Select(column => new SqlIndexColumn(column, Columns[column].Type.IsString && _random.Chance(0.25)));
+        var parts = key.Select(column =>
+            new SqlIndexColumn(column, Columns[column].Type.IsString && _random.Chance(0.25) ? TextCase.Lower : TextCase.Kept));
         return new(name, [.. parts], isUnique);
     }
 

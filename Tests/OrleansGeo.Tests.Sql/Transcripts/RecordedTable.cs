@@ -55,7 +55,7 @@ internal sealed record RecordedTable(string Name, RecordedColumn[] Columns, stri
     {
         var isLower = key.StartsWith("lower(");
         var name = (isLower ? key["lower(".Length..^1].Replace("::text", "") : key).Trim('"');
-        return new(Columns.Index().Single(column => column.Item.Name == name).Index, isLower);
+        return new(Columns.Index().Single(column => column.Item.Name == name).Index, isLower ? TextCase.Lower : TextCase.Kept);
     }
 }
 

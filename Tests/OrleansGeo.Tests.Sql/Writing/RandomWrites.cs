@@ -50,7 +50,7 @@ internal sealed class RandomWrites(Prng random)
         var engine = new MemoryEngine(new());
         var (identity, sum) = (new ColumnDefault.Sequence(IsAlways: false), new ColumnDefault.Computed("id + a"));
         Add("p", [0], new("p_b_key", [new(2)], IsUnique: true), identity with { IsSerial = true }, Fixed(1), null, null);
-        Add("q", [1, 0], new("q_lower", [new(3, IsLower: true)], IsUnique: true), null, Fixed(0), Fixed(2), null);
+        Add("q", [1, 0], new("q_lower", [new(3, TextCase.Lower)], IsUnique: true), null, Fixed(0), Fixed(2), null);
         Add("r", [0], new("r_a", [new(1)], IsUnique: false), identity, null, sum, new ColumnDefault.Evaluated("'a'"));
         Add("s", [], new("s_b_a", [new(2), new(1)], IsUnique: false), Fixed(3), null, null, null);
         engine.Sink.AddCheck(engine.Tables.FindTable("p")!, "a <> 7");

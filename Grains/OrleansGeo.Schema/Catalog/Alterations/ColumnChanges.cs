@@ -99,7 +99,7 @@ internal static class ColumnChanges
         });
 
         ImmutableArray<string> InList(ImmutableArray<string> columns) =>
-            [.. columns.Select(one => one == former ? name : one == IndexSpec.Lower(former) ? IndexSpec.Lower(name) : one)];
+            [.. columns.Select(one => one == former ? name : one.Replace($"({former})", $"({name})", StringComparison.Ordinal))];
 
         TableLocality InLocality(TableLocality.RegionalByRow locality) => locality with
         {

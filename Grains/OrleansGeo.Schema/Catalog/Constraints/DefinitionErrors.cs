@@ -22,6 +22,11 @@ internal static class DefinitionErrors
             error = await core.RequireVersionAsync(scope, ClusterVersion.Third, value, null);
         }
 
+        if (error is null && table.Indexes.SelectMany(static index => index.Columns).FirstOrDefault(IndexSpec.IsLowerCase) is { } element)
+        {
+            error = await core.RequireVersionAsync(scope, ClusterVersion.Third, $"an index has {element}", null);
+        }
+
         return error is { Kind: GeoErrorKind.Unprocessable } ? error.WithState(SqlStates.WrongObjectState) : error;
     }
 }

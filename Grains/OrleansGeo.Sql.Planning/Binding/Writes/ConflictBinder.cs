@@ -78,10 +78,12 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
         return stored;
     }
 
-    private Expression PartOf(ImmutableArray<Expression> row, SqlIndexColumn part) =>
+    private Expression PartOf(ImmutableArray<Expression> row, SqlIndexColumn part) => part.KeyOf(row[part.Column], target.Scope.Resolver);
+
+    private Expression AsWritten(ImmutableArray<Expression> row, SqlIndexColumn part) =>
         part.IsLower ? target.Scope.Resolver.Function("lower", row[part.Column]) : row[part.Column];
 
-    // Keys with the same columns find the same conflicts, so a clause that names some gets only one.
+    // Of the keys with the same columns, one that folds letters finds all their conflicts. So a clause that names some gets only one.
     private IEnumerable<SqlIndex> FindKeys(ConflictSyntax syntax)
     {
         if (syntax.Constraint is { } name)
@@ -99,7 +101,8 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
         // No index is partial, so each fits every condition.
         if (syntax.IndexCondition is { } condition)
             ExpressionBinder.Bind(condition, scope);
-        var found = target.UniqueKeys.FirstOrDefault(key => parts.SetEquals(key.Columns.Select(part => PartOf(row, part))));
+        var found = target.UniqueKeys.Where(key => parts.SetEquals(key.Columns.Select(part => AsWritten(row, part))))
+            .MaxBy(key => key.Columns.Count(part => part.Case == TextCase.Folded));
         return [found ?? throw new SqlException(
             SqlStates.InvalidColumnReference, "there is no unique constraint matching the ON CONFLICT specification", syntax.Offset)];
     }

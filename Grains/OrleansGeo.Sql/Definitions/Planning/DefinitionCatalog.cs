@@ -32,6 +32,9 @@ internal sealed class DefinitionCatalog
 
     public DatabaseSpec Database { get; }
 
+    /// <summary>The version of the cluster.</summary>
+    public ClusterVersion Version { get; init; }
+
     /// <summary>The tables as they were before the statement.</summary>
     public IEnumerable<TableInfo> Tables => _infos.Values.OrderBy(static table => table.Id);
 

@@ -11,7 +11,8 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
     /// <summary>Plans a statement that changes the catalog. The database may be null only for a statement about databases.</summary>
     /// <exception cref="SqlException">The statement is wrong.</exception>
     public static DefinitionPlan Plan(
-        DefinitionStatement statement, DatabaseRecord? database, IReadOnlyList<TableInfo> tables, EvaluationContext context)
+        DefinitionStatement statement, DatabaseRecord? database, IReadOnlyList<TableInfo> tables, EvaluationContext context,
+        ClusterVersion version)
     {
         var plan = new DefinitionPlan { Offset = statement.Offset };
         if (statement is DatabaseStatement ofDatabase)
@@ -20,7 +21,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         }
         else
         {
-            new DefinitionPlanner(new(database!.Spec, tables), context, plan).Add(statement);
+            new DefinitionPlanner(new(database!.Spec, tables) { Version = version }, context, plan).Add(statement);
         }
 
         return plan;

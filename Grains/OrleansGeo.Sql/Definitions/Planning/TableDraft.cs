@@ -105,7 +105,7 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
             IndexForm.UniqueConstraint => (IndexRole.Unique, "key"),
             _ => (IndexRole.Index, "idx"),
         };
-        ImmutableArray<string> columns = [.. syntax.Columns.Select(ElementOf).Distinct()];
+        ImmutableArray<string> columns = [.. syntax.Columns.Select(element => ElementOf(element, syntax.Form)).Distinct()];
         if (role != IndexRole.Index && columns.Length < syntax.Columns.Length)
         {
             throw new SqlException(SqlStates.DuplicateColumn, "a column appears twice in the constraint", syntax.Offset);
@@ -143,7 +143,7 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
     public string FreeIndexName(Identifier name, IndexRole role) => HasRelation(name.Text) ? throw DefinitionCatalog.Exists(name)
         : role == IndexRole.Index ? DefinitionNames.Checked(name) : FreeConstraintName(name);
 
-    private string ElementOf(IndexColumnSyntax element)
+    private string ElementOf(IndexColumnSyntax element, IndexForm form)
     {
         var column = ColumnOf(element.Name);
         var (type, offset) = (RowLayout.TypeOf(column).Sql, element.Name.Offset);
@@ -151,6 +151,10 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
                 ? throw new SqlException(SqlStates.UndefinedFunction, $"function lower({type.Name}) does not exist", offset)
             : type.Kind is TypeKind.Interval or TypeKind.Array
                 ? throw SqlException.Unsupported($"a key or index on the type {type.Name}", offset)
-            : element.IsLower ? IndexSpec.Lower(column.Name) : column.Name;
+            : element.IsLower ? LowerOf(column.Name, form) : column.Name;
     }
+
+    // Folded texts find the same rows. Only a unique index on them would refuse more than lower makes equal.
+    private string LowerOf(string column, IndexForm form) =>
+        form != IndexForm.Index && catalog.Version >= ClusterVersion.Third ? IndexSpec.LowerCase(column) : IndexSpec.Lower(column);
 }
