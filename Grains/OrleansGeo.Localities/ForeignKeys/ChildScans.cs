@@ -32,7 +32,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
             }
 
             // The parents of a large deletion are mostly neighbours. Then one page has the children of all.
-            var (isDone, error) = prefixes.Length < ScansAtOnce ? (false, null)
+            var (isDone, error) = prefixes.Length < ScansAtOnce || !search.MayScanTogether ? (false, null)
                 : await TryTogetherAsync(scope, transaction, search, prefixes, children);
             error ??= isDone ? null : await ScanEachAsync(scope, transaction, search, prefixes, children, countMax);
             if (error is not null || children.Count >= countMax)
@@ -67,7 +67,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
     {
         var limit = search.IsExact ? Math.Min(PageRows, countMax) : PageRows;
         List<(ScanRequest Scan, KeySpan? Left)> open =
-            [.. prefixes.Select(prefix => (search.Pattern with { Prefix = prefix, Limit = limit }, default(KeySpan?)))];
+            [.. prefixes.Select(prefix => (search.Of(prefix) with { Limit = limit }, default(KeySpan?)))];
         while (open.Count > 0 && children.Count < countMax)
         {
             var pages = new List<(ScanRequest Scan, ScanPageBuilder Page, KeySpan Span)>();
@@ -128,12 +128,20 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
         private readonly Dictionary<Key, LostParent> _parents = [];
         private readonly RowLayout _layout;
 
+        // Null unless the last value of each prefix may be padded. The scans are then spans, which can overlap.
+        private readonly HashSet<Key>? _found;
+
         public Search(ForeignKey key, LostParent[] parents, HlcTimestamp? readAt, bool needsWholeRows)
         {
             (Key, _layout) = (key, RowLayout.Of(key.Child));
             var (index, prefix) = _layout.Indexes.Where(one => one.State.Phase == IndexPhase.Ready && !(readAt < one.State.ReadableFrom))
                 .Select(one => (Index: (RowIndex?)one, Prefix: PrefixOf(one.KeyPositions.Take(one.Spec.Columns.Length))))
                 .Prepend((Index: null, Prefix: PrefixOf(_layout.KeyPositions))).MaxBy(static one => one.Prefix.Length);
+            if (Array.FindIndex(prefix, column => key.MayBePadded[column]) is >= 0 and var padded)
+            {
+                (prefix, _found) = (prefix[..(padded + 1)], []);
+            }
+
             var prefixes = new SortedDictionary<Key, ImmutableArray<Datum>>();
             foreach (var parent in parents)
             {
@@ -142,7 +150,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
                 _parents[RowReferences.NameOf(parent.Values)] = parent;
             }
 
-            (Prefixes, IsExact) = ([.. prefixes.Values], prefix.Length == key.Columns.Length);
+            (Prefixes, IsExact) = ([.. prefixes.Values], prefix.Length == key.Columns.Length && _found is null);
             ReadableFrom = index?.State.ReadableFrom ?? HlcTimestamp.Zero;
             Pattern = new([], null, null, [], false, PageRows, null)
             {
@@ -166,17 +174,28 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
 
         public HlcTimestamp ReadableFrom { get; }
 
+        /// <summary>Whether the span from one prefix to another has the children of all between them.</summary>
+        public bool MayScanTogether => _found is null;
+
+        /// <summary>Returns the scan for one of the prefixes.</summary>
+        public ScanRequest Of(ImmutableArray<Datum> prefix) =>
+            _found is null ? Pattern with { Prefix = prefix } : Pattern with { Prefix = prefix[..^1], From = prefix, To = After(prefix) };
+
         public IEnumerable<FoundChild> ChildrenIn(ScanPageBuilder page)
         {
             foreach (var row in page.End(null, HlcTimestamp.Zero).Rows)
             {
                 Datum[] columns = [.. _layout.Table.Spec.Columns.Select(column => DatumWidening.To(column.Type, row.Row[column.Name]))];
-                if (RowReferences.ValuesOf(columns, Key.Columns) is { } values
-                    && _parents.TryGetValue(RowReferences.NameOf(values), out var parent))
+                if (Key.ParentOf(columns) is { } values && _parents.TryGetValue(RowReferences.NameOf(values), out var parent)
+                    && _found?.Add(RowReferences.NameOf(row.Key.AsSpan())) != false)
                 {
                     yield return new(row.Key, columns, parent);
                 }
             }
         }
+
+        // The exclamation mark follows the space, so this is above the text with any number of spaces.
+        private static ImmutableArray<Datum> After(ImmutableArray<Datum> prefix) =>
+            prefix.SetItem(prefix.Length - 1, Datum.FromString($"{prefix[^1].AsString()}!"));
     }
 }

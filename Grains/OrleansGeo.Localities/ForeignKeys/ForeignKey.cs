@@ -1,7 +1,7 @@
 namespace OrleansGeo.Localities;
 
 /// <summary>A foreign key with the records of both its tables. Pure.</summary>
-internal sealed class ForeignKey(ForeignKeySpec spec, TableInfo child, ReferencedKey parent)
+internal sealed class ForeignKey(ForeignKeySpec spec, TableInfo child, ReferencedKey parent, ClusterVersion version)
 {
     public ForeignKeySpec Spec => spec;
 
@@ -15,17 +15,34 @@ internal sealed class ForeignKey(ForeignKeySpec spec, TableInfo child, Reference
     /// <summary>The positions of the referenced columns in the parent.</summary>
     public int[] ParentColumns { get; } = RowReferences.PositionsOf(parent.Table, spec.Link!.ParentColumnIds);
 
+    /// <summary>For each column, whether the child's value may have trailing spaces that its parent lacks.</summary>
+    public bool[] MayBePadded => field ??=
+        [.. Columns.Zip(ParentColumns, (from, to) =>
+            ReferencedKey.IgnoresPadding(RowLayout.Of(child).Types[from], RowLayout.Of(parent.Table).Types[to]))];
+
     /// <summary>Returns a foreign key of a table; null if the view shows that it was dropped since.</summary>
     public static ForeignKey? Of(SystemView view, TableInfo child, ForeignKeySpec spec) =>
-        Find(view, spec.Link!.Parent, child) is { } parent ? Of(spec, child, parent) : null;
+        Find(view, spec.Link!.Parent, child) is { } parent ? Of(view, spec, child, parent) : null;
 
     /// <summary>
     /// Returns the foreign keys that refer to a table. The view is at least as new as the record, so a key that it lacks was dropped.
     /// </summary>
     public static IEnumerable<ForeignKey> To(SystemView view, TableInfo parent) => parent.Referrers
         .Select(static referrer => referrer.Table).Distinct().Select(id => Find(view, id, parent)).OfType<TableInfo>()
-        .SelectMany(child => child.Spec.ForeignKeys.Where(spec => spec.Link!.Parent == parent.Id).Select(spec => Of(spec, child, parent)))
+        .SelectMany(child => child.Spec.ForeignKeys.Where(spec => spec.Link!.Parent == parent.Id)
+            .Select(spec => Of(view, spec, child, parent)))
         .OfType<ForeignKey>();
+
+    /// <summary>Returns the values of the parent that a row of the child names; null if there is no row, or if it names none.</summary>
+    public Datum[]? ParentOf(Datum[]? row) => RowReferences.ValuesOf(row, Columns) is { } values ? WithoutPadding(values) : null;
+
+    /// <summary>Does the same for a new child. Older nodes would miss a padded one when they delete its parent.</summary>
+    public Datum[]? RequiredParentOf(Datum[]? row) =>
+        version >= ClusterVersion.Third ? ParentOf(row) : RowReferences.ValuesOf(row, Columns);
+
+    /// <summary>Returns the values of a child as its parent stores them.</summary>
+    public Datum[] WithoutPadding(Datum[] values) => !MayBePadded.Contains(true) ? values
+        : [.. values.Select((value, i) => MayBePadded[i] && !value.IsNull ? Datum.FromString(value.AsString().TrimEnd(' ')) : value)];
 
     /// <summary>Lets the ranges of both tables refuse a request if one of the records is too old.</summary>
     public void AddTo(RequestState scope)
@@ -35,8 +52,8 @@ internal sealed class ForeignKey(ForeignKeySpec spec, TableInfo child, Reference
         scope.AddTable(parent.Table);
     }
 
-    private static ForeignKey? Of(ForeignKeySpec spec, TableInfo child, TableInfo parent) =>
-        ReferencedKey.Find(parent, spec.Link!.ParentColumnIds) is { } key ? new(spec, child, key) : null;
+    private static ForeignKey? Of(SystemView view, ForeignKeySpec spec, TableInfo child, TableInfo parent) =>
+        ReferencedKey.Find(parent, spec.Link!.ParentColumnIds) is { } key ? new(spec, child, key, view.Version) : null;
 
     private static TableInfo? Find(SystemView view, long id, TableInfo known) =>
         id == known.Id ? known : view.Dropped.ContainsKey(id) ? null : view.TableOf(id)?.Info;

@@ -43,14 +43,21 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
     /// <param name="scope">The state of the request.</param>
     /// <param name="transaction">The transaction.</param>
     /// <param name="caller">The region of new rows that name none.</param>
-    public async Task<ForeignKeyFault?> EnforceAsync(RequestState scope, OpenTransaction transaction, string caller)
+    /// <param name="isStatement">Whether the writes are those of one statement of SQL, which has PostgreSQL's order of actions.</param>
+    public async Task<ForeignKeyFault?> EnforceAsync(
+        RequestState scope, OpenTransaction transaction, string caller, bool isStatement = false)
     {
-        var (effects, losses) = (new List<RowEffect>(), new List<(ForeignKey Key, LostParent[] Parents)>());
+        if (transaction.Writes.Unchecked.IsEmpty)
+        {
+            return null;
+        }
+
+        var written = await TakeEffectsAsync(transaction, writes => RowEffect.Of(writes, isStatement));
+        var (effects, losses) = (written.ToList(), new List<(ForeignKey Key, LostParent[] Parents)>());
+        var (moved, order) = (new MovedChildren(effects, effects.Count), new ActionOrder(transaction, written));
 
         // Two keys may change one row in turn. Its children must follow both changes, so the writes of each action are a step of their own.
-        var steps = new Queue<(RowEffect[] Effects, int Depth)>();
-        await TakeStepAsync(depth: 0);
-        var moved = new MovedChildren(effects, effects.Count);
+        var steps = new Queue<(RowEffect[] Effects, int Depth)>([(written, 0)]);
         while (steps.TryDequeue(out var step))
         {
             if (step.Depth > GeoLimits.CascadeDepthMax)
@@ -69,35 +76,29 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
             {
                 key.AddTo(scope);
                 losses.Add((key, parents));
-                if (await ActAsync(scope, transaction, (key, parents), moved, caller) is { } refused)
+                if (await ActAsync(scope, transaction, (key, parents), moved, order, caller) is { } refused)
                 {
                     return refused;
                 }
 
-                await TakeStepAsync(step.Depth + 1);
+                if (!transaction.Writes.Unchecked.IsEmpty)
+                {
+                    var made = await TakeEffectsAsync(transaction, writes => order.End(RowEffect.Of(writes, isStatement: true)));
+                    effects.AddRange(made);
+                    steps.Enqueue((made, step.Depth + 1));
+                }
             }
         }
 
-        foreach (var (key, parents) in losses)
-        {
-            if (await FindOrphanAsync(scope, transaction, key, parents) is { } orphan)
-            {
-                return orphan;
-            }
-        }
+        return await FindOrphanAsync(scope, transaction, losses, effects) ?? await RequireParentsAsync(scope, transaction, effects);
+    }
 
-        return effects.Count == 0 ? null : await RequireParentsAsync(scope, transaction, effects);
-
-        async ValueTask TakeStepAsync(int depth)
-        {
-            if (transaction.Writes is { Unchecked.IsEmpty: false } writes)
-            {
-                var made = await core.RunAsync(writes.Unchecked.Count > RowsOnThreadMax, () => RowEffect.Of(writes));
-                transaction.Writes = writes.With([]);
-                effects.AddRange(made);
-                steps.Enqueue((made, depth));
-            }
-        }
+    private async Task<RowEffect[]> TakeEffectsAsync(OpenTransaction transaction, Func<WriteBuffer, RowEffect[]> convert)
+    {
+        var writes = transaction.Writes;
+        var effects = await core.RunAsync(writes.Unchecked.Count > RowsOnThreadMax, () => convert(writes));
+        transaction.Writes = writes.With([]);
+        return effects;
     }
 
     private static List<(ForeignKey Key, LostParent[] Parents)> LossesOf(SystemView view, RowEffect[] effects) =>
@@ -110,7 +111,8 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
 
     // All children are found before the first is changed, because one parent may have taken the values of another.
     private async Task<ForeignKeyFault?> ActAsync(
-        RequestState scope, OpenTransaction transaction, (ForeignKey Key, LostParent[] Parents) loss, MovedChildren moved, string caller)
+        RequestState scope, OpenTransaction transaction, (ForeignKey Key, LostParent[] Parents) loss, MovedChildren moved,
+        ActionOrder order, string caller)
     {
         var (key, lost) = loss;
         var parents = Array.FindAll(lost, parent => parent.ActionOf(key) is ForeignKeyAction.Cascade or ForeignKeyAction.SetNull);
@@ -132,7 +134,8 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
             await core.RunAsync(transaction.Writes.Count > RowsOnThreadMax, () => moved.RemoveFrom(children, key, lost));
         }
 
-        if (await core.RunAsync(children.Count > RowsOnThreadMax, () => actions.Add(children)) is { } invalid)
+        var isLarge = children.Count > RowsOnThreadMax || (children.Count > 0 && transaction.Writes.Count > RowsOnThreadMax);
+        if (await core.RunAsync(isLarge, () => order.Begin(key, children) ?? actions.Add(children)) is { } invalid)
         {
             return invalid;
         }
@@ -160,20 +163,38 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
 
     // A child may keep its values although they were to follow the parent, for example because its type rounds them. Only the transaction
     // itself can have given lost values to another parent, because they are unique.
-    private async Task<ForeignKeyFault?> FindOrphanAsync(RequestState scope, OpenTransaction transaction, ForeignKey key, LostParent[] lost)
+    private static bool MustHaveNoChildren(OpenTransaction transaction, ForeignKey key, LostParent parent) => parent.ActionOf(key) switch
     {
-        var parents = await core.RunAsync(lost.Length > RowsOnThreadMax, () => Array.FindAll(lost, parent => parent.ActionOf(key) switch
+        ForeignKeyAction.Restrict => true,
+        ForeignKeyAction.SetNull => false,
+        ForeignKeyAction.Cascade when parent.Next is null => false,
+        _ => !ParentReads.IsWritten(transaction, key.Parent.PlacesOf(parent.Values)),
+    };
+
+    private async Task<ForeignKeyFault?> FindOrphanAsync(
+        RequestState scope, OpenTransaction transaction, List<(ForeignKey Key, LostParent[] Parents)> losses, List<RowEffect> effects)
+    {
+        var kept = new List<(ForeignKey Key, LostParent[] Parents)>();
+        foreach (var (key, lost) in losses)
         {
-            ForeignKeyAction.Restrict => true,
-            ForeignKeyAction.SetNull => false,
-            ForeignKeyAction.Cascade when parent.Next is null => false,
-            _ => !ParentReads.IsWritten(transaction, key.Parent.PlacesOf(parent.Values)),
-        }));
-        var (children, error) = parents.Length == 0 ? ([], null)
-            : await _children.FindAsync(scope, transaction, key, parents, countMax: 1, needsWholeRows: false);
-        return error is not null ? ForeignKeyFault.Of(key, error, parents[0].Cause)
-            : children is [var child, ..] ? ForeignKeyFault.HasChild(key, child.Parent)
-            : null;
+            var parents = await core.RunAsync(
+                lost.Length > RowsOnThreadMax, () => Array.FindAll(lost, parent => MustHaveNoChildren(transaction, key, parent)));
+            if (parents.Length == 0)
+            {
+                continue;
+            }
+
+            var (children, error) = await _children.FindAsync(scope, transaction, key, parents, countMax: 1, needsWholeRows: false);
+            if (error is not null || children.Count > 0)
+            {
+                return error is null ? ForeignKeyFault.HasChild(key, children[0].Parent) : ForeignKeyFault.Of(key, error, parents[0].Cause);
+            }
+
+            kept.Add((key, parents));
+        }
+
+        return kept.Count == 0 ? null
+            : await core.RunAsync(effects.Count > RowsOnThreadMax, () => ActionOrder.FindLateAction(kept, effects));
     }
 
     private async Task<ForeignKeyFault?> RequireParentsAsync(RequestState scope, OpenTransaction transaction, List<RowEffect> effects)

@@ -38,7 +38,8 @@ internal sealed class MovedChildren(List<RowEffect> effects, int first)
         {
             if (effect.LossOf(key.Columns) is { Next: not null } change)
             {
-                (CollectionsMarshal.GetValueRefOrAddDefault(children, MoveOf(change), out _) ??= [])
+                var move = change with { Values = key.WithoutPadding(change.Values) };
+                (CollectionsMarshal.GetValueRefOrAddDefault(children, MoveOf(move), out _) ??= [])
                     .Add(RowReferences.NameOf(effect.SuccessorKey.AsSpan()));
             }
         }

@@ -25,7 +25,7 @@ internal sealed record WantedParent(ForeignKey Key, Datum[] Values, int Cause)
                 }
 
                 wanted.AddRange(rows.Where(row => row.HasNew(key.Columns))
-                    .Select(row => (Values: RowReferences.ValuesOf(latest[row.Row.Name], key.Columns), row.Cause))
+                    .Select(row => (Values: key.RequiredParentOf(latest[row.Row.Name]), row.Cause))
                     .Where(static row => row.Values is not null).DistinctBy(static row => RowReferences.NameOf(row.Values))
                     .Select(row => new WantedParent(key, row.Values!, row.Cause)));
             }

@@ -26,7 +26,7 @@ internal sealed record UncheckedWrite(RowLocations Row, Datum[]? Before, int Cau
                     .Select(place =>
                         before.Find(place) is { } own ? new(place, HlcTimestamp.Zero, own.Value) : found.GetValueOrDefault(place))
                     .FirstOrDefault(static row => row?.Value is not null);
-                var one = Of(write.Row, old, write.Cause ?? position) with { Replaces = write.Replaces };
+                var one = Of(write.Row, old, write.Cause ?? write.Position ?? position) with { Replaces = write.Replaces };
                 transaction.Writes = transaction.Writes.With(transaction.Writes.Unchecked.Add(one));
             }
         }
@@ -46,36 +46,50 @@ internal sealed record RowEffect(RowLocations Row, Datum[]? Before, Datum[]? Aft
     /// <summary>The key of <see cref="Successor"/>.</summary>
     public ImmutableArray<Datum> SuccessorKey { get; init; } = Row.Key;
 
+    /// <summary>The row that has become <see cref="After"/>, under whichever key; null if that is a new row.</summary>
+    public Datum[]? Predecessor { get; init; }
+
+    /// <summary>In SQL, the time at which <see cref="Before"/> was changed; else null.</summary>
+    public Turn? Turn { get; init; }
+
     /// <summary>Returns the effects of the unchecked writes, in the order in which their rows were first written.</summary>
-    public static RowEffect[] Of(WriteBuffer writes)
+    /// <param name="writes">The writes.</param>
+    /// <param name="isStatement">Whether they come from SQL. Elsewhere, a row that is deleted and inserted again counts as changed.</param>
+    public static RowEffect[] Of(WriteBuffer writes, bool isStatement)
     {
-        RowEffect[] effects =
-        [
-            .. writes.Unchecked.GroupBy(static write => write.Row.Name).Select(same =>
-                new RowEffect(same.First().Row, same.First().Before, Current(writes, same.First().Row), same.Last().Cause)),
-        ];
-        var after = effects.ToDictionary(static effect => effect.Row.Name, static effect => effect.After);
-        var (successors, taken) = (new Dictionary<Key, RowLocations>(), new HashSet<Key>());
+        var rows = writes.Unchecked.GroupBy(static write => write.Row.Name).Select(same =>
+        {
+            var (first, after) = (same.First(), Current(writes, same.First().Row));
+            var isSameRow = !isStatement || !same.Skip(1).Any();
+            return new RowEffect(first.Row, first.Before, after, same.Last().Cause)
+            {
+                Successor = isSameRow ? after : null,
+                Predecessor = isSameRow ? first.Before : null,
+                Turn = isStatement ? new(null, first.Cause) : null,
+            };
+        });
+        var effects = new OrderedDictionary<Key, RowEffect>(rows.Select(static effect => KeyValuePair.Create(effect.Row.Name, effect)));
+
+        // Only SQL and actions change keys, and both write each row once.
         foreach (var write in writes.Unchecked.Where(static write => write.Replaces is not null))
         {
-            successors[write.Replaces!.Value] = write.Row;
-            taken.Add(write.Row.Name);
+            var (from, to) = (write.Replaces!.Value, write.Row.Name);
+            effects[from] = effects[from] with { Successor = effects[to].After, SuccessorKey = write.Row.Key };
+            effects[to] = effects[to] with { Predecessor = effects[from].Before };
         }
 
-        return Array.ConvertAll(effects, effect => successors.TryGetValue(effect.Row.Name, out var next)
-            ? effect with { Successor = after[next.Name], SuccessorKey = next.Key }
-            : effect with { Successor = taken.Contains(effect.Row.Name) ? null : effect.After });
+        return [.. effects.Values];
     }
 
     /// <summary>Returns the values that the row had in some columns, if it has lost them; else null.</summary>
     public LostParent? LossOf(int[] positions) =>
         RowReferences.ValuesOf(Before, positions) is { } values && !AreSame(values, RowReferences.ValuesOf(Successor, positions))
-            ? new(values, Successor is null ? null : Array.ConvertAll(positions, position => Successor[position]), Cause)
+            ? new(values, Successor is null ? null : Array.ConvertAll(positions, position => Successor[position]), Cause) { Turn = Turn }
             : null;
 
     /// <summary>True if the row under this key has got other values in some columns, and none of them is null.</summary>
     public bool HasNew(int[] positions) =>
-        RowReferences.ValuesOf(After, positions) is { } values && !AreSame(values, RowReferences.ValuesOf(Before, positions));
+        RowReferences.ValuesOf(After, positions) is { } values && !AreSame(values, RowReferences.ValuesOf(Predecessor, positions));
 
     private static bool AreSame(Datum[] values, Datum[]? others) =>
         others is not null && RowReferences.NameOf(values) == RowReferences.NameOf(others);
@@ -100,5 +114,8 @@ internal sealed record RowEffect(RowLocations Row, Datum[]? Before, Datum[]? Aft
 /// <param name="Cause">The position of the caller's write that has led to it.</param>
 internal sealed record LostParent(Datum[] Values, Datum[]? Next, int Cause)
 {
+    /// <summary>See <see cref="RowEffect.Turn"/>.</summary>
+    public Turn? Turn { get; init; }
+
     public ForeignKeyAction ActionOf(ForeignKey key) => Next is null ? key.Spec.OnDelete : key.Spec.OnUpdate;
 }

@@ -166,7 +166,8 @@ internal sealed class SqlTransaction : IStoreReads
     /// <summary>Enforces the foreign keys for the writes of a statement. If that fails, its writes must not be committed.</summary>
     public async Task<bool> EndStatementAsync()
     {
-        var fault = await new ForeignKeyEnforcer(_core, _rows.TransactionReads, _rows.Reads).EnforceAsync(_scope, _state, _caller);
+        var fault = await new ForeignKeyEnforcer(_core, _rows.TransactionReads, _rows.Reads)
+            .EnforceAsync(_scope, _state, _caller, isStatement: true);
         var error = fault?.Whole ?? (Locks is null ? null : await Locks.LockEntriesAsync(_scope));
         return error is null ? true : throw new StoreFailedException(SqlErrors.OfRefusal(error));
     }

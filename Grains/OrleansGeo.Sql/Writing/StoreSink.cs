@@ -29,9 +29,9 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
             return;
         }
 
-        foreach (var table in changes.GroupBy(static change => StoreCatalog.InfoOf(change.Table).Id))
+        foreach (var table in changes.Index().GroupBy(static change => StoreCatalog.InfoOf(change.Item.Table).Id))
         {
-            var described = table.First().Table;
+            var described = table.First().Item.Table;
             var stepRows = StoreCatalog.InfoOf(described).Spec.Locality is TableLocality.RegionalByRow ? RegionalStepRows : StepRows;
             var writes = new TableWrites(described, run.Prepared.Plan.CallerRegion, isDivided: table.Skip(stepRows / 2).Any())
             {
@@ -39,7 +39,8 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
             };
             foreach (var some in table.Chunk(stepRows))
             {
-                var keys = some.OfType<RowChange.Update>().Select(static update => RowHandles.KeyOf(update.Row)).ToArray();
+                var keys = some.Select(static change => change.Item).OfType<RowChange.Update>()
+                    .Select(static update => RowHandles.KeyOf(update.Row)).ToArray();
                 var stored = keys.Length == 0 && !writes.IsDivided ? []
                     : await OnNodeAsync(() => FindToUpdateAsync(writes.Table, keys));
                 writes.Add(some, stored);

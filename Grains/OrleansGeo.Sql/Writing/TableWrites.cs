@@ -16,6 +16,7 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
     private readonly List<StepWrite> _removals = [];
     private readonly List<StepWrite> _rows = [];
     private long _bytes;
+    private int _position;
 
     public TableInfo Table => _layout.Table;
 
@@ -25,13 +26,14 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
     public bool ShowsResults { get; init; }
 
     /// <summary>Adds changes.</summary>
-    /// <param name="changes">The changes.</param>
+    /// <param name="changes">The changes, with their positions in the statement.</param>
     /// <param name="stored">The row of each update among them.</param>
-    public void Add(IEnumerable<RowChange> changes, IEnumerable<VersionedRow?> stored)
+    public void Add(IEnumerable<(int Index, RowChange Item)> changes, IEnumerable<VersionedRow?> stored)
     {
         var rows = new Queue<VersionedRow?>(stored);
-        foreach (var change in changes)
+        foreach (var (position, change) in changes)
         {
+            _position = position;
             switch (change)
             {
                 case RowChange.Insert insert:
@@ -112,6 +114,6 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
             error = TransactionRefusals.TooLarge(_bytes, TransactionLimits.OfStatements.BytesMax);
         }
 
-        return error is null ? write : throw new StoreFailedException(SqlErrors.OfRefusal(error));
+        return error is null ? write with { Position = _position } : throw new StoreFailedException(SqlErrors.OfRefusal(error));
     }
 }

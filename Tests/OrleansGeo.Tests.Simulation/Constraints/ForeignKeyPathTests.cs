@@ -276,6 +276,18 @@ public sealed class ForeignKeyPathTests
         Assert.Equal(2, commits.Distinct().Count());
     }
 
+    [Fact]
+    public void A_cascade_does_not_remove_a_child_that_is_written_after_its_parent_is_deleted()
+    {
+        _family.Create("parents ON DELETE CASCADE");
+        TransactionWrite[] writes = [new(Parents.Table, Delete(1)), new(Children.Table, Child(1, 1))];
+        Assert.Equal("23503 up", Describe(Transact(writes, 1, null)));
+        Assert.Equal("23503 up", Describe(_family.Begin()(new TransactionStep.Write([.. writes])).Error));
+
+        Assert.Null(Transact([writes[1], writes[0]], 1, null));
+        Assert.Equal("0; 2", _family.Run("SELECT count(*) FROM children; SELECT count(*) FROM parents"));
+    }
+
     // Node 7 is in another region than a regional table, so it forwards requests of several steps.
     private (string Name, Func<RowWrite, GeoError?> Send)[] Paths(TableRef table) =>
     [

@@ -15,6 +15,9 @@ internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite
     /// <summary>For the action of a foreign key, the position of the caller's write that has led to it; else null.</summary>
     public int? Cause { get; init; }
 
+    /// <summary>For a write of SQL, the position of its change among those of the statement; else null.</summary>
+    public int? Position { get; init; }
+
     /// <summary>True if the table is regional by row, and the key is known to be in no partition.</summary>
     public bool IsNewEverywhere => Regional is not null
         && (RowLayout.Of(Row.Table).KeyPositions.Any(RandomColumns.Contains)

@@ -44,6 +44,10 @@ internal sealed class ReferencedKey
         return !isComparable ? SqlStates.DatatypeMismatch : isAlike ? null : SqlStates.FeatureNotSupported;
     }
 
+    /// <summary>True if a column keeps trailing spaces, and refers to one that ignores them.</summary>
+    public static bool IgnoresPadding(StoredType child, StoredType parent) =>
+        parent.Sql.Kind == TypeKind.Char && child.Sql.Kind is TypeKind.Text or TypeKind.VarChar;
+
     /// <summary>Returns the stored keys, of a row or an index entry, of which one has a value if a parent has the given values.</summary>
     public ImmutableArray<Key> PlacesOf(Datum[] values)
     {

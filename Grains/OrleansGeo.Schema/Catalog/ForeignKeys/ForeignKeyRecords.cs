@@ -119,6 +119,11 @@ internal sealed class ForeignKeyRecords
                 _newParents.Add(parent.Id);
             }
 
+            if (given.Link is not null && ForeignKeyRules.EndsPadding(key, child, ChangeOf(parent)))
+            {
+                key = ForeignKeyStates.Settled(key, isValid: false);
+            }
+
             keys.Add(WithNames(key, child, parent));
         }
 

@@ -61,6 +61,11 @@ internal static class ForeignKeyRules
             .WithState(state == SqlStates.InvalidForeignKey ? SqlStates.DependentObjects : state, child.After, constraint: key.Name);
     }
 
+    /// <summary>True if a change of the parent's type takes their parents from the children with trailing spaces.</summary>
+    public static bool EndsPadding(ForeignKeySpec key, TableInfo child, (TableInfo Before, TableInfo After) parent) =>
+        key.Link!.ColumnIds.Zip(key.Link.ParentColumnIds).Any(pair =>
+            IgnoresPadding(child, pair.First, parent.Before, pair.Second) && !IgnoresPadding(child, pair.First, parent.After, pair.Second));
+
     /// <summary>Returns the id of the region column if it is among some columns; else null.</summary>
     public static int? RegionIn(TableInfo table, ImmutableArray<int> ids) =>
         table.Spec.Locality is TableLocality.RegionalByRow byRow && table.ColumnIds[table.IndexOf(byRow.Column)] is var id
@@ -120,6 +125,9 @@ internal static class ForeignKeyRules
         table.Spec.Columns[table.ColumnIds.IndexOf(id)] is var column && table.PendingType is { } next && next.ColumnId == id
             ? [column, column with { SqlType = next.SqlType }]
             : [column];
+
+    private static bool IgnoresPadding(TableInfo child, int id, TableInfo parent, int parentId) => ReferencedKey.IgnoresPadding(
+        RowLayout.TypeOf(FormsOf(child, id)[^1]), RowLayout.TypeOf(FormsOf(parent, parentId)[^1]));
 
     // A parent that expires is gone without a write. An expired child comes back if the expiry is removed.
     private static string? FindUnseenChange(TableInfo table, ImmutableArray<int> ids) =>

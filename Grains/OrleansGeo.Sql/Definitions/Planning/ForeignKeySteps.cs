@@ -9,8 +9,19 @@ internal static class ForeignKeySteps
     public static void Add(TableSteps steps, ForeignKeySpec key) =>
         steps.Plan.Add(AdditionOf(steps.Before, key) with { Undo = steps.StepOf(new TableAlteration.DropForeignKey(key.Name)) });
 
-    public static void Validate(TableSteps steps, string name) => steps.Plan.Add(steps.StepOf(
-        new ValidateForeignKey(steps.Table.Name, name), now => now.Spec.ForeignKeys.Any(key => key.Name == name && key.Valid)));
+    public static void Validate(TableSteps steps, string name) => steps.Plan.Add(ValidationOf(steps.Before, name));
+
+    /// <summary>Tests the valid keys that refer to a column again, if its new type has taken their validity.</summary>
+    public static void ValidateReferrers(TableSteps steps, string column)
+    {
+        foreach (var (child, key) in KeysTo(steps.Before, steps.Table.Catalog.Tables))
+        {
+            if (key.Valid && key.ReferencedColumns.Contains(column) && !steps.Plan.DroppedKeys.Contains((child.Id, key.Name)))
+            {
+                steps.Plan.Add(ValidationOf(child, key.Name));
+            }
+        }
+    }
 
     /// <summary>Drops some keys of the draft.</summary>
     public static void Drop(TableSteps steps, Predicate<ForeignKeySpec> isDropped)
@@ -96,6 +107,10 @@ internal static class ForeignKeySteps
             plan.Add(new DefinitionStep.OnTable(call) { Undo = AdditionOf(child, key) });
         }
     }
+
+    private static DefinitionStep.Operation ValidationOf(TableInfo child, string name) => new(
+        new ValidateForeignKey(new(child.Database, child.Spec.Name), name),
+        view => view.TableOf(child.Id)?.Info.Spec.ForeignKeys.Any(key => key.Name == name && key.Valid) is true);
 
     private static DefinitionStep.Operation AdditionOf(TableInfo child, ForeignKeySpec key) => new(
         new AddForeignKey(new(child.Database, child.Spec.Name), key),

@@ -45,6 +45,11 @@ internal static class TypePlanner
             steps.Alter(new TableAlteration.DropFormerType(column.Name));
         }
 
+        if (from.Sql.Kind == TypeKind.Char && to.Sql.Kind != TypeKind.Char)
+        {
+            ForeignKeySteps.ValidateReferrers(steps, column.Name);
+        }
+
         steps.Table.SetColumn(column with
         {
             Type = to.Storage,
