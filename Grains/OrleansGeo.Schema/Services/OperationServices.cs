@@ -26,7 +26,7 @@ internal sealed class OperationServices
         [
             new IndexJob(
                 core, fences, new(core, rows.TransactionReads, rows.Resolver, rows.Removal), new(core, rows.Reads, rows.FixedReads)),
-            .. ValidationKinds.All.Select(kind => new ValidationJob(kind, core, fences, rows.FixedReads, rows.Reads)),
+            .. ValidationKinds.All.Select(kind => new ValidationJob(kind, core, fences, rows.FixedReads, rows.Reads, new(store))),
             .. Backups.Jobs,
             deletion,
         ];

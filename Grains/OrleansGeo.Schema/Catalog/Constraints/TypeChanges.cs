@@ -2,7 +2,7 @@ using OrleansGeo.Expressions;
 
 namespace OrleansGeo.Schema;
 
-/// <summary>Changes the declared type of a column. No row is rewritten, so each value must be the same in both types. Pure.</summary>
+/// <summary>Changes the declared type of a column. No value is converted, so each must be the same in both types. Pure.</summary>
 internal static class TypeChanges
 {
     private const string Field = "sqlType";
@@ -35,9 +35,17 @@ internal static class TypeChanges
     public static bool NeedsValidation(TableInfo table, TableInfo changed, int position)
     {
         var (from, to) = (RowLayout.Of(table).Types[position], RowLayout.Of(changed).Types[position]);
-        return !to.Holds(from)
+        return !to.Holds(from) || RevealsForms(from, to)
             || (!to.Sql.SharesBehaviorWith(from.Sql) && ConstraintRules.FindUse(table, table.Spec.Columns[position].Name) is not null);
     }
+
+    /// <summary>
+    /// True if the new type shows values as they are stored, and the present one does not. A number may be stored with the scale of an even
+    /// earlier type, which would then come back.
+    /// </summary>
+    public static bool RevealsForms(StoredType from, StoredType to) =>
+        (from.Sql.Element ?? from.Sql) is { Kind: TypeKind.Numeric, Scale: not null }
+        && (to.Sql.Element ?? to.Sql) is { Kind: TypeKind.Numeric, Scale: null };
 
     private static GeoError? CheckConversion(TableInfo table, ColumnSpec column, StoredType from, StoredType to) =>
         !Conversions.Exists(from.Sql, to.Sql, CastContext.Assignment) ? DefinitionErrors.Of(

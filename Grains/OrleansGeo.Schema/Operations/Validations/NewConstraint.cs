@@ -21,11 +21,17 @@ internal abstract class NewConstraint
     /// <summary>The other tables on whose rows the constraint depends.</summary>
     public virtual IEnumerable<TableInfo> OtherTables => [];
 
+    /// <summary>Whether rows may have an <see cref="OutdatedColumnOf"/>.</summary>
+    public virtual bool RewritesValues => false;
+
     /// <summary>The oldest timestamp at which the constraint can be tested.</summary>
     public virtual HlcTimestamp ReadableFrom => HlcTimestamp.Zero;
 
     /// <summary>Returns the groups of stored keys of which one must have a value at a timestamp, for a row given by position.</summary>
     public virtual IEnumerable<(ImmutableArray<Key> Places, RowFault IfEmpty)> ParentsOf(Datum[] row, HlcTimestamp at) => [];
+
+    /// <summary>Returns the position of a column that a row must store again, in the form of its present type; or null.</summary>
+    public virtual int? OutdatedColumnOf(Datum[] row) => null;
 
     /// <summary>Returns null if a row, given by position, meets the constraint.</summary>
     public abstract RowFault? Test(Datum[] row);
@@ -73,17 +79,33 @@ internal abstract class NewConstraint
     {
         private readonly RowLayout _layout = RowLayout.Of(table);
 
-        public override RowFault? Test(Datum[] row) => FaultOf(_layout.Constraints.TestNextType(row));
+        public override bool RewritesValues { get; } =
+            table.Spec.Columns[table.ColumnIds.IndexOf(pending.ColumnId)] is var column
+            && TypeChanges.RevealsForms(RowLayout.TypeOf(column), RowLayout.TypeOf(column with { SqlType = pending.SqlType }));
+
+        private int Position => table.ColumnIds.IndexOf(pending.ColumnId);
+
+        public override RowFault? Test(Datum[] row)
+        {
+            Datum[] later = [.. row];
+            later[Position] = RewritesValues ? InPresentForm(row) : row[Position];
+            return FaultOf(_layout.Constraints.TestNextType(later));
+        }
+
+        // A key never stores trailing zeros.
+        public override int? OutdatedColumnOf(Datum[] row) =>
+            !_layout.KeyPositions.Contains(Position) && $"{InPresentForm(row)}" != $"{row[Position]}" ? Position : null;
 
         // The column may have got a default or an index meanwhile.
         public override GeoError? TryAccept(out TableInfo next)
         {
-            var error = TypeChanges.TryApply(
-                table with { PendingType = null }, table.ColumnIds.IndexOf(pending.ColumnId), pending.SqlType, out next);
+            var error = TypeChanges.TryApply(table with { PendingType = null }, Position, pending.SqlType, out next);
             next = TableHistory.KeepColumns(table, next);
             return error;
         }
 
         public override TableInfo Withdraw() => IndexSteps.Newer(table) with { PendingType = null };
+
+        private Datum InPresentForm(Datum[] row) => _layout.Types[Position].Assign(row[Position], new());
     }
 }

@@ -9,7 +9,8 @@ namespace OrleansGeo.Schema.Operations;
 /// is necessary: a row could move to a region that was already read. If a row violates the constraint, or the operation is cancelled, the
 /// constraint is removed again.
 /// </summary>
-internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFences fences, FixedTimestampReads reads, RowReads rowReads)
+internal sealed class ValidationJob(
+    string kind, GatewayServices core, SchemaFences fences, FixedTimestampReads reads, RowReads rowReads, ValueRewrites rewrites)
     : IOperationJob
 {
     /// <summary>Test builds only: the rows are read while nodes with an older record can still violate the constraint.</summary>
@@ -87,10 +88,11 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
         core.Host.TryObserve(progress.At);
         var (layout, throttle) = (RowLayout.Of(table.Info), new JobThrottle(core));
         var pin = new FixedReadTimestamp(progress.At, false, $"at;ts={progress.At}", 0, core.Host.Clock.WallMillis);
+        var rowsMax = constraint.RewritesValues ? ValueRewrites.ValuesMax : RowsPerStep;
         while (IndexSpans.Rows(table.Info, progress.Next).ToArray() is [var todo, ..])
         {
             var end = await reads.AskAsync(
-                scope, todo.Start, false, pin, new RangeOperation.Scan(todo, pin.At, false, RowsPerStep, BytesPerStep));
+                scope, todo.Start, false, pin, new RangeOperation.Scan(todo, pin.At, false, rowsMax, BytesPerStep));
             var (fault, unread) = end.Outcome is RangeOutcome.Scanned some
                 ? await FindFaultAsync(scope, layout, constraint, some.Rows, pin)
                 : (null, end);
@@ -104,6 +106,11 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
             if (fault is not null)
             {
                 return Fail(job, progress, fault.SqlState, fault.Description, table, constraint);
+            }
+
+            if (constraint.RewritesValues && !await RewriteAsync(layout, constraint, scanned.Rows))
+            {
+                return null;
             }
 
             progress = progress with { Next = scanned.Resume?.Start ?? todo.End };
@@ -156,6 +163,21 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
 
         static RowFault Of(ImmutableArray<Datum> key, RowFault fault) =>
             fault with { Description = $"the row {string.Join('/', key)} {fault.Description}" };
+    }
+
+    private async Task<bool> RewriteAsync(RowLayout layout, NewConstraint constraint, ImmutableArray<FoundValue> rows)
+    {
+        var outdated = await core.Host.ScanBesideAsync(() => rows.Select(FindOutdated).OfType<OutdatedValue>().ToList());
+        return outdated.Count == 0 || await rewrites.RunAsync(layout.Table, outdated);
+
+        OutdatedValue? FindOutdated(FoundValue row)
+        {
+            var key = RowMapper.KeyOf(row.Key);
+            var columns = layout.Decode(key.AsSpan(), row.Key, row.Value);
+            return constraint.OutdatedColumnOf(columns) is { } position
+                ? new(key, row.Version, layout.Column(position).Name, columns[position])
+                : null;
+        }
     }
 
     private JobState Counted(JobState job, TableInfo table, Key? next)
