@@ -78,6 +78,7 @@ public static class GeoApi
         TableEndpoints.Map(requests);
         AlterationEndpoints.Map(requests);
         DroppedTableEndpoints.Map(requests);
+        DroppedDatabaseEndpoints.Map(requests);
         IndexEndpoints.Map(requests);
         ExpiryEndpoints.Map(requests);
         ChangeEndpoints.Map(requests);

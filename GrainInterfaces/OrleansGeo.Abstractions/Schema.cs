@@ -334,6 +334,12 @@ public sealed record TableInfo(
     /// <summary>The foreign keys that refer to this table. The records of their own tables define them.</summary>
     internal ImmutableArray<Referrer> Referrers { get; init; } = [];
 
+    /// <summary>For a dropped table, the foreign keys of other tables that its drop removed.</summary>
+    internal ImmutableArray<RemovedForeignKey> RemovedForeignKeys { get; init; } = [];
+
+    /// <summary>When the table was dropped, if the later drop of its database has rewritten its record; else null.</summary>
+    internal HlcTimestamp? DroppedAt { get; init; }
+
     /// <summary>True while an operation tests the existing rows for a new constraint.</summary>
     internal bool IsBeingValidated =>
         !PendingChecks.IsEmpty || PendingType is not null || ColumnHistories.Any(static column => column.NullCheck is not null)

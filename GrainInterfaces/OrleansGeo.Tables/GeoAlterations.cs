@@ -61,6 +61,13 @@ public static class GeoAlterations
         database.Client.Requests.ChangeAsync(
             (store, options, token) => store.UndropTableAsync(new(database.Name, table), name, options, token), cancellation);
 
+    /// <summary>Does what <see cref="UndropTableAsync"/> does, and also tells which foreign keys are restored and which are lost.</summary>
+    /// <exception cref="GeoException">The table is not kept, its name is taken, or the outcome is unknown.</exception>
+    public static Task<UndroppedTable> UndropTableWithReportAsync(
+        this GeoDatabase database, string table, string? name = null, CancellationToken cancellation = default) =>
+        database.Client.Requests.ChangeAsync(
+            (store, options, token) => store.UndropTableWithReportAsync(new(database.Name, table), name, options, token), cancellation);
+
     /// <summary>Removes a table, or a dropped table, with its rows permanently.</summary>
     /// <exception cref="GeoException">The table does not exist, or the outcome is unknown.</exception>
     public static Task PurgeTableAsync(this GeoDatabase database, string table, CancellationToken cancellation = default) =>

@@ -86,6 +86,7 @@ internal static class SqlStates
     public const string FixedSetting = "55P02";
     public const string LockNotAvailable = "55P03";
     public const string QueryCanceled = "57014";
+    public const string AdminShutdown = "57P01";
     public const string CannotConnectNow = "57P03";
     public const string SnapshotTooOld = "72000";
 }

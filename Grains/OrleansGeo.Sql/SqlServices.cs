@@ -18,8 +18,11 @@ internal sealed class SqlServices
     public SqlServices(GatewayServices core, RowServices rows, IGeoStore gateway, Func<IRequestLog?> log)
     {
         (Core, Rows, _gateway, _log) = (core, rows, gateway, log);
-        (Preparer, _definitions, Discards, Streams) = (new(core, rows.Catalog), new(core), new(core), new(this));
+        Preparer = new(core, rows.Catalog);
+        (_definitions, Discards, Streams) = (new(core), new(core), new(this));
         (Transactions, Blocks, TableLocks) = (new(core, rows, Preparer, Memory), new(this), new(core, rows.Catalog));
+        Connections = new(core);
+        core.DatabaseUse.AddHolder((scope, database) => Connections.AreAnyIn(scope, database) || Blocks.AreAnyIn(database));
     }
 
     public GatewayServices Core { get; }
@@ -35,6 +38,8 @@ internal sealed class SqlServices
     public TransactionRunner Transactions { get; }
 
     public OpenBlocks Blocks { get; }
+
+    public BusyConnections Connections { get; }
 
     public BlockDiscards Discards { get; }
 

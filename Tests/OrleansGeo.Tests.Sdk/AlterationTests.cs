@@ -11,6 +11,29 @@ public sealed class AlterationTests(EmbeddedFixture cluster) : IClassFixture<Emb
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    public async Task A_remote_client_drops_a_database_and_brings_it_back()
+    {
+        var client = _database.Client;
+        var region = (await cluster.HomeStore.GetDatabaseAsync("geo", RequestOptions.Default, Cancellation)).Value!.Spec.PrimaryRegion;
+        var database = await client.EnsureDatabaseAsync(new("undone", region, [region]), Cancellation);
+        TableSpec spec = new("t", [new("k", DatumType.String)], ["k"], new TableLocality.Regional())
+        {
+            ForeignKeys = [new("self", ["k"], "t", [])],
+        };
+        await cluster.HomeStore.CreateTableAsync("undone", spec, RequestOptions.Default, Cancellation);
+        await database.DropTableAsync("t", Cancellation);
+        var key = Assert.Single((await database.UndropTableWithReportAsync("t", cancellation: Cancellation)).ForeignKeys);
+        Assert.Equal(("t", "self", ForeignKeyOutcome.Restored), (key.Table, key.Key.Name, key.Outcome));
+
+        await client.DropDatabaseAsync("undone", cancellation: Cancellation);
+        Assert.Equal(["t"], (await client.UndropDatabaseAsync("undone", cancellation: Cancellation)).Tables);
+        await client.DropDatabaseAsync("undone", force: true, Cancellation);
+        var dropped = Assert.Single(await client.ListDroppedDatabasesAsync(Cancellation));
+        await client.PurgeDatabaseAsync(dropped.Database.Spec.Name, Cancellation);
+        Assert.Empty(await client.ListDroppedDatabasesAsync(Cancellation));
+    }
+
+    [Fact]
     public async Task A_remote_client_sets_and_sees_how_long_versions_are_kept()
     {
         var store = new EncodingStore(cluster.HomeStore);

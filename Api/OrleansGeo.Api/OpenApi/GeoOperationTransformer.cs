@@ -17,6 +17,7 @@ namespace OrleansGeo.Api.OpenApi;
 /// </summary>
 internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
 {
+    // By the name of the parameter, after that of the operation if it has its own meaning there.
     private static readonly Dictionary<string, string> s_query = new(StringComparer.Ordinal)
     {
         ["prefix"] = "The first key values of all rows to return: comma-separated literals in the text form of the key columns. "
@@ -48,6 +49,8 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
             + "and the operation reports which writes may be missing. Rejected while a node of the region answers. A region that is "
             + "only cut off continues to acknowledge writes until it learns of this change. Such writes are kept separately, not in "
             + "the tables.",
+        ["dropDatabase force"] = "true to drop the database although transactions are open in it. They fail.",
+        ["cascade"] = "true to drop the tables too. Refused without force while a transaction is open in the database.",
         ["resume"] = "The value of next in the previous response: continues the comparison. Repeat table unchanged.",
         ["empty"] = "true to replace ranges without any surviving replica by empty ones. Their data is lost.",
         ["table"] = "Return only the ranges of this table, given as db.table.",
@@ -61,6 +64,7 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         ["order"] = static () => Words("asc", "desc"),
         ["before"] = static () => Words("false", "true"),
         ["force"] = static () => Words("false", "true"),
+        ["cascade"] = static () => Words("false", "true"),
         ["empty"] = static () => Words("false", "true"),
     };
 
@@ -141,9 +145,10 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         operation.Parameters ??= [];
         foreach (var name in shape.Query)
         {
+            var key = s_query.ContainsKey($"{operation.OperationId} {name}") ? $"{operation.OperationId} {name}" : name;
             operation.Parameters.Add(own.FirstOrDefault(option => option.Name == name) is { } option
                 ? Parameter(option)
-                : Parameter(name, ParameterLocation.Query, s_query[name], s_values.GetValueOrDefault(name, AnyText)()));
+                : Parameter(name, ParameterLocation.Query, s_query[key], s_values.GetValueOrDefault(name, AnyText)()));
         }
 
         foreach (var header in RequestHeaders.All.Where(header => shape.Headers.HasFlag(header.Kind)))

@@ -121,7 +121,8 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     /// <summary>Rolls the open transaction back, when the connection has ended.</summary>
     public Task RollBackAsync() => _session.Block is null
         ? Task.CompletedTask
-        : store.ExecuteSqlBatchAsync(database, NewBatch([new("ROLLBACK", [], [])]), RequestOptions.Default, default);
+        : store.ExecuteSqlBatchAsync(
+            database, NewBatch([new("ROLLBACK", [], [])]), RequestOptions.Default with { CancelTarget = _options.CancelTarget }, default);
 
     /// <summary>Returns the settings that have changed since the last call.</summary>
     public ImmutableSortedDictionary<string, string> TakeReported()

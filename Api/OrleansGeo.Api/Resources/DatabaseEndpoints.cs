@@ -1,6 +1,7 @@
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Answers;
 using OrleansGeo.Api.OpenApi;
+using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Views;
 
@@ -20,7 +21,10 @@ internal static class DatabaseEndpoints
             .Needs(EndpointRight.AdminAll).Accepts<DatabaseBody>("application/json").Produces<DatabaseView>(StatusCodes.Status201Created);
         group.MapGet("/{db}", Get).Describe("getDatabase", "Returns a database", RequestShape.Plain)
             .Needs(EndpointRight.Read).Produces<DatabaseView>();
-        group.MapDelete("/{db}", Drop).Describe("dropDatabase", "Drops a database, which must have no tables", RequestShape.Write)
+        group.MapDelete("/{db}", Drop)
+            .Describe(
+                "dropDatabase", "Drops a database. Without cascade it must have no tables. It can be brought back for a time",
+                RequestShape.Write.With("cascade", "force"))
             .Needs(EndpointRight.AdminAll).Produces(StatusCodes.Status204NoContent);
     }
 
@@ -35,6 +39,16 @@ internal static class DatabaseEndpoints
     private static async Task<IResult> Get(string db, HttpContext http, IGeoStore store) =>
         Answer.Of(await store.GetDatabaseAsync(db, http.Options(), http.RequestAborted), DatabaseView.Of);
 
-    private static async Task<IResult> Drop(string db, HttpContext http, IGeoStore store) =>
-        Answer.Done(await store.DropDatabaseAsync(db, http.Options(), http.RequestAborted));
+    private static async Task<IResult> Drop(string db, HttpContext http, IGeoStore store)
+    {
+        var query = GeoRequest.Of(http).Query;
+        if (Array.Find(["cascade", "force"], flag => query[flag] is not (null or "true" or "false")) is { } wrong)
+        {
+            return new GeoProblem(Refusal.Malformed(wrong, "bad-parameter", $"The parameter {wrong} must be true or false."));
+        }
+
+        return Answer.Done(await (query["cascade"] == "true"
+            ? store.DropDatabaseWithTablesAsync(db, query["force"] == "true", http.Options(), http.RequestAborted)
+            : store.DropDatabaseAsync(db, http.Options(), http.RequestAborted)));
+    }
 }

@@ -31,7 +31,8 @@ internal static class DroppedTableEndpoints
 
     private static Task<IResult> Undrop(string db, string table, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync(
         http, static members => AlterationReader.TableName(members, required: false),
-        async name => Answer.Of(await store.UndropTableAsync(new(db, table), name, http.Options(), http.RequestAborted), TableView.Of),
+        async name => Answer.Of(
+            await store.UndropTableWithReportAsync(new(db, table), name, http.Options(), http.RequestAborted), UndroppedKeyView.TableOf),
         allowEmpty: true);
 
     private static async Task<IResult> Purge(string db, string table, HttpContext http, IGeoStore store) =>

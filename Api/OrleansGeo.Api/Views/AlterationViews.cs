@@ -12,21 +12,3 @@ internal sealed record ColumnChangeBody(
 
 /// <summary>The new name of a table.</summary>
 internal sealed record RenameBody(string Name);
-
-/// <summary>The name under which a dropped table comes back; by default the name that it had.</summary>
-internal sealed record UndropBody(string? Name = null);
-
-/// <summary>A dropped table that is kept. <c>Name</c> is the name that it had, and <c>ReadAs</c> the name by which it is read.</summary>
-internal sealed record DroppedTableView(string Name, string ReadAs, DateTime DroppedAt, DateTime KeptUntil)
-{
-    /// <summary>Creates the view.</summary>
-    public static DroppedTableView Of(DroppedTable dropped) =>
-        new(dropped.Name, dropped.Table.Spec.Name, OperationView.TimeOf(dropped.DroppedAt), OperationView.TimeOf(dropped.KeptUntil));
-}
-
-/// <summary>The dropped tables of a database that are kept, the latest drop first.</summary>
-internal sealed record DroppedTablesView(ImmutableArray<DroppedTableView> Tables)
-{
-    /// <summary>Creates the view.</summary>
-    public static DroppedTablesView Of(Listing<DroppedTable> listing) => new([.. listing.Items.Select(DroppedTableView.Of)]);
-}

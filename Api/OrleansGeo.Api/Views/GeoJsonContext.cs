@@ -33,6 +33,7 @@ namespace OrleansGeo.Api.Views;
 [JsonSerializable(typeof(RenameBody))]
 [JsonSerializable(typeof(UndropBody))]
 [JsonSerializable(typeof(DroppedTablesView))]
+[JsonSerializable(typeof(DroppedDatabasesView))]
 [JsonSerializable(typeof(IndexBody))]
 [JsonSerializable(typeof(ExpiryView))]
 [JsonSerializable(typeof(DatabaseChangeBody))]

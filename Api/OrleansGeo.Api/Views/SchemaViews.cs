@@ -180,6 +180,14 @@ internal sealed record TableView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<ForeignKeyBody>? ForeignKeys { get; init; }
 
+    /// <summary>Only in the answer to an undo: the foreign keys from and to the table that are back.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ImmutableArray<UndroppedKeyView>? RestoredForeignKeys { get; init; }
+
+    /// <summary>Only in the answer to an undo: the foreign keys from and to the table that could not be restored.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ImmutableArray<UndroppedKeyView>? LostForeignKeys { get; init; }
+
     /// <summary>Left out unless a restore or copy is still filling the table.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UnfinishedTableView? Unfinished { get; init; }

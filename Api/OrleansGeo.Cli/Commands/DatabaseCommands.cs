@@ -13,7 +13,7 @@ internal static class DatabaseCommands
     /// <summary>Creates <c>geo db</c>.</summary>
     public static Command Make(CommandFactory cli)
     {
-        var (shown, dropped) = (cli.Database(), cli.Database());
+        var shown = cli.Database();
         return CommandFactory.Group("db", "databases and their regions",
             cli.New("list", "list all databases", static session => session.AnswerAsync(
                 RestRequest.Get(RestPath.Of("databases")), PrintList)),
@@ -21,8 +21,10 @@ internal static class DatabaseCommands
                 RestRequest.Get(PathOf(session.Get(shown))), Print), shown),
             Create(cli),
             Change(cli),
-            cli.New("drop", "drop a database that has no tables", session => session.AnswerAsync(
-                RestRequest.Delete(PathOf(session.Get(dropped))), $"{session.Get(dropped)} was dropped."), dropped),
+            DroppedDatabaseCommands.Drop(cli),
+            DroppedDatabaseCommands.List(cli),
+            DroppedDatabaseCommands.Undrop(cli),
+            DroppedDatabaseCommands.Purge(cli),
             AddRegion(cli),
             DropRegion(cli),
             AddSuperRegion(cli),
@@ -152,7 +154,8 @@ internal static class DatabaseCommands
     private static void PrintList(TextWriter output, JsonElement root) =>
         TextTable.WriteItems(output, root.Items("databases"), ["name", new("primary", "primaryRegion"), "regions", "survive", "tables"]);
 
-    private static void Print(TextWriter output, JsonElement database) => TextTable.WritePairs(output, new[]
+    /// <summary>Prints a database.</summary>
+    public static void Print(TextWriter output, JsonElement database) => TextTable.WritePairs(output, new[]
     {
         ("name", database.Text("name")), ("primary", database.Text("primaryRegion")), ("regions", database.Text("regions")),
         ("secondary", database.Text("secondaryRegion")), ("witness", database.Text("witnessRegion")), ("survive", database.Text("survive")),

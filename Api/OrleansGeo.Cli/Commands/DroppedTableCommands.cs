@@ -20,10 +20,19 @@ internal static class DroppedTableCommands
                 PrintList), database),
             cli.New("undrop", "bring a dropped table back", session => session.AnswerAsync(
                 RestRequest.Post(session.Get(returning).Path("undrop"), JsonText.Object(("name", session.Get(name)))),
-                TableCommands.Print), returning, name),
+                PrintUndropped), returning, name),
             cli.New("purge", "remove a table, or a dropped table, permanently", session => session.AnswerAsync(
                 RestRequest.Post(session.Get(purged).Path("purge")), $"{session.Get(purged)} was removed permanently."), purged),
         ];
+    }
+
+    private static void PrintUndropped(TextWriter output, JsonElement table)
+    {
+        TableCommands.Print(output, table);
+        TextTable.AppendItems(output, table.Items("restoredForeignKeys"), [new("restored foreign key", NameOf), "table"]);
+        TextTable.AppendItems(output, table.Items("lostForeignKeys"), [new("lost foreign key", NameOf), "table", "reason"]);
+
+        static string NameOf(JsonElement key) => key.GetProperty("foreignKey").Text("name");
     }
 
     private static void PrintList(TextWriter output, JsonElement root) => TextTable.WriteItems(

@@ -74,7 +74,7 @@ internal static class Domicile
     private static string? Of(GatewayServices core, Key key)
     {
         if (core.Router.Find(core.View, key) is not { } range || core.View.TableOf(range.PartitionId) is not { Info: var table }
-            || !core.View.Databases.TryGetValue(table.Database, out var database))
+            || core.View.DatabaseOrDropped(table.Database) is not { } database)
         {
             return null;
         }

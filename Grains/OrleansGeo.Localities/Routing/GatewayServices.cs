@@ -19,6 +19,7 @@ internal sealed class GatewayServices
         (Distances, Locks) = (new(this), new(this));
         (Homes, Forwarder) = (new(this), new(this));
         (Sequences, Defaults) = (new(this), new(this));
+        DatabaseUse = new(this);
     }
 
     public IGatewayHost Host { get; }
@@ -46,6 +47,8 @@ internal sealed class GatewayServices
     public Sequences Sequences { get; }
 
     public GeneratedDefaults Defaults { get; }
+
+    public DatabaseUse DatabaseUse { get; }
 
     public OpenTransactionQuota OpenQuota { get; } = new();
 

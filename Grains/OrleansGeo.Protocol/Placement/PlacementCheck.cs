@@ -32,7 +32,7 @@ internal sealed class PlacementCheck(SystemView view, ImmutableArray<PlacementNo
     /// has lost its home: its ranges stay where they are until they are removed.
     /// </summary>
     internal static RangeNeeds? NeedsOf(SystemView view, RangeDescriptor range) =>
-        view.TableOf(range.PartitionId) is { Info: var table } && view.Databases.TryGetValue(table.Database, out var database)
+        view.TableOf(range.PartitionId) is { Info: var table } && view.DatabaseOrDropped(table.Database) is { } database
         && !IsOutdated(table, range) && (!view.Dropped.ContainsKey(table.Id) || DroppedTables.HasHome(view, table))
             ? RangeNeeds.Of(
                 database.Spec, view.Dropped.ContainsKey(table.Id) ? DroppedTables.FitTo(database.Spec, table) : table, range.PartitionId)

@@ -4,7 +4,8 @@ namespace OrleansGeo.Protocol;
 
 /// <summary>
 /// The rules for the records of dropped tables. A table that is kept for an undo has its name, '@' and its id as its name, and the version
-/// of its record is the time of the drop. A record with a plain name is being removed, and never comes back. Pure.
+/// of its record is the time of the drop, unless it has <see cref="TableInfo.DroppedAt"/>. A record with a plain name is being removed, and
+/// never comes back. Pure.
 /// </summary>
 internal static class DroppedTables
 {
@@ -14,6 +15,12 @@ internal static class DroppedTables
     /// <summary>True for a name that only a kept table can have.</summary>
     public static bool IsKeptName(string name) => name.Contains(Separator, StringComparison.Ordinal);
 
+    /// <summary>Returns the name under which a dropped table or database is kept.</summary>
+    public static string KeptName(string name, long id) => string.Create(CultureInfo.InvariantCulture, $"{name}{Separator}{id}");
+
+    /// <summary>Returns the time at which a table was dropped.</summary>
+    public static HlcTimestamp DroppedAt(TableRecord table) => table.Info.DroppedAt ?? table.Version;
+
     /// <summary>Returns the name that a table had before it was dropped.</summary>
     public static string PlainName(string name) => name.Split(Separator)[0];
 
@@ -22,7 +29,7 @@ internal static class DroppedTables
     /// </summary>
     public static TableInfo Kept(TableInfo table) => table with
     {
-        Spec = table.Spec with { Name = string.Create(CultureInfo.InvariantCulture, $"{table.Spec.Name}{Separator}{table.Id}") },
+        Spec = table.Spec with { Name = KeptName(table.Spec.Name, table.Id) },
         SchemaVersion = table.SchemaVersion + 1,
         MinSchemaVersion = table.SchemaVersion + 1,
         FormerNames = [],
@@ -36,29 +43,29 @@ internal static class DroppedTables
         name.IndexOf(Separator, StringComparison.Ordinal) is >= 0 and var at
         && long.TryParse(name.AsSpan(at + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? id : null;
 
-    /// <summary>Returns a kept table by its name; null if there is none.</summary>
+    /// <summary>Returns a kept table of a database in use by its name; null if there is none.</summary>
     public static TableRecord? Find(SystemView view, TableRef name) =>
         IdIn(name.Table) is { } id && view.Dropped.TryGetValue(id, out var table) && table.Info.Database == name.Database
-            && table.Info.Spec.Name == name.Table && MayBeKept(view, table.Info) ? table : null;
+            && table.Info.Spec.Name == name.Table && !IsKeptName(name.Database) && MayBeKept(view, table.Info) ? table : null;
 
     /// <summary>Returns the kept tables of a database, the last dropped first.</summary>
     public static IEnumerable<TableRecord> KeptIn(SystemView view, string database) => view.Dropped.Values
         .Where(table => table.Info.Database == database && MayBeKept(view, table.Info))
-        .OrderByDescending(static table => table.Version);
+        .OrderByDescending(DroppedAt);
 
     /// <summary>Returns the end of the time of a kept table, given how long the nodes keep old versions.</summary>
     public static HlcTimestamp KeptUntil(TableRecord table, long defaultMs) =>
-        table.Version.AddMillis(VersionRetention.AtLeastDefault(table.Info, defaultMs));
+        DroppedAt(table).AddMillis(VersionRetention.AtLeastDefault(table.Info, defaultMs));
 
     /// <summary>True when a dropped table is kept until its time is over.</summary>
     public static bool MayBeKept(SystemView view, TableInfo table) => IsKeptName(table.Spec.Name) && HasHome(view, table);
 
     /// <summary>
-    /// True when a dropped table still has a place for its rows. It has none if its database was dropped, even if a newer one has the name.
+    /// True when a dropped table still has a place for its rows. It has none if its database was removed, even if a newer one has the name.
     /// Neither has it if a region was dropped to which its rows are bound, because they would have to move to another region.
     /// </summary>
     public static bool HasHome(SystemView view, TableInfo table) =>
-        view.Databases.TryGetValue(table.Database, out var database) && database.Id < table.Id
+        view.DatabaseOrDropped(table.Database) is { } database && database.Id < table.Id
         && (table.Becomes ?? table.Spec.Locality) switch
         {
             TableLocality.Regional { Region: { } home } => database.Spec.Regions.Contains(home),

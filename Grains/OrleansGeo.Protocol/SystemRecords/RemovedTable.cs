@@ -20,7 +20,7 @@ internal sealed record RemovedTable(string Database, HlcTimestamp DroppedAt)
 
     /// <summary>Returns the trace of a dropped table. The record of the table has the time of the drop only until it is purged.</summary>
     public static RemovedTable Of(SystemView view, TableRecord dropped) =>
-        view.Removed.GetValueOrDefault(dropped.Info.Id) ?? new(dropped.Info.Database, dropped.Version);
+        view.Removed.GetValueOrDefault(dropped.Info.Id) ?? new(dropped.Info.Database, DroppedTables.DroppedAt(dropped));
 
     /// <summary>Reads a record.</summary>
     public static RemovedTable Decode(ReadOnlySpan<byte> bytes) => s_format.Decode(bytes);

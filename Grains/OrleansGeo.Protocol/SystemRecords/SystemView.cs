@@ -28,6 +28,16 @@ internal sealed record DatabaseRecord(long Id, DatabaseSpec Spec, HlcTimestamp V
 /// <summary>A table with the version of its record, for conditional changes.</summary>
 internal sealed record TableRecord(TableInfo Info, HlcTimestamp Version)
 {
+    /// <summary>From this timestamp on, the table and its columns are known to have their present names. It is not stored.</summary>
+    public HlcTimestamp NamedSince { get; init; } = Version;
+
+    /// <summary>Returns this record as the successor of the one that had its key.</summary>
+    public TableRecord After(TableRecord? before) =>
+        before is not null && before.Info.Id == Info.Id && before.Info.ColumnIds.SequenceEqual(Info.ColumnIds)
+        && before.Info.Spec.Columns.Zip(Info.Spec.Columns).All(static pair => pair.First.Name == pair.Second.Name)
+            ? this with { NamedSince = before.NamedSince }
+            : this;
+
     /// <summary>Returns the table with the limits that a cluster version sets for its values.</summary>
     public TableRecord Under(ClusterVersion cluster) => (cluster < ClusterVersion.Third) is var isOld && isOld != Info.HasOlderReaders
         ? this with { Info = Info with { HasOlderReaders = isOld } }
@@ -99,6 +109,14 @@ internal sealed record SystemView(
     /// <summary>Dropped tables that still have ranges, by id. See <see cref="DroppedTables"/>.</summary>
     public ImmutableSortedDictionary<long, TableRecord> Dropped { get; init; } = ImmutableSortedDictionary<long, TableRecord>.Empty;
 
+    /// <summary>Dropped databases that can be brought back, by id. See <see cref="Protocol.DroppedDatabases"/>.</summary>
+    public ImmutableSortedDictionary<long, DatabaseRecord> DroppedDatabases { get; init; } =
+        ImmutableSortedDictionary<long, DatabaseRecord>.Empty;
+
+    /// <summary>Returns the database that the record of a table names, also if it is dropped; null if it was removed.</summary>
+    public DatabaseRecord? DatabaseOrDropped(string name) =>
+        Databases.GetValueOrDefault(name) ?? Protocol.DroppedDatabases.Find(this, name);
+
     /// <summary>The traces of tables that are being removed or are gone, by id.</summary>
     public ImmutableSortedDictionary<long, RemovedTable> Removed { get; init; } = ImmutableSortedDictionary<long, RemovedTable>.Empty;
 
@@ -156,7 +174,7 @@ internal sealed record SystemView(
 /// node still has of it · 'z' table id: a dropped table · 'v' the last recovery of the system range.
 /// 'a' database name 0x00 former name of a table: the id of the table · 'b' name: a schedule of backups · 'e' the cluster version ·
 /// 'u' the instance id · 'g' table id: the trace of a removed table · 'p' the restart permit · 's' the latest DDL of SQL ·
-/// 'k' table id: the holder of LOCK TABLE.
+/// 'k' table id: the holder of LOCK TABLE · 'q' database id: a dropped database.
 /// </summary>
 internal static class SystemKeys
 {
@@ -248,6 +266,9 @@ internal static class SystemKeys
 
     /// <summary>A dropped table that still has ranges.</summary>
     public static Key Dropped(long table) => WithNumber('z', table);
+
+    /// <summary>A dropped database that can be brought back.</summary>
+    public static Key DroppedDatabase(long database) => WithNumber('q', database);
 
     /// <summary>The trace of a table that is being removed or is gone.</summary>
     public static Key Removed(long table) => WithNumber('g', table);

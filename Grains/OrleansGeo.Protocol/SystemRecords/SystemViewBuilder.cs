@@ -134,6 +134,10 @@ internal sealed class SystemViewBuilder
                 return view with { LeftBehind = change.ApplyTo(view.LeftBehind, replica, UnrecoveredWrites.Decode) };
             case 'g' when rest.Length == 8:
                 return view with { Removed = change.ApplyTo(view.Removed, SystemKeys.NumberOf(change.Key), RemovedTable.Decode) };
+            case 'q' when rest.Length == 8:
+                var dropped = change.ApplyTo(
+                    view.DroppedDatabases, SystemKeys.NumberOf(change.Key), value => SystemRecords.DecodeDatabase(value, change.Version));
+                return view with { DroppedDatabases = dropped };
             case 'z' when rest.Length == 8:
                 return ApplyDropped(view, SystemKeys.NumberOf(change.Key), change);
             default:
@@ -168,7 +172,7 @@ internal sealed class SystemViewBuilder
             return view with { Tables = view.Tables.Remove(key), TablesByPartition = byPartition };
         }
 
-        var table = SystemRecords.DecodeTable(change.Value, change.Version).Under(view.Version);
+        var table = SystemRecords.DecodeTable(change.Value, change.Version).After(view.Tables.GetValueOrDefault(key)).Under(view.Version);
         return view with { Tables = view.Tables.SetItem(key, table), TablesByPartition = With(byPartition, table) };
     }
 

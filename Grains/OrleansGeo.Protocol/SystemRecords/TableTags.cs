@@ -40,6 +40,7 @@ internal static class TableTags
         RowExpiry.Tag,
         VersionRetention.Tag,
         .. ConstraintTags.All,
+        .. UndoTags.All,
     ];
 
     /// <summary>True if a table has at least one of the fields.</summary>

@@ -5,11 +5,11 @@ using OrleansGeo.Wire;
 namespace OrleansGeo.Schema;
 
 /// <summary>
-/// Creates, changes and drops databases and tables. Every change of a table also writes the record of its database, so that it conflicts
-/// with a concurrent drop of the database. The same write advances the counter that ids come from. So no id is used twice, and a rejected
-/// change uses up none.
+/// Creates databases, and creates, changes and drops tables. Every change of a table also writes the record of its database, so that it
+/// conflicts with a concurrent drop of the database. The same write advances the counter that ids come from. So no id is used twice, and a
+/// rejected change uses up none.
 /// </summary>
-internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog, CatalogCommit commit, SchemaFences fences)
+internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit, SchemaFences fences)
 {
     private readonly PlacementPlanner _planner = new(core);
     private readonly RangeIdPool _rangeIds = new(core.Host.Time);
@@ -38,33 +38,6 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
                     new(WriteKind.Put, anchor, SystemRecords.Encode(id, spec), Precondition.Absent),
                     Counter(found[1], id + 1),
                 ]), null);
-        });
-        return end.Error is { } failed
-            ? scope.Fail<DatabaseInfo>(failed)
-            : scope.Ok(Info(SystemRecords.DecodeDatabase(end.Record, end.Version)));
-    }
-
-    public async Task<GeoResult<DatabaseInfo>> DropDatabaseAsync(RequestState scope, string name)
-    {
-        var anchor = SystemKeys.Database(name);
-        var body = RequestIds.Hash("drop database " + name);
-        var end = await commit.RunAsync(scope, new(name, anchor, scope.IdempotencyKey, body), [anchor], async found =>
-        {
-            if (found[0].Value is not { } bytes || !MayDrop(scope, SystemRecords.DecodeDatabase(bytes, found[0].Version).Id))
-            {
-                return (null, CatalogReader.NoDatabase(name));
-            }
-
-            var (tables, unread) = await catalog.ScanAsync(scope, SystemKeys.TablesOf(name));
-            if (unread is not null)
-            {
-                return (null, unread);
-            }
-
-            return tables.Count > 0
-                ? (null, new(GeoErrorKind.Unprocessable, "database-not-empty",
-                    $"the database {name} is not empty (tables: {tables.Count}); drop its tables first", "database"))
-                : (new([new(WriteKind.Delete, anchor, ReadOnlyMemory<byte>.Empty, Precondition.VersionIs(found[0].Version))]), null);
         });
         return end.Error is { } failed
             ? scope.Fail<DatabaseInfo>(failed)
@@ -144,6 +117,17 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
             // The ranges are removed after the transactions that began in them have finished: see DroppedTableCleanup.
             var table = SystemRecords.DecodeTable(bytes, found[0].Version).Info;
             var dropped = purge || UnfinishedTables.IsName(name.Table) ? table : DroppedTables.Kept(table);
+            if (scope.Options.RemovedForeignKeys is [_, ..] keys)
+            {
+                var (isUpgraded, late) = await DatabaseDrops.IsUpgradedAsync(core, scope);
+                if (late is not null)
+                {
+                    return (null, late);
+                }
+
+                dropped = dropped with { RemovedForeignKeys = isUpgraded ? [.. keys] : [] };
+            }
+
             return (new(
             [
                 new(WriteKind.Delete, anchor, ReadOnlyMemory<byte>.Empty, Precondition.VersionIs(found[0].Version)),

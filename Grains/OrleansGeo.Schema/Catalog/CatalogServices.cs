@@ -10,11 +10,12 @@ internal sealed class CatalogServices
     public CatalogServices(GatewayServices core, CatalogReader reader, RequestHandlers handlers)
     {
         (_core, Reader, Commit, Fences) = (core, reader, new(core), new(core));
-        Changes = new(core, reader, Commit, Fences);
+        Changes = new(core, Commit, Fences);
         Placement = new(core, reader, Commit);
         Alterations = new(core, reader, Commit, Fences);
         AddQueries(handlers);
         AddChanges(handlers);
+        AddDrops(handlers);
     }
 
     public CatalogReader Reader { get; }
@@ -50,12 +51,9 @@ internal sealed class CatalogServices
 
     private void AddChanges(RequestHandlers handlers)
     {
-        var dropped = new DroppedTableRequests(_core, Reader, Commit, Fences, Placement);
         var expiry = new ExpiryChanges(_core, Reader, Commit, Fences);
         handlers.Add("create-database", (RequestState scope, CreateDatabase request) =>
             Changes.CreateDatabaseAsync(scope, request.Spec));
-        handlers.Add("drop-database", (RequestState scope, DropDatabase request) =>
-            Changes.DropDatabaseAsync(scope, request.Database));
         handlers.Add("create-table", (RequestState scope, CreateTable request) =>
             Changes.CreateTableAsync(scope, request.Database, request.Spec));
         handlers.Add("change-table", (RequestState scope, ChangeTable request) =>
@@ -65,10 +63,32 @@ internal sealed class CatalogServices
         handlers.Add<AdvanceSequence, AdvancedSequence>("advance-sequence", new SequenceAdvance(_core, Reader).RunAsync);
         handlers.Add("set-expiry", (RequestState scope, SetExpiry request) =>
             expiry.SetAsync(scope, request.Table, request.Expiry));
+    }
+
+    private void AddDrops(RequestHandlers handlers)
+    {
+        var drops = new DatabaseDrops(_core, Commit, Fences);
+        var databases = new DroppedDatabaseRequests(_core, Changes, Commit, Fences);
+        var dropped = new DroppedTableRequests(_core, Reader, Commit, Fences, Placement);
+        handlers.Add("drop-database", (RequestState scope, DropDatabase request) =>
+            drops.DropAsync(scope, request.Database, DropScope.Empty));
+        handlers.Add("drop-database", (RequestState scope, DropDatabaseWithTables request) =>
+            drops.DropAsync(scope, request.Database, request.Force ? DropScope.Any : DropScope.Idle));
+        handlers.Add("get-database-usage", (RequestState scope, GetDatabaseUsage request) =>
+            Task.FromResult(scope.Ok(new DatabaseUsage(_core.DatabaseUse.IsInUseHere(scope, request.DatabaseId)))));
+        handlers.AddLocal("list-dropped-databases", (ListDroppedDatabases _) => databases.List());
+        handlers.Add("undrop-database", (RequestState scope, UndropDatabase request) =>
+            databases.UndropAsync(scope, request.Database, request.Name));
+        handlers.Add("purge-database", (RequestState scope, PurgeDatabase request) => databases.PurgeAsync(scope, request.Database));
         handlers.Add("drop-table", (RequestState scope, DropTable request) =>
             Changes.DropTableAsync(scope, request.Table));
         handlers.Add("list-dropped-tables", (RequestState scope, ListDroppedTables request) => dropped.ListAsync(scope, request.Database));
-        handlers.Add("undrop-table", (RequestState scope, UndropTable request) =>
+        handlers.Add("undrop-table", async (RequestState scope, UndropTable request) =>
+        {
+            var undropped = await dropped.UndropAsync(scope, request.Table, request.Name);
+            return new GeoResult<TableInfo>(undropped.Value?.Table, undropped.Error, undropped.Meta);
+        });
+        handlers.Add("undrop-table", (RequestState scope, UndropTableWithReport request) =>
             dropped.UndropAsync(scope, request.Table, request.Name));
         handlers.Add("purge-table", (RequestState scope, PurgeTable request) => DroppedTables.IdIn(request.Table.Table) is { } id
             ? dropped.PurgeAsync(scope, request.Table, id)

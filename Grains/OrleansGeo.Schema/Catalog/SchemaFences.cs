@@ -12,6 +12,12 @@ internal sealed class SchemaFences(GatewayServices core)
     /// <summary>Test builds only: a name is given again while the ranges of its dropped table still accept writes.</summary>
     public const string BugReusesName = "dropping.reuses-name-early";
 
+    /// <summary>Test builds only: the same for the tables of a dropped database.</summary>
+    public const string BugReusesDatabaseName = "dropping.reuses-database-name-early";
+
+    private const int TablesAtOnce = 64;
+    private static readonly TimeSpan s_shortTime = TimeSpan.FromSeconds(2);
+
     // Only avoids asking a range twice. A node without an entry asks again, and is answered at once.
     private readonly Dictionary<long, int> _enforced = [];
 
@@ -39,24 +45,49 @@ internal sealed class SchemaFences(GatewayServices core)
     /// </summary>
     public async Task<GeoResult<TableInfo>> AnswerNamedAsync(RequestState scope, GeoResult<TableInfo> answer)
     {
-        if (!answer.IsOk || PlantedBug.Is(BugReusesName))
+        if (!answer.IsOk)
         {
             return answer;
         }
 
-        // The ranges of a dropped database are removed without waiting for them.
-        var (database, name) = (core.View.Databases.GetValueOrDefault(answer.Value.Database), answer.Value.Spec.Name);
-        foreach (var dropped in core.View.Dropped.Values.Select(static record => record.Info).Where(table =>
-            table.Database == database?.Spec.Name && table.Id > database.Id && DroppedTables.PlainName(table.Spec.Name) == name))
+        return await CloseFormerAsync(scope, answer.Value.Database, new HashSet<string> { answer.Value.Spec.Name }) is { } late
+            ? scope.Fail<TableInfo>(late)
+            : scope.Ok(answer.Value);
+    }
+
+    /// <summary>
+    /// Returns null when the ranges of all dropped tables that had some names reject requests, also in dropped databases of the same name.
+    /// The ranges of a database that is not kept are removed without waiting for them.
+    /// </summary>
+    public async Task<GeoError?> CloseFormerAsync(RequestState scope, string database, IReadOnlySet<string> names)
+    {
+        var view = core.View;
+        foreach (var dropped in view.Dropped.Values.Select(static record => record.Info).Where(table =>
+            DroppedTables.PlainName(table.Database) == database && table.Id > view.DatabaseOrDropped(table.Database)?.Id
+            && names.Contains(DroppedTables.PlainName(table.Spec.Name))
+            && !PlantedBug.Is(table.Database == database ? BugReusesName : BugReusesDatabaseName)))
         {
             if (await CloseAsync(scope, dropped) is { } late)
             {
-                return scope.Fail<TableInfo>(CatalogCommit.Unconfirmed(
-                    $"the table has its name, but nodes that are cut off may still use a dropped {name}: {late.Detail}"));
+                var name = DroppedTables.PlainName(dropped.Spec.Name);
+                return CatalogCommit.Unconfirmed(
+                    $"the table has its name, but nodes that are cut off may still use a dropped {name}: {late.Detail}");
             }
         }
 
-        return scope.Ok(answer.Value);
+        return null;
+    }
+
+    /// <summary>Gives the ranges of some tables a short time to enforce their minimum versions. Background work does the rest.</summary>
+    public async Task TryRaiseAsync(RequestState scope, IReadOnlyList<TableInfo> tables)
+    {
+        var part = scope.Fork(scope.Remaining / 2 < s_shortTime ? scope.Remaining / 2 : s_shortTime);
+        foreach (var some in tables.Chunk(TablesAtOnce).TakeWhile(_ => !part.IsOver))
+        {
+            await part.InParallelAsync(some, RaiseAsync);
+        }
+
+        scope.AddHops(part.Path);
     }
 
     /// <summary>Returns the highest minimum version that a range of the table enforces, or why it is not known.</summary>

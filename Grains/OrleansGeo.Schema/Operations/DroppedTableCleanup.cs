@@ -16,7 +16,7 @@ namespace OrleansGeo.Schema.Operations;
 /// is still locked afterwards by a transaction that began there, that transaction has not committed.
 /// </para>
 /// <para>
-/// The cleanup waits without limit for ranges that do not answer. If the database is dropped too, it does not wait: no row is left that
+/// The cleanup waits without limit for ranges that do not answer. If the database is removed too, it does not wait: no row is left that
 /// could be locked.
 /// </para>
 /// </summary>
@@ -41,10 +41,12 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
     }
 
     // No feed has the rows of a table that was being restored.
-    private bool HasFeed(TableInfo table) => core.View.Databases.ContainsKey(table.Database) && !UnfinishedTables.IsName(table.Spec.Name);
+    private bool HasFeed(TableInfo table) => HasDatabase(table.Database) && !UnfinishedTables.IsName(table.Spec.Name);
 
-    private bool IsKept(TableRecord table) =>
-        DroppedTables.MayBeKept(core.View, table.Info) && core.Host.Clock < DroppedTables.KeptUntil(table, core.Host.VersionRetentionMs);
+    private bool HasDatabase(string name) => core.View.DatabaseOrDropped(name) is not null;
+
+    private bool IsKept(TableRecord table) => DroppedTables.MayBeKept(core.View, table.Info)
+        && (DroppedDatabases.WasInUse(table.Info) || core.Host.Clock < DroppedTables.KeptUntil(table, core.Host.VersionRetentionMs));
 
     private async Task StepAsync(TableRecord table)
     {
@@ -56,7 +58,7 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
             return;
         }
 
-        if (DroppedTables.IsKeptName(table.Info.Spec.Name) && core.View.Databases.ContainsKey(table.Info.Database))
+        if (DroppedTables.IsKeptName(table.Info.Spec.Name) && HasDatabase(table.Info.Database))
         {
             await commit.WriteOnceAsync(scope, DroppedTableRequests.Purge(table));
             return;
@@ -64,7 +66,7 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
 
         for (var round = 0; !scope.IsOver; round++)
         {
-            if (!core.View.Databases.ContainsKey(table.Info.Database) || await IsFinishedAsync(scope, table.Info))
+            if (!HasDatabase(table.Info.Database) || await IsFinishedAsync(scope, table.Info))
             {
                 await RemoveAsync(scope, table);
                 return;
@@ -105,7 +107,7 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
             .Take(TracesRemovedMax).Select(static other => KeyWrite.Nothing(SystemKeys.Removed(other.Key))));
         await commit.WriteOnceAsync(scope, writes.ToImmutable());
 
-        bool IsObsolete(RemovedTable other) => !core.View.Databases.ContainsKey(other.Database)
+        bool IsObsolete(RemovedTable other) => !HasDatabase(other.Database)
             || (HasFeed(table.Info) && other.Database == trace.Database && other.DroppedAt <= trace.DroppedAt
                 && other.DroppedAt.AddMillis(core.Host.VersionRetentionMs) < core.Host.Clock);
     }

@@ -37,6 +37,7 @@ internal sealed class OperationServices
             .. jobs.Select(job => new JobTurns(core, commit, job)),
             new QuorumRecoveryJob(core, reader, commit),
             Backups.Scheduler,
+            new DroppedDatabaseCleanup(core, commit),
             new DroppedTableCleanup(core, reader, commit, fences),
             new OperationCleanup(core, commit, progress),
             new ExpiredRowCleanup(core, rows.Removal),

@@ -3,8 +3,8 @@ using OrleansGeo.Requests;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// The transactions of connections that this node has in its memory. One ends with its last step, when it was idle for too long, or when
-/// the node of its connection is lost.
+/// The transactions of connections that this node has in its memory. One ends with its last step, when it was idle for too long, when
+/// the node of its connection is lost, or when its database is dropped.
 /// </summary>
 internal sealed class OpenBlocks(SqlServices sql)
 {
@@ -17,9 +17,15 @@ internal sealed class OpenBlocks(SqlServices sql)
 
     // The newest blocks whose rollback found nothing. Their first step may still arrive, and must not take locks.
     private readonly RecentItems<Key, bool> _overtaken = new(OvertakenMin);
+
+    // The newest blocks that have ended because their database was dropped.
+    private readonly RecentItems<Key, bool> _dropped = new(OpenTransactionQuota.OpenMax);
     private bool _isSweeping;
 
     private IGatewayHost Host => sql.Core.Host;
+
+    /// <summary>True if this node has a transaction in the database with an id.</summary>
+    public bool AreAnyIn(long database) => _byId.Values.Any(entry => entry.DatabaseId == database && !IsAbandoned(entry));
 
     /// <summary>Executes a step that another node has sent.</summary>
     public async Task<GeoResult<SqlStepAnswer>> AnswerAsync(RequestState scope, StepSqlBlock request) =>
@@ -57,6 +63,12 @@ internal sealed class OpenBlocks(SqlServices sql)
             _ = SweepAsync();
         }
 
+        EndIfDatabaseIsDropped(id, entry);
+        if (entry is not { HasEnded: false } && _dropped.TryGet(id, out _))
+        {
+            return new([], DatabaseUse.Dropped(request.Database), IsOpen: false);
+        }
+
         // The connection has stopped waiting for an earlier step that still runs, or that arrives only now.
         if (entry is not null && step.Number >= entry.NextNumber)
         {
@@ -84,7 +96,9 @@ internal sealed class OpenBlocks(SqlServices sql)
 
             // A failed statement shows no rows, and its answer must not be replaced by an error of their removal.
             scope.RowsToRemove = null;
-            return answer;
+            return answer.Error is { Kind: not GeoErrorKind.OutcomeUnknown } && IsDatabaseDropped(entry)
+                ? answer with { Error = DatabaseUse.Dropped(block.Database) }
+                : answer;
         }
         finally
         {
@@ -102,6 +116,22 @@ internal sealed class OpenBlocks(SqlServices sql)
 
             ended.SetResult();
         }
+    }
+
+    private void EndIfDatabaseIsDropped(Key id, Entry? entry)
+    {
+        if (entry is { HasEnded: false } && IsDatabaseDropped(entry))
+        {
+            _dropped.Set(id, true);
+            End(id, entry);
+        }
+    }
+
+    private bool IsDatabaseDropped(Entry entry)
+    {
+        var now = sql.Core.DatabaseUse.IdOf(entry.Block.Database);
+        entry.DatabaseId ??= now;
+        return entry.DatabaseId != now;
     }
 
     // A step that still runs ends the block when it returns.
@@ -137,8 +167,9 @@ internal sealed class OpenBlocks(SqlServices sql)
         while (_byId.Count > 0)
         {
             await Task.Delay(s_sweep, Host.Time);
-            foreach (var (id, entry) in _byId.Where(pair => IsAbandoned(pair.Value)).ToArray())
+            foreach (var (id, entry) in _byId.Where(pair => IsAbandoned(pair.Value) || IsDatabaseDropped(pair.Value)).ToArray())
             {
+                EndIfDatabaseIsDropped(id, entry);
                 End(id, entry.HasEnded ? null : entry);
             }
         }
@@ -160,6 +191,9 @@ internal sealed class OpenBlocks(SqlServices sql)
 
         /// <summary>The incarnation of the connection's node, which may restart so quickly that it never seems lost.</summary>
         public Incarnation? Incarnation => incarnation;
+
+        /// <summary>The id of its database; null until this node knows the database.</summary>
+        public long? DatabaseId { get; set; }
 
         public int NextNumber { get; set; }
 

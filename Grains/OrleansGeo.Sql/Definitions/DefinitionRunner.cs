@@ -18,10 +18,7 @@ internal sealed record DefinitionRequest(IGeoStore Store, RequestState Scope, st
 /// </summary>
 internal sealed class DefinitionRunner(GatewayServices core)
 {
-    /// <summary>
-    /// Returns null if the caller has the right for a change. Otherwise a caller that may only drop tables would lose all of them in a
-    /// DROP DATABASE that is refused at its end.
-    /// </summary>
+    /// <summary>Returns null if the caller has the right for a change, so that no statement is refused after its first steps.</summary>
     public static GeoError? RefusalOf(DefinitionRequest request, DefinitionStatement statement)
     {
         var database = DatabaseOf(request, statement);

@@ -57,7 +57,7 @@ internal sealed class PlanRun(GatewayServices core, StoreCalls calls, RequestSta
         "column-not-found" or "unknown-column" => SqlStates.UndefinedColumn,
         "unknown-region" or "region-not-in-database" => SqlStates.UndefinedObject,
         "bad-name" => SqlStates.InvalidName,
-        "table-busy" or "database-not-empty" => SqlStates.ObjectInUse,
+        "table-busy" or "database-in-use" => SqlStates.ObjectInUse,
         "column-in-use" or "rows-would-move" or "region-in-key" or "region-column-stays" => SqlStates.FeatureNotSupported,
         "region-has-rows" or "region-in-rule" or "region-is-home" or "region-in-failover" or "region-is-primary" or "region-is-secondary"
             or "region-in-super-region" => SqlStates.DependentObjects,
@@ -122,7 +122,7 @@ internal sealed class PlanRun(GatewayServices core, StoreCalls calls, RequestSta
     private async Task<T?> CallAsync<T>(StoreRequest<T> call, DefinitionStep step, string name)
         where T : class
     {
-        var result = await calls.AskAsync(call, name, step.DroppedId);
+        var result = await calls.AskAsync(call, name, step);
         if (result.IsOk)
         {
             _hasChanged = true;

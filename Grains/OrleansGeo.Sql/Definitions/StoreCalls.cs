@@ -14,7 +14,7 @@ internal sealed class StoreCalls(GatewayServices core, DefinitionRequest request
         ? result.Value : throw new StoreFailedException(result.Error);
 
     /// <summary>Makes a call. Its idempotency key follows from its name, which no other call of the statement may have.</summary>
-    public async Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> call, string? name, long? droppedId = null)
+    public async Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> call, string? name, DefinitionStep? step = null)
         where T : class
     {
         var remaining = _scope.Remaining;
@@ -28,7 +28,8 @@ internal sealed class StoreCalls(GatewayServices core, DefinitionRequest request
             Timeout = remaining < _scope.Options.Timeout ? remaining : _scope.Options.Timeout,
             IdempotencyKey = name is not null && request.IdempotencyKey is { } key
                 ? Convert.ToHexStringLower(RequestIds.Hash($"{request.Database} {name} {key}").AsSpan()) : null,
-            DroppedId = droppedId,
+            DroppedId = step?.DroppedId,
+            RemovedForeignKeys = step?.RemovedForeignKeys,
             WantsRoute = false,
             Trace = _scope.Span?.Context,
         };

@@ -24,12 +24,20 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             return scope.Fail<SqlBatchAnswer>(SqlErrors.WithState(refusal));
         }
 
-        for (var i = 0; i < _batch.Commands.Length && !_results.HasEnded; i++)
+        sql.Connections.Begin(scope, request);
+        try
         {
-            await RunCommandAsync(i);
-        }
+            for (var i = 0; i < _batch.Commands.Length && !_results.HasEnded; i++)
+            {
+                await RunCommandAsync(i);
+            }
 
-        await EndBatchAsync();
+            await EndBatchAsync();
+        }
+        finally
+        {
+            sql.Connections.End(scope, _state.Session);
+        }
 
         // Only a failed statement leaves such rows. An error of their removal would replace the answer with the session.
         scope.RowsToRemove = null;

@@ -47,6 +47,16 @@ public sealed class CommandTests(VirtualNodes nodes) : IClassFixture<VirtualNode
     }
 
     [Fact]
+    public async Task A_dropped_database_is_brought_back()
+    {
+        await CreateAsync("undone");
+        await _geo.OkAsync("table", "create", "undone.orders", "id:string");
+        await _geo.OkAsync("db", "drop", "undone", "--cascade");
+        Assert.Matches("undone +undone@.* orders", await _geo.OkAsync("db", "dropped"));
+        Assert.Matches("tables +orders", await _geo.OkAsync("db", "undrop", "undone", "--as", "redone"));
+    }
+
+    [Fact]
     public async Task Columns_are_changed_and_a_dropped_table_is_brought_back()
     {
         await CreateAsync("altered");

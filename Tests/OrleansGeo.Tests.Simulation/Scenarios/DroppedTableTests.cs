@@ -89,6 +89,7 @@ public sealed class DroppedTableTests
         Ok(Host.Ask(1, store => store.CreateDatabaseAsync(spec, s_patient, default)));
         Assert.False(DroppedTables.MayBeKept(View, record.Info));
         Assert.Equal("dropped-table-not-found", Undrop(kept).Error?.Code);
+        Ok(Host.Ask(1, store => store.PurgeDatabaseAsync(View.DroppedDatabases.Values.Single().Spec.Name, s_patient, default)));
         Host.RunUntil(() => View.Dropped.IsEmpty, 30_000, "the table was not removed");
     }
 

@@ -38,7 +38,11 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         var id = core.RandomId();
         _incarnation ??= core.Host.Prng.NextUInt64();
         var transaction = new OpenTransaction(new(core.Host.Self.Id, _incarnation.Value, id), database, begin);
-        var entry = new Entry(transaction, begin.Caller) { UsedAt = core.Host.Time.GetTimestamp() };
+        var entry = new Entry(transaction, begin.Caller)
+        {
+            UsedAt = core.Host.Time.GetTimestamp(),
+            DatabaseId = core.DatabaseUse.IdOf(database),
+        };
         _byId.Add(new([.. id]), entry);
         UpdateQuota(entry);
         _ = SweepAsync();
@@ -71,6 +75,10 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         return await StepAsync(scope, entry, step, scope.Options.IdempotencyKey);
     }
 
+    /// <summary>True if this node has an open transaction in the database with an id.</summary>
+    public bool AreAnyIn(long database) =>
+        _byId.Values.Any(entry => entry.DatabaseId == database && entry.Ended is null && !IsExpired(entry));
+
     private async Task<GeoResult<TransactionAnswer>> StepAsync(RequestState scope, Entry entry, TransactionStep step, string? key)
     {
         if (entry.IsBusy)
@@ -85,6 +93,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
                 : scope.Fail<TransactionAnswer>(IdempotencyTable.Mismatch);
         }
 
+        EndIfDatabaseIsDropped(entry, step);
         if (entry.Ended is { } ended)
         {
             entry.UsedAt = core.Host.Time.GetTimestamp();
@@ -119,6 +128,19 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         {
             entry.IsBusy = false;
             entry.UsedAt = core.Host.Time.GetTimestamp();
+            UpdateQuota(entry);
+        }
+    }
+
+    // A commit that is in doubt may have succeeded before the drop, so it must find its outcome.
+    private void EndIfDatabaseIsDropped(Entry entry, TransactionStep step)
+    {
+        var (transaction, now) = (entry.Transaction, core.DatabaseUse.IdOf(entry.Transaction.Database));
+        entry.DatabaseId ??= now;
+        if (entry.DatabaseId != now && entry.Ended is null && !transaction.IsInDoubt)
+        {
+            entry.Ended = new(step, null, DatabaseUse.Dropped(transaction.Database));
+            transaction.Clear();
             UpdateQuota(entry);
         }
     }
@@ -227,6 +249,9 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         public OpenTransaction Transaction => transaction;
 
         public string? Caller => caller;
+
+        // Null until this node knows the database.
+        public long? DatabaseId { get; set; }
 
         public long UsedAt { get; set; }
 

@@ -23,7 +23,7 @@ internal sealed record RowHome(string Region, ImmutableArray<string> Within)
     /// <param name="partition">The partition.</param>
     /// <param name="at">The moment of the rows; null for any. A partition that its table had left by then has none, and binds none.</param>
     public static RowHome? Current(SystemView view, long partition, HlcTimestamp? at = null) =>
-        view.TableOf(partition)?.Info is { } table && view.Databases.TryGetValue(table.Database, out var database) && database.Id < table.Id
+        view.TableOf(partition)?.Info is { } table && view.DatabaseOrDropped(table.Database) is { } database && database.Id < table.Id
             ? Of(database.Spec, table, at is { } moment && IsLeft(table, partition, moment) ? table.Id : partition) : null;
 
     public bool IsSame(RowHome other) => Region == other.Region && Within.ToHashSet().SetEquals(other.Within);

@@ -74,7 +74,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         var dropped = DroppedTables.Find(core.View, name);
         var current = (dropped ?? core.View.FindTable(name))?.Info.Id;
         if ((schema.Tables.FirstOrDefault(table => table.Id == current)
-            ?? (dropped?.Version <= schema.At ? dropped.Info : null)
+            ?? (dropped is not null && DroppedTables.DroppedAt(dropped) <= schema.At ? dropped.Info : null)
             ?? schema.Tables.FirstOrDefault(table => table.Spec.Name == name.Table))
             is not { } original)
         {

@@ -20,8 +20,19 @@ internal static class ForeignKeyValidations
         var view = core.View;
         var kept = table.Spec.ForeignKeys.Where(key =>
             !key.IsTentative && ForeignKey.Of(view, table, key) is { } linked && ForeignKeyRules.Fits(key, table, linked.Parent.Table));
-        return Begin(core, ForeignKeyStates.With(table, kept), static key => key.Valid || key.Validation is not null);
+        return Begin(core, ForeignKeyStates.With(table, kept), WasValid);
     }
+
+    /// <summary>Does the same for a table that gets its keys to a dropped table back.</summary>
+    public static (TableInfo Table, KeyWrite[] Writes) OfRestored(GatewayServices core, TableInfo table, long parent) =>
+        Begin(core, table, key => key.Link!.Parent == parent && WasValid(key));
+
+    /// <summary>Does the same for a table that comes back with its database. Only the tests that the drop has ended begin again.</summary>
+    public static (TableInfo Table, KeyWrite[] Writes) OfUndroppedDatabase(GatewayServices core, TableInfo table) => Begin(
+        core, ForeignKeyStates.With(table, table.Spec.ForeignKeys.Where(static key => !key.IsTentative)),
+        static key => key.Validation is not null);
+
+    private static bool WasValid(ForeignKeySpec key) => key.Valid || key.Validation is not null;
 
     private static (TableInfo Table, KeyWrite[] Writes) Begin(GatewayServices core, TableInfo table, Func<ForeignKeySpec, bool> isTested)
     {

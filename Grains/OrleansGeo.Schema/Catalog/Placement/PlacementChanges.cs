@@ -181,7 +181,7 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
             return (null, error);
         }
 
-        // A database is dropped only when it has no tables.
+        // A database is dropped together with its tables.
         var database = SystemRecords.DecodeDatabase(found[1].Value, found[1].Version).Spec;
         if (reverted is not null && !TableLocalityChanges.IsApplied(table.Info, reverted))
         {

@@ -29,13 +29,12 @@ internal static class DatabaseParser
     {
         var ifExists = tokens.Accept("if", "exists");
         var name = tokens.TakeName();
-
-        // FORCE ends the connections to the database, and no connection keeps one from being dropped here.
-        if (tokens.Accept("with") || tokens.At("("))
+        var force = tokens.Accept("with") || tokens.At("(");
+        if (force)
             tokens.Expect("(", "force", ")");
         else
             tokens.Accept("cascade");
-        return new(name, ifExists);
+        return new(name, ifExists, force);
     }
 
     /// <summary>Parses a region, which is a name or a string.</summary>

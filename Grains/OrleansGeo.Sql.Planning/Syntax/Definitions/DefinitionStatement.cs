@@ -19,7 +19,7 @@ internal sealed record CreateDatabaseStatement(Identifier Name, bool IfNotExists
 
 internal sealed record AlterDatabaseStatement(Identifier Name, DatabaseAction Action) : DatabaseStatement("ALTER DATABASE", Name);
 
-internal sealed record DropDatabaseStatement(Identifier Name, bool IfExists) : DatabaseStatement("DROP DATABASE", Name);
+internal sealed record DropDatabaseStatement(Identifier Name, bool IfExists, bool Force) : DatabaseStatement("DROP DATABASE", Name);
 
 /// <summary>CREATE TABLE.</summary>
 /// <param name="Constraints">Those of the columns and of the table, and the inline indexes, in the order of the text.</param>

@@ -28,16 +28,7 @@ internal sealed class DatabasePlanner(DatabaseRecord? database, IReadOnlyList<Ta
                 plan.Skip(drop.IfExists, missing);
                 break;
             case DropDatabaseStatement drop:
-                foreach (var table in ForeignKeySteps.ReleaseTables(plan, [], [.. tables], cascades: true))
-                {
-                    plan.Add(new DefinitionStep.OnTable(new DropTable(new(name, table.Spec.Name)))
-                    {
-                        DroppedId = table.Id,
-                        Excuse = ("table-not-found", $"table \"{table.Spec.Name}\" was dropped by another request"),
-                    });
-                }
-
-                plan.Add(new DefinitionStep.OnDatabase(new DropDatabase(name))
+                plan.Add(new DefinitionStep.OnDatabase(new DropDatabaseWithTables(name, drop.Force))
                 {
                     DroppedId = database!.Id,
                     Excuse = DefinitionPlan.Excuse(drop.IfExists, "database-not-found", missing),

@@ -45,6 +45,9 @@ internal abstract record DefinitionStep
     /// <summary>The id of the database, table or index that the step drops. A newer one with the same name must stay.</summary>
     public long? DroppedId { get; init; }
 
+    /// <summary>The foreign keys that earlier steps remove, so that this one can drop its table. Its undo restores them.</summary>
+    public IReadOnlyList<RemovedForeignKey>? RemovedForeignKeys { get; init; }
+
     /// <summary>The code of an error of the store that is only a notice.</summary>
     public (string Code, string Notice)? Excuse { get; init; }
 

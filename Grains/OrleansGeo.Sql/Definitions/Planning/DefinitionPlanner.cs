@@ -111,7 +111,8 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         }
 
         var ordered = ForeignKeySteps.ReleaseTables(plan, catalog.Tables, tables, drop.Cascades);
-        plan.Steps.AddRange(ordered.Select(table => steps[table.Id]));
+        plan.Steps.AddRange(ordered.Select(table =>
+            steps[table.Id] with { RemovedForeignKeys = ForeignKeySteps.RemovedFor(plan, catalog.Tables, table) }));
     }
 
     private void CreateIndex(CreateIndexStatement create)

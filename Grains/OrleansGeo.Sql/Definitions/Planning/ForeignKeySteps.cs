@@ -83,6 +83,13 @@ internal static class ForeignKeySteps
         return ordered;
     }
 
+    /// <summary>Returns the foreign keys to a table that a plan drops, without those that were still being added.</summary>
+    public static RemovedForeignKey[] RemovedFor(DefinitionPlan plan, IEnumerable<TableInfo> all, TableInfo parent) =>
+    [
+        .. KeysTo(parent, all).Where(one => plan.DroppedKeys.Contains((one.Child.Id, one.Key.Name)) && !one.Key.IsTentative)
+            .Select(static one => new RemovedForeignKey(one.Child.Id, one.Child.Spec.Name, one.Key)),
+    ];
+
     private static IEnumerable<(TableInfo Child, ForeignKeySpec Key)> KeysTo(TableInfo parent, IEnumerable<TableInfo> tables) =>
         parent.Referrers.IsEmpty ? []
         : tables.SelectMany(child => child.Spec.ForeignKeys.Where(key => key.Link!.Parent == parent.Id).Select(key => (child, key)));

@@ -12,23 +12,24 @@ internal sealed class DroppedTableRequests(
         var (record, error) = await catalog.DatabaseAsync(scope, database);
         return record is null ? scope.Fail<Listing<DroppedTable>>(error!) : scope.Ok(new Listing<DroppedTable>([
             .. DroppedTables.KeptIn(core.View, database).Select(table => new DroppedTable(
-                DroppedTables.PlainName(table.Info.Spec.Name), table.Info, table.Version,
+                DroppedTables.PlainName(table.Info.Spec.Name), table.Info, DroppedTables.DroppedAt(table),
                 DroppedTables.KeptUntil(table, core.Host.VersionRetentionMs))),
         ]));
     }
 
-    public async Task<GeoResult<TableInfo>> UndropAsync(RequestState scope, TableRef dropped, string? name)
+    public async Task<GeoResult<UndroppedTable>> UndropAsync(RequestState scope, TableRef dropped, string? name)
     {
         var target = dropped with { Table = name ?? DroppedTables.PlainName(dropped.Table) };
         if (CatalogRules.CheckTableName(target.Table) is { } badName)
         {
-            return scope.Fail<TableInfo>(badName);
+            return scope.Fail<UndroppedTable>(badName);
         }
 
         var body = RequestIds.Hash($"undrop table {dropped.Database} {dropped.Table} {target.Table}");
         var request = new CatalogRequest(target.Database, SystemKeys.Table(target.Database, target.Table), scope.IdempotencyKey, body);
         var end = await commit.RunAsync(scope, request, () => PlanUndropAsync(scope, dropped, target));
-        return await fences.AnswerNamedAsync(scope, await fences.AnswerAsync(scope, end));
+        var table = await fences.AnswerNamedAsync(scope, await fences.AnswerAsync(scope, end));
+        return table.IsOk ? await ReportAsync(scope, table.Value, end.Version) : scope.Fail<UndroppedTable>(table.Error);
     }
 
     /// <summary>Begins the removal of a dropped table, whose name has its id.</summary>
@@ -48,11 +49,26 @@ internal sealed class DroppedTableRequests(
         new(
             WriteKind.Put, SystemKeys.Dropped(table.Info.Id), SystemRecords.Encode(DroppedTables.Purged(table.Info)),
             Precondition.VersionIs(table.Version)),
-        WriteTrace(table.Info.Id, new(table.Info.Database, table.Version)),
+        WriteTrace(table.Info.Id, new(table.Info.Database, DroppedTables.DroppedAt(table))),
     ];
 
     public static KeyWrite WriteTrace(long table, RemovedTable trace) =>
         new(WriteKind.Put, SystemKeys.Removed(table), trace.Encode(), Precondition.None);
+
+    // The record of the dropped table is read as it was before the undo, so that a repeated request gets a report too.
+    private async Task<GeoResult<UndroppedTable>> ReportAsync(RequestState scope, TableInfo table, HlcTimestamp undoneAt)
+    {
+        var key = SystemKeys.Dropped(table.Id);
+        var end = await core.AskAsync(scope, key, new RangeOperation.Get([key], undoneAt.Previous));
+        if (end.Outcome is not RangeOutcome.Found { Values: [{ Value: { } record }] })
+        {
+            return scope.Fail<UndroppedTable>(CatalogCommit.Unconfirmed("the table is back, but its earlier record could not be read"));
+        }
+
+        var kept = SystemRecords.DecodeTable(record, default).Info;
+        await fences.TryRaiseAsync(scope, [.. ForeignKey.To(core.View, table).Select(static one => one.Child)]);
+        return scope.Ok(new UndroppedTable(table, ForeignKeyUndo.Report(core.View, kept, table)));
+    }
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanUndropAsync(RequestState scope, TableRef dropped, TableRef target)
     {
@@ -85,36 +101,14 @@ internal sealed class DroppedTableRequests(
             return (null, unreached ?? NotKept(dropped));
         }
 
-        var table = WithoutUnfinishedWork(kept.Info);
+        var table = UndoTags.Without(UnfinishedWork.Abandon(kept.Info));
         var version = Math.Max(table.SchemaVersion, enforced);
         table = table with { Spec = table.Spec with { Name = target.Table }, SchemaVersion = version, MinSchemaVersion = version + 1 };
         (table, var validation) = ForeignKeyValidations.OfUndropped(core, table);
         var removal = new KeyWrite(WriteKind.Delete, SystemKeys.Dropped(table.Id), default, Precondition.VersionIs(kept.Version));
-        return await placement.PlanReturnAsync(scope, table, database, counter, [removal, .. DropLeavingIndexes(table), .. validation]);
-    }
-
-    // The operations that were building or dropping an index, or testing a constraint, ended with the drop of the table.
-    private static TableInfo WithoutUnfinishedWork(TableInfo table) => table.WithoutValidations() with
-    {
-        IndexStates = [.. table.IndexStates.Select(static one => one.Phase == IndexPhase.Ready ? one : new(one.Id, IndexPhase.Leaving))],
-    };
-
-    // An unfinished index has entries, so a new operation drops it. Its earlier operation may still be open, for example if it is paused.
-    private IEnumerable<KeyWrite> DropLeavingIndexes(TableInfo table)
-    {
-        foreach (var (index, state) in table.Spec.Indexes.Zip(table.IndexStates).Where(static one => one.Second.Phase != IndexPhase.Ready))
-        {
-            foreach (var open in core.View.Operations.Values.Where(one => !one.HasEnded && one.Index?.IndexId == state.Id))
-            {
-                yield return OperationRecords.Write(open with { State = OperationState.Cancelled, Ended = core.Host.Clock });
-            }
-
-            var id = OperationRecords.NewId(core, table.Database, null);
-            yield return OperationRecords.Begin(new(id, table.Database, table.Spec.Name, OperationState.Running, core.Host.Clock, null)
-            {
-                Index = new(new IndexWork.Drop(index.Name), state.Id, IsWanted: false),
-            });
-        }
+        var referrers = ForeignKeyUndo.Restore(core, kept.Info.RemovedForeignKeys, table);
+        return await placement.PlanReturnAsync(
+            scope, table, database, counter, [removal, .. UnfinishedWork.DropLeavingIndexes(core, table), .. validation, .. referrers]);
     }
 
     private static GeoError NotKept(TableRef name) => new(

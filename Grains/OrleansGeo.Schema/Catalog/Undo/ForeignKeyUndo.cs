@@ -1,0 +1,78 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>Gives other tables the foreign keys back that the drop of a table removed, and reports all keys of an undo.</summary>
+internal static class ForeignKeyUndo
+{
+    /// <summary>Returns the writes that restore the keys that still fit. The rows were unchecked meanwhile, so they are tested.</summary>
+    public static List<KeyWrite> Restore(GatewayServices core, ImmutableArray<RemovedForeignKey> removed, TableInfo parent)
+    {
+        var writes = new List<KeyWrite>();
+        foreach (var keys in removed.GroupBy(static one => one.Table, static one => one.Key))
+        {
+            if (InUse(core.View, keys.Key) is not { } child)
+            {
+                continue;
+            }
+
+            var next = keys.Aggregate(
+                child.Info, (table, key) => ObstacleOf(key, table, parent) is null ? With(table, key, parent) : table);
+            if (!ReferenceEquals(next, child.Info))
+            {
+                (next, var validation) = ForeignKeyValidations.OfRestored(core, IndexSteps.Newer(next), parent.Id);
+                writes.AddRange([IndexRequests.Write(child, next), .. validation]);
+            }
+        }
+
+        return writes;
+    }
+
+    /// <summary>Compares the keys of a dropped table, and those that referred to it, with the keys after its undo.</summary>
+    public static ImmutableArray<UndroppedForeignKey> Report(SystemView view, TableInfo kept, TableInfo table) =>
+    [
+        .. kept.Spec.ForeignKeys.Where(static key => !key.IsTentative).Select(key => ReportOwn(view, key, table)),
+        .. kept.RemovedForeignKeys.Select(removed => ReportReferrer(view, removed, table)),
+    ];
+
+    private static UndroppedForeignKey ReportOwn(SystemView view, ForeignKeySpec key, TableInfo table)
+    {
+        if (Find(table, key) is { } restored)
+        {
+            return new(table.Spec.Name, restored, ForeignKeyOutcome.Restored);
+        }
+
+        var hasParent = InUse(view, key.Link!.Parent) is not null;
+        return new(table.Spec.Name, key, hasParent ? ForeignKeyOutcome.TableChanged : ForeignKeyOutcome.TableDropped);
+    }
+
+    private static UndroppedForeignKey ReportReferrer(SystemView view, RemovedForeignKey removed, TableInfo parent)
+    {
+        if (InUse(view, removed.Table)?.Info is not { } child)
+        {
+            return new(removed.TableName, removed.Key, ForeignKeyOutcome.TableDropped);
+        }
+
+        return Find(child, removed.Key) is { } restored
+            ? new(child.Spec.Name, restored, ForeignKeyOutcome.Restored)
+            : new(child.Spec.Name, removed.Key, ObstacleOf(removed.Key, child, parent) ?? ForeignKeyOutcome.TableChanged);
+    }
+
+    private static ForeignKeyOutcome? ObstacleOf(ForeignKeySpec key, TableInfo child, TableInfo parent)
+    {
+        var all = ConstraintRules.WithPending(child);
+        if (all.ForeignKeys.Any(other => other.Name == key.Name) || all.Checks.Any(check => check.Name == key.Name))
+        {
+            return ForeignKeyOutcome.NameTaken;
+        }
+
+        var fits = ForeignKeyRules.Fits(key, child, parent) && ConstraintRules.Check(With(child, key, parent)) is null;
+        return fits ? null : ForeignKeyOutcome.TableChanged;
+    }
+
+    private static TableInfo With(TableInfo child, ForeignKeySpec key, TableInfo parent) =>
+        ForeignKeyStates.With(child, child.Spec.ForeignKeys.Add(ForeignKeyRecords.WithNames(key, child, parent)));
+
+    private static ForeignKeySpec? Find(TableInfo table, ForeignKeySpec key) =>
+        table.Spec.ForeignKeys.FirstOrDefault(one => one.Name == key.Name && one.Link!.Parent == key.Link!.Parent);
+
+    private static TableRecord? InUse(SystemView view, long table) => view.Dropped.ContainsKey(table) ? null : view.TableOf(table);
+}
