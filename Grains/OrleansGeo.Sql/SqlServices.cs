@@ -18,7 +18,7 @@ internal sealed class SqlServices
     public SqlServices(GatewayServices core, RowServices rows, IGeoStore gateway, Func<IRequestLog?> log)
     {
         (Core, Rows, _gateway, _log) = (core, rows, gateway, log);
-        Preparer = new(core, rows.Catalog);
+        Preparer = new(core, rows.Catalog, rows.FixedReads);
         (_definitions, Discards, Streams) = (new(core), new(core), new(this));
         (Transactions, Blocks, TableLocks) = (new(core, rows, Preparer, Memory), new(this), new(core, rows.Catalog));
         Connections = new(core);

@@ -23,7 +23,7 @@ internal sealed class RowCounts(GatewayServices core, TableScans scans, RangeCou
         }
 
         // Every index contains the key. So an index that also has the columns of the conditions is counted without reading the rows.
-        return await scans.WithTableAsync(scope, name, begun.Page, bound, (table, when) =>
+        return await scans.WithTableAsync(scope, name, scan with { PageToken = begun.Page }, bound, (table, when) =>
             CountAsync(scope, table, name, scan with { Columns = [table.Spec.PrimaryKey[0]], PageToken = begun.Page }, when, begun));
     }
 

@@ -16,6 +16,7 @@ namespace OrleansGeo.Localities;
 internal sealed class RowReads(
     GatewayServices core, CatalogReader catalog, FixedTimestampReads fixedReads, TransactionReads transactionReads)
 {
+    private readonly PastNames _names = new(core, fixedReads);
     private RegionalReads? _regional;
 
     /// <summary>Reads rows of tables that are regional by row.</summary>
@@ -34,12 +35,17 @@ internal sealed class RowReads(
             return scope.Fail<VersionedRow>(refused);
         }
 
-        return await (bound is ReadBound.StrongRead || PastReads.IsUnchanged(table)
+        var row = await (bound is ReadBound.StrongRead || PastReads.IsUnchanged(table)
             ? ReadAsync(scope, table.Info, key, rowKey, bound)
             : ReadPastAsync(scope, table, key, rowKey, bound));
+        return PastNames.AreInDoubt(scope, table, bound, row) ? await CheckNamesAsync(scope, new(name, table, bound), key, row) : row;
     }
 
-    // A method of its own, so that other reads do not allocate the closure.
+    // Methods of their own, so that other reads do not allocate the closures.
+    private Task<GeoResult<VersionedRow>> CheckNamesAsync(
+        RequestState scope, NamedRead read, ImmutableArray<Datum> key, GeoResult<VersionedRow> row) =>
+        _names.CheckAsync(scope, read, row, later => ReadAsync(scope, read.Name, key, later));
+
     private Task<GeoResult<VersionedRow>> ReadPastAsync(
         RequestState scope, TableRecord table, ImmutableArray<Datum> key, Key rowKey, ReadBound bound) =>
         PastReads.RunAsync(core, scope, table, (bound, null), (then, when) => ReadAsync(scope, then, key, rowKey, when));
@@ -96,10 +102,13 @@ internal sealed class RowReads(
             }
         }
 
-        return rowKeys.Length == 0 ? scope.Ok(new Listing<VersionedRow?>([]))
+        var rows = rowKeys.Length == 0 ? scope.Ok(new Listing<VersionedRow?>([]))
             : await PastReads.RunAsync(core, scope, table, (bound, null), (then, when) => then.Spec.Locality is TableLocality.RegionalByRow
                 ? Regional.ReadManyAsync(scope, then, rowKeys, keys, when)
                 : ReadManyAtAsync(scope, then, rowKeys, keys, when));
+        return PastNames.AreInDoubt(scope, table, bound, rows)
+            ? await _names.CheckAsync(scope, new(name, table, bound), rows, later => ReadManyAsync(scope, name, keys, later))
+            : rows;
     }
 
     /// <summary>Reads the rows that are stored under some keys.</summary>

@@ -7,15 +7,16 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
     private const int BytesOnThreadMax = 256 << 10;
 
     private readonly UniqueReads _uniqueReads = new(core);
+    private readonly PastNames _names = new(core, fixedReads);
 
     public ScanTimestamps Timestamps { get; } = new(core, fixedReads);
 
     public Task<GeoResult<ScanPage>> ScanAsync(RequestState scope, TableRef name, ScanRequest scan, ReadBound bound) =>
-        WithTableAsync(scope, name, scan.PageToken, bound, (table, when) => ScanAsync(scope, table, name, scan, when));
+        WithTableAsync(scope, name, scan, bound, (table, when) => ScanAsync(scope, table, name, scan, when));
 
     /// <summary>Runs a scan or a count with the definition that its table had at its timestamp.</summary>
     public async Task<GeoResult<T>> WithTableAsync<T>(
-        RequestState scope, TableRef name, string? pageToken, ReadBound bound, Func<TableInfo, ReadBound, Task<GeoResult<T>>> read)
+        RequestState scope, TableRef name, ScanRequest scan, ReadBound bound, Func<TableInfo, ReadBound, Task<GeoResult<T>>> read)
         where T : class
     {
         var (table, error) = await catalog.TableToReadAsync(scope, name, bound);
@@ -24,17 +25,25 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
             return scope.Fail<T>(error!);
         }
 
-        var token = pageToken is { } text ? PageToken.TryOpen(TokenKeys.Of(core.Host, text), text) : null;
-        if (token is not null && TokenKeys.IsUnbound(core.Host, pageToken!)
+        var token = scan.PageToken is { } text ? PageToken.TryOpen(TokenKeys.Of(core.Host, text), text) : null;
+        if (token is not null && TokenKeys.IsUnbound(core.Host, scan.PageToken!)
             && await catalog.CheckUnboundAsync(scope, name.Database, token.At, ScanPageBuilder.BadPage) is { } foreign)
         {
             return scope.Fail<T>(foreign);
         }
 
         var page = await PastReads.RunAsync(core, scope, table, (bound, token?.At), read);
+
+        // Later pages are of the table that their token names.
+        if (token is null && PastNames.AreInDoubt(scope, table, bound, page))
+        {
+            return await _names.CheckAsync(
+                scope, new(name, table, bound, scan), page, later => WithTableAsync(scope, name, scan, later, read));
+        }
+
         var mayBeBehind = token?.SchemaVersion > table.Info.SchemaVersion
             || (bound is ReadBound.StrongRead && page.Error?.Code is "index-not-ready" or "unknown-index");
-        return mayBeBehind && await IsBehindAsync(scope, name, table) ? await WithTableAsync(scope, name, pageToken, bound, read) : page;
+        return mayBeBehind && await IsBehindAsync(scope, name, table) ? await WithTableAsync(scope, name, scan, bound, read) : page;
     }
 
     /// <summary>Reads a page by a definition from <see cref="WithTableAsync"/>.</summary>

@@ -28,6 +28,7 @@ internal sealed class RequestState
     private GeoError? _lastError;
     private (HlcTimestamp Seen, string Text) _token;
     private int _calls;
+    private bool _hasCheckedNames;
 
     // Hops for which the request has waited, but which its path does not have, because the length of a path is limited.
     private int _unlistedHops;
@@ -105,6 +106,13 @@ internal sealed class RequestState
     {
         get => _whole._rowsToRemove;
         set => _whole._rowsToRemove = value;
+    }
+
+    /// <summary>The request does the work of <see cref="PastNames"/> itself. All parts share it.</summary>
+    public bool HasCheckedNames
+    {
+        get => _whole._hasCheckedNames;
+        set => _whole._hasCheckedNames = value;
     }
 
     /// <summary>The error of the last call to a range that ended without an outcome; null if there was none. All parts share it.</summary>

@@ -25,11 +25,20 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
 
     /// <summary>Makes plans for this request alone.</summary>
     /// <exception cref="SqlException">A statement or a parameter is wrong.</exception>
-    public PreparedPart Bind()
+    /// <exception cref="PastDefinitionNeededException">They read a table at a time when it may have had other names.</exception>
+    public PreparedPart Bind() => Bind(past: null);
+
+    /// <summary>Does the same at the timestamp of the earlier definitions that were needed so far.</summary>
+    public PreparedPart Bind(PastDefinitions? past)
     {
         var context = CreateContext(FindSharedTypes());
         var bound = SystemTimeClause.BoundOf(part.Queries, request.Bound, ParameterTypes, context);
-        return Prepared(new(part, CatalogAt(bound), ParameterTypes, context, node.View.Version), context, bound);
+        bound = past?.Bound ?? bound;
+        past ??= OldestOf(bound) is { } oldest ? new(bound, oldest) : null;
+        var plan = new PartPlan(part, CatalogAt(bound, past), ParameterTypes, context, node.View.Version);
+        var prepared = Prepared(plan, context, bound);
+        past?.Check(plan, node.View, request.Database);
+        return prepared;
     }
 
     /// <summary>
@@ -61,7 +70,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             : plan;
     }
 
-    /// <summary>Uses a result of <see cref="TryBindForAll"/>. Returns null after a mistake, which <see cref="Bind"/> reports.</summary>
+    /// <summary>Uses a result of <see cref="TryBindForAll"/>. Returns null after a mistake, which <see cref="Bind()"/> reports.</summary>
     public PreparedPart? TryUse(PartPlan plan)
     {
         try
@@ -159,14 +168,14 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         return context;
     }
 
-    // The other bounds move up to the first timestamp of the indexes.
-    private StoreCatalog CatalogAt(ReadBound bound) => new(
-        node.View, request.Database,
-        bound switch
-        {
-            ReadBound.At at => at.Timestamp,
-            ReadBound.Exact exact => HlcTimestamp.FromMillis(node.Now.WallMillis - exact.StalenessMs),
-            _ => HlcTimestamp.Max,
-        },
-        node.CallerRegion);
+    // The other bounds move up to the first timestamp of the indexes and of the names.
+    private HlcTimestamp? OldestOf(ReadBound bound) => bound switch
+    {
+        ReadBound.At at => at.Timestamp,
+        ReadBound.Exact exact => HlcTimestamp.FromMillis(node.Now.WallMillis - Math.Clamp(exact.StalenessMs, 0, node.Now.WallMillis)),
+        _ => null,
+    };
+
+    private StoreCatalog CatalogAt(ReadBound bound, PastDefinitions? past = null) =>
+        new(node.View, request.Database, OldestOf(bound) ?? HlcTimestamp.Max, node.CallerRegion) { Past = past };
 }

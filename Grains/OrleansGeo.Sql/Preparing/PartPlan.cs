@@ -15,7 +15,7 @@ internal sealed class PartPlan
         {
             DescribeScan = scan => ScanRegions.Describe(scan, context),
             PushesDown = part.FirstWritten is null && version >= ClusterVersion.TaggedFields,
-            TakesFragments = StoreFragments.AreTakenBy,
+            TakesFragments = static scan => PastDefinitions.DroppedIn(scan) is null && StoreFragments.AreTakenBy(scan),
         };
         Queries = [.. part.Queries.Select(statement => new PreparedQuery(statement, catalog, parameterTypes, context, options))];
         (Casts, CallerRegion) = (context.ParameterCasts, catalog.CallerRegion);

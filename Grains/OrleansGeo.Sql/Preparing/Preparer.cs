@@ -6,7 +6,7 @@ namespace OrleansGeo.Sql;
 /// Parses and plans for the requests of a node, beside its thread. It keeps the results for short texts, and drops all plans when any table
 /// changes.
 /// </summary>
-internal sealed class Preparer(GatewayServices core, CatalogReader catalog)
+internal sealed class Preparer(GatewayServices core, CatalogReader catalog, FixedTimestampReads fixedReads)
 {
     /// <summary>Planted bug: the system tables show the node's view as it is.</summary>
     public const string BugTrustsOldView = "sql.system-tables-trust-old-view";
@@ -126,7 +126,7 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog)
         var ((_, whole, part, _), (binding, node)) = (request, BindingOf(request));
         if (!MayKeepPlan(request))
         {
-            return await core.Host.ScanBesideAsync(binding.Bind);
+            return await BindAloneAsync(request, binding);
         }
 
         var types = string.Create(binding.ParameterTypes.Length, binding.ParameterTypes, static (text, all) =>
@@ -158,6 +158,33 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog)
         return prepared;
 
         PreparedPart Use() => (plan is null ? null : binding.TryUse(plan)) ?? binding.Bind();
+    }
+
+    private async Task<PreparedPart> BindAloneAsync(PartRequest request, PartBinding binding)
+    {
+        PastDefinitions? past = null;
+        while (true)
+        {
+            try
+            {
+                return await core.Host.ScanBesideAsync(() => binding.Bind(past));
+            }
+            catch (PastDefinitionNeededException needed)
+            {
+                past ??= Pin(request.Scope, needed.Bound);
+                request.Scope.SetSubject(needed.Table);
+                var (then, error) = await new PastCatalog(core, fixedReads).FindAsync(
+                    request.Scope, new(request.Whole.Database, needed.Name), needed.Table, (ReadBound.At)past.Bound);
+                past.Add(needed.Name, then ?? throw new StoreFailedException(error!));
+            }
+        }
+    }
+
+    // The definitions and the rows must be of one moment, so an exact staleness gets its timestamp now.
+    private PastDefinitions Pin(RequestState scope, ReadBound bound)
+    {
+        var (pin, error) = fixedReads.Named(bound, scope);
+        return error is null ? new(new ReadBound.At(pin.At, pin.LocalOnly), pin.At) : throw new StoreFailedException(error);
     }
 
     private RecentItems<PlanKey, PartPlan?> PlansFor(SystemView view)

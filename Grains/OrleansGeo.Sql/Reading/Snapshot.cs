@@ -63,6 +63,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
             part.ReliesOnSchema |= first.Index is not null;
             return rows.Fragments.BeginAsync(part, scan, page, span, when);
         });
+        CheckNames(table, scan.Pin.At);
         scope.AddTimestamp(scan.Pin.At);
         Taken ??= (scan.Pin.Consistency, scan.Pin.At, when is ReadBound.StrongRead ? 0 : rows.FixedReads.StalenessMs(scan.Pin));
         return true;
@@ -126,16 +127,27 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
             ? now
             : throw new StoreFailedException(GatewayServices.Outdated);
 
+    // A bounded read has the names of today, so it must not be older than they are. The binder has checked the names of other stale reads.
+    private void CheckNames(TableInfo table, HlcTimestamp? at)
+    {
+        if (RecordOf(table).NamedSince > at && bound is ReadBound.Bounded && !MayAskAllRanges
+            && !PlantedBug.Is(PastNames.BugKeepsTimestamp))
+        {
+            throw new TimestampNeededException();
+        }
+    }
+
     private T ValueOf<T>(GeoResult<T> result, TableInfo table)
         where T : class
     {
-        RecordOf(table);
+        CheckNames(table, result.Meta.ReadTimestamp);
         Taken ??= (result.Meta.Consistency, result.Meta.ReadTimestamp, result.Meta.StalenessMs);
         return result.IsOk ? result.Value : throw new StoreFailedException(result.Error);
     }
 
     private async ValueTask<ReadBound> BoundAsync(bool isOnlyCall)
     {
+        scope.HasCheckedNames = true;
         if (isOnlyCall || PlantedBug.Is(BugReadsAtManyTimestamps))
         {
             return bound;
@@ -154,7 +166,8 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
             {
                 // An index has no entries for a time before it was built.
                 var indexed = tables.SelectMany(static table => table.IndexStates).Select(static index => index.ReadableFrom);
-                pin = pin with { At = indexed.Append(pin.At).Max() };
+                var named = bound is ReadBound.Bounded ? tables.Select(table => RecordOf(table).NamedSince) : [];
+                pin = pin with { At = indexed.Concat(named).Append(pin.At).Max() };
             }
 
             _fixed = error is null ? new ReadBound.At(pin.At, pin.LocalOnly) : throw new StoreFailedException(error);

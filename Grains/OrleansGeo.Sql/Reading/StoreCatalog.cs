@@ -13,6 +13,9 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
 
     public string CallerRegion => caller;
 
+    /// <summary>The definitions at the timestamp of the statements; null if they read the present, or choose their timestamp.</summary>
+    public PastDefinitions? Past { get; init; }
+
     public static TableInfo InfoOf(SqlTable table) => (TableInfo)table.Tag!;
 
     /// <summary>Returns the name of the primary key as a constraint.</summary>
@@ -21,9 +24,16 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     /// <summary>Returns the name of the secondary index, or null for the primary key.</summary>
     public static string? NameOf(SqlIndex? index) => (string?)index?.Tag;
 
-    public SqlTable? FindTable(string name) =>
-        UnfinishedTables.IsName(name) || view.FindTable(new(database, name))?.Info is not { } table ? null
-        : _used.GetValueOrDefault(table.Id) ?? (_used[table.Id] = Describe(table));
+    public SqlTable? FindTable(string name)
+    {
+        if (UnfinishedTables.IsName(name) || view.FindTable(new(database, name)) is not { Info: var table } record)
+        {
+            return null;
+        }
+
+        var today = _used.GetValueOrDefault(table.Id) ?? (_used[table.Id] = Describe(table));
+        return Past?.Describe(name, record, today) ?? today;
+    }
 
     public SystemTable? FindSystemTable(string schema, string name) => SystemTables.Find(schema, name);
 

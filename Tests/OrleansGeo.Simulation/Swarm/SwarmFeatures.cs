@@ -16,7 +16,7 @@ internal static class SwarmFeatures
         new WrongClock(), new DiskFullOfOtherFiles(), new DiskFullOfRows(), new DeadNodes(), new JoiningNodes(), new LeavingNode(),
         new LostDisk(), new DroppingTables(), new ComputedRegions(), new RaisedRetention(), new LongScansAndCounts(), new SlowedWriters(),
         new PastReads(), new Imports(), new DividedTransactions(), new HeavyRows(), new HalvedLogs(), new Floods(),
-        new RecordsWithSpans(), new RestrictedValues(), new RoomBookings(), new ShownKeys(),
+        new RecordsWithSpans(), new RestrictedValues(), new RoomBookings(), new ShownKeys(), new DroppingDatabases(),
         new RestartPermitRaces(), new ComparedReplicas(), new SqlQueries(), new SqlWrites(), new CheckedRows(), new SqlDefinitions(),
         new SqlSequences(), new SqlTransfers(), new ForeignKeys(), new SharedColumnCascades(), new TruncatedExpiry(), new Settling(),
     ];

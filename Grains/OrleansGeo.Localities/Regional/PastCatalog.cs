@@ -1,0 +1,103 @@
+using OrleansGeo.Expressions;
+using OrleansGeo.Sql;
+
+namespace OrleansGeo.Localities;
+
+/// <summary>
+/// Finds out what the name of a table meant at an earlier timestamp, from the old versions of the catalog. They are kept as long as those
+/// of any table, and every node has them. Only a timestamp before <see cref="TableRecord.NamedSince"/> needs this.
+/// </summary>
+internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixedReads)
+{
+    /// <summary>Returns the definition that a table had then, or an error if the name did not mean this table.</summary>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="name">The name in the request.</param>
+    /// <param name="table">The table that it means now.</param>
+    /// <param name="when">The timestamp.</param>
+    public async Task<(TableInfo? Then, GeoError? Error)> FindAsync(RequestState scope, TableRef name, TableInfo table, ReadBound.At when)
+    {
+        var part = scope.Fork();
+        var pin = new FixedReadTimestamp(when.Timestamp, when.LocalOnly, string.Empty, 0, when.Timestamp.WallMillis);
+        var found = await FindAsync(part, name, table.Id, pin);
+        scope.AddHops(part.Path);
+        return found;
+    }
+
+    /// <summary>The error for a read that would show a column under a name that it did not have at the timestamp.</summary>
+    public static GeoError OtherColumn(string table, string column, HlcTimestamp at, string why) => new(
+        GeoErrorKind.Unprocessable, "column-not-at-timestamp",
+        $"the column {column} of {table} {why} after {at}; read at a later time, or copy the table as of that moment", "Geo-Consistency",
+        Facts: FactsOf(table, at).Add(SqlFacts.Column, column).Add(SqlFacts.State, SqlStates.UndefinedColumn));
+
+    private static ImmutableSortedDictionary<string, string> FactsOf(string table, HlcTimestamp at) =>
+        ImmutableSortedDictionary<string, string>.Empty.Add(SqlFacts.Table, table).Add("timestamp", at.ToString());
+
+    private static TableInfo? Decode(FoundValue found) =>
+        found.Value is { } bytes ? SystemRecords.DecodeTable(bytes, found.Version).Info : null;
+
+    private async Task<(TableInfo? Then, GeoError? Error)> FindAsync(RequestState scope, TableRef name, long id, FixedReadTimestamp pin)
+    {
+        ImmutableArray<Key> keys =
+        [
+            SystemKeys.Table(name.Database, name.Table), SystemKeys.FormerTableName(name.Database, name.Table), SystemKeys.Dropped(id),
+        ];
+        var end = await fixedReads.AskAsync(scope, keys[0], before: false, pin, new RangeOperation.Get(keys, pin.At));
+        if (end.Outcome is not RangeOutcome.Found { Values: [var named, var former, var dropped] })
+        {
+            return (null, end.Error ?? CatalogReader.Unexpected(end.Outcome));
+        }
+
+        // The name of a dropped table has its id, so it means that table at every time.
+        var (isKept, then) = (DroppedTables.IsKeptName(name.Table), Decode(named));
+        then ??= isKept ? Decode(dropped) : null;
+        var meant = then?.Id ?? (former.Value is { } owner ? SystemRecords.DecodeNextId(owner) : null);
+        if (then is null && (isKept || meant == id))
+        {
+            (then, var error) = await SearchAsync(scope, name.Database, id, pin);
+            if (error is not null)
+            {
+                return (null, error);
+            }
+        }
+
+        return then?.Id == id ? (then, null) : (null, OtherTable(name, meant, pin.At));
+    }
+
+    private async Task<(TableInfo? Then, GeoError? Error)> SearchAsync(RequestState scope, string database, long id, FixedReadTimestamp pin)
+    {
+        for (KeySpan? rest = SystemKeys.TablesOf(database); rest is { IsEmpty: false } todo;)
+        {
+            var scan = new RangeOperation.Scan(todo, pin.At, false, GeoLimits.PageRowsMax, GeoLimits.PageBytesMax);
+            var end = await fixedReads.AskAsync(scope, todo.Start, before: false, pin, scan);
+            if (end.Outcome is not RangeOutcome.Scanned scanned)
+            {
+                return (null, end.Error ?? CatalogReader.Unexpected(end.Outcome));
+            }
+
+            if (scanned.Rows.Select(Decode).FirstOrDefault(table => table!.Id == id) is { } then)
+            {
+                return (UnfinishedTables.IsName(then.Spec.Name) ? null : then, null);
+            }
+
+            rest = scanned.Resume;
+        }
+
+        return (null, null);
+    }
+
+    private GeoError OtherTable(TableRef name, long? meant, HlcTimestamp at)
+    {
+        var other = meant is { } id ? core.View.TableOf(id)?.Info : null;
+        var error = new GeoError(
+            GeoErrorKind.Unprocessable, "table-not-at-timestamp",
+            meant is null
+                ? $"the database {name.Database} had no table {name.Table} at {at}; the table got this name later"
+                : $"{name.Table} was the name of another table at {at}",
+            "Geo-Consistency", Facts: FactsOf(name.Table, at).Add(SqlFacts.State, SqlStates.UndefinedTable));
+        return other is null ? error : error with
+        {
+            Detail = $"{error.Detail}, which is now {other.Spec.Name} in the database {other.Database}",
+            Facts = error.Facts!.Add("nowTable", other.Spec.Name).Add("nowDatabase", other.Database),
+        };
+    }
+}

@@ -1,0 +1,84 @@
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Lets statements that read the past see the columns of that time. They keep the positions of today, by which rows are decoded. A column
+/// that was added since has no name. One that was dropped since follows the others, so that a statement that needs it can be refused.
+/// </summary>
+/// <param name="bound">The consistency of the statements.</param>
+/// <param name="oldest">They read at this timestamp or a later one; exactly at it once definitions are added.</param>
+internal sealed class PastDefinitions(ReadBound bound, HlcTimestamp oldest)
+{
+    private readonly Dictionary<string, TableInfo> _byName = new(StringComparer.Ordinal);
+
+    public ReadBound Bound => bound;
+
+    /// <summary>Returns the first column that a scan reads and that its table no longer has; null if there is none.</summary>
+    public static string? DroppedIn(ScanNode scan)
+    {
+        var (table, stored) = (scan.Table, StoreCatalog.InfoOf(scan.Table).ColumnIds.Length);
+        return stored == table.Columns.Length ? null
+            : scan.Positions.Where(at => at >= stored && at < table.Columns.Length).Select(at => table.Columns[at].Name).FirstOrDefault();
+    }
+
+    /// <summary>Adds the definition of the table that a name meant.</summary>
+    public void Add(string name, TableInfo then) => _byName[name] = then;
+
+    /// <summary>Returns a table with the columns that it had.</summary>
+    /// <exception cref="PastDefinitionNeededException">Its definition has not been added yet.</exception>
+    public SqlTable Describe(string name, TableRecord record, SqlTable today)
+    {
+        if (oldest >= record.NamedSince || PlantedBug.Is(PastNames.BugTrustsNames))
+        {
+            return today;
+        }
+
+        var now = record.Info;
+        if (!_byName.TryGetValue(name, out var then) || then.Id != now.Id)
+        {
+            throw new PastDefinitionNeededException(bound, name, now);
+        }
+
+        var kept = today.Columns.Zip(now.ColumnIds, (column, id) => then.ColumnIds.IndexOf(id) is >= 0 and var at
+            ? column with { Name = then.Spec.Columns[at].Name, IsHidden = then.Spec.Columns[at].Hidden }
+            : column with { Name = $"\0{id}", IsHidden = true });
+        var dropped = then.Spec.Columns.Where((_, at) => !now.ColumnIds.Contains(then.ColumnIds[at]))
+            .Select(static column => new SqlColumn(column.Name, RowLayout.TypeOf(column).Sql, true) { IsHidden = column.Hidden });
+        return today with { Columns = [.. kept, .. dropped] };
+    }
+
+    /// <summary>Refuses plans that need a column, or a state of the system tables, that is gone.</summary>
+    /// <exception cref="StoreFailedException">They need a dropped column.</exception>
+    /// <exception cref="SqlException">They read definitions that have changed.</exception>
+    public void Check(PartPlan plan, SystemView view, string database)
+    {
+        foreach (var scan in plan.Queries.SelectMany(static query => query.Plan.Descendants()).OfType<ScanNode>())
+        {
+            if (DroppedIn(scan) is { } column)
+            {
+                throw new StoreFailedException(PastCatalog.OtherColumn(scan.Table.Name, column, oldest, "was dropped"));
+            }
+        }
+
+        if (plan.ReadsDefinitions && (view.Databases.GetValueOrDefault(database)?.Version > oldest
+            || view.Tables.Values.Any(table => table.Info.Database == database && table.Version > oldest)))
+        {
+            throw new SqlException(
+                SqlStates.FeatureNotSupported,
+                $"the system tables show only today's definitions, which have changed after {oldest}");
+        }
+    }
+}
+
+/// <summary>The binder needs the definition that a table had at a timestamp, which only the node's thread can read.</summary>
+internal sealed class PastDefinitionNeededException(ReadBound bound, string name, TableInfo table)
+    : Exception("the statements need an earlier definition of a table")
+{
+    public string Name => name;
+
+    public TableInfo Table => table;
+
+    public ReadBound Bound => bound;
+}
