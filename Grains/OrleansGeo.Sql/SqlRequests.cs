@@ -43,10 +43,19 @@ internal sealed class SqlRequests(SqlServices sql)
     {
         var writes = parts.Any(static part => part.FirstWritten is not null);
         var first = parts.FirstOrDefault(static part => part.Changes);
-        return (writes ? CallerStore.RefusalOfWrites(request) : null)
-            ?? (first is null ? null
-                : request.Bound is not ReadBound.StrongRead ? SqlErrors.Of(SqlErrors.StaleWrite(first.Offset), request.Sql.Text)
-                : await sql.RefusalOfVersionAsync(scope));
+        if (writes && CallerStore.RefusalOfWrites(request) is { } refusal)
+        {
+            foreach (var part in parts)
+            {
+                sql.Truncations.Add(scope, request.Database, part, refusal);
+            }
+
+            return refusal;
+        }
+
+        return first is null ? null
+            : request.Bound is not ReadBound.StrongRead ? SqlErrors.Of(SqlErrors.StaleWrite(first.Offset), request.Sql.Text)
+            : await sql.RefusalOfVersionAsync(scope);
     }
 
     private async Task<GeoResult<SqlResults>> RunOnceAsync(
@@ -84,6 +93,7 @@ internal sealed class SqlRequests(SqlServices sql)
         {
             done = bytes > RequestRun.ResultBytesMax ? scope.Fail<SqlResults>(SqlErrors.Of(RequestRun.ResultTooLarge(), ""))
                 : await RunPartAsync(new(scope, request, part, nameOf(part)));
+            sql.Truncations.Add(scope, request.Database, part, done.Error);
 
             // The caller takes that error for the end of the whole request, so the later parts must still run.
             unrecorded ??= TransactionRefusals.IsCommitted(done.Error) ? done : null;

@@ -21,7 +21,7 @@ internal sealed class SqlServices
         Preparer = new(core, rows.Catalog, rows.FixedReads);
         (_definitions, Discards, Streams) = (new(core), new(core), new(this));
         (Transactions, Blocks, TableLocks) = (new(core, rows, Preparer, Memory), new(this), new(core, rows.Catalog));
-        Connections = new(core);
+        (Connections, Truncations) = (new(core), new(core, log));
         core.DatabaseUse.AddHolder((scope, database) => Connections.AreAnyIn(scope, database) || Blocks.AreAnyIn(database));
     }
 
@@ -40,6 +40,8 @@ internal sealed class SqlServices
     public OpenBlocks Blocks { get; }
 
     public BusyConnections Connections { get; }
+
+    public TruncateAudit Truncations { get; }
 
     public BlockDiscards Discards { get; }
 

@@ -130,7 +130,13 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
         if (query.Writes)
         {
-            await CheckChangeAsync(statement, CallerStore.RefusalOfWrites(RequestOf(query.Sql)));
+            var refusal = CallerStore.RefusalOfWrites(RequestOf(query.Sql));
+            if (refusal is not null)
+            {
+                sql.Truncations.Add(scope, request.Database, part, refusal);
+            }
+
+            await CheckChangeAsync(statement, refusal);
         }
 
         if (statement is not QueryStatement { Copy.IsFrom: true })
@@ -246,6 +252,11 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         SessionQuery[] queries = [.. _queued];
         _queued.Clear();
         var (results, error) = await Transaction.RunAsync(queries, commits: commitIn is not null, isLast: commitIn == BatchResults.AtEnd);
+        for (var i = 0; i < queries.Length; i++)
+        {
+            sql.Truncations.Add(scope, request.Database, queries[i].Part, i < results.Length && commitIn is null ? null : error);
+        }
+
         _results.Add(queries, results, error is null ? null : Reported(error), commitIn);
         if (error is not null && commitIn is not null && endsBlock
             && (results.Length == queries.Length || SqlErrors.State(error) == SqlStates.OutcomeUnknown))

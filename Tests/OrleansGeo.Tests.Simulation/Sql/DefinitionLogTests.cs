@@ -1,6 +1,9 @@
 using OrleansGeo.Hosting;
 using OrleansGeo.Requests;
+using OrleansGeo.Rights;
+using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Sql;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Sql;
@@ -25,5 +28,27 @@ public sealed class DefinitionLogTests : IRequestLog
         var source = new RequestSource("admin", null, null, "request-1");
         Ok(host.Define("DROP TABLE items", options: SqlHost.Patient with { Source = source }));
         Assert.Equal([new("dropTable", $"{SqlHost.Database}/items", "ok", source)], _changes);
+    }
+
+    [Fact]
+    public void TRUNCATE_is_logged_for_each_table_by_the_called_node()
+    {
+        var host = new ScenarioHost(880_013, syncMicros: 200);
+        Ok(host.Define("CREATE TABLE a (k int PRIMARY KEY); CREATE TABLE b (k int REFERENCES a)"));
+        ((Gateway)host.NodeOf(new(7)).Gateway!).Log = this;
+        var options = SqlHost.Patient with { Source = new("writer", null, null, "request-1") };
+        var connection = new SimSqlConnection(host.StoreOf(new(7))!, SqlHost.Database) { Options = options };
+        var reader = new SqlRights(RightLevel.Read, null);
+
+        Ok(host.Define("DELETE FROM b; TRUNCATE a CASCADE", options: options, node: 7));
+        host.Ask(7, store => store.ExecuteSqlAsync(
+            SqlHost.Database, new("TRUNCATE b", []) { Rights = reader }, ReadBound.Strong, options, default));
+        host.Ask(7, _ => connection.QueryAsync("BEGIN; TRUNCATE b; COMMIT; TRUNCATE a"));
+        host.Ask(7, _ => connection.SendAsync(new(connection.Session, [SimSqlConnection.Command("TRUNCATE b")]) { Rights = reader }));
+
+        Assert.Equal(
+            ["geo/a ok", "geo/b ok", "geo/b not-allowed", "geo/b ok", "geo/a sql-error", "geo/b not-allowed"],
+            _changes.Select(static entry => $"{entry.Target} {entry.Outcome}"));
+        Assert.All(_changes, entry => Assert.Equal(("truncateTable", options.Source), (entry.Operation, entry.Source)));
     }
 }

@@ -1,0 +1,38 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Adds TRUNCATE to the audit log of the called node, which alone knows the caller: one entry for each table.</summary>
+internal sealed class TruncateAudit(GatewayServices core, Func<IRequestLog?> log)
+{
+    /// <summary>Logs the statements of a part that are a TRUNCATE, with the error that has ended the part, or null.</summary>
+    public void Add(RequestState scope, string database, ScriptPart part, GeoError? error)
+    {
+        foreach (var statement in part.Queries)
+        {
+            var query = statement is ExplainStatement { Analyze: true } explain ? explain.Statement : statement as QueryStatement;
+            if (query?.Query is TruncateSyntax truncate && log() is { } audit)
+            {
+                TablesOf(database, truncate).ForEach(table =>
+                    audit.Changed(new("truncateTable", $"{database}/{table}", error?.Code ?? ChangeEntry.Ok, scope.Options.Source)));
+            }
+        }
+    }
+
+    // Another node may have planned the statement.
+    private List<string> TablesOf(string database, TruncateSyntax truncate)
+    {
+        var (view, seen) = (core.View, new HashSet<string>(StringComparer.Ordinal));
+        List<string> names = [.. truncate.Tables.Select(static table => table.Name.Text).Where(seen.Add)];
+        for (var i = 0; i < names.Count && truncate.Cascades; i++)
+        {
+            if (view.FindTable(new(database, names[i])) is { } table)
+            {
+                names.AddRange(ForeignKey.To(view, table.Info).Select(static key => key.Child.Spec.Name).Where(seen.Add));
+            }
+        }
+
+        return names;
+    }
+}
