@@ -3,6 +3,15 @@ using OrleansGeo.Sql;
 
 namespace OrleansGeo.Localities;
 
+/// <summary>The meaning of the name of a table at an earlier timestamp.</summary>
+/// <param name="Then">The definition that the table had; null if the name did not mean it.</param>
+/// <param name="Error">The reason why there is no definition.</param>
+internal readonly record struct PastTable(TableInfo? Then, GeoError? Error)
+{
+    /// <summary>True if the name meant no table at all.</summary>
+    public bool WasUnused { get; init; }
+}
+
 /// <summary>
 /// Finds out what the name of a table meant at an earlier timestamp, from the old versions of the catalog. They are kept as long as those
 /// of any table, and every node has them. Only a timestamp before <see cref="TableRecord.NamedSince"/> needs this.
@@ -14,7 +23,7 @@ internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixe
     /// <param name="name">The name in the request.</param>
     /// <param name="table">The table that it means now.</param>
     /// <param name="when">The timestamp.</param>
-    public async Task<(TableInfo? Then, GeoError? Error)> FindAsync(RequestState scope, TableRef name, TableInfo table, ReadBound.At when)
+    public async Task<PastTable> FindAsync(RequestState scope, TableRef name, TableInfo table, ReadBound.At when)
     {
         var part = scope.Fork();
         var pin = new FixedReadTimestamp(when.Timestamp, when.LocalOnly, string.Empty, 0, when.Timestamp.WallMillis);
@@ -35,7 +44,7 @@ internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixe
     private static TableInfo? Decode(FoundValue found) =>
         found.Value is { } bytes ? SystemRecords.DecodeTable(bytes, found.Version).Info : null;
 
-    private async Task<(TableInfo? Then, GeoError? Error)> FindAsync(RequestState scope, TableRef name, long id, FixedReadTimestamp pin)
+    private async Task<PastTable> FindAsync(RequestState scope, TableRef name, long id, FixedReadTimestamp pin)
     {
         ImmutableArray<Key> keys =
         [
@@ -44,7 +53,7 @@ internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixe
         var end = await fixedReads.AskAsync(scope, keys[0], before: false, pin, new RangeOperation.Get(keys, pin.At));
         if (end.Outcome is not RangeOutcome.Found { Values: [var named, var former, var dropped] })
         {
-            return (null, end.Error ?? CatalogReader.Unexpected(end.Outcome));
+            return new(null, end.Error ?? CatalogReader.Unexpected(end.Outcome));
         }
 
         // The name of a dropped table has its id, so it means that table at every time.
@@ -56,14 +65,14 @@ internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixe
             (then, var error) = await SearchAsync(scope, name.Database, id, pin);
             if (error is not null)
             {
-                return (null, error);
+                return new(null, error);
             }
         }
 
-        return then?.Id == id ? (then, null) : (null, OtherTable(name, meant, pin.At));
+        return then?.Id == id ? new(then, null) : new(null, OtherTable(name, meant, pin.At)) { WasUnused = meant is null };
     }
 
-    private async Task<(TableInfo? Then, GeoError? Error)> SearchAsync(RequestState scope, string database, long id, FixedReadTimestamp pin)
+    private async Task<PastTable> SearchAsync(RequestState scope, string database, long id, FixedReadTimestamp pin)
     {
         for (KeySpan? rest = SystemKeys.TablesOf(database); rest is { IsEmpty: false } todo;)
         {
@@ -71,18 +80,18 @@ internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixe
             var end = await fixedReads.AskAsync(scope, todo.Start, before: false, pin, scan);
             if (end.Outcome is not RangeOutcome.Scanned scanned)
             {
-                return (null, end.Error ?? CatalogReader.Unexpected(end.Outcome));
+                return new(null, end.Error ?? CatalogReader.Unexpected(end.Outcome));
             }
 
             if (scanned.Rows.Select(Decode).FirstOrDefault(table => table!.Id == id) is { } then)
             {
-                return (UnfinishedTables.IsName(then.Spec.Name) ? null : then, null);
+                return new(UnfinishedTables.IsName(then.Spec.Name) ? null : then, null);
             }
 
             rest = scanned.Resume;
         }
 
-        return (null, null);
+        return new(null, null);
     }
 
     private GeoError OtherTable(TableRef name, long? meant, HlcTimestamp at)

@@ -8,8 +8,9 @@ namespace OrleansGeo.Localities;
 internal sealed record NamedRead(TableRef Name, TableRecord Table, ReadBound Bound, ScanRequest? Scan = null);
 
 /// <summary>
-/// Refuses a read of the past whose names meant something else at its timestamp: another table or none, or another column. Rows have the
-/// columns of today, but a read cannot select by one that did not exist. A bounded read is repeated at a later timestamp instead.
+/// Refuses a read of the past whose names meant something else at its timestamp: another table, or another column. A name that meant no
+/// table had no rows, so only that answer passes. Rows have the columns of today, but a read cannot select by one that did not exist. A
+/// bounded read is repeated at a later timestamp instead.
 /// </summary>
 internal sealed class PastNames(GatewayServices core, FixedTimestampReads fixedReads)
 {
@@ -34,8 +35,8 @@ internal sealed class PastNames(GatewayServices core, FixedTimestampReads fixedR
     {
         var (meta, isLocal) = (result.Meta, FixedTimestampReads.IsLocalOnly(read.Bound));
         var at = meta.ReadTimestamp!.Value;
-        var (then, error) = await _catalog.FindAsync(scope, read.Name, read.Table.Info, new ReadBound.At(at, isLocal));
-        error ??= CheckColumns(read, then!, at);
+        var past = await _catalog.FindAsync(scope, read.Name, read.Table.Info, new ReadBound.At(at, isLocal));
+        var error = past.WasUnused && HasNoRows(result.Value) ? null : past.Error ?? CheckColumns(read, past.Then!, at);
         if (error is null || PlantedBug.Is(BugKeepsTimestamp))
         {
             return result with { Meta = scope.Meta(meta.Consistency, at, meta.StalenessMs) };
@@ -50,6 +51,9 @@ internal sealed class PastNames(GatewayServices core, FixedTimestampReads fixedR
         var again = await readAgain(new ReadBound.At(read.Table.NamedSince, isLocal));
         return again with { Meta = again.Meta with { Consistency = meta.Consistency } };
     }
+
+    private static bool HasNoRows(object? value) => value is null or ScanPage { Rows.IsEmpty: true } or RowCount { Rows: 0 }
+        || (value is Listing<VersionedRow?> rows && rows.Items.All(static row => row is null));
 
     private static GeoError? CheckColumns(NamedRead read, TableInfo then, HlcTimestamp at)
     {

@@ -39,9 +39,19 @@ public sealed class PastNameTests
         Assert.Equal(1, Ok(_host.Read(7, s_table with { Table = now }, "x", new ReadBound.At(_then))).Row["a"].AsInt64());
     }
 
+    [Fact]
+    public void A_name_that_meant_no_table_had_no_rows()
+    {
+        Ok(_host.Define("CREATE TABLE v (k text PRIMARY KEY); INSERT INTO v VALUES ('x')", "d"));
+
+        var table = s_table with { Table = "v" };
+        Assert.Equal("row-not-found", _host.Read(7, table, "x", new ReadBound.At(_then)).Error?.Code);
+        Assert.Empty(Ok(Scan(table, s_all)).Rows);
+        Assert.Equal("42P01", Query("TABLE v"));
+    }
+
     [Theory]
     [Long]
-    [InlineData("CREATE TABLE v (k text PRIMARY KEY)", "v")]
     [InlineData("ALTER TABLE t RENAME TO v", "v")]
     [InlineData("ALTER TABLE t RENAME TO v; ALTER TABLE u RENAME TO t; ALTER TABLE v RENAME TO u", "t")]
     [InlineData($"DROP DATABASE d; CREATE DATABASE d; {Create}", "t")]
