@@ -310,31 +310,15 @@ internal sealed class RangeRequestSender
         _triedRegionalReplica &= !news;
 
         // Only the caller can group keys again that are no longer in one range. Return once the router has the new ranges, from any source.
-        news |= MayNeedGrouping && _core.Router.Find(_core.View, _route) != _firstRange;
+        var isGroup = KeyGroups.MayBeDivided(_operation);
+        news |= isGroup && _core.Router.Find(_core.View, _route) != _firstRange;
 
         // The caller may have grouped the keys before the router learned of a split. Then no news ever comes: the range is as it is known
         // here. Return only after a pause, because the caller forms the same group as long as the other half is unknown.
         var isOldGroup = _rounds > 0 && moved.Descriptors is [var asked, ..] && (asked.Id, asked.Generation) == (range.Id, range.Generation)
             && !PlantedBug.Is(BugKeepsOldGroup);
-        return (news || isOldGroup) && MayNeedGrouping ? new(moved, null, _hasOpenAttempt) : null;
+        return (news || isOldGroup) && isGroup ? new(moved, null, _hasOpenAttempt) : null;
     }
-
-    private bool MayNeedGrouping => _operation switch
-    {
-        RangeOperation.Get get => get.Keys.Length > 1,
-        RangeOperation.Write { Run: not null } => false,
-        RangeOperation.Write write => write.Writes is not [var one] || write.Checks.Any(check => check.Key != one.Key),
-        RangeOperation.WriteIntents intents => intents.Writes.Length > 1,
-        RangeOperation.TransactionalGet get => get.Keys.Length > 1,
-        RangeOperation.LockRows rows => rows.Keys.Length > 1,
-        RangeOperation.CheckLocks check => check.Keys.Length > 1,
-        RangeOperation.Refresh refresh => refresh.Keys.Length > 1 || !refresh.Spans.IsEmpty,
-        RangeOperation.LatestTimestamp or RangeOperation.Fence => true,
-        RangeOperation.EstimateRows or RangeOperation.CountIntents => true,
-        RangeOperation.FindIntents find => find.Keys.Length > 1,
-        RangeOperation.Finish finish => finish.Count > 1,
-        _ => false,
-    };
 
     private void MarkTried(RangeDescriptor range, NodeId target)
     {
