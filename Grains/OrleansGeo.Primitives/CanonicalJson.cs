@@ -52,7 +52,7 @@ internal sealed class CanonicalJson(bool keepsScale, bool allowsRepeats)
     /// <summary>Returns the members of an object, sorted by name. Of members with the same name only the last remains.</summary>
     public static List<(string Name, JsonElement Value)> MembersOf(JsonElement element)
     {
-        var (members, isSorted) = (new List<(string Name, JsonElement Value)>(), true);
+        var (members, isSorted) = (new List<(string Name, JsonElement Value)>(element.GetPropertyCount()), true);
         foreach (var member in element.EnumerateObject())
         {
             var name = member.Name;

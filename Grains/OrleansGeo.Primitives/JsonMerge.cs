@@ -35,7 +35,8 @@ public static class JsonMerge
             return;
         }
 
-        var members = new OrderedDictionary<string, (JsonElement Old, JsonElement Change)>(StringComparer.Ordinal);
+        var count = Math.Max(patch.GetPropertyCount(), target.ValueKind == JsonValueKind.Object ? target.GetPropertyCount() : 0);
+        var members = new OrderedDictionary<string, (JsonElement Old, JsonElement Change)>(count, StringComparer.Ordinal);
         if (target.ValueKind == JsonValueKind.Object)
         {
             foreach (var member in target.EnumerateObject())
