@@ -19,8 +19,8 @@ public sealed partial class OpenApiContentTests
     private static readonly string[] s_withoutBody =
     [
         "addRegion", "cancelOperation", "commitTransaction", "decommissionNode", "drainNode", "pauseOperation", "resumeOperation",
-        "deleteRows", "purgeTable", "recoverRanges", "startAnew", "takeRestartPermit", "validateForeignKey", "verifyBackup",
-        "verifyIndex", "verifyReplicas",
+        "deleteRows", "purgeDatabase", "purgeTable", "recoverRanges", "startAnew", "takeRestartPermit", "validateForeignKey",
+        "verifyBackup", "verifyIndex", "verifyReplicas",
     ];
 
     [Fact]

@@ -48,8 +48,8 @@ public sealed class EndpointRightTests : IDisposable
     /// <summary>
     /// The rules, independent of the declarations of the endpoints. GET and explain need the right to read. Writes of rows need the right
     /// to write. For a transaction the right to read can be enough. All other requests need the right to administrate. The right must cover
-    /// the database in the path, except for creating or dropping a database. <see cref="StoreRightTests"/> covers the endpoint that checks
-    /// the content.
+    /// the database in the path, except for creating, dropping, bringing back or purging a database. <see cref="StoreRightTests"/> covers
+    /// the endpoint that checks the content.
     /// </summary>
     [Fact]
     public async Task Methods_and_paths_match_the_declared_rights()
@@ -70,7 +70,7 @@ public sealed class EndpointRightTests : IDisposable
             var most = method == "GET" ? Right.Read : least;
             Assert.True(right.Right >= least && right.Right <= most, $"{method} {path} needs {right.Right}");
             var isOfDatabase = path.StartsWith("/v1/databases/{db}", StringComparison.Ordinal)
-                && !(path == "/v1/databases/{db}" && method == "DELETE");
+                && (method, path) is not (("DELETE", "/v1/databases/{db}") or (_, "/v1/databases/{db}/undrop" or "/v1/databases/{db}/purge"));
             Assert.True(right.IsOfDatabase == isOfDatabase, $"{method} {path} is of one database: {right.IsOfDatabase}");
         }
     }

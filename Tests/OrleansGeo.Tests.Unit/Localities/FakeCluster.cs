@@ -122,6 +122,8 @@ internal sealed class FakeCluster : IGatewayHost
 
     public Dictionary<RangeId, RangeDescriptor> Truth { get; } = [];
 
+    public bool IsUpgradeExpected() => false;
+
     public Task AwaitSystemAsync(LogIndex applied, CancellationToken cancellation)
     {
         if (!HoldSystem)
