@@ -53,7 +53,10 @@ internal static class PhysicalPlanner
         PlanTraversal.CheckStack();
         return node.AsTable() is var (scan, conjuncts) ? PlanTable(scan, conjuncts, goal) : node switch
         {
-            FilterNode or DistinctNode or LockNode or LimitNode { Count: null, Offset: null } => PlanInput((UnaryNode)node, goal),
+            FilterNode or DistinctNode or LockNode => PlanInput((UnaryNode)node, goal),
+
+            // A reader that sorts a WITH query with FOR UPDATE locks all its rows, so no index may replace that sort.
+            LimitNode { Count: null, Offset: null } fence when goal.Order.IsEmpty => PlanInput(fence, goal),
             ProjectNode project =>
                 PlanInput(project, goal.For(column => project.Items.FirstOrDefault(i => i.Column.Id == column.Column)?.Value)),
             LimitNode limit => new(PlanInput(limit, new([], limit.Count is not null)).Node),

@@ -25,6 +25,7 @@ public sealed class LockedRowTests
             ("WITH c AS (SELECT * FROM items WHERE id < 3 FOR UPDATE) SELECT count(*) FROM c WHERE n > 0", "3; 4"),
             ("WITH c AS (SELECT * FROM items WHERE id < 4 FOR UPDATE) SELECT FROM items JOIN c USING (id) WHERE items.u = 1", "4"),
             ("WITH c AS (SELECT * FROM items ORDER BY id FOR UPDATE) SELECT * FROM c LIMIT 1", "2; 3; 4"),
+            ("WITH c AS (SELECT * FROM items WHERE id < 4 FOR UPDATE) SELECT id FROM c ORDER BY id LIMIT 1", "4"),
             ("WITH c AS (SELECT * FROM items FOR UPDATE) SELECT 1", "1; 2; 3; 4"),
             ("SELECT FROM items a JOIN (SELECT * FROM items) b ON b.id = a.id + 1 WHERE a.id = 1 FOR UPDATE OF b", "1; 3; 4"),
             ("SELECT FROM (items a JOIN items b ON b.id = a.id + 1 AND a.id = 1) j FOR UPDATE", "3; 4"),
