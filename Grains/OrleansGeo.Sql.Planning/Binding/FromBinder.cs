@@ -32,10 +32,11 @@ internal static class FromBinder
         string? name, ImmutableArray<PlanColumn> columns, AliasSyntax? alias, Scope scope, int offset, SqlTable? table = null)
     {
         scope.Budget.Spend(columns.Length, offset);
-        var values = columns.Select((column, i) =>
-            table is null ? new(column.Name, column.Reference) : NamedValue.Of(table.Columns[i], column.Reference));
+        ImmutableArray<int> order = table?.ColumnOrder ?? [.. Enumerable.Range(0, columns.Length)];
+        var values = order.Select(i =>
+            table is null ? new(columns[i].Name, columns[i].Reference) : NamedValue.Of(table.Columns[i], columns[i].Reference));
         var relation = Rename(name, [.. values], alias);
-        foreach (var (column, named) in columns.Zip(relation.Columns))
+        foreach (var (column, named) in order.Select(i => columns[i]).Zip(relation.Columns))
             scope.Columns[column.Id] = new(column, scope.Level, ColumnRole.Input) { Label = $"{relation.Name}.{named.Name}" };
         return relation;
     }

@@ -62,6 +62,9 @@ internal sealed record SqlTable(
     /// <summary>The row source's own description of the table.</summary>
     public object? Tag { get; init; }
 
+    /// <summary>The positions of all columns in the order in which <c>*</c> and an alias take them; null for their own order.</summary>
+    public ImmutableArray<int>? ColumnOrder { get; init; }
+
     /// <summary>The name of the primary key as a constraint.</summary>
     public string PrimaryKeyName { get; init; } = $"{Name}_pkey";
 

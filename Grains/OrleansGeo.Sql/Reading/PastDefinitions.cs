@@ -6,6 +6,7 @@ namespace OrleansGeo.Sql;
 /// <summary>
 /// Lets statements that read the past see the columns of that time. They keep the positions of today, by which rows are decoded. A column
 /// that was added since has no name. One that was dropped since follows the others, so that a statement that needs it can be refused.
+/// Statements see them in the order of that time.
 /// </summary>
 /// <param name="bound">The consistency of the statements.</param>
 /// <param name="oldest">They read at this timestamp or a later one; exactly at it once definitions are added.</param>
@@ -46,7 +47,9 @@ internal sealed class PastDefinitions(ReadBound bound, HlcTimestamp oldest)
             : column with { Name = $"\0{id}", IsHidden = true });
         var dropped = then.Spec.Columns.Where((_, at) => !now.ColumnIds.Contains(then.ColumnIds[at]))
             .Select(static column => new SqlColumn(column.Name, RowLayout.TypeOf(column).Sql, true) { IsHidden = column.Hidden });
-        return today with { Columns = [.. kept, .. dropped] };
+        int[] ids = [.. now.ColumnIds, .. then.ColumnIds.Except(now.ColumnIds)];
+        var order = then.ColumnIds.Union(now.ColumnIds).Select(id => Array.IndexOf(ids, id));
+        return today with { Columns = [.. kept, .. dropped], ColumnOrder = [.. order] };
     }
 
     /// <summary>Refuses plans that need a column, or a state of the system tables, that is gone.</summary>

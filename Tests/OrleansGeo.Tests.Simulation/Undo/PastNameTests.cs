@@ -63,6 +63,17 @@ public sealed class PastNameTests
     }
 
     [Fact]
+    public void A_copy_takes_the_table_that_had_the_name_at_its_moment()
+    {
+        Ok(_host.Define("DROP TABLE t; ALTER TABLE u RENAME TO t", "d"));
+
+        var id = Ok(_host.Ask(1, store => store.CopyTableAsync(s_table, "v", _then, SqlHost.Patient, default))).Id;
+        _host.RunUntil(() => _host.View().Operations[id].HasEnded, 60_000, "the copy does not end");
+
+        Assert.Equal("x 1 2", _host.Run("d", "TABLE v"));
+    }
+
+    [Fact]
     [Long]
     public void A_copy_is_not_read_at_a_time_before_it_was_complete()
     {
@@ -98,6 +109,15 @@ public sealed class PastNameTests
         Ok(_host.Define("ALTER TABLE t DROP z; ALTER TABLE t DROP a; ALTER TABLE t ADD b int", "d"));
         Assert.Equal(("42703", "42703", "x"), (Query("TABLE t"), Query("SELECT max(b) FROM t"), Query("SELECT k FROM t")));
         Assert.Equal("42703", Query("SELECT k FROM u WHERE EXISTS (SELECT FROM t WHERE t.k = 'x' AND b = 2)"));
+    }
+
+    [Fact]
+    public void Columns_keep_their_positions_when_an_earlier_one_was_dropped_since()
+    {
+        Ok(_host.Define("ALTER TABLE t DROP a; ALTER TABLE t ADD c int", "d"));
+
+        Assert.Equal(("42703", "2"), (Query("SELECT y FROM t v (x, y, z)"), Query("SELECT z FROM t v (x, y, z)")));
+        Assert.Equal(("42703", "2"), (Query("SELECT y FROM (TABLE t) v (x, y)"), Query("SELECT b FROM (TABLE t) v (x, y)")));
     }
 
     [Fact]

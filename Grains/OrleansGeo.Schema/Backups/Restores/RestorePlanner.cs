@@ -70,12 +70,13 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             return (null, error);
         }
 
-        // The table may have had another name at that moment. A dropped table is in no schema after its drop, and no longer changes.
+        // The name means the table of that moment. If there was none, the table of today may have had another name then.
+        // A dropped table is in no schema after its drop, and no longer changes.
         var dropped = DroppedTables.Find(core.View, name);
         var current = (dropped ?? core.View.FindTable(name))?.Info.Id;
-        if ((schema.Tables.FirstOrDefault(table => table.Id == current)
-            ?? (dropped is not null && DroppedTables.DroppedAt(dropped) <= schema.At ? dropped.Info : null)
-            ?? schema.Tables.FirstOrDefault(table => table.Spec.Name == name.Table))
+        if ((schema.Tables.FirstOrDefault(table => BackupCatalog.IsAmong(table, [name.Table]))
+            ?? schema.Tables.FirstOrDefault(table => table.Id == current)
+            ?? (dropped is not null && DroppedTables.DroppedAt(dropped) <= schema.At ? dropped.Info : null))
             is not { } original)
         {
             return (null, BackupCatalog.NoTable(name.Table, schema));
