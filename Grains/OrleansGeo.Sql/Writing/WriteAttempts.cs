@@ -63,6 +63,12 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
 
     private async Task<GeoResult<SqlResults>> RepeatAsync()
     {
+        // Planning may have taken all the time. Then nothing has conflicted.
+        if (run.Scope.IsOver)
+        {
+            return run.Scope.Fail<SqlResults>(SqlErrors.OutOfTime);
+        }
+
         for (var round = 0; !run.Scope.IsOver; round++)
         {
             var takesLocks = run.Prepared.Plan.LocksRows || round >= RoundsWithoutLocks || _holder.Count > 0;

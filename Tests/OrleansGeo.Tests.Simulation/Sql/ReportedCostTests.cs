@@ -56,6 +56,19 @@ public sealed class ReportedCostTests
         Assert.Equal(GeoErrorKind.DeadlineExceeded, Step(id, read, new(TimeSpan.FromMilliseconds(30))).Error?.Kind);
     }
 
+    [Fact]
+    public void A_write_that_meets_no_other_never_ends_with_a_conflict()
+    {
+        var session = new SqlClientSession(_host, Home);
+        session.Run("CREATE TABLE lines (id int PRIMARY KEY)");
+        foreach (var ms in Enumerable.Range(1, 5))
+        {
+            session.Run($"SET statement_timeout = {ms}");
+            var rows = string.Join(", ", Enumerable.Range(ms * 10_000, 2_000).Select(static id => $"({id})"));
+            Assert.NotEqual("40001", session.Run($"INSERT INTO lines VALUES {rows}"));
+        }
+    }
+
     // The round trips of the home region take 64 and 66 ms, and the work within a region takes little time.
     private static void AssertExplains(int trips, double ms) => Assert.InRange(ms / trips, 64, 72);
 
