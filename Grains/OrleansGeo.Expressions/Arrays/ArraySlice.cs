@@ -13,6 +13,7 @@ internal static class ArraySlice
 
     public static Expression Resolve(Resolver resolver, Expression array, Expression? lower, Expression? upper)
     {
+        array = VectorCasts.KeepBounds(array);
         return array.Type.Element is not null
             ? new Call(s_function, [array, Bound(lower, 0), Bound(upper, int.MaxValue)], array.Type with { IsVector = false })
             : throw new SqlException(SqlStates.DatatypeMismatch, $"cannot take a slice of type {array.Type.Name}");

@@ -225,7 +225,8 @@ internal sealed class Resolver(EvaluationContext context)
     /// <summary>Resolves array[index].</summary>
     public Expression Subscript(Expression array, Expression index) => array.Type switch
     {
-        { Element: { } element } => new Call(SpecialForms.Subscript, [array, Require(index, SqlType.Integer, "a subscript")], element),
+        { Element: { } element } =>
+            new Call(SpecialForms.Subscript, [VectorCasts.KeepBounds(array), Require(index, SqlType.Integer, "a subscript")], element),
         { IsJson: true } => JsonSubscript.Resolve(this, array, index),
         _ => throw new SqlException(
             SqlStates.DatatypeMismatch, $"cannot subscript type {array.Type.Name} because it does not support subscripting"),
@@ -258,7 +259,7 @@ internal sealed class Resolver(EvaluationContext context)
     {
         var (routine, parameters, result) = Overloads.Choose(name, [.. arguments.Select(argument => argument.Type)], isOperator: false);
         UsedTraits |= routine.Traits;
-        return (routine, Pass(arguments, parameters), result);
+        return (routine, VectorCasts.KeepBounds(name, Pass(arguments, parameters)), result);
     }
 
     private Expression Comparable(Expression operand, SqlType type) =>

@@ -221,7 +221,7 @@ internal static class TextFunctions
 
     private static string Capitalize(string text)
     {
-        var (upper, result, isInWord) = (CodePoints.ToUpper(text), CodePoints.ToLower(text).ToCharArray(), false);
+        var (upper, result, isInWord) = (CodePoints.ToUpper(text), CodePoints.ToLowerWithDottedI(text).ToCharArray(), false);
         for (var i = 0; i < text.Length; i += CodePoints.WidthAt(text, i))
         {
             if (!isInWord)

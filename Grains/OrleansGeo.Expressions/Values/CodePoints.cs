@@ -61,6 +61,9 @@ internal static class CodePoints
 
     public static string ToLower(string text) => LowerCase.Of(text);
 
+    /// <summary>Also maps U+0130, as the C library does. No index may be searched for the result.</summary>
+    public static string ToLowerWithDottedI(string text) => LowerCase.Of(text).Replace('İ', 'i');
+
     private static int FirstSurrogate(ReadOnlySpan<char> text) =>
         text.IndexOfAnyInRange('\uD800', '\uDFFF') is >= 0 and var index ? index : text.Length;
 

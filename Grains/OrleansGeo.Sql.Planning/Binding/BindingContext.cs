@@ -69,7 +69,8 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
     }
 
     private Constant BindText(ParameterSyntax parameter)
-    {        var literal = Constant.OfParameter(parameter.Number - 1, context);
+    {
+        var literal = Constant.OfParameter(parameter.Number - 1, context);
         Budget.Measure(literal, parameter.Offset);
         return literal;
     }

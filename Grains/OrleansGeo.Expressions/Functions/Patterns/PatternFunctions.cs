@@ -17,7 +17,7 @@ internal static class PatternFunctions
             foreach (var type in new[] { text, SqlType.Char })
             {
                 AddLike(catalog, $"{prefix}~~", [type, text], expected, value => value.AsText);
-                AddLike(catalog, $"{prefix}~~*", [type, text], expected, value => CodePoints.ToLower(value.AsText));
+                AddLike(catalog, $"{prefix}~~*", [type, text], expected, value => CodePoints.ToLowerWithDottedI(value.AsText));
                 foreach (var (suffix, flags) in new[] { ("", default), ("*", default(RegexFlags) with { IgnoresCase = true }) })
                 {
                     AddRegex(catalog, $"{prefix}~{suffix}", [type, text], SqlType.Boolean, _ => flags, (call, pattern, _) =>

@@ -34,7 +34,7 @@ internal static class ForeignKeyRules
         }
 
         key = key with { Link = new(IdsOf(child, key.Columns), parent.Id, IdsOf(parent, referenced)) };
-        return FindObstacle(key, child, parent) is { } obstacle ? Invalid(key, obstacle) : null;
+        return (FindObstacle(key, child, parent) ?? FindMixedFloats(key, child, parent)) is { } obstacle ? Invalid(key, obstacle) : null;
     }
 
     /// <summary>True if a key that has its link fits two tables.</summary>
@@ -49,6 +49,7 @@ internal static class ForeignKeyRules
     {
         var obstacle = parent is not var (before, after) ? (SqlStates.DependentObjects, $"it refers to {key.ReferencedTable}")
             : FindObstacle(key, child.After, after)
+                ?? (FindMixedFloats(key, child.Before, before) is null ? FindMixedFloats(key, child.After, after) : null)
                 ?? (RegionIn(child.Before, key.Link!.ColumnIds) != RegionIn(child.After, key.Link.ColumnIds)
                     || RegionIn(before, key.Link.ParentColumnIds) != RegionIn(after, key.Link.ParentColumnIds)
                     ? (SqlStates.FeatureNotSupported, "one of its columns would become the region column, or stop being that")
@@ -119,6 +120,15 @@ internal static class ForeignKeyRules
         return (FindUnseenChange(child, ids) ?? FindUnseenChange(parent, parentIds)) is { } why ? (SqlStates.FeatureNotSupported, why)
             : null;
     }
+
+    // A real is stored by its printed digits, so 0.1 would find a parent that no join finds. Keys that exist already stay.
+    private static (string State, string Why)? FindMixedFloats(ForeignKeySpec key, TableInfo child, TableInfo parent) =>
+        key.Link!.ColumnIds.Zip(key.Link.ParentColumnIds).Any(pair => IsReal(child, pair.First) != IsReal(parent, pair.Second))
+            ? (SqlStates.FeatureNotSupported, "a real and a double precision cannot refer to each other")
+            : null;
+
+    private static bool IsReal(TableInfo table, int id) =>
+        table.ColumnIds.Contains(id) && RowLayout.TypeOf(FormsOf(table, id)[^1]).Sql == SqlType.Real;
 
     // A column as it is, and as it will be if the running change of its type succeeds.
     private static ColumnSpec[] FormsOf(TableInfo table, int id) =>

@@ -87,14 +87,20 @@ internal abstract class NewConstraint
 
         public override RowFault? Test(Datum[] row)
         {
+            // Under a declared scale, a key stores no trailing zeros, and a write cannot add them.
+            if (RewritesValues && _layout.KeyPositions.Contains(Position) && OutdatedColumnOf(row) is not null)
+            {
+                return new(
+                    SqlStates.FeatureNotSupported,
+                    $"would lose the trailing zeros of its key column {_layout.Column(Position).Name}: give the new type a scale");
+            }
+
             Datum[] later = [.. row];
             later[Position] = RewritesValues ? InPresentForm(row) : row[Position];
             return FaultOf(_layout.Constraints.TestNextType(later));
         }
 
-        // A key never stores trailing zeros.
-        public override int? OutdatedColumnOf(Datum[] row) =>
-            !_layout.KeyPositions.Contains(Position) && $"{InPresentForm(row)}" != $"{row[Position]}" ? Position : null;
+        public override int? OutdatedColumnOf(Datum[] row) => $"{InPresentForm(row)}" != $"{row[Position]}" ? Position : null;
 
         // The column may have got a default or an index meanwhile.
         public override GeoError? TryAccept(out TableInfo next)

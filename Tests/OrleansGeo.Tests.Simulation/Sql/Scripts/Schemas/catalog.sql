@@ -85,6 +85,11 @@ SELECT k.*, (indkey[1:2])::text FROM pg_index, unnest(indkey) WITH ORDINALITY k 
 > 2 | 2 | {2,4}
 > 4 | 3 | {2,4}
 > 5 | 1 | {2,4}
+SELECT (indkey::int2[])[0] AS first, (indkey::int2[])[0:indnkeyatts - 1] AS keys, array_upper(indkey::int2[], 1),
+    array_position(indkey::int2[], 2::int2), 2 = ANY (indkey::int[]) AS has
+FROM pg_index WHERE indexrelid = 'by_day'::regclass;
+> first: smallint | keys: smallint[] | array_upper: integer | array_position: integer | has: boolean
+> 5 | {5,2} | 2 | 1 | t
 SELECT conname, contype, conindid::regclass, conkey, pg_get_constraintdef(oid, true), pg_get_constraintdef(oid)
 FROM pg_constraint WHERE connamespace = 2200 ORDER BY 1;
 > conname: name | contype: "char" | conindid: regclass | conkey: smallint[] | pg_get_constraintdef: text | pg_get_constraintdef: text

@@ -36,6 +36,9 @@ select sought, id from (values ('οδός'), ('οδόσ'), ('ΟΔΌΣ'), ('so'))
 select indexdef from pg_indexes where indexname = 'words_lower_idx';
 > indexdef: text
 > CREATE UNIQUE INDEX words_lower_idx ON public.words USING btree (lower(term))
+select 'İzmir' ilike 'izm%' as a, 'izmir' not ilike 'İZMİR' as b, initcap('İZMİR');
+> a: boolean | b: boolean | initcap: text
+> t | f | İzmir
 
 create table rates (id int primary key, rate numeric(6,2), count int, exact numeric, list numeric(4,1)[]) LOCALITY REGIONAL BY ROW;
 > CREATE TABLE
