@@ -86,7 +86,7 @@ internal sealed class DateTimeParser
     private void ReadDateOrWord()
     {
         var start = _scanner.Position;
-        var word = (_scanner.Take('-') ? "-" : "") + _scanner.Word();
+        var word = (_scanner.Take('-') ? "-" : "") + ReadWord();
         (_date, _time) = word switch
         {
             "infinity" => (Calendar.Infinity, null),
@@ -109,6 +109,13 @@ internal sealed class DateTimeParser
         {
             throw _scanner.Unsupported();
         }
+    }
+
+    // PostgreSQL reads a word with a hyphen after it as a date or a zone. So "pm-03" is three hours east, and leaves the hour as it is.
+    private string ReadWord()
+    {
+        var word = _scanner.Word();
+        return _scanner.Peek() == '-' && MonthOf(word) == 0 && OtherTimeForms.IsKeyword(word) ? throw _scanner.Unsupported() : word;
     }
 
     private bool IsAtClock() => _scanner.IsAtDigit && _scanner.Peek(_scanner.DigitCount) == ':';
@@ -182,7 +189,7 @@ internal sealed class DateTimeParser
 
         _scanner.SkipSpaces();
         var start = _scanner.Position;
-        if (_scanner.Word() is ("am" or "pm") and var half)
+        if (ReadWord() is ("am" or "pm") and var half)
         {
             hours = hours > 12
                 ? throw _scanner.OutOfRange(SqlStates.DatetimeOverflow, "date/time field value")
@@ -206,6 +213,12 @@ internal sealed class DateTimeParser
         else if (_scanner.IsAtLetter)
         {
             var name = _scanner.TakeWhile(static c => char.IsAsciiLetterOrDigit(c) || c is '/' or '_' or '+' or '-' or ':');
+            if (OtherTimeForms.IsKeyword(string.Concat(name.TakeWhile(char.IsAsciiLetter))) && !name.All(char.IsAsciiLetter))
+            {
+                // "BC+03" is an era and an offset, and not a zone of POSIX.
+                throw _scanner.Unsupported();
+            }
+
             _zone = Zone.Abbreviated(name)
                 ?? (_date is null || (name.All(char.IsAsciiLetter) && _context.TimeZones?.OffsetSeconds(name, 0) is null)
                     ? throw _scanner.Invalid()

@@ -19,12 +19,17 @@ internal static partial class OtherTimeForms
         """);
 
     private static readonly FrozenSet<string> s_words = Identifiers.Words("""
-        AD ALLBALLS AM AT BC D DST H J JD JULIAN M MM ON PM S SEPT T THUR THURS TODAY TOMORROW TUES WEDS Y YESTERDAY
+        AD ALLBALLS AM AT BC D DOW DOY DST EPOCH H INFINITY ISODOW ISOYEAR J JD JULIAN M MM NOW ON PM S SEPT T THUR THURS TODAY TOMORROW
+        TUES WEDS Y YESTERDAY
         """);
 
     /// <summary>Tells whether a zone is an abbreviation that PostgreSQL knows, or a rule of POSIX with summer time.</summary>
     public static bool IsZone(string name) => name.Length <= TimeScanner.LengthMax
         && (s_abbreviations.Contains(name.ToUpperInvariant()) || PosixRule().IsMatch(name));
+
+    /// <summary>Tells whether a word has a meaning of its own in a date or time, so that it does not begin the name of a zone.</summary>
+    public static bool IsKeyword(string word) => s_words.Contains(word.ToUpperInvariant())
+        || DateTimeParser.MonthOf(word.ToLowerInvariant()) > 0 || DateTimeParser.IsDayOfWeek(word);
 
     /// <summary>
     /// Tells whether a text that was refused may be a date or a time in another form. PostgreSQL takes the fields in almost any order and
@@ -57,8 +62,7 @@ internal static partial class OtherTimeForms
 
     private static bool IsNumber(string field) => char.IsAsciiDigit(field[0]);
 
-    private static bool IsKnown(string word) => s_words.Contains(word) || s_abbreviations.Contains(word) || word.Contains('/')
-        || DateTimeParser.MonthOf(word.ToLowerInvariant()) > 0 || DateTimeParser.IsDayOfWeek(word);
+    private static bool IsKnown(string word) => IsKeyword(word) || s_abbreviations.Contains(word) || word.Contains('/');
 
     // A number, a word, or the name of a zone.
     [GeneratedRegex(@"[0-9]+|\p{L}+(/[a-z_/]+)?", Options, matchTimeoutMilliseconds: -1)]
