@@ -67,6 +67,24 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
         }
     }
 
+    /// <summary>
+    /// Returns a value that rows are compared with, as SQL reads a literal of the type. So a time of .NET, which has seven decimals, finds
+    /// the row in which it was written. A value that the type cannot have is returned as it is.
+    /// </summary>
+    public Datum AsLiteral(Datum value)
+    {
+        try
+        {
+            return IsDeclared && value.Type == Storage && Sql.Behavior.RoundsLiterals
+                ? (this with { Sql = Sql.WithoutModifiers }).Assign(value, new())
+                : Respell(value);
+        }
+        catch (SqlException)
+        {
+            return value;
+        }
+    }
+
     /// <summary>False for a long decimal, NaN or an infinity, unless the type is declared and all nodes read the value.</summary>
     public bool Allows(Datum value) => IsDeclared ? !HasOlderReaders || !value.IsNonFiniteNumber : !value.NeedsDeclaredType;
 

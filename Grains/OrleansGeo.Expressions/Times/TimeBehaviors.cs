@@ -87,6 +87,8 @@ internal sealed class TimestampBehavior(bool hasZone) : CountingBehavior
 {
     public override DatumType Storage => hasZone ? DatumType.Timestamp : DatumType.DateTime;
 
+    public override bool RoundsLiterals => true;
+
     public override SqlValue Parse(string text, EvaluationContext context) =>
         SqlValue.Int64(hasZone ? DateTimeParser.ParseInstant(text, context) : DateTimeParser.ParseTimestamp(text, context));
 

@@ -82,6 +82,8 @@ internal sealed class FloatBehavior(SqlType type) : TypeBehavior
 
     public override bool HasLimits(SqlType type) => _isReal;
 
+    public override bool RoundsLiterals => _isReal;
+
     // A client sends a float as a double, with more digits than a real has.
     public override Datum Respell(Datum value, StoredType column) =>
         _isReal && value.AsFloat64() is var number && (float)number == number ? ToStored(SqlValue.Double(number), column) ?? value : value;

@@ -95,6 +95,9 @@ internal abstract class TypeBehavior
     /// <exception cref="SqlException">It is not a value of the type.</exception>
     public virtual Datum Respell(Datum value, StoredType column) => value;
 
+    /// <summary>Whether a literal of SQL is rounded when it is read, before any modifier applies.</summary>
+    public virtual bool RoundsLiterals => false;
+
     /// <summary>Whether every stored value of <paramref name="other"/> is a value of <paramref name="type"/>, as it is.</summary>
     public virtual bool Holds(SqlType type, SqlType other) =>
         type.Kind == other.Kind && (type.Precision ?? SqlType.SecondDigitsMax) >= (other.Precision ?? SqlType.SecondDigitsMax);

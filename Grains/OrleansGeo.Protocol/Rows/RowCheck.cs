@@ -51,7 +51,7 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
         var position = layout.PositionOf(condition.Column);
         var (id, missing) = sourceOf(position);
         var type = layout.Types[position];
-        return new(new(id, condition.Operator, type.Respell(condition.Literal), missing), condition.Path, [])
+        return new(new(id, condition.Operator, type.AsLiteral(condition.Literal), missing), condition.Path, [])
         {
             DeclaredType = DeclaredComparison.TypeOf(type, condition),
         };

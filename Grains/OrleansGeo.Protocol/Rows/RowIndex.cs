@@ -226,7 +226,7 @@ internal sealed class RowIndex
         }
 
         var widened = values.Select((value, i) =>
-            _layout.Types[_columns[i]].AsStored(DatumWidening.To(_layout.Column(_columns[i]).Type, value)));
+            _layout.Types[_columns[i]].AsLiteral(DatumWidening.To(_layout.Column(_columns[i]).Type, value)));
         prefix = TableKeys.Row(_layout.Table.Id, State.Id, [.. widened.Select(InKey)]);
         return RowMapper.CheckSize(prefix, field);
     }

@@ -106,7 +106,8 @@ internal static class RowMapper
             }
         }
 
-        prefix = TableKeys.Row(table.Id, TableKeys.PrimaryIndex, layout.AsStored(values).AsSpan());
+        var literals = values.Select((value, i) => layout.Types[layout.KeyPositions[i]].AsLiteral(value));
+        prefix = TableKeys.Row(table.Id, TableKeys.PrimaryIndex, layout.AsStored([.. literals]).AsSpan());
         return CheckSize(prefix, field);
     }
 

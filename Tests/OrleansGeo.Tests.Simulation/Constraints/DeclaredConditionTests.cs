@@ -19,10 +19,12 @@ public sealed class DeclaredConditionTests
         ("time", ["08:30", "09:00", "09:00:00.5", "10:00", "24:00"], ["9:00", "09:00:00.50", "10:00 AM"]),
         ("char(4)", ["DE", "DE a", "", "F"], ["DE  ", "DE", " "]),
         ("varchar(4)", ["DE", "DE ", "F"], ["DE "]),
-        ("real", ["0.1", "2.5", "-1e10"], ["0.10000000149011612|0.1", "0.1"]),
+        ("real", ["0.1", "2.5", "-1e10"], ["0.10000000149011612|0.1", "0.1", "2.50000001"]),
         ("numeric(6,2)", ["9.5", "10", "100.25"], ["10.000", "9.499"]),
         ("smallint", ["9", "10", "-3"], ["10"]),
         ("timestamp(0)", ["2024-05-06 17:30", "infinity"], ["2024-05-06T17:30:00", "2024-05-06T17:30:00.4"]),
+        ("timestamptz", ["2024-05-06 17:30Z", "2024-05-06 17:30:00.000001Z"],
+            ["2024-05-06T17:30:00.0000004Z", "2024-05-06T17:30:00.0000006Z"]),
         ("interval[]", ["{7 days}", "{100 days,1 day}", "{1 mon}", "{}"], ["[\"30 days\"]|{30 days}"]),
         ("time[]", ["{08:30}", "{10:00}"], ["[\"8:30\"]|{8:30}"]),
         ("numeric[]", ["{9.5}", "{10,1}", "{10.0}"], ["[10]|{10}", "[\"9.50\"]|{9.50}"]),
@@ -113,6 +115,19 @@ public sealed class DeclaredConditionTests
         Assert.Equal("1; 2; 3", Ids(scan with { From = [Datum.FromString("9:00")] }));
         Assert.Equal("0", Ids(scan with { Prefix = [Datum.FromString("8:30")] }));
         Assert.Equal("wrong-type", Scan(scan with { To = [Datum.FromString("late")] }).Error?.Code);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("by_end")]
+    public void A_bound_with_seven_decimals_finds_the_rounded_time(string? index)
+    {
+        Run("CREATE TABLE t (id integer, begins timestamptz PRIMARY KEY, ends timestamptz)");
+        Run("CREATE INDEX by_end ON t (ends)");
+        Run("INSERT INTO t VALUES (7, '2024-05-06 17:30:00.0000004Z', '2024-05-06 17:30:00.0000004Z')");
+        Assert.True(DatumText.TryParse(DatumType.Timestamp, "2024-05-06T17:30:00.0000004Z", out var time, out var why), why);
+        var scan = Where() with { Index = index };
+        Assert.Equal(("7", "7"), (Ids(scan with { From = [time] }), Ids(scan with { Prefix = [time] })));
     }
 
     [Theory]
