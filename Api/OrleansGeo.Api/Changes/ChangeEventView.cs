@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 
 namespace OrleansGeo.Api.Changes;
 
@@ -10,4 +11,5 @@ namespace OrleansGeo.Api.Changes;
 /// </summary>
 internal sealed record ChangeEventView(
     string Event, string Cursor, string? Table = null, string? Operation = null, JsonElement[]? Key = null, string? Version = null,
-    DateTime? Timestamp = null, JsonElement? Row = null, JsonElement? Before = null, JsonElement? Problem = null);
+    DateTime? Timestamp = null, JsonElement? Row = null, JsonElement? Before = null, JsonElement? Problem = null,
+    JsonObject? JsonTexts = null, JsonObject? BeforeJsonTexts = null);

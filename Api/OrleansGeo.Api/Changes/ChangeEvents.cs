@@ -5,6 +5,7 @@ using System.Text.Json;
 using OrleansGeo.Api.Answers;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Views;
+using OrleansGeo.Files;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Changes;
@@ -69,9 +70,11 @@ internal readonly record struct ChangeEvents(bool AsLines, bool Int64AsString, b
             RowJson.WriteKey(json, change.Key, Int64AsString);
             WriteVersion(json, change.Version);
             RowJson.WriteMember(json, "row", change.Row, Int64AsString);
+            JsonTexts.Write(json, JsonTexts.BesideRow, change.Row?.Values ?? []);
             if (WithBefore)
             {
                 RowJson.WriteMember(json, "before", change.Before, Int64AsString);
+                JsonTexts.Write(json, "beforeJsonTexts", change.Before?.Values ?? []);
             }
 
             End(output, json, change.Cursor);

@@ -41,6 +41,17 @@ public sealed class ValueSpellingTests(EngineApi engine) : IClassFixture<EngineA
     }
 
     [Fact]
+    public async Task A_feed_tells_the_null_of_json_from_that_of_SQL()
+    {
+        await SqlAsync("CREATE TABLE nulls (id int PRIMARY KEY, a jsonb, b jsonb); INSERT INTO nulls VALUES (1, 'null', NULL)");
+        var start = (await SendAsync("GET", "nulls/rows")).Is(200).Json.GetProperty("rows")[0].GetProperty("version").GetString();
+        await SqlAsync("UPDATE nulls SET a = b, b = a");
+        var feed = await SendAsync("GET", $"nulls/changes?start={start}&before=true&until=now", null, ("Accept", "application/x-ndjson"));
+        Assert.Contains("\"jsonTexts\":{\"b\":\"null\"}", feed.Is(200).Text, StringComparison.Ordinal);
+        Assert.Contains("\"beforeJsonTexts\":{\"a\":\"null\"}", feed.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_operators_of_jsonb_work_on_json()
     {
         var rows = await SqlAsync("""
