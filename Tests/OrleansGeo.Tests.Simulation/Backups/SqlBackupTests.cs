@@ -7,7 +7,7 @@ namespace OrleansGeo.Tests.Simulation.Backups;
 [Long]
 public sealed class SqlBackupTests
 {
-    private const string Rows = "SELECT * FROM spans ORDER BY n; SELECT * FROM parts ORDER BY id";
+    private const string Rows = "SELECT * FROM spans ORDER BY n; SELECT * FROM parts ORDER BY id; SELECT * FROM keys ORDER BY n";
 
     private readonly BackupStory _story = new(23);
 
@@ -21,6 +21,8 @@ public sealed class SqlBackupTests
             ok INSERT INTO parts (day) VALUES ('-infinity'), ('2024-01-01')
             ok ALTER TABLE parts ADD PRIMARY KEY (id), ADD note json, ADD weight real
             ok UPDATE parts SET note = '{"b": 1.0, "a": 2}', weight = 'NaN'; INSERT INTO spans VALUES ('2024-01-02', NULL, 'NaN')
+            ok CREATE TABLE keys (n numeric, f float8, j jsonb, other jsonb UNIQUE, PRIMARY KEY (n, f, j))
+            ok INSERT INTO keys VALUES (1.50, '-0', '[2.0]', 'null'), ('NaN', 'Infinity', 'null', '[19.90]') RETURNING xmin
             """);
         _story.BackUp(Spec("full"));
         _story.Host.Expect("ok INSERT INTO spans VALUES ('infinity', NULL, -1e-90); INSERT INTO parts (day) VALUES ('infinity')");
