@@ -262,10 +262,13 @@ internal sealed class RowConstraints
         var column = _layout.Column(_changing).Name;
         try
         {
-            return _layout.Types[_changing].Convert(_nextType!, value, Context) == DatumWidening.To(_nextType!.Storage, value) ? null
+            // The type json shows the stored text, which jsonb has printed in another way.
+            var converted = _layout.Types[_changing].Convert(_nextType!, value, Context);
+            var keepsText = value.IsNull || _nextType!.Form != ValueForm.Verbatim || converted.AsJson() == value.AsJson();
+            return keepsText && converted == DatumWidening.To(_nextType!.Storage, value) ? null
                 : new(SqlStates.FeatureNotSupported, column, null)
                 {
-                    Message = $"the new type {_nextType.Sql} would change the value, and a change of a type never rewrites values",
+                    Message = $"the new type {_nextType!.Sql} would change the value, and a change of a type never rewrites values",
                 };
         }
         catch (SqlException error)

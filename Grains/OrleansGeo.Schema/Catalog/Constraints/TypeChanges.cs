@@ -27,6 +27,12 @@ internal static class TypeChanges
             return invalid;
         }
 
+        if (to.Form == ValueForm.Verbatim && normal.Default is { IsNull: false } constant)
+        {
+            // New rows get the text that the former type has shown.
+            normal = normal with { Default = from.Convert(to, constant, new()) };
+        }
+
         changed = ColumnChanges.WithColumn(changed, position, normal);
         return ConstraintRules.Check(changed);
     }
