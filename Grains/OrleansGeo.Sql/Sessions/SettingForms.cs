@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 
 namespace OrleansGeo.Sql;
@@ -21,6 +22,8 @@ internal sealed record Setting(string Name, string Default, Func<string, string?
 /// <summary>Makes settings by the form of their values: flags, choices, numbers, and amounts with a unit.</summary>
 internal static class SettingForms
 {
+    private static readonly SearchValues<char> s_number = SearchValues.Create("0123456789.");
+
     // In descending order.
     private static readonly (string Name, double Size)[] s_milliseconds =
         [("d", 86_400_000), ("h", 3_600_000), ("min", 60_000), ("s", 1_000), ("ms", 1), ("us", 0.001)];
@@ -75,7 +78,7 @@ internal static class SettingForms
     // The result is a multiple of the step, which is also the unit of a number without one.
     private static long? AmountOf(ReadOnlySpan<char> text, (string Name, double Size)[] units, int step = 1)
     {
-        var end = text.LastIndexOfAny("0123456789.") + 1;
+        var end = text.LastIndexOfAny(s_number) + 1;
         if (NumberOf(text[..end]) is not { } number || InUnit(number, text[end..].Trim(' '), units, step) is not { } amount)
         {
             return null;
