@@ -31,7 +31,8 @@ public sealed class GeoGrainStorage : IGrainStorage
     internal GeoGrainStorage(
         GeoClient client, GeoGrainStorageOptions options, string serviceId, IActivatorProvider activators, Func<GrainId, string?>? regionOf)
     {
-        (_tables, _options, _service, _activators) = (new(client, options, regionOf), options, serviceId, activators);
+        (_options, _service, _activators) = (options, serviceId, activators);
+        _tables = new(client, options, regionOf, readsMax: StoredState.BytesMax / GeoLimits.RowBytesMax);
         Homes = new(client, _tables.Common, serviceId);
     }
 

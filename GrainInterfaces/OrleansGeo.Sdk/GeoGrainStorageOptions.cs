@@ -23,8 +23,9 @@ public sealed class GeoGrainStorageOptions : IStorageProviderSerializerOptions, 
     /// </summary>
     public TableLocality? Locality { get; set; }
 
-    /// <summary>A locality that is used only if the cluster can meet it, and if <see cref="Locality"/> is null.</summary>
     internal TableLocality? PreferredLocality { get; set; }
+
+    TableLocality? IProviderTableOptions.PreferredLocality => PreferredLocality;
 
     /// <summary>The survival goal of a table that the provider creates; null for that of the database.</summary>
     public SurvivalGoal? Survive { get; set; }

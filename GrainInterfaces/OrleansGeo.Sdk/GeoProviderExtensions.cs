@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -62,13 +63,11 @@ public static class GeoProviderExtensions
     public static ISiloBuilder UseGeoReminders(this ISiloBuilder silo, Action<GeoReminderOptions>? configure = null)
     {
         var options = AddOptions(silo.AddOrleansGeo().AddReminders().Services, "reminder service", "orleans_reminders", configure);
-        silo.AddOutgoingGrainCallFilter<TickFilter>().Services.AddSingleton<IReminderTable>(host =>
-            new GeoReminderTable(host.GetRequiredService<GeoClient>(), options(host), host.Cluster().ServiceId)
-            {
-                OnOwned = (ticks, rows) => ticks.DeliverMissedAsync(
-                    rows, host.GetRequiredService<IGrainFactory>(), host.GetRequiredService<ILogger<ReminderTicks>>(),
-                    host.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping).Ignore(),
-            });
+        silo.AddOutgoingGrainCallFilter<TickFilter>().AddIncomingGrainCallFilter<TickCalls>().Services
+            .AddSingleton(host => new ReminderRows(host.GetRequiredService<GeoClient>(), options(host), host.Cluster().ServiceId))
+            .AddSingleton(host => new ReminderShares(AddressOf(host), MembershipOf(host), options(host).Owner))
+            .AddSingleton(TicksOf).AddSingleton<IReminderTable>(ReminderTableOf);
+        silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, ReminderScheduler>());
         return silo;
     }
 
@@ -116,9 +115,24 @@ public static class GeoProviderExtensions
         configure?.Invoke(options);
     }
 
+    private static ReminderTicks TicksOf(IServiceProvider host)
+    {
+        var log = host.GetRequiredService<ILogger<ReminderTicks>>();
+        return new(
+            host.GetRequiredService<ReminderRows>(), host.GetRequiredService<ReminderShares>(),
+            TickCalls.SenderOf(host.GetRequiredService<IGrainFactory>(), log), log);
+    }
+
+    private static GeoReminderTable ReminderTableOf(IServiceProvider host) => new(
+        host.GetRequiredService<ReminderRows>(), key => host.GetRequiredService<ReminderTicks>().Offer(key),
+        () => host.GetRequiredService<IGrainContextAccessor>().GrainContext is IReminderService);
+
+    private static SiloAddress AddressOf(IServiceProvider host) => host.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+
+    private static Func<ClusterMembershipSnapshot> MembershipOf(IServiceProvider host) =>
+        () => host.GetRequiredService<IClusterMembershipService>().CurrentSnapshot;
+
     private static DeadSiloCleanup CleanupOf(IServiceProvider host) => new(
-        host.GetRequiredService<ILocalSiloDetails>().SiloAddress,
-        () => host.GetRequiredService<IClusterMembershipService>().CurrentSnapshot,
-        host.GetRequiredService<ILogger<GeoGrainDirectory>>(),
+        AddressOf(host), MembershipOf(host), host.GetRequiredService<ILogger<GeoGrainDirectory>>(),
         host.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
 }

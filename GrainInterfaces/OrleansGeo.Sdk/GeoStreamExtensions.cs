@@ -1,4 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Serialization;
@@ -9,21 +11,24 @@ using OrleansGeo.Tables;
 namespace OrleansGeo.Sdk;
 
 /// <summary>
-/// Adds providers of persistent streams. They deliver each event at least once and in order. A delivery that fails is repeated without end,
-/// unless the <see cref="StreamPullingAgentOptions"/> with the name of the provider set a <c>MaxEventDeliveryTime</c>.
+/// Adds providers of persistent streams. They deliver each event at least once and in order. A delivery that fails is repeated while its
+/// stream waits. After an hour the event goes to the table <c>orleans_failed_events</c>. To change that time, set
+/// <c>MaxEventDeliveryTime</c> in the <see cref="StreamPullingAgentOptions"/> with the name of the provider.
 /// </summary>
 public static class GeoStreamExtensions
 {
     private static readonly TimeSpan s_pollPeriod = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_patience = TimeSpan.FromHours(1);
 
     /// <summary>Adds streams whose events stay in a table until they are delivered; by default in <c>orleans_stream_NAME</c>.</summary>
     public static ISiloBuilder AddGeoStreams(this ISiloBuilder silo, string name, Action<GeoStreamOptions>? configure = null) =>
-        silo.AddOrleansGeo().AddPersistentStreams(name, EventAdapters(silo.Services, name, configure), ConfigureAgents);
+        AddFilter(silo.AddOrleansGeo()).AddPersistentStreams(name, EventAdapters(silo.Services, name, configure), ConfigureAgents);
 
     /// <summary>Lets a client publish to the streams of its silos, and subscribe to them.</summary>
     public static IClientBuilder AddGeoStreams(this IClientBuilder client, string name, Action<GeoStreamOptions>? configure = null)
     {
         client.Services.AddGeoClient(null);
+        ClientSubscriptions.Add(client.Services);
         return client.AddPersistentStreams(name, EventAdapters(client.Services, name, configure), null);
     }
 
@@ -39,18 +44,30 @@ public static class GeoStreamExtensions
         this ISiloBuilder silo, string name, string table, Action<GeoTableChangeOptions>? configure = null)
     {
         var options = AddOptions(silo.AddOrleansGeo().Services, name, "orleans_checkpoints", configure);
-        return silo.AddPersistentStreams(
+        return AddFilter(silo).AddPersistentStreams(
             name, (host, _) => FactoryOf(host, new ChangeAdapter(name, () => ReceiverOf(host)), 1), ConfigureAgents);
 
-        ChangeReceiver ReceiverOf(IServiceProvider host) =>
-            new(host.GetRequiredService<GeoClient>(), options(host), table, new(host.Cluster().ServiceId, name, ""));
+        ChangeReceiver ReceiverOf(IServiceProvider host) => new(
+            host.GetRequiredService<GeoClient>(), options(host), table, host.Cluster().ServiceId, FailedOf(host, name, options(host)),
+            host.GetRequiredService<ILogger<ChangeReceiver>>())
+        {
+            IsFirst = true,
+        };
     }
 
     /// <summary>Lets a client subscribe to the changes that its silos deliver.</summary>
-    public static IClientBuilder AddGeoTableChanges(this IClientBuilder client, string name) => client.AddPersistentStreams(
-        name,
-        (host, _) => FactoryOf(host, new ChangeAdapter(name, static () => throw new NotSupportedException("Only silos read changes.")), 1),
-        null);
+    public static IClientBuilder AddGeoTableChanges(this IClientBuilder client, string name)
+    {
+        ClientSubscriptions.Add(client.Services);
+        var adapter = new ChangeAdapter(name, static () => throw new NotSupportedException("Only silos read changes."));
+        return client.AddPersistentStreams(name, (host, _) => FactoryOf(host, adapter, 1), null);
+    }
+
+    private static ISiloBuilder AddFilter(ISiloBuilder silo)
+    {
+        silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, DeliveryFilter>());
+        return silo;
+    }
 
     private static Func<IServiceProvider, string, IQueueAdapterFactory> EventAdapters(
         IServiceCollection services, string name, Action<GeoStreamOptions>? configure)
@@ -58,13 +75,39 @@ public static class GeoStreamExtensions
         var options = AddOptions(services, name, ProviderOptions.TableName("orleans_stream", name), configure);
         return (host, _) =>
         {
-            var queues = options(host).Queues is > 0 and var count ? count
+            var count = options(host).Queues > 0 ? options(host).Queues
                 : throw new OrleansConfigurationException($"The stream provider {name} needs at least one queue.");
-            var adapter = new EventAdapter(
-                name, new(host.GetRequiredService<GeoClient>(), options(host)), host.Cluster().ServiceId, queues,
-                host.GetRequiredService<Serializer<EventBatch>>());
-            return FactoryOf(host, adapter, queues);
+            var queues = new EventQueues(
+                new(host.GetRequiredService<GeoClient>(), options(host)), host.Cluster().ServiceId, name, count,
+                host.GetRequiredService<Serializer>());
+            return FactoryOf(host, new EventAdapter(queues, ReceiverOf), count);
+
+            EventReceiver ReceiverOf((long From, long To) numbers) => new(
+                queues, numbers, FailedOf(host, name, options(host)), AgentsOf(host, name).MaxEventDeliveryTime,
+                host.GetRequiredService<ILogger<EventReceiver>>())
+            {
+                IsFirst = numbers.From == 0,
+            };
         };
+    }
+
+    // The table has the place of the provider's own, so its events stay in the same regions.
+    private static FailedEvents FailedOf(IServiceProvider host, string name, GeoProviderOptions own)
+    {
+        var region = host.GetService<ClusterRegion>()?.Name ?? (own.Locality as TableLocality.Regional)?.Region;
+        var options = new GeoProviderOptions { Database = own.Database, Table = "orleans_failed_events", Survive = own.Survive };
+        options.MoveTo(region);
+        return new(host.GetRequiredService<GeoClient>(), options, host.Cluster().ServiceId, name);
+    }
+
+    private static StreamPullingAgentOptions AgentsOf(IServiceProvider host, string name) =>
+        host.GetRequiredService<IOptionsMonitor<StreamPullingAgentOptions>>().Get(name);
+
+    private static DeliveryWatch WatchOf(IServiceProvider host, string name)
+    {
+        var watch = new DeliveryWatch(host.GetRequiredService<GeoClient>().Options.Time, AgentsOf(host, name).MaxEventDeliveryTime);
+        host.GetRequiredService<IGrainContextAccessor>().GrainContext.SetComponent(watch);
+        return watch;
     }
 
     // With a cluster for each region, each cluster has its own streams.
@@ -79,13 +122,12 @@ public static class GeoStreamExtensions
 
     // With larger deliveries, Orleans moves a cursor past events before they are delivered, and a failure of the silo would lose them.
     private static StreamAdapterFactory FactoryOf(IServiceProvider host, IQueueAdapter adapter, int queues) =>
-        host.GetRequiredService<IOptionsMonitor<StreamPullingAgentOptions>>().Get(adapter.Name).BatchContainerBatchSize <= 1
-            ? new(adapter, queues)
+        AgentsOf(host, adapter.Name).BatchContainerBatchSize <= 1
+            ? new(adapter, queues, () => WatchOf(host, adapter.Name))
             : throw new OrleansConfigurationException(
                 $"The stream provider {adapter.Name} needs a BatchContainerBatchSize of 1. Publish several events in one call instead.");
 
-    // Orleans would drop an event after a minute, for example while its consumer cannot reach the store.
+    // Orleans would give up an event after a minute, for example while its consumer cannot reach the store.
     private static void ConfigureAgents(ISiloPersistentStreamConfigurator streams) => streams.ConfigurePullingAgent(static agents =>
-        agents.Configure(static agent =>
-            (agent.GetQueueMsgsTimerPeriod, agent.MaxEventDeliveryTime) = (s_pollPeriod, Timeout.InfiniteTimeSpan)));
+        agents.Configure(static agent => (agent.GetQueueMsgsTimerPeriod, agent.MaxEventDeliveryTime) = (s_pollPeriod, s_patience)));
 }

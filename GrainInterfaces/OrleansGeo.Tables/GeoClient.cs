@@ -46,6 +46,9 @@ public sealed record GeoClientOptions
     /// </summary>
     internal string? NodeRegion { get; init; }
 
+    /// <summary>Runs the work that serves many callers. A simulation replaces it.</summary>
+    internal TaskScheduler Scheduler { get; init; } = TaskScheduler.Default;
+
     internal static TimeSpan AttemptTimeoutMax => TimeSpan.FromSeconds(60);
 
     internal void Validate()
@@ -125,6 +128,12 @@ public sealed class GeoClient : IDisposable
         AttemptTimeout = timeout < GeoClientOptions.AttemptTimeoutMax ? timeout : GeoClientOptions.AttemptTimeoutMax,
     });
 
+    /// <summary>Starts work that serves many callers. So it must not run on the scheduler of one, or with its ambient values.</summary>
+    internal Task RunDetached(Func<Task> work) => Detach(work).Unwrap();
+
+    /// <inheritdoc cref="RunDetached(Func{Task})"/>
+    internal Task<T> RunDetached<T>(Func<Task<T>> work) => Detach(work).Unwrap();
+
     internal void Report(IEnumerable<GeoMismatch> mismatches)
     {
         foreach (var mismatch in mismatches)
@@ -144,6 +153,12 @@ public sealed class GeoClient : IDisposable
         var seen = writtenAt is not null && result.IsOk ? writtenAt(result.Value) : result.Meta.ReadTimestamp;
         session?.Advance(sent.Seen, result.Meta.Session, seen ?? HlcTimestamp.Zero);
         return result;
+    }
+
+    private Task<T> Detach<T>(Func<T> work)
+    {
+        using var flow = ExecutionContext.SuppressFlow();
+        return Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, Options.Scheduler);
     }
 }
 

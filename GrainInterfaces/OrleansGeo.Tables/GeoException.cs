@@ -71,6 +71,9 @@ public abstract class GeoException : Exception
         _ => new GeoRequestException(error, meta),
     };
 
+    /// <summary>True if the same call may succeed later. The outcome of a write may be unknown.</summary>
+    internal static bool IsTransient(Exception failure) => failure is GeoUnavailableException or GeoOutcomeUnknownException;
+
     internal static bool IsAbsentRow(GeoError error) =>
         error.Kind == GeoErrorKind.NotFound && string.Equals(error.Code, "row-not-found", StringComparison.Ordinal);
 
@@ -96,6 +99,20 @@ public sealed class GeoConditionException : GeoException
 
     // For a transaction, the detail is called "found", and may be "absent".
     private string? Found => Error.Facts?.GetValueOrDefault("version") ?? Error.Facts?.GetValueOrDefault("found");
+
+    /// <summary>Waits for a write. Returns false if a row is not as the write requires.</summary>
+    internal static async Task<bool> TryAsync(Task write)
+    {
+        try
+        {
+            await write;
+            return true;
+        }
+        catch (GeoConditionException)
+        {
+            return false;
+        }
+    }
 }
 
 /// <summary>

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Tables;
 
 /// <summary>Opens a table at its first use. After a failure, the next use tries again.</summary>
-internal sealed class LazyTable<TRow>(Func<Task<GeoTable<TRow>>> open)
+internal sealed class LazyTable<TRow>(GeoClient client, Func<Task<GeoTable<TRow>>> open)
     where TRow : class
 {
     private readonly Lock _lock = new();
@@ -13,8 +13,7 @@ internal sealed class LazyTable<TRow>(Func<Task<GeoTable<TRow>>> open)
         {
             if (_table is null or { IsFaulted: true } or { IsCanceled: true })
             {
-                // All callers wait for this, so it must not run on the scheduler of the first one, or end with its token.
-                _table = Task.Run(open, CancellationToken.None);
+                _table = client.RunDetached(open);
             }
 
             return _table.WaitAsync(cancellation);

@@ -10,7 +10,7 @@ namespace OrleansGeo.Tables;
 public sealed class Patch<TRow>
     where TRow : class
 {
-    private Patch(ImmutableArray<KeyValuePair<string, Datum>> values) => Values = values;
+    internal Patch(ImmutableArray<KeyValuePair<string, Datum>> values) => Values = values;
 
     /// <summary>Creates an empty patch. Add changes with <see cref="Set"/>.</summary>
     public Patch()

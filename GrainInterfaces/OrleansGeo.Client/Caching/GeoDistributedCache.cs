@@ -21,7 +21,7 @@ internal sealed class GeoDistributedCache(GeoDatabase database, GeoCacheOptions 
 
     private static readonly TableExpiry s_expiry = TableExpiry.At("expiresAt");
 
-    private readonly LazyTable<CacheRow> _table = new(async () =>
+    private readonly LazyTable<CacheRow> _table = new(database.Client, async () =>
     {
         var table = await database.EnsureTableAsync<CacheRow>(settings.Table, settings.Locality);
         if (await database.GetExpiryAsync(settings.Table) != s_expiry)

@@ -17,6 +17,9 @@ internal interface IProviderTableOptions
     TableLocality? Locality { get; set; }
 
     SurvivalGoal? Survive { get; set; }
+
+    /// <summary>A locality that is used only if the cluster can meet it, and if <see cref="Locality"/> is null.</summary>
+    TableLocality? PreferredLocality => null;
 }
 
 /// <summary>The region of an application that has an Orleans cluster in each region.</summary>

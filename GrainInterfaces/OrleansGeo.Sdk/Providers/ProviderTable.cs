@@ -1,51 +1,51 @@
-using OrleansGeo.Primitives;
 using OrleansGeo.Tables;
 
 namespace OrleansGeo.Sdk.Providers;
 
 /// <summary>The table of a provider. Its first use opens or creates it, because a node starts after the providers of its silo.</summary>
-internal sealed class ProviderTable<TRow>(GeoClient client, IProviderTableOptions options)
+internal sealed class ProviderTable<TRow>
     where TRow : class
 {
-    private readonly LazyTable<TRow> _table = new(() => FindOrCreateAsync(client, options));
+    /// <summary>The default for the most rows that one request reads. Large rows need a lower limit.</summary>
+    public const int ReadsMax = 200;
 
-    public GeoDatabase Database => client.Database(options.Database);
+    private readonly IProviderTableOptions _options;
+    private readonly LazyTable<TRow> _table;
+
+    public ProviderTable(GeoClient client, IProviderTableOptions options, int readsMax = ReadsMax)
+    {
+        (Client, _options) = (client, options);
+        (_table, Reads, Writes) = (new(client, FindOrCreateAsync), new(this, readsMax), new(this));
+    }
+
+    public GeoClient Client { get; }
+
+    public GeoDatabase Database => Client.Database(_options.Database);
+
+    /// <summary>Writes of single rows, of which concurrent ones share a request.</summary>
+    public BatchedWrites<TRow> Writes { get; }
+
+    /// <summary>Strong reads of single rows, of which concurrent ones share a request.</summary>
+    public BatchedReads<TRow> Reads { get; }
+
+    /// <summary>Creates the table if it is missing and needs more than the columns of its rows.</summary>
+    public Func<Task>? Create { get; init; }
 
     public Task<GeoTable<TRow>> OpenAsync(CancellationToken cancellation) => _table.OpenAsync(cancellation);
 
-    /// <summary>Deletes a row if it has a version. Returns false if it has another one, or does not exist.</summary>
-    public async Task<bool> TryDeleteAsync(RowKey key, HlcTimestamp version, CancellationToken cancellation)
-    {
-        var table = await OpenAsync(cancellation);
-        try
-        {
-            await table.DeleteAsync(key, Precondition.VersionIs(version), cancellation);
-            return true;
-        }
-        catch (GeoConditionException)
-        {
-            return false;
-        }
-    }
-
     /// <summary>Executes a transaction. Returns false if a row is not as its steps require.</summary>
-    public async Task<bool> TryTransactAsync(Action<TransactionSteps> steps, CancellationToken cancellation)
-    {
-        try
-        {
-            await Database.TransactAsync(steps, cancellation: cancellation);
-            return true;
-        }
-        catch (GeoConditionException)
-        {
-            return false;
-        }
-    }
+    public Task<bool> TryTransactAsync(Action<TransactionSteps> steps, CancellationToken cancellation) =>
+        GeoConditionException.TryAsync(Database.TransactAsync(steps, cancellation: cancellation));
 
-    private static async Task<GeoTable<TRow>> FindOrCreateAsync(GeoClient client, IProviderTableOptions options)
+    private async Task<GeoTable<TRow>> FindOrCreateAsync()
     {
-        var database = client.Database(options.Database);
-        if (options is GeoGrainStorageOptions { CreateTable: true, Locality: null, PreferredLocality: { } preferred })
+        var (client, options, database) = (Client, _options, Database);
+        if (options.CreateTable && Create is not null && await database.Table<TRow>(options.Table).FindAsync(default) is null)
+        {
+            await Create();
+        }
+
+        if (options is { CreateTable: true, Locality: null, PreferredLocality: { } preferred })
         {
             try
             {

@@ -91,7 +91,7 @@ public sealed class GeoLock : IAsyncDisposable
             await _database.TransactAsync(steps => Require(steps).Put(_table, _row), cancellation: cancellation);
             return true;
         }
-        catch (GeoException failure) when (failure is GeoUnavailableException or GeoOutcomeUnknownException)
+        catch (GeoException failure) when (GeoException.IsTransient(failure))
         {
             await Task.Delay(_database.Client.Options.PauseMin, Time, cancellation);
             return false;

@@ -22,7 +22,7 @@ public sealed class GeoLocks
 
     /// <summary>Uses a table of the database, which is created at the first use.</summary>
     public GeoLocks(GeoDatabase database, string table = "locks") =>
-        (_database, _table) = (database, new(() => database.EnsureTableAsync<LockRow>(table)));
+        (_database, _table) = (database, new(database.Client, () => database.EnsureTableAsync<LockRow>(table)));
 
     /// <summary>How long a lock outlives a holder that has crashed: one second to one hour; 15 seconds by default.</summary>
     public TimeSpan Lease

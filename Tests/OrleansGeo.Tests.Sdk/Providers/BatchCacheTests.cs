@@ -10,7 +10,7 @@ public sealed class BatchCacheTests
     private static readonly StreamId s_own = StreamId.Create("n", "own");
     private static readonly StreamId s_other = StreamId.Create("n", "other");
 
-    private readonly BatchCache _cache = new();
+    private readonly BatchCache _cache = new(new(TimeProvider.System, Timeout.InfiniteTimeSpan));
     private long _added;
 
     [Fact]
@@ -20,10 +20,9 @@ public sealed class BatchCacheTests
         using var cursor = CursorAt(Add(s_own));
         Add(s_other);
         Assert.Equal(1, Next(cursor));
-        cursor.RecordDeliveryFailure();
-        Assert.Equal([0], Purge());
+        Assert.Equal([0, 2], Purge());
         Assert.Null(Next(cursor));
-        Assert.Equal([1, 2], Purge());
+        Assert.Equal([1], Purge());
 
         Add(s_other);
         cursor.Refresh(Add(s_own));
@@ -42,17 +41,37 @@ public sealed class BatchCacheTests
         Assert.Empty(Purge());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Batch_that_the_agent_gives_up_is_reported_as_failed(bool wasReported)
+    {
+        var first = Add(s_own);
+        if (wasReported)
+        {
+            Assert.Equal([0], Purge());
+        }
+
+        using var cursor = CursorAt(first);
+        Assert.Equal(0, Next(cursor));
+        cursor.RecordDeliveryFailure();
+        Assert.Null(Next(cursor));
+
+        Assert.True(_cache.TryPurgeFromCache(out var purged));
+        Assert.Equal(first, Assert.IsType<FailedBatch>(Assert.Single(purged)).SequenceToken);
+    }
+
     [Fact]
-    public void Stuck_consumer_causes_pressure_and_reported_batches_are_bounded()
+    public void Reported_batches_are_kept_only_up_to_a_limit()
     {
         var first = Add(s_own, 1 << 20);
         var stuck = CursorAt(first);
-        while (!_cache.IsUnderPressure())
+        while (_added < 4_096)
         {
             Add(s_own, _added < 20 ? 1 << 20 : 0);
         }
 
-        Assert.Equal((4_096, 0), (_added, Purge().Count));
+        Assert.Empty(Purge());
         stuck.Dispose();
         Assert.Equal(4_096, Purge().Count);
         using var late = CursorAt(first);
@@ -72,5 +91,5 @@ public sealed class BatchCacheTests
     private IQueueCacheCursor CursorAt(StreamSequenceToken token) => ((IQueueCache)_cache).TryGetCacheCursor(s_own, token).Cursor!;
 
     private List<long> Purge() =>
-        _cache.TryPurgeFromCache(out var purged) ? [.. purged.Cast<ChangeBatch>().Select(static batch => batch.Number)] : [];
+        _cache.TryPurgeFromCache(out var purged) ? [.. purged.Cast<ChangeBatch>().Select(static one => one.Number).Order()] : [];
 }

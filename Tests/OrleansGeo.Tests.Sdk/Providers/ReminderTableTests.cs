@@ -55,5 +55,5 @@ public sealed class ReminderTableTests(EmbeddedFixture cluster) : IClassFixture<
         new() { GrainId = grain, ReminderName = name, StartAt = DateTime.MaxValue, Period = TimeSpan.FromTicks(600_000_001) };
 
     private GeoReminderTable Table(string service) =>
-        new(cluster.Client(cluster.HomeStore), new() { Database = "geo", Table = "reminders" }, service);
+        new(new(cluster.Client(cluster.HomeStore), new() { Database = "geo", Table = "reminders" }, service), null!, static () => false);
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Runtime;
 using Orleans.Serialization;
 using Orleans.Streams;
@@ -20,7 +21,7 @@ public sealed class StreamReceiverTests(EmbeddedFixture cluster) : IClassFixture
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    private Serializer<EventBatch> Serializer => _services.GetRequiredService<Serializer<EventBatch>>();
+    private Serializer Serializer => _services.GetRequiredService<Serializer>();
 
     private ProviderTable<QueueRow> Rows =>
         new(cluster.Client(cluster.HomeStore), new GeoStreamOptions { Database = "geo", Table = "queues" });
@@ -34,12 +35,12 @@ public sealed class StreamReceiverTests(EmbeddedFixture cluster) : IClassFixture
         for (var i = 0; i < 7; i++)
         {
             var (data, id) =
-                (Serializer.SerializeToArray(new(s_stream, [i], null)), Guid.CreateVersion7(DateTimeOffset.MaxValue.AddDays(-i)));
+                (Queues(1).Encode(new(s_stream, [i], null)), Guid.CreateVersion7(DateTimeOffset.MaxValue.AddDays(-i)));
             await table.InsertAsync(new(_service, "p", 0, id, data.Length, data), cancellation: Cancellation);
         }
 
-        var batches = await ReadAllAsync(new EventReceiver(Rows, RowKey.Of(_service, "p"), (0, 1), Serializer) { DueMax = 3 });
-        Assert.Equal([0, 1, 2, 3, 4, 5, 6], EventsOf<int>(batches));
+        var receiver = new EventReceiver(Queues(1), (0, 1), Failed(), Timeout.InfiniteTimeSpan, NullLogger.Instance) { DueMax = 3 };
+        Assert.Equal([0, 1, 2, 3, 4, 5, 6], EventsOf<int>(await ReadAllAsync(receiver)));
     }
 
     [Fact]
@@ -73,7 +74,7 @@ public sealed class StreamReceiverTests(EmbeddedFixture cluster) : IClassFixture
     [Fact]
     public async Task Providers_that_share_a_table_read_only_their_own_events()
     {
-        await PublishAsync(new("other", Rows, _service, 1, Serializer), [1]);
+        await PublishAsync(Adapter(1, "other"), [1]);
         Assert.Empty(await ReadAllAsync(Receiver(Adapter(1))));
     }
 
@@ -158,9 +159,15 @@ public sealed class StreamReceiverTests(EmbeddedFixture cluster) : IClassFixture
         return all;
     }
 
-    private EventAdapter Adapter(int queues) => new("p", Rows, _service, queues, Serializer);
+    private EventQueues Queues(int count, string provider = "p") => new(Rows, _service, provider, count, Serializer);
+
+    private FailedEvents Failed() => new(cluster.Client(cluster.HomeStore), new() { Database = "geo", Table = "failed" }, _service, "p");
+
+    private EventAdapter Adapter(int queues, string provider = "p") => new(
+        Queues(queues, provider),
+        numbers => new(Queues(queues, provider), numbers, Failed(), Timeout.InfiniteTimeSpan, NullLogger.Instance));
 
     private ChangeReceiver Changes(string table, TimeProvider time) => new(
         new(cluster.HomeStore, cluster.Options with { Time = time }), new() { Database = "geo", Table = "checkpoints" }, table,
-        new(_service, "p", ""));
+        _service, Failed(), NullLogger.Instance);
 }

@@ -20,58 +20,56 @@ internal sealed record ActivationRow(
 /// </summary>
 internal sealed class GeoGrainDirectory(HomeTables<ActivationRow> tables, string clusterId, DeadSiloCleanup cleanup) : IGrainDirectory
 {
-    private const int DeletesAtOnce = 16;
+    // Live grains use the same requests.
+    private const int CleanedAtOnce = 400;
 
     public async Task<GrainAddress?> Register(GrainAddress address, GrainAddress? previousAddress, CancellationToken cancellationToken)
     {
-        var (table, grain) = (await OpenAsync(address.GrainId, cancellationToken), address.GrainId);
+        var (activations, grain) = (await tables.FindAsync(address.GrainId, cancellationToken), address.GrainId);
+        var key = KeyOf(grain);
         var row = new ActivationRow(
             clusterId, grain.Type.ToString()!, GrainKeyText.Of(grain.Key), address.SiloAddress!.ToParsableString(),
             address.ActivationId.ToParsableString(), address.MembershipVersion.Value);
 
-        // Most grains have no row, so a first registration does not read.
+        // Most grains have no row, so a first registration does not read. It fails if another activation was registered or removed since.
         for (var reads = previousAddress is not null; ; reads = true)
         {
-            var condition = Precondition.Absent;
-            if (reads && await table.GetAsync(KeyOf(grain), ReadBound.Strong, cancellationToken) is { Found: true } read)
+            var write = new ConditionalWrite<ActivationRow>(key, (steps, table) => steps.Insert(table, row), static now => !now.Found);
+            if (reads && await activations.Reads.ReadAsync(key, cancellationToken) is { Found: true } read)
             {
                 if (AddressOf(grain, read.Value) is var winner && !winner.Matches(previousAddress))
                 {
                     return winner;
                 }
 
-                condition = Precondition.VersionIs(read.Version);
+                write = new(
+                    key, (steps, table) => steps.RequireVersion(table, key, read.Version).Put(table, row),
+                    now => now.Version == read.Version);
             }
 
-            try
+            if (await activations.Writes.TryWriteAsync(write, cancellationToken) is not null)
             {
-                await table.PutAsync(row, condition, cancellationToken);
                 return address;
-            }
-            catch (GeoConditionException)
-            {
-                // Another activation was registered or removed meanwhile.
             }
         }
     }
 
     public async Task<GrainAddress?> Lookup(GrainId grainId, CancellationToken cancellationToken)
     {
-        var table = await OpenAsync(grainId, cancellationToken);
-        var read = await table.GetAsync(KeyOf(grainId), ReadBound.Strong, cancellationToken);
+        var read = await (await tables.FindAsync(grainId, cancellationToken)).Reads.ReadAsync(KeyOf(grainId), cancellationToken);
         return read.Found ? AddressOf(grainId, read.Value) : null;
     }
 
     public async Task Unregister(GrainAddress address, CancellationToken cancellationToken)
     {
-        var activations = await tables.FindAsync(address.GrainId, cancellationToken);
-        var (table, key) = (await activations.OpenAsync(cancellationToken), KeyOf(address.GrainId));
-        await activations.TryTransactAsync(
-            steps => steps
-                .Require(table, key, static row => row.Activation, ScanOperator.Equal, address.ActivationId.ToParsableString())
-                .Require(table, key, static row => row.Silo, ScanOperator.Equal, address.SiloAddress!.ToParsableString())
-                .Delete(table, key),
-            cancellationToken);
+        var (key, activation) = (KeyOf(address.GrainId), address.ActivationId.ToParsableString());
+        var silo = address.SiloAddress!.ToParsableString();
+        var removal = new ConditionalWrite<ActivationRow>(
+            key,
+            (steps, table) => steps.Require(table, key, static row => row.Activation, ScanOperator.Equal, activation)
+                .Require(table, key, static row => row.Silo, ScanOperator.Equal, silo).Delete(table, key),
+            read => read.Found && read.Value.Activation == activation && read.Value.Silo == silo);
+        await (await tables.FindAsync(address.GrainId, cancellationToken)).Writes.TryWriteAsync(removal, cancellationToken);
     }
 
     public Task UnregisterSilos(List<SiloAddress> siloAddresses)
@@ -87,9 +85,9 @@ internal sealed class GeoGrainDirectory(HomeTables<ActivationRow> tables, string
         foreach (var activations in tables.InUse)
         {
             var table = await activations.OpenAsync(cancellation);
-            await foreach (var reads in table.Scan(query).WithVersions(cancellation).Chunk(DeletesAtOnce))
+            await foreach (var reads in table.Scan(query).WithVersions(cancellation).Chunk(CleanedAtOnce))
             {
-                await Task.WhenAll(reads.Select(read => activations.TryDeleteAsync(
+                await Task.WhenAll(reads.Select(read => activations.Writes.TryDeleteAsync(
                     RowKey.Of(clusterId, read.Value!.GrainType, read.Value.GrainKey), read.Version, cancellation)));
             }
         }
@@ -112,7 +110,4 @@ internal sealed class GeoGrainDirectory(HomeTables<ActivationRow> tables, string
     };
 
     private RowKey KeyOf(GrainId grain) => GrainKeyText.RowKeyOf(clusterId, grain);
-
-    private async Task<GeoTable<ActivationRow>> OpenAsync(GrainId grain, CancellationToken cancellation) =>
-        await (await tables.FindAsync(grain, cancellation)).OpenAsync(cancellation);
 }

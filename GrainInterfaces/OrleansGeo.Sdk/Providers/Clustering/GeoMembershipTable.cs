@@ -12,8 +12,7 @@ namespace OrleansGeo.Sdk.Providers;
 internal sealed class GeoMembershipTable(GeoClient client, GeoProviderOptions options, string clusterId) : IMembershipTable
 {
     private readonly ProviderTable<SiloRow> _table = new(client, options);
-    private readonly OutdatedVotes _votes =
-        new(client.Options.Time, static failure => failure is GeoUnavailableException or GeoOutcomeUnknownException);
+    private readonly OutdatedVotes _votes = new(client.Options.Time, GeoException.IsTransient);
 
     public Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken = default) =>
         _table.OpenAsync(cancellationToken);
@@ -67,7 +66,7 @@ internal sealed class GeoMembershipTable(GeoClient client, GeoProviderOptions op
         {
             if (read.Value is { Status: SiloStatus.Dead } row && row.LastEventTicks() < beforeDate.UtcTicks)
             {
-                await _table.TryDeleteAsync(KeyOf(row), read.Version, cancellationToken);
+                await _table.Writes.TryDeleteAsync(KeyOf(row), read.Version, cancellationToken);
             }
         }
     }

@@ -155,7 +155,7 @@ internal sealed class EventLogAdaptor<TView, TEvent>(
             LastPrimaryIssue.Resolve(Host, Services);
             return isDone;
         }
-        catch (GeoException failure) when (failure is GeoUnavailableException or GeoOutcomeUnknownException)
+        catch (GeoException failure) when (GeoException.IsTransient(failure))
         {
             LastPrimaryIssue.Record(new StoreUnavailable { Exception = failure }, Host, Services);
             return false;

@@ -13,8 +13,11 @@ internal sealed class CallerRegion(string region) : IOutgoingGrainCallFilter
 
     public static string? Of(Dictionary<string, object>? context) => context?.GetValueOrDefault(Key) as string;
 
+    /// <summary>Leaves the calls of the current flow without a mark.</summary>
+    public static void Omit() => RequestContext.Set(Key, false);
+
     public Task Invoke(IOutgoingGrainCallContext context) =>
-        context.SourceContext is null && !context.TargetId.IsSystemTarget() && Current is null && !TickFilter.IsTick(context)
+        context.SourceContext is null && !context.TargetId.IsSystemTarget() && RequestContext.Get(Key) is null
             ? MarkAsync(context)
             : context.Invoke();
 

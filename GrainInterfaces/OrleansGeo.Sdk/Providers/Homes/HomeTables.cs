@@ -10,12 +10,14 @@ namespace OrleansGeo.Sdk.Providers;
 /// <param name="client">The client.</param>
 /// <param name="options">The common table.</param>
 /// <param name="regionOf">Returns the region that the key of a grain names, or null; null if no key does.</param>
-internal sealed class HomeTables<TRow>(GeoClient client, IProviderTableOptions options, Func<GrainId, string?>? regionOf)
+/// <param name="readsMax">The most rows that one request reads.</param>
+internal sealed class HomeTables<TRow>(
+    GeoClient client, IProviderTableOptions options, Func<GrainId, string?>? regionOf, int readsMax = ProviderTable<TRow>.ReadsMax)
     where TRow : class
 {
     private readonly ConcurrentDictionary<string, ProviderTable<TRow>> _regional = new(StringComparer.Ordinal);
 
-    public ProviderTable<TRow> Common { get; } = new(client, options);
+    public ProviderTable<TRow> Common { get; } = new(client, options, readsMax);
 
     /// <summary>The common table, and the tables of regions that this process has used.</summary>
     public IEnumerable<ProviderTable<TRow>> InUse => _regional.Values.Prepend(Common);
@@ -28,7 +30,7 @@ internal sealed class HomeTables<TRow>(GeoClient client, IProviderTableOptions o
         }
 
         var name = ProviderOptions.TableName(options.Table, region);
-        var table = _regional.GetOrAdd(name, _ => new(client, OptionsIn(region)));
+        var table = _regional.GetOrAdd(name, _ => new(client, OptionsIn(region), readsMax));
         try
         {
             await table.OpenAsync(cancellation);

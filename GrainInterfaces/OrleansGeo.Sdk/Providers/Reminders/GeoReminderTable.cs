@@ -2,28 +2,19 @@ using OrleansGeo.Tables;
 
 namespace OrleansGeo.Sdk.Providers;
 
-/// <summary>The reminders of an Orleans service in a table.</summary>
-internal sealed class GeoReminderTable : IReminderTable
+/// <summary>The reminders of an Orleans service, as Orleans registers and lists them.</summary>
+/// <param name="rows">The table.</param>
+/// <param name="offer">Starts the tick of the reminder with a key, if it is due.</param>
+/// <param name="isReadByService">Tells whether the caller is Orleans' reminder service, which starts a timer for each reminder.</param>
+internal sealed class GeoReminderTable(ReminderRows rows, Action<RowKey> offer, Func<bool> isReadByService) : IReminderTable
 {
     private const long HashEnd = uint.MaxValue + 1L;
 
-    private readonly ProviderTable<ReminderRow> _table;
-    private readonly string _service;
-    private readonly string? _owner;
-
-    public GeoReminderTable(GeoClient client, GeoReminderOptions options, string serviceId)
-    {
-        (_table, _service, _owner) = (new(client, options), serviceId, options.Owner);
-        Ticks = new(client, _table, serviceId, options.Owner);
-    }
-
-    public ReminderTicks Ticks { get; }
-
-    /// <summary>Receives the rows of each range of hashes that this silo reads, which are those that it owns.</summary>
-    public Action<ReminderTicks, IEnumerable<ReminderRow>>? OnOwned { get; init; }
-
     // A node on this silo has not started yet.
     public Task StartAsync(CancellationToken cancellationToken = default) => Task.CompletedTask;
+
+    /// <summary>Starts the tick of a reminder, if it is due.</summary>
+    public void Offer(GrainId grain, string name) => offer(RowKey.Of(KeyOf(grain), name));
 
     public async Task<ReminderTableData> ReadRows(GrainId grainId, CancellationToken cancellationToken) =>
         new((await ScanAsync(new() { Prefix = KeyOf(grainId) }, cancellationToken)).Select(static row => row.ToEntry()));
@@ -31,44 +22,62 @@ internal sealed class GeoReminderTable : IReminderTable
     // The hashes are those of (begin, end] on a ring. Equal bounds mean the whole ring.
     public async Task<ReminderTableData> ReadRows(uint begin, uint end, CancellationToken cancellationToken)
     {
+        var isForTimers = isReadByService();
+        if (isForTimers && !rows.IsIndexed)
+        {
+            await rows.CheckIndexAsync(cancellationToken);
+        }
+
+        if (isForTimers && rows.IsIndexed)
+        {
+            return new();
+        }
+
         (long From, long To)[] spans = begin < end ? [(begin + 1L, end + 1L)] : [(0, end + 1L), (begin + 1L, HashEnd)];
         var parts = await Task.WhenAll(spans.Where(static span => span.From < span.To).Select(span =>
-            ScanAsync(new() { From = RowKey.Of(_service, span.From), To = RowKey.Of(_service, span.To) }, cancellationToken)));
-        var rows = parts.SelectMany(static part => part).ToList();
-        OnOwned?.Invoke(Ticks, rows);
-        return new(rows.Select(static row => row.ToEntry()));
+            ScanAsync(new() { From = RowKey.Of(rows.Service, span.From), To = RowKey.Of(rows.Service, span.To) }, cancellationToken)));
+        var found = parts.SelectMany(static part => part).ToList();
+
+        // Orleans would skip a tick that was due while no silo had the reminder.
+        var now = rows.Client.Options.Time.GetUtcNow().UtcTicks;
+        foreach (var row in found.Where(row => isForTimers && StoredReminder.NumberAt(row.StartTicks, row.PeriodTicks, now) > row.LastTick))
+        {
+            offer(row.ToKey());
+        }
+
+        return new(found.Select(static row => row.ToEntry()));
     }
 
-    public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName, CancellationToken cancellationToken)
-    {
-        var table = await _table.OpenAsync(cancellationToken);
-        return (await table.GetAsync(RowKey.Of(KeyOf(grainId), reminderName), ReadBound.Strong, cancellationToken)).Value?.ToEntry();
-    }
+    public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName, CancellationToken cancellationToken) =>
+        (await rows.ReadAsync(RowKey.Of(KeyOf(grainId), reminderName), cancellationToken))?.Row.ToEntry();
 
     public async Task<string?> UpsertRow(ReminderEntry entry, CancellationToken cancellationToken)
     {
-        var (table, grain) = (await _table.OpenAsync(cancellationToken), entry.GrainId);
+        var grain = entry.GrainId;
         var row = new ReminderRow(
-            _service, grain.GetUniformHashCode(), grain.Type.ToString()!, GrainKeyText.Of(grain.Key), entry.ReminderName,
-            UtcTicks.Of(entry.StartAt), entry.Period.Ticks);
-        await table.PutAsync(row with { Owner = _owner }, cancellation: cancellationToken);
+            rows.Service, grain.GetUniformHashCode(), grain.Type.ToString()!, GrainKeyText.Of(grain.Key), entry.ReminderName,
+            UtcTicks.Of(entry.StartAt), entry.Period.Ticks)
+        {
+            Tag = Guid.NewGuid().ToString("N"),
+            Owner = rows.Owner,
+        };
+        await rows.Table.Writes.TryWriteAsync(
+            new(row.ToKey(), (steps, table) => steps.Put(table, row), static _ => true), cancellationToken);
         return row.Tag;
     }
 
     public async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag, CancellationToken cancellationToken)
     {
-        var (table, key) = (await _table.OpenAsync(cancellationToken), RowKey.Of(KeyOf(grainId), reminderName));
-        return await _table.TryTransactAsync(
-            steps => steps.Require(table, key, row => row.Tag == eTag).Delete(table, key), cancellationToken);
+        var key = RowKey.Of(KeyOf(grainId), reminderName);
+        var removal = new ConditionalWrite<ReminderRow>(
+            key, (steps, table) => steps.Require(table, key, static row => row.Tag, ScanOperator.Equal, eTag ?? "").Delete(table, key),
+            read => read.Found && read.Value.Tag == eTag);
+        return await rows.Table.Writes.TryWriteAsync(removal, cancellationToken) is not null;
     }
 
-    public async Task TestOnlyClearTable(CancellationToken cancellationToken)
-    {
-        foreach (var row in await ScanAsync(new() { Prefix = _service }, cancellationToken))
-        {
-            await RemoveRow(row.ToGrainId(), row.Name, row.Tag, cancellationToken);
-        }
-    }
+    public async Task TestOnlyClearTable(CancellationToken cancellationToken) => await Task.WhenAll(
+        (await ScanAsync(new() { Prefix = rows.Service }, cancellationToken))
+            .Select(row => rows.Table.Writes.TryDeleteAsync(row.ToKey(), cancellationToken)));
 
     public Task<ReminderTableData> ReadRows(GrainId grainId) => ReadRows(grainId, default);
 
@@ -82,8 +91,8 @@ internal sealed class GeoReminderTable : IReminderTable
 
     public Task TestOnlyClearTable() => TestOnlyClearTable(default);
 
-    private RowKey KeyOf(GrainId grain) => ReminderRow.KeyOf(_service, grain);
+    private RowKey KeyOf(GrainId grain) => ReminderRow.KeyOf(rows.Service, grain);
 
     private async Task<List<ReminderRow>> ScanAsync(ScanQuery<ReminderRow> query, CancellationToken cancellation) =>
-        await (await _table.OpenAsync(cancellation)).Scan(query).ToListAsync(cancellation);
+        await (await rows.Table.OpenAsync(cancellation)).Scan(query).ToListAsync(cancellation);
 }

@@ -1,123 +1,202 @@
 using Microsoft.Extensions.Logging;
+using OrleansGeo.Primitives;
 using OrleansGeo.Tables;
 
 namespace OrleansGeo.Sdk.Providers;
 
+/// <summary>Sends a tick to a grain. Throws if the tick may not have reached it.</summary>
+internal delegate Task TickSender(GrainId grain, string name, TickStatus tick, CancellationToken cancellation);
+
 /// <summary>
-/// Delivers each tick of a reminder once, however many silos and clusters have it. A silo first claims the number of the tick in the row of
-/// the reminder. A cluster that does not own the reminder waits a moment, so it gets the tick only if the owner is lost.
+/// Delivers the ticks of reminders, however many silos and clusters know them. A silo claims a tick in the row of its reminder, sends it,
+/// and then removes its claim. Each write requires the version that the silo has seen, and is repeated until its outcome is known. So one
+/// silo gets each tick, and another one sends it again only if that silo has failed with its claim in the row.
 /// </summary>
-/// <param name="client">The client.</param>
-/// <param name="reminders">The table.</param>
-/// <param name="service">The id of the Orleans service.</param>
-/// <param name="self">The name of this cluster as an owner; null if reminders have no owners.</param>
-internal sealed partial class ReminderTicks(GeoClient client, ProviderTable<ReminderRow> reminders, string service, string? self)
+internal sealed partial class ReminderTicks(ReminderRows rows, ReminderShares shares, TickSender send, ILogger log) : IDisposable
 {
-    private const int MissedAtOnce = 16;
+    /// <summary>Test builds only: a tick counts as delivered when it is claimed.</summary>
+    public const string BugLeavesNoClaim = "reminders.leaves-no-claim";
 
-    // The pauses between attempts to reach a grain double up to this. Together they last longer than an eviction.
-    private static readonly TimeSpan s_pauseMax = TimeSpan.FromSeconds(8);
-    private static readonly TimeSpan s_graceMax = TimeSpan.FromSeconds(5);
-    private static readonly ReadBound s_recent = ReadBound.BoundedStaleness(TimeSpan.FromSeconds(10));
+    /// <summary>A tick that is due within this time waits in memory. Later ones are found again.</summary>
+    public const long LookAheadTicks = TimeSpan.TicksPerSecond * 3 / 2;
 
-    // A claim further ahead than this came from a wrong clock. It must not stop the reminder until that time.
-    private static readonly TimeSpan s_aheadMax = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_stopPoll = TimeSpan.FromMilliseconds(20);
 
-    private TimeProvider Time => client.Options.Time;
+    private readonly Lock _lock = new();
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly CancellationTokenSource _stopped = new();
 
-    /// <summary>Delivers a tick, unless another silo has it, or the reminder was changed or removed.</summary>
-    /// <returns>True if the tick was delivered.</returns>
-    public async Task<bool> DeliverAsync(GrainId grain, string name, TickStatus tick, Func<Task> deliver, CancellationToken cancellation)
+    // True for a reminder that must be read again afterwards.
+    private readonly Dictionary<RowKey, bool> _running = [];
+
+    /// <summary>The number of reminders that this silo works on.</summary>
+    public int Running
     {
-        var (key, number) = (RowKey.Of(ReminderRow.KeyOf(service, grain), name), Math.Max(0, NumberOf(tick)));
-        if (!await ClaimAsync(key, tick, number, cancellation))
+        get
         {
-            return false;
+            lock (_lock)
+            {
+                return _running.Count;
+            }
+        }
+    }
+
+    private TimeProvider Time => rows.Client.Options.Time;
+
+    private long Now => Time.GetUtcNow().UtcTicks;
+
+    /// <summary>Delivers the tick of a reminder that a scan has found, if this silo may.</summary>
+    public void Start(StoredReminder reminder, bool isOwnShare) => Start(reminder.Row.ToKey(), reminder, isOwnShare);
+
+    /// <summary>Reads a reminder for which Orleans has a timer on this silo, and delivers its tick.</summary>
+    public void Offer(RowKey key) => Start(key, null, isOwnShare: true);
+
+    /// <summary>Claims no further ticks, and gives those that are claimed some seconds. Other silos send the rest again.</summary>
+    public async Task StopAsync()
+    {
+        StopClaiming();
+        for (var began = Time.GetTimestamp(); Running > 0 && Time.GetElapsedTime(began) < s_stopTimeout;)
+        {
+            await Task.Delay(s_stopPoll, Time);
         }
 
-        for (var pause = TimeSpan.FromSeconds(1); ; pause *= 2)
+        Dispose();
+    }
+
+    /// <summary>Ends all work at once. The sources stay usable, because that work still has their tokens.</summary>
+    public void Dispose()
+    {
+        StopClaiming();
+        _stopped.Cancel();
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "A tick of the reminder {Key} may not have reached its grain, and is sent again.")]
+    private static partial void LogNotReached(ILogger log, RowKey key, Exception failure);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "The reminder {Key} cannot be read or written.")]
+    private static partial void LogFailure(ILogger log, RowKey key, Exception failure);
+
+    private void StopClaiming() => _stopping.Cancel();
+
+    private void Start(RowKey key, StoredReminder? found, bool isOwnShare)
+    {
+        lock (_lock)
+        {
+            if (!_running.TryAdd(key, false))
+            {
+                _running[key] |= found is null;
+                return;
+            }
+        }
+
+        _ = rows.Client.RunDetached(() => RunAsync(key, found, isOwnShare));
+    }
+
+    private async Task RunAsync(RowKey key, StoredReminder? reminder, bool isOwnShare)
+    {
+        try
+        {
+            reminder ??= await PersistAsync(token => rows.ReadAsync(key, token), _stopping.Token);
+            while (reminder is not null)
+            {
+                reminder = await TickAsync(reminder, isOwnShare);
+            }
+        }
+        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+        {
+            // The row shows what is left to do.
+        }
+        catch (Exception failure)
+        {
+            LogFailure(log, key, failure);
+        }
+
+        bool isOffered;
+        lock (_lock)
+        {
+            _running.Remove(key, out isOffered);
+        }
+
+        if (isOffered && !_stopping.IsCancellationRequested)
+        {
+            Offer(key);
+        }
+    }
+
+    // Returns the reminder after a tick; null if there is none to deliver soon, or its row has changed.
+    private async Task<StoredReminder?> TickAsync(StoredReminder reminder, bool isOwnShare)
+    {
+        var (number, since) = reminder.NextTickAt(Now);
+        var wait = since + shares.GraceOf(reminder.Row, isOwnShare) - Now;
+        if (number == reminder.Progress.LastTick && shares.IsClaimedByOther(reminder))
+        {
+            return null;
+        }
+
+        // Without the index, no scan would soon find a tick that is postponed or left to another cluster. So it waits here.
+        if ((reminder.IsIndexed ? wait : reminder.DueOf(number) - Now) > LookAheadTicks)
+        {
+            await CorrectIndexAsync(reminder);
+            return null;
+        }
+
+        await Task.Delay(new TimeSpan(Math.Max(0, wait)), Time, _stopping.Token);
+
+        // A timer may end a little early, and a grain finds the number of its tick from this time.
+        var at = Math.Max(Math.Min(Now, reminder.DueOf(number + 1) - 1), reminder.DueOf(number));
+        var claim = PlantedBug.Is(BugLeavesNoClaim) ? null : shares.Claim;
+        if (await TryChangeAsync(reminder, reminder.Progress with { LastTick = number, Claim = claim }) is not { } claimed)
+        {
+            return null;
+        }
+
+        var progress = await TrySendAsync(claimed, at) ? claimed.Delivered() : claimed.Postponed(Now);
+        return claimed.IsIndexed || progress.LastTick != number ? await TryChangeAsync(claimed, progress) : null;
+    }
+
+    // Silos of earlier versions claim ticks, but leave the row where the index has it.
+    private async Task CorrectIndexAsync(StoredReminder reminder)
+    {
+        if (reminder is { IsIndexed: true, Progress: { LastTick: >= 0, Claim: null } }
+            && reminder.Delivered() is var progress && progress.NextTicks > (reminder.Progress.NextTicks ?? 0))
+        {
+            await TryChangeAsync(reminder, progress);
+        }
+    }
+
+    private async Task<bool> TrySendAsync(StoredReminder reminder, long at)
+    {
+        var row = reminder.Row;
+        try
+        {
+            ProviderMetrics.NoteTick(new(Now - reminder.DueOf(reminder.Progress.LastTick)));
+            var tick = new TickStatus(UtcTicks.ToTime(row.StartTicks), new(row.PeriodTicks), UtcTicks.ToTime(at));
+            await send(row.ToGrainId(), row.Name, tick, _stopped.Token);
+            return true;
+        }
+        catch (Exception failure) when (!_stopped.IsCancellationRequested)
+        {
+            LogNotReached(log, row.ToKey(), failure);
+            return false;
+        }
+    }
+
+    private Task<StoredReminder?> TryChangeAsync(StoredReminder before, TickProgress progress) =>
+        PersistAsync(token => rows.TryChangeAsync(before, progress, token), _stopped.Token);
+
+    private async Task<StoredReminder?> PersistAsync(Func<CancellationToken, Task<StoredReminder?>> call, CancellationToken cancellation)
+    {
+        for (var attempts = 1; ; attempts++)
         {
             try
             {
-                await deliver();
-                return true;
+                return await call(cancellation);
             }
-            catch (OrleansMessageRejectionException) when (pause <= s_pauseMax)
+            catch (GeoException failure) when (GeoException.IsTransient(failure))
             {
-                // The silo of the grain is lost, or no silo can activate it now.
-                await Task.Delay(pause, Time, cancellation);
-            }
-            catch (OrleansMessageRejectionException)
-            {
-                await ReleaseAsync(key, number, cancellation);
-                throw;
+                await rows.Client.Requests.Policy.PauseAsync(attempts, cancellation);
             }
         }
-    }
-
-    /// <summary>Delivers the latest tick of each reminder that has missed it, because its silo was lost. Orleans would skip it.</summary>
-    public Task DeliverMissedAsync(IEnumerable<ReminderRow> rows, IGrainFactory grains, ILogger log, CancellationToken cancellation)
-    {
-        var missed = rows.Where(row => NumberOf(TickOf(row)) > row.LastTick).ToList();
-        return Parallel.ForEachAsync(
-            missed, new ParallelOptions { MaxDegreeOfParallelism = MissedAtOnce, CancellationToken = cancellation },
-            async (row, token) =>
-            {
-                var (grain, tick) = (row.ToGrainId(), TickOf(row));
-                try
-                {
-                    await DeliverAsync(
-                        grain, row.Name, tick, () => grains.GetGrain<IRemindable>(grain).ReceiveReminder(row.Name, tick, token), token);
-                }
-                catch (Exception failure) when (!token.IsCancellationRequested)
-                {
-                    LogFailure(log, row.Name, grain, failure);
-                }
-            });
-    }
-
-    // Returns -1 before the first tick.
-    private static long NumberOf(TickStatus tick) => tick.CurrentTickTime < tick.FirstTickTime ? -1
-        : tick.Period > TimeSpan.Zero ? (tick.CurrentTickTime - tick.FirstTickTime).Ticks / tick.Period.Ticks
-        : 0;
-
-    [LoggerMessage(Level = LogLevel.Error, Message = "A late tick of the reminder {Name} of the grain {Grain} has failed.")]
-    private static partial void LogFailure(ILogger log, string name, GrainId grain, Exception failure);
-
-    private TickStatus TickOf(ReminderRow row) => new(UtcTicks.ToTime(row.StartTicks), new(row.PeriodTicks), Time.GetUtcNow().UtcDateTime);
-
-    // A tick that has not reached its grain becomes a missed one.
-    private async Task ReleaseAsync(RowKey key, long number, CancellationToken cancellation)
-    {
-        var (table, earlier) =
-            (await reminders.OpenAsync(cancellation), new Patch<ReminderRow>().Set(static one => one.LastTick, number - 1));
-        await reminders.TryTransactAsync(
-            steps => steps.Require(table, key, one => one.LastTick == number).Patch(table, key, earlier), cancellation);
-    }
-
-    private async Task<bool> ClaimAsync(RowKey key, TickStatus tick, long number, CancellationToken cancellation)
-    {
-        var table = await reminders.OpenAsync(cancellation);
-        var (start, period) = (UtcTicks.Of(tick.FirstTickTime), tick.Period.Ticks);
-        if (self is not null && await table.GetAsync(key, s_recent, cancellation) is { Value: { Owner: { } owner } row }
-            && owner != self && row.StartTicks == start)
-        {
-            var late = tick.CurrentTickTime - tick.FirstTickTime - new TimeSpan(period * number);
-            var grace = (period > 0 && tick.Period / 2 < s_graceMax ? tick.Period / 2 : s_graceMax) - late;
-            await Task.Delay(grace > TimeSpan.Zero ? grace : TimeSpan.Zero, Time, cancellation);
-            if ((await table.GetAsync(key, s_recent, cancellation)).Value is { } now && now.StartTicks == start && now.LastTick == number)
-            {
-                return false;
-            }
-        }
-
-        var plausible = number + 1 + (s_aheadMax.Ticks / Math.Max(1, period));
-        return await reminders.TryTransactAsync(
-            steps => steps
-                .Require(
-                    table, key,
-                    one => one.StartTicks == start && one.PeriodTicks == period && (one.LastTick < number || one.LastTick > plausible))
-                .Patch(table, key, new Patch<ReminderRow>().Set(static one => one.LastTick, number)),
-            cancellation);
     }
 }

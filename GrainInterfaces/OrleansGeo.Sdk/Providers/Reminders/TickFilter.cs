@@ -3,24 +3,23 @@ using Orleans.Serialization.Invocation;
 
 namespace OrleansGeo.Sdk.Providers;
 
-/// <summary>Passes the ticks of Orleans' reminder service through <see cref="ReminderTicks"/>, before they activate a grain.</summary>
+/// <summary>
+/// Passes the ticks of Orleans' reminder service to <see cref="ReminderTicks"/>. That service has timers for the reminders that were just
+/// registered, and for all of them while the table has no index.
+/// </summary>
 internal sealed class TickFilter(IServiceProvider host) : IOutgoingGrainCallFilter
 {
-    public static bool IsTick(IGrainCallContext call) => call.InterfaceMethod?.DeclaringType == typeof(IRemindable);
-
     // The table is resolved late, because it may need grain references, which need all filters.
-    public Task Invoke(IOutgoingGrainCallContext context) =>
-        context.SourceContext?.GrainId.IsSystemTarget() == true && IsTick(context)
-        && host.GetService<IReminderTable>() is GeoReminderTable table
-            ? DeliverAsync(context, table.Ticks)
-            : context.Invoke();
-
-    private static async Task DeliverAsync(IOutgoingGrainCallContext call, ReminderTicks ticks)
+    public Task Invoke(IOutgoingGrainCallContext context)
     {
-        var (name, tick) = ((string)call.Request.GetArgument(0)!, (TickStatus)call.Request.GetArgument(1)!);
-        if (!await ticks.DeliverAsync(call.TargetId, name, tick, call.Invoke, call.Request.GetCancellationToken()))
+        if (context.InterfaceMethod?.DeclaringType != typeof(IRemindable) || context.SourceContext?.GrainId.IsSystemTarget() != true
+            || host.GetService<IReminderTable>() is not GeoReminderTable table)
         {
-            call.Response = Response.Completed;
+            return context.Invoke();
         }
+
+        table.Offer(context.TargetId, (string)context.Request.GetArgument(0)!);
+        context.Response = Response.Completed;
+        return Task.CompletedTask;
     }
 }

@@ -43,13 +43,18 @@ internal sealed class StoredState(ProviderTable<GrainStateRow> states, string se
             return null;
         }
 
+        if (rows.Length == 1)
+        {
+            return (first.Data, new(rows[0].Version, 0));
+        }
+
         using var joined = new MemoryStream();
         foreach (var part in rows.Skip(1))
         {
             joined.Write(part.Value?.Data ?? throw new OrleansException($"A row of the state {name} of grain {grain} was deleted."));
         }
 
-        return (rows.Length == 1 ? first.Data : joined.ToArray(), new(rows[0].Version, rows.Length - 1));
+        return (joined.ToArray(), new(rows[0].Version, rows.Length - 1));
     }
 
     /// <summary>Replaces the state, and returns its new tag.</summary>
@@ -116,7 +121,7 @@ internal sealed class StoredState(ProviderTable<GrainStateRow> states, string se
     {
         if (GrainKeyText.FormerOf(grain.Key) is not { } text)
         {
-            return await table.GetAsync(Key, ReadBound.Strong, cancellation);
+            return await states.Reads.ReadAsync(Key, cancellation);
         }
 
         var formerKey = RowKey.Of(service, grain.Type.ToString()!, text, name);

@@ -9,69 +9,144 @@ internal interface ISizedBatch : IBatchContainer
     int Bytes { get; }
 }
 
-/// <summary>
-/// The batches of one queue between its receiver and its consumers. It reports each batch once and in order, as soon as no cursor needs it.
-/// It then keeps the latest ones, because a new subscriber gets its cursor only after the first events that it must receive. Orleans'
-/// <c>SimpleQueueCache</c> would lose those events, and never reports a batch whose consumer has gone.
-/// </summary>
-internal sealed class BatchCache : IQueueCache
+/// <summary>Stands for a batch that a subscriber has not taken, when the cache reports it to its receiver.</summary>
+internal sealed record FailedBatch(IBatchContainer Batch, DeliveryFailure Failure) : IBatchContainer
 {
-    private const int BatchesMax = 4_096;
+    public StreamId StreamId => Batch.StreamId;
+
+    public StreamSequenceToken SequenceToken => Batch.SequenceToken;
+
+    public IEnumerable<Tuple<T, StreamSequenceToken>> GetEvents<T>() => Batch.GetEvents<T>();
+
+    public bool ImportRequestContext() => false;
+}
+
+/// <summary>
+/// The batches of one queue between its receiver and its consumers. It reports each batch as soon as no cursor of its stream needs it, so a
+/// stream that waits holds up no other. The receiver limits the batches that are not reported. The cache also keeps the latest reported
+/// ones, because a new subscriber gets its cursor only after the first events that it must receive. Orleans' <c>SimpleQueueCache</c> would
+/// lose those events, and never reports a batch whose consumer has gone.
+/// </summary>
+internal sealed class BatchCache(DeliveryWatch watch) : IQueueCache
+{
     private const int AddedMax = 400;
+    private const int KeptMax = 4_096;
     private const int KeptBytesMax = 16 << 20;
 
-    // The position of a batch is its number among all that were added.
-    private readonly Dictionary<long, ISizedBatch> _batches = [];
-    private readonly HashSet<Cursor> _busy = [];
-    private long _first;
-    private long _reported;
-    private long _end;
+    private readonly Dictionary<StreamId, StreamLog> _logs = [];
+    private readonly HashSet<StreamLog> _unreported = [];
+    private readonly Queue<StreamLog> _kept = [];
+    private readonly List<IBatchContainer> _failedLate = [];
     private long _keptBytes;
-
-    private long FirstNeeded => _busy.Select(static cursor => cursor.Needed).Append(_end).Min();
+    private long _end;
 
     public int GetMaxAddCount() => AddedMax;
 
-    public bool IsUnderPressure() => _end - FirstNeeded >= BatchesMax;
+    public bool IsUnderPressure() => false;
 
     public void AddToCache(IList<IBatchContainer> messages)
     {
         foreach (var batch in messages.Cast<ISizedBatch>())
         {
-            _batches[_end++] = batch;
+            var log = LogOf(batch.StreamId);
+            log.Entries.Add(new(_end++, batch));
+            _unreported.Add(log);
         }
     }
 
     public bool TryPurgeFromCache([MaybeNullWhen(false)] out IList<IBatchContainer> purgedItems)
     {
-        var needed = FirstNeeded;
-        for (purgedItems = []; _reported < needed; _reported++)
+        List<IBatchContainer> purged = [.. _failedLate];
+        _failedLate.Clear();
+        foreach (var log in _unreported)
         {
-            purgedItems.Add(_batches[_reported]);
-            _keptBytes += _batches[_reported].Bytes;
+            for (var needed = log.FirstNeeded; log.Reported < log.Entries.Count && log.Entries[log.Reported].Position < needed;)
+            {
+                var batch = log.Entries[log.Reported++].Batch;
+                purged.Add(watch.TakeFailure(batch) is { } failure ? new FailedBatch(batch, failure) : batch);
+                _kept.Enqueue(log);
+                _keptBytes += batch.Bytes;
+            }
         }
 
-        while (_first < needed && (_reported - _first > BatchesMax || _keptBytes > KeptBytesMax)
-            && _batches.Remove(_first++, out var oldest))
-        {
-            _keptBytes -= oldest.Bytes;
-        }
-
-        return purgedItems.Count > 0;
+        _unreported.RemoveWhere(static log => log.Reported == log.Entries.Count);
+        RemoveOldest();
+        purgedItems = purged;
+        return purged.Count > 0;
     }
 
-    IQueueCacheCursor IQueueCache.GetCacheCursor(StreamId streamId, StreamSequenceToken? token) => new Cursor(this, streamId, Find(token));
+    IQueueCacheCursor IQueueCache.GetCacheCursor(StreamId streamId, StreamSequenceToken? token) => new Cursor(this, streamId, token);
 
-    // Returns the position of the first batch that is not older than a token.
-    private long Find(StreamSequenceToken? token)
+    private StreamLog LogOf(StreamId stream) => _logs.TryGetValue(stream, out var log) ? log : _logs[stream] = new(stream);
+
+    // A batch that a late cursor needs goes to the end of the queue.
+    private void RemoveOldest()
     {
-        var position = _end;
-        while (token is not null && position > _first && _batches[position - 1].SequenceToken.CompareTo(token) >= 0)
+        for (var left = _kept.Count; left > 0 && (_kept.Count > KeptMax || _keptBytes > KeptBytesMax); left--)
         {
-            position--;
-        }
+            var log = _kept.Dequeue();
+            if (log.Entries[0].Position >= log.FirstNeeded)
+            {
+                _kept.Enqueue(log);
+                continue;
+            }
 
-        return position;
+            _keptBytes -= log.Entries[0].Batch.Bytes;
+            log.Entries.RemoveAt(0);
+            log.Reported--;
+            RemoveIfUnused(log);
+        }
+    }
+
+    private void RemoveIfUnused(StreamLog log)
+    {
+        if (log.Entries.Count == 0 && log.Busy.Count == 0)
+        {
+            _logs.Remove(log.Stream);
+        }
+    }
+
+    // A batch is reported again if a late cursor has failed with it.
+    private void Leave(StreamLog log, Entry entry)
+    {
+        if (log.IndexOf(entry.Position) < log.Reported && watch.TakeFailure(entry.Batch) is { } failure)
+        {
+            _failedLate.Add(new FailedBatch(entry.Batch, failure));
+        }
+    }
+
+    private void GiveUp(Entry entry) => watch.GiveUp(entry.Batch);
+
+    /// <summary>A batch, with its number among all that were added.</summary>
+    private sealed record Entry(long Position, ISizedBatch Batch);
+
+    /// <summary>The batches of one stream, of which the first ones are reported, and the cursors that are reading them.</summary>
+    private sealed class StreamLog(StreamId stream)
+    {
+        public StreamId Stream => stream;
+
+        public List<Entry> Entries { get; } = [];
+
+        public HashSet<Cursor> Busy { get; } = [];
+
+        public int Reported { get; set; }
+
+        public long FirstNeeded => Busy.Count == 0 ? long.MaxValue : Busy.Min(static cursor => cursor.Needed);
+
+        public int IndexOf(long position) => FirstWith(entry => entry.Position >= position);
+
+        // The test must hold for all entries after the first one for which it holds.
+        public int FirstWith(Predicate<Entry> test)
+        {
+            var (low, high) = (0, Entries.Count);
+            while (low < high)
+            {
+                var middle = (low + high) / 2;
+                (low, high) = test(Entries[middle]) ? (low, middle) : (middle + 1, high);
+            }
+
+            return low;
+        }
     }
 
     /// <summary>The position of one consumer. After it has passed the last batch, it holds none until it is refreshed.</summary>
@@ -79,56 +154,71 @@ internal sealed class BatchCache : IQueueCache
     {
         private readonly BatchCache _cache;
         private readonly StreamId _stream;
-        private IBatchContainer? _current;
+        private StreamLog? _log;
+        private Entry? _current;
         private long _next;
 
-        public Cursor(BatchCache cache, StreamId stream, long next)
+        public Cursor(BatchCache cache, StreamId stream, StreamSequenceToken? token)
         {
-            (_cache, _stream, _next) = (cache, stream, next);
-            cache._busy.Add(this);
+            (_cache, _stream) = (cache, stream);
+            var log = Hold();
+            var first = token is null ? log.Entries.Count : log.FirstWith(entry => entry.Batch.SequenceToken.CompareTo(token) >= 0);
+            _next = first < log.Entries.Count ? log.Entries[first].Position : cache._end;
         }
 
         /// <summary>The batch that is being delivered, or else the next one to look at.</summary>
-        public long Needed => _current is null ? _next : _next - 1;
+        public long Needed => _current?.Position ?? _next;
 
         public IBatchContainer? GetCurrent(out Exception? exception)
         {
             exception = null;
-            return _current;
+            return _current?.Batch;
         }
 
         bool IQueueCacheCursor.MoveNext()
         {
-            (_current, _next) = (null, Math.Max(_next, _cache._first));
-            while (_current is null && _next < _cache._end)
+            var log = Hold();
+            if (_current is not null)
             {
-                _current = _cache._batches[_next++] is var batch && batch.StreamId == _stream ? batch : null;
+                _cache.Leave(log, _current);
             }
 
+            _current = log.Entries.ElementAtOrDefault(log.IndexOf(_next));
             if (_current is null)
             {
-                _cache._busy.Remove(this);
+                Dispose();
                 return false;
             }
 
-            _cache._busy.Add(this);
+            _next = _current.Position + 1;
             return true;
         }
 
-        // The agent calls this with the first new batch of the stream, so the batches before it belong to other streams.
-        public void Refresh(StreamSequenceToken token)
-        {
-            if (_cache._busy.Add(this))
-            {
-                _next = _cache.Find(token);
-            }
-        }
+        public void Refresh(StreamSequenceToken token) => Hold();
 
         public void RecordDeliveryFailure()
         {
-            // The agent has given up this batch, or its consumer has gone.
+            if (_current is not null)
+            {
+                _cache.GiveUp(_current);
+            }
         }
 
-        public void Dispose() => _cache._busy.Remove(this);
+        public void Dispose()
+        {
+            if (_log is { } log)
+            {
+                (_log, _current) = (null, null);
+                log.Busy.Remove(this);
+                _cache.RemoveIfUnused(log);
+            }
+        }
+
+        private StreamLog Hold()
+        {
+            _log ??= _cache.LogOf(_stream);
+            _log.Busy.Add(this);
+            return _log;
+        }
     }
 }

@@ -31,11 +31,13 @@ internal sealed record ChangeBatch(StreamId StreamId, long Number, byte[] Change
         return new(stream, number, writer.Written.ToArray());
     }
 
-    public IEnumerable<Tuple<T, StreamSequenceToken>> GetEvents<T>()
+    public static CommittedChange Decode(byte[] change)
     {
-        var reader = new CodecReader(Change);
-        return [Tuple.Create(Mapping<T>.Convert(StoreCodec.ReadCommittedChange(ref reader)), SequenceToken)];
+        var reader = new CodecReader(change);
+        return StoreCodec.ReadCommittedChange(ref reader);
     }
+
+    public IEnumerable<Tuple<T, StreamSequenceToken>> GetEvents<T>() => [Tuple.Create(Mapping<T>.Convert(Decode(Change)), SequenceToken)];
 
     public bool ImportRequestContext() => false;
 

@@ -1,19 +1,6 @@
-using System.ComponentModel.DataAnnotations;
-using System.ComponentModel.DataAnnotations.Schema;
-using Orleans.Serialization;
 using Orleans.Streams;
-using OrleansGeo.Tables;
 
 namespace OrleansGeo.Sdk.Providers;
-
-/// <summary>The row of the events of one call that are not delivered yet. Their order is that of the versions of the rows.</summary>
-internal sealed record QueueRow(
-    [property: Key, Column("service", Order = 1)] string Service,
-    [property: Key, Column("provider", Order = 2)] string Provider,
-    [property: Key, Column("queue", Order = 3)] long Queue,
-    [property: Key, Column("id", Order = 4)] Guid Id,
-    int Size,
-    byte[]? Data);
 
 /// <summary>The events of one call, as they are stored and as they travel to their consumers.</summary>
 [GenerateSerializer]
@@ -24,9 +11,11 @@ internal sealed record EventBatch(StreamId StreamId, List<object?> Events, Dicti
     [Id(0)]
     public GeoStreamToken? Token { get; init; }
 
-    /// <summary>The size of the row; known only to the agent.</summary>
+    /// <summary>The data of the row; known only to the agent. Subscribers on its silo can change the events themselves.</summary>
     [field: NonSerialized]
-    public int Bytes { get; init; }
+    public byte[] Data { get; init; } = [];
+
+    public int Bytes => Data.Length;
 
     public StreamSequenceToken SequenceToken => Token!;
 
@@ -41,12 +30,11 @@ internal sealed record EventBatch(StreamId StreamId, List<object?> Events, Dicti
 }
 
 /// <summary>Publishes events as rows of a table. Publishing is one write, and concurrent producers do not wait for each other.</summary>
-internal sealed class EventAdapter(string name, ProviderTable<QueueRow> rows, string service, int queues, Serializer<EventBatch> serializer)
-    : IQueueAdapter
+/// <param name="queues">The table.</param>
+/// <param name="createReceiver">Creates the receiver of some queues.</param>
+internal sealed class EventAdapter(EventQueues queues, Func<(long From, long To), EventReceiver> createReceiver) : IQueueAdapter
 {
-    private readonly HashRingBasedStreamQueueMapper _mapper = StreamAdapterFactory.MapperOf(name, queues);
-
-    public string Name => name;
+    public string Name => queues.Provider;
 
     public bool IsRewindable => false;
 
@@ -60,17 +48,15 @@ internal sealed class EventAdapter(string name, ProviderTable<QueueRow> rows, st
             throw new ArgumentException("The stream provider chooses the tokens of events; pass null.", nameof(token));
         }
 
-        var data = serializer.SerializeToArray(new(streamId, [.. events.Cast<object?>()], requestContext));
-
-        // The time in the id keeps new rows apart from deleted ones, which scans can then skip.
-        var row = new QueueRow(service, name, _mapper.GetQueueForStream(streamId).GetNumericId(), Guid.CreateVersion7(), data.Length, data);
-        await (await rows.OpenAsync(CancellationToken.None)).InsertAsync(row);
+        var data = queues.Encode(new(streamId, [.. events.Cast<object?>()], requestContext));
+        var row = queues.RowOf(streamId, data, queues.Rows.Client.Options.Time.GetUtcNow());
+        await (await queues.Rows.OpenAsync(CancellationToken.None)).InsertAsync(row);
     }
 
     // The last queue also takes the rows of queues that a smaller number has removed.
     public IQueueAdapterReceiver CreateReceiver(QueueId queueId)
     {
         long queue = queueId.GetNumericId();
-        return new EventReceiver(rows, RowKey.Of(service, name), (queue, queue == queues - 1 ? long.MaxValue : queue + 1), serializer);
+        return createReceiver((queue, queue == queues.Count - 1 ? long.MaxValue : queue + 1));
     }
 }

@@ -1,4 +1,4 @@
-using Orleans.Serialization;
+using Microsoft.Extensions.Logging;
 using Orleans.Streams;
 using OrleansGeo.Primitives;
 using OrleansGeo.Tables;
@@ -6,97 +6,200 @@ using OrleansGeo.Tables;
 namespace OrleansGeo.Sdk.Providers;
 
 /// <summary>
-/// Reads one queue, and deletes its rows when they are delivered. A strong scan finds every row up to its timestamp, and later rows get
-/// higher versions. So the order of versions is that of each producer, and no row is passed over. The table is the only state: a second
-/// agent of the queue only repeats deliveries.
+/// Reads one queue, and deletes its rows when they are done. A strong scan finds every row up to its timestamp, and later rows get higher
+/// versions. So the order of versions is that of each producer, and no row is passed over. The table is the only state: a second agent of
+/// the queue only repeats deliveries.
 /// </summary>
-internal sealed class EventReceiver(
-    ProviderTable<QueueRow> rows, RowKey provider, (long From, long To) queues, Serializer<EventBatch> serializer) : StreamReceiver
+/// <param name="queues">The table.</param>
+/// <param name="numbers">The queues whose rows it reads.</param>
+/// <param name="failed">The failed events of the provider.</param>
+/// <param name="patience">How old a row that cannot be decoded must be to count as failed; negative for never.</param>
+/// <param name="log">The log.</param>
+internal sealed partial class EventReceiver(
+    EventQueues queues, (long From, long To) numbers, FailedEvents failed, TimeSpan patience, ILogger log) : StreamReceiver(failed, log)
 {
-    private const int ReadBytesMax = 4 << 20;
-    private const int HeldBytesMax = 64 << 20;
-    private const int DeletesAtOnce = 200;
+    /// <summary>Test builds only: a row is deleted when it is read.</summary>
+    public const string BugDeletesEarly = "streams.deletes-before-delivery";
 
-    private readonly Dictionary<Guid, Entry> _held = [];
-    private readonly Queue<Entry> _delivered = [];
-    private Queue<Entry> _due = [];
-    private long _heldBytes;
+    private const int ReadBytesMax = 4 << 20;
+    private const int WaitingMax = 250_000;
+
+    // Each scan passes the rows that wait. So it is repeated less often when there are many.
+    private const int WaitingRowsPerMillisecond = 50;
+
+    private static readonly TimeSpan s_decodePeriod = TimeSpan.FromSeconds(30);
+
+    private readonly StreamBacklog _backlog = new(queues.Rows.Client.Options.Time);
+
+    // All rows that were read and are not deleted yet, and those of them that the agent has.
+    private readonly HashSet<Guid> _known = [];
+    private readonly Dictionary<Guid, QueueEntry> _held = [];
+    private readonly List<QueueEntry> _done = [];
+    private Queue<QueueEntry> _due = [];
+    private long _scannedAt;
 
     /// <summary>The most rows that one scan selects. A larger backlog is scanned again when they are read.</summary>
     public int DueMax { get; init; } = 100_000;
 
-    public override async Task<IList<IBatchContainer>> GetQueueMessagesAsync(int maxCount, CancellationToken cancellationToken)
+    private TimeProvider Time => queues.Rows.Client.Options.Time;
+
+    protected override async Task<IList<IBatchContainer>> ReadAsync(int maxCount, CancellationToken cancellation)
     {
-        var table = await rows.OpenAsync(cancellationToken);
-        await DeleteDeliveredAsync(table, cancellationToken);
-        if (_heldBytes >= HeldBytesMax)
+        var (table, batches) = (await queues.Rows.OpenAsync(cancellation), new List<IBatchContainer>());
+        await SaveProgressAsync(cancellation);
+        if (_due.Count == 0 && Time.GetElapsedTime(_scannedAt).TotalMilliseconds >= _backlog.Waiting / WaitingRowsPerMillisecond)
         {
-            return [];
+            _due = await FindDueAsync(table, cancellation);
+            _scannedAt = Time.GetTimestamp();
         }
 
-        _due = _due.Count > 0 ? _due : await FindDueAsync(table, cancellationToken);
-        var bytes = 0L;
-        var next = _due.Take(Math.Clamp(maxCount, 1, GeoLimits.TransactionStepsMax))
-            .TakeWhile((entry, i) => (bytes += entry.Size) <= ReadBytesMax || i == 0).ToList();
-        var reads = next.Count == 0 ? [] : await table.GetManyAsync(next.Select(KeyOf), ReadBound.Strong, cancellationToken);
-
-        // A row is missing if another agent has delivered it. If a row cannot be decoded, all stay due.
-        List<IBatchContainer> batches =
-            [.. next.Zip(reads).Where(static one => one.Second.Found).Select(one => Decode(one.First, one.Second.Value!))];
-        foreach (var read in reads)
+        // The state changes only after a read, and no read follows the first batch. So a failure loses none.
+        while (batches.Count == 0 && !_backlog.IsFull && Choose(maxCount) is [_, ..] next)
         {
-            if (_due.Dequeue() is var entry && read.Found)
+            var reads = await table.GetManyAsync(next.Select(one => KeyOf(one.Entry)), ReadBound.Strong, cancellation);
+            foreach (var ((entry, waitingIn), read) in next.Zip(reads))
             {
-                _held.Add(entry.Id, entry);
-                _heldBytes += entry.Size;
+                if ((waitingIn is { } stream ? Take(stream, entry, read, null) : TakeNew(_due.Dequeue(), read)) is { } batch)
+                {
+                    batches.Add(batch);
+                }
             }
         }
 
         return batches;
     }
 
-    public override async Task MessagesDeliveredAsync(IList<IBatchContainer> messages, CancellationToken cancellationToken)
+    protected override void NoteDone(IBatchContainer batch)
     {
-        foreach (var batch in messages.Cast<EventBatch>())
+        if (_held.Remove(((EventBatch)batch).Token!.Batch, out var entry))
         {
-            _delivered.Enqueue(_held[batch.Token!.Batch]);
+            Release(batch.StreamId, entry);
         }
-
-        await DeleteDeliveredAsync(await rows.OpenAsync(cancellationToken), cancellationToken);
     }
 
-    private EventBatch Decode(Entry entry, QueueRow row)
+    // A row is missing if another agent has deleted it.
+    protected override async Task SaveProgressAsync(CancellationToken cancellation)
+    {
+        await Task.WhenAll(_done.Select(entry => queues.Rows.Writes.TryDeleteAsync(KeyOf(entry), cancellation)));
+        _known.ExceptWith(_done.Select(static entry => entry.Id));
+        _done.Clear();
+    }
+
+    protected override FailedEvent Describe(IBatchContainer batch, DeliveryFailure failure)
+    {
+        var events = (EventBatch)batch;
+        return new(events.Token!.SequenceNumber, events.Token.Batch, events.StreamId, events.Data, failure);
+    }
+
+    // The rows get one version, so their ids must keep their order.
+    protected override async Task ResendAsync(List<ResentEvent> events)
+    {
+        var (table, now) = (await queues.Rows.OpenAsync(CancellationToken.None), Time.GetUtcNow());
+        var rows = events.Select((one, i) => queues.RowOf(queues.StreamOf(one.Data), one.Data, now.AddMilliseconds(i))).ToList();
+        await Failed.TryRemoveAsync(events, steps => rows.ForEach(row => steps.Insert(table, row)));
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The events in the row {Key} cannot be decoded, so the stream {Stream} waits.")]
+    private static partial void LogUndecodable(ILogger log, RowKey key, StreamId stream, Exception failure);
+
+    // Returns the rows to read, each with its stream if it has waited. These get at most half, so that new rows get their turn.
+    private List<(QueueEntry Entry, StreamId? WaitingIn)> Choose(int maxCount)
+    {
+        var (count, bytes) = (Math.Clamp(maxCount, 1, GeoLimits.TransactionStepsMax), 0L);
+        var ready = _backlog.FindReady().Take((count + 1) / 2).TakeWhile((one, i) => Fits(one.Entry, i, ReadBytesMax / 2))
+            .Select(static one => (one.Entry, (StreamId?)one.Stream)).ToList();
+        var due = _due.Take(_backlog.Waiting < WaitingMax ? count - ready.Count : 0).TakeWhile((one, i) => Fits(one, i, ReadBytesMax));
+        return [.. ready, .. due.Select(static entry => (entry, (StreamId?)null))];
+
+        bool Fits(QueueEntry entry, int position, int bytesMax) => (bytes += entry.Size) <= bytesMax || position == 0;
+    }
+
+    private EventBatch? TakeNew(QueueEntry entry, RowRead<QueueRow> read)
+    {
+        if (!read.Found)
+        {
+            return null;
+        }
+
+        var (batch, _) = Decode(entry, read.Value);
+        var stream = batch?.StreamId ?? queues.StreamOf(read.Value.Data ?? []);
+        _known.Add(entry.Id);
+        _backlog.Add(stream, entry);
+        return Take(stream, entry, read, batch);
+    }
+
+    // Returns the batch of a row that waits, if it is its turn.
+    private EventBatch? Take(StreamId stream, QueueEntry entry, RowRead<QueueRow> read, EventBatch? decoded)
+    {
+        if (!_backlog.IsNext(stream, entry))
+        {
+            return null;
+        }
+
+        var (batch, failure) = decoded is null && read.Found ? Decode(entry, read.Value) : (decoded, null);
+        var left = patience - TimeSpan.FromMilliseconds((read.ReadTimestamp ?? entry.Version).WallMillis - entry.Version.WallMillis);
+        if (failure is not null && (patience <= TimeSpan.Zero || left > TimeSpan.Zero))
+        {
+            LogUndecodable(Log, KeyOf(entry), stream, failure);
+            _backlog.Pause(stream, patience > TimeSpan.Zero && left < s_decodePeriod ? left : s_decodePeriod);
+            return null;
+        }
+
+        _backlog.Hold(stream);
+        if (failure is not null)
+        {
+            var why = DeliveryFailure.Of(null, failure);
+            Fail(new((long)entry.Version.Value, entry.Id, stream, read.Value!.Data ?? [], why), () => Release(stream, entry));
+        }
+        else if (batch is null || PlantedBug.Is(BugDeletesEarly))
+        {
+            Release(stream, entry);
+        }
+        else
+        {
+            _held.Add(entry.Id, entry);
+        }
+
+        return batch;
+    }
+
+    private void Release(StreamId stream, QueueEntry entry)
+    {
+        _backlog.Release(stream, entry);
+        _done.Add(entry);
+    }
+
+    private (EventBatch? Batch, Exception? Failure) Decode(QueueEntry entry, QueueRow row)
     {
         try
         {
-            return serializer.Deserialize(row.Data!)! with { Token = new((long)entry.Version.Value, entry.Id, 0), Bytes = entry.Size };
+            return (queues.Decode(row.Data!) with { Token = new((long)entry.Version.Value, entry.Id, 0), Data = row.Data! }, null);
         }
         catch (Exception failure)
         {
-            throw new OrleansException(
-                $"The events in the row {KeyOf(entry)} cannot be read, and stop their queue. Deploy their types, or delete the row.",
-                failure);
+            return (null, failure);
         }
     }
 
-    private RowKey KeyOf(Entry entry) => RowKey.Of(provider, entry.Queue, entry.Id);
+    private RowKey KeyOf(QueueEntry entry) => RowKey.Of(queues.KeyOf(entry.Queue), entry.Id);
 
     // Returns the oldest rows that were not read yet, oldest first.
-    private async Task<Queue<Entry>> FindDueAsync(GeoTable<QueueRow> table, CancellationToken cancellation)
+    private async Task<Queue<QueueEntry>> FindDueAsync(GeoTable<QueueRow> table, CancellationToken cancellation)
     {
         var query = new ScanQuery<QueueRow>
         {
-            From = RowKey.Of(provider, queues.From),
-            To = RowKey.Of(provider, queues.To),
+            From = queues.KeyOf(numbers.From),
+            To = queues.KeyOf(numbers.To),
             Columns = ["service", "provider", "queue", "id", "size"],
             PageRows = GeoLimits.PageRowsMax,
         };
 
         // The queue gives up its newest entry first.
-        var oldest = new PriorityQueue<Entry, (HlcTimestamp, Guid)>(Comparer<(HlcTimestamp, Guid)>.Create(static (a, b) => b.CompareTo(a)));
+        var oldest = new PriorityQueue<QueueEntry, (HlcTimestamp, Guid)>(
+            Comparer<(HlcTimestamp, Guid)>.Create(static (a, b) => b.CompareTo(a)));
         await foreach (var (row, version, _) in table.Scan(query).WithVersions(cancellation))
         {
-            if (!_held.ContainsKey(row!.Id))
+            if (!_known.Contains(row!.Id))
             {
                 oldest.Enqueue(new(version, row.Id, row.Queue, row.Size), (version, row.Id));
             }
@@ -109,26 +212,4 @@ internal sealed class EventReceiver(
 
         return new(oldest.UnorderedItems.OrderBy(static item => item.Priority).Select(static item => item.Element));
     }
-
-    private async Task DeleteDeliveredAsync(GeoTable<QueueRow> table, CancellationToken cancellation)
-    {
-        while (_delivered.Take(DeletesAtOnce).ToList() is { Count: > 0 } entries)
-        {
-            var keys = entries.ConvertAll(KeyOf);
-            while (keys.Count > 0 && !await rows.TryTransactAsync(steps => keys.ForEach(key => steps.Delete(table, key)), cancellation))
-            {
-                // Another agent has deleted some of the rows.
-                var reads = await table.GetManyAsync(keys, ReadBound.Strong, cancellation);
-                keys = [.. keys.Where((_, i) => reads[i].Found)];
-            }
-
-            foreach (var entry in entries)
-            {
-                _held.Remove(_delivered.Dequeue().Id);
-                _heldBytes -= entry.Size;
-            }
-        }
-    }
-
-    private readonly record struct Entry(HlcTimestamp Version, Guid Id, long Queue, int Size);
 }

@@ -3,7 +3,11 @@ using Orleans.Streams;
 namespace OrleansGeo.Sdk.Providers;
 
 /// <summary>Gives Orleans the parts of a stream provider.</summary>
-internal sealed class StreamAdapterFactory(IQueueAdapter adapter, int queues) : IQueueAdapterFactory, IQueueAdapterCache
+/// <param name="adapter">The adapter.</param>
+/// <param name="queues">The number of queues.</param>
+/// <param name="createWatch">Creates the watch of the agent that calls it.</param>
+internal sealed class StreamAdapterFactory(IQueueAdapter adapter, int queues, Func<DeliveryWatch> createWatch)
+    : IQueueAdapterFactory, IQueueAdapterCache
 {
     public static HashRingBasedStreamQueueMapper MapperOf(string provider, int queues) => new(new() { TotalQueueCount = queues }, provider);
 
@@ -16,5 +20,5 @@ internal sealed class StreamAdapterFactory(IQueueAdapter adapter, int queues) : 
     public Task<IStreamFailureHandler> GetDeliveryFailureHandler(QueueId queueId) =>
         Task.FromResult<IStreamFailureHandler>(new NoOpStreamDeliveryFailureHandler());
 
-    public IQueueCache CreateQueueCache(QueueId queueId) => new BatchCache();
+    public IQueueCache CreateQueueCache(QueueId queueId) => new BatchCache(createWatch());
 }
