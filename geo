@@ -63,6 +63,8 @@ usage: ./geo <command>
        --install             install missing Debian packages; without them, the tests that need them are skipped
   bench [name] [options]   measure the performance; start with "bench kv"; "bench hosts" compares the host on Orleans, and "bench peers"
                            compares OrleansGeo with etcd and PostgreSQL; "bench soak", "bench catch-up" and "bench warm" use real silos
+       orleans               compare the providers for Orleans with its AdoNet providers on PostgreSQL; --scale X multiplies the sizes,
+                             --only A,B selects systems and workloads, and --nodes 1 uses one node instead of three
   sim [SCENARIO] [options] run simulation seeds; "sim help" lists the scenarios
        --seeds N --from S    run N seeds, starting with S (default 100 from 1)
   compare [options]        run the availability patterns through the same load and faults in the simulator, and print a table
@@ -291,6 +293,10 @@ command_bench() {
   case "${1:-}" in
     hosts) project=Tests/OrleansGeo.Benchmarks.Orleans/OrleansGeo.Benchmarks.Orleans.csproj; shift ;;
     soak | catch-up | warm) project=Tests/OrleansGeo.Benchmarks.Peers/OrleansGeo.Benchmarks.Peers.csproj ;;
+    orleans)
+      project=Tests/OrleansGeo.Benchmarks.Peers/OrleansGeo.Benchmarks.Peers.csproj
+      asks_for_help "$@" || need_postgres
+      ;;
     peers)
       project=Tests/OrleansGeo.Benchmarks.Peers/OrleansGeo.Benchmarks.Peers.csproj; shift
       asks_for_help "$@" || { need_postgres; need_etcd; }

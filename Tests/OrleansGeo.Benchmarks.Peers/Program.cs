@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using OrleansGeo.Benchmarks;
 using OrleansGeo.Benchmarks.Peers;
 using OrleansGeo.Benchmarks.Peers.Clients;
+using OrleansGeo.Benchmarks.Peers.Providers;
 using OrleansGeo.Benchmarks.Peers.Silos;
 using OrleansGeo.Benchmarks.Peers.Soak;
 
@@ -16,10 +17,13 @@ if (args is [WarmBench.Command, .. var warm])
     return await WarmBench.MainAsync(warm);
 }
 
-var isOnSilos = args is [SiloBenchOptions.Soak or SiloBenchOptions.CatchUp, ..];
-var (onSilos, options) = isOnSilos ? (SiloBenchOptions.Parse(args, Console.Error), null)
-    : ((SiloBenchOptions?)null, PeerOptions.Parse(args, Console.Error));
-if (onSilos is null && options is null)
+object? options = args switch
+{
+    [SiloBenchOptions.Soak or SiloBenchOptions.CatchUp, ..] => SiloBenchOptions.Parse(args, Console.Error),
+    [ProviderBenchOptions.Command, ..] => ProviderBenchOptions.Parse(args, Console.Error),
+    _ => PeerOptions.Parse(args, Console.Error),
+};
+if (options is null)
 {
     return 2;
 }
@@ -30,14 +34,19 @@ using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Interr
 using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, Interrupt);
 try
 {
-    if (onSilos is not null)
+    if (options is ProviderBenchOptions providers)
+    {
+        return await new ProviderBench(providers, interrupted.Token).RunAsync() ? 0 : 1;
+    }
+
+    if (options is SiloBenchOptions onSilos)
     {
         var run = onSilos.Name == SiloBenchOptions.Soak ? SoakBench.RunAsync(onSilos, interrupted.Token)
             : CatchUpBench.RunAsync(onSilos, interrupted.Token);
         return await run ? 0 : 1;
     }
 
-    await PeerBench.RunAsync(options!, interrupted.Token);
+    await PeerBench.RunAsync((PeerOptions)options, interrupted.Token);
     return 0;
 }
 catch (Exception) when (interrupted.IsCancellationRequested)

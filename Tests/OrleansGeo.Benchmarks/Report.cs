@@ -12,12 +12,14 @@ internal static class Report
     {
         Write($"## bench {name}");
         Write(string.Empty);
-        Write($"{Processor()}, {Environment.ProcessorCount} cores, {Gigabytes(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes):F0} GB; "
-            + $"{RuntimeInformation.OSDescription}; {RuntimeInformation.FrameworkDescription}, "
-            + $"{(GCSettings.IsServerGC ? "server" : "workstation")} GC. "
+        Write($"{Machine()}, {(GCSettings.IsServerGC ? "server" : "workstation")} GC. "
             + $"{options.Seconds} s each after {options.WarmupSeconds} s of warm-up.");
         Write(what);
     }
+
+    public static string Machine() =>
+        $"{Processor()}, {Environment.ProcessorCount} cores, {Gigabytes(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes):F0} GB; "
+        + $"{RuntimeInformation.OSDescription}; {RuntimeInformation.FrameworkDescription}";
 
     public static void KvHead(int ranges)
     {

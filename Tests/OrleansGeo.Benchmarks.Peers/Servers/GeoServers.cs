@@ -14,7 +14,7 @@ namespace OrleansGeo.Benchmarks.Peers.Servers;
 /// <param name="programFolder">A folder with a published <c>geo-silo</c>; null for the one that was built with this program.</param>
 internal sealed class GeoServers(bool hasTls, string? programFolder = null) : PeerServers
 {
-    private const string Region = "local";
+    public const string Region = "local";
 
     private static readonly RequestOptions s_patient = new(TimeSpan.FromSeconds(60));
 
@@ -36,6 +36,19 @@ internal sealed class GeoServers(bool hasTls, string? programFolder = null) : Pe
     public override ImmutableArray<string> Silos => ClientCertificate is null ? [.. _nodes.Select(static node => node.Url)] : [];
 
     public override string SqlConnection => $"Host=127.0.0.1;Port={_nodes[0].SqlPort};Username=bench;Database={BenchCluster.Database}";
+
+    public static async Task<bool> IsHealthyAsync(HttpClient http, string url, CancellationToken cancellation)
+    {
+        try
+        {
+            using var answer = await http.GetAsync(new Uri($"{url}/v1/cluster/health"), cancellation);
+            return answer.StatusCode == HttpStatusCode.OK;
+        }
+        catch (HttpRequestException)
+        {
+            return false;
+        }
+    }
 
     public override ImmutableArray<string> AddressesOf(PeerInterface one) =>
         one.Word != "rest" ? [.. _nodes.Select(static node => $"127.0.0.1:{node.GatewayPort}"), _clusterId]
@@ -86,7 +99,7 @@ internal sealed class GeoServers(bool hasTls, string? programFolder = null) : Pe
         using var http = new HttpClient();
         foreach (var (node, process) in _nodes.Zip(_processes))
         {
-            await process.UntilAsync(() => IsHealthyAsync(http, node, cancellation), cancellation);
+            await process.UntilAsync(() => IsHealthyAsync(http, node.Url, cancellation), cancellation);
         }
 
         await CreateTableAsync(cancellation);
@@ -102,19 +115,6 @@ internal sealed class GeoServers(bool hasTls, string? programFolder = null) : Pe
         Of(await client.Store.CreateTableAsync(
             BenchCluster.Database, BenchCluster.SpecOf(new TableLocality.Regional()), s_patient, cancellation));
         await LeadOnFirstAsync(BenchCluster.Table.Table, cancellation);
-    }
-
-    private static async Task<bool> IsHealthyAsync(HttpClient http, Node node, CancellationToken cancellation)
-    {
-        try
-        {
-            using var answer = await http.GetAsync(new Uri($"{node.Url}/v1/cluster/health"), cancellation);
-            return answer.StatusCode == HttpStatusCode.OK;
-        }
-        catch (HttpRequestException)
-        {
-            return false;
-        }
     }
 
     private static T Of<T>(GeoResult<T> result)
