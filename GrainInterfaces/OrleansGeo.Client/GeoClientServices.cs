@@ -3,7 +3,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
-using OrleansGeo.Rest;
 using OrleansGeo.Tables;
 
 namespace OrleansGeo.Client;
@@ -33,11 +32,11 @@ public static class GeoClientServices
             () => provider.GetRequiredService<IHttpClientFactory>().CreateClient(HttpClientName),
             provider.GetService<TimeProvider>() ?? TimeProvider.System));
         services.TryAddSingleton<IGeoStore>(static provider => provider.GetRequiredService<HttpGeoStore>());
+        services.TryAddSingleton(static provider => new OutsideStore(provider.GetRequiredService<HttpGeoStore>()));
         services.TryAddSingleton(static provider => HostedClient.Create(provider, provider.GetRequiredService<IGeoStore>()));
         return services.AddHttpClient(HttpClientName, static http => http.Timeout = Timeout.InfiniteTimeSpan)
             .ConfigurePrimaryHttpMessageHandler(
-                static provider => RestClient.CreateHandler(
-                    provider.GetRequiredService<IOptions<HttpGeoStoreOptions>>().Value.AnswerTimeout))
+                static provider => HttpGeoStore.CreateHandler(provider.GetRequiredService<IOptions<HttpGeoStoreOptions>>().Value))
             .SetHandlerLifetime(Timeout.InfiniteTimeSpan)
 
             // Handlers of ConfigureHttpClientDefaults may repeat requests. The store does that itself, and knows which ones it may repeat.
@@ -54,12 +53,8 @@ public static class GeoClientServices
     /// <param name="services">The services of the program.</param>
     /// <param name="connectionString"><c>Endpoints=https://a:7100,https://b:7100;Region=europe-west1;Database=shop;ApiKey=...</c></param>
     /// <exception cref="ArgumentException">The connection string is invalid.</exception>
-    public static IHttpClientBuilder AddOrleansGeoClient(this IServiceCollection services, string connectionString)
-    {
-        var connection = GeoConnectionString.Parse(connectionString);
-        DefaultDatabase.Add(services.AddSingleton(connection), connection.Database);
-        return services.AddOrleansGeoClient(connection.CopyTo);
-    }
+    public static IHttpClientBuilder AddOrleansGeoClient(this IServiceCollection services, string connectionString) =>
+        services.AddConnection(GeoConnectionString.Parse(connectionString));
 
     /// <summary>Registers an <see cref="IDistributedCache"/> in a table. It uses the <see cref="GeoClient"/> of the program.</summary>
     public static IServiceCollection AddGeoDistributedCache(this IServiceCollection services, Action<GeoCacheOptions>? configure = null)
@@ -88,6 +83,13 @@ public static class GeoClientServices
         IEnumerable<string>? tags = null) =>
         checks.Add(new(
             name, static provider => new ReadinessCheck(provider.GetRequiredService<HttpGeoStore>()), failureStatus, tags));
+
+    /// <summary>Registers the client and the database of a connection string.</summary>
+    internal static IHttpClientBuilder AddConnection(this IServiceCollection services, GeoConnectionString connection)
+    {
+        DefaultDatabase.Add(services.AddSingleton(connection), connection.Database);
+        return services.AddOrleansGeoClient(connection.CopyTo);
+    }
 
     private sealed class ReadinessCheck(HttpGeoStore store) : IHealthCheck
     {

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace OrleansGeo.Client;
 
 /// <summary>A connection string, such as <c>Endpoints=https://a:7100,https://b:7100;Region=europe-west1;Database=shop</c>.</summary>
@@ -5,9 +7,10 @@ namespace OrleansGeo.Client;
 /// <param name="Region">The region of the program; null if none is named.</param>
 /// <param name="ApiKey">The API key; null if none is named.</param>
 /// <param name="Database">The database; null if none is named.</param>
-internal sealed record GeoConnectionString(string Endpoints, string? Region, string? ApiKey, string? Database)
+/// <param name="RequestsMax">The most requests in flight; null for the default.</param>
+internal sealed record GeoConnectionString(string Endpoints, string? Region, string? ApiKey, string? Database, int? RequestsMax)
 {
-    private static readonly string[] s_keys = ["Endpoints", "Region", "Database", "ApiKey"];
+    private static readonly string[] s_keys = ["Endpoints", "Region", "Database", "ApiKey", "RequestsMax"];
 
     private string[] Addresses => Endpoints.Split(',', StringSplitOptions.TrimEntries);
 
@@ -37,7 +40,8 @@ internal sealed record GeoConnectionString(string Endpoints, string? Region, str
 
         var parsed = new GeoConnectionString(
             values.GetValueOrDefault("Endpoints") ?? throw Wrong("Endpoints is missing"), values.GetValueOrDefault("Region"),
-            values.GetValueOrDefault("ApiKey"), values.GetValueOrDefault("Database"));
+            values.GetValueOrDefault("ApiKey"), values.GetValueOrDefault("Database"),
+            values.TryGetValue("RequestsMax", out var limit) ? ParseRequestsMax(limit) : null);
         return parsed.Addresses.All(static address => HttpGeoStoreOptions.ParseAddress(address) is not null)
             ? parsed
             : throw Wrong("Endpoints must be addresses that begin with http:// or https://, separated by commas");
@@ -46,10 +50,10 @@ internal sealed record GeoConnectionString(string Endpoints, string? Region, str
     public static ArgumentException Wrong(string why, string parameter = "connectionString") =>
         new($"The connection string of OrleansGeo is invalid: {why}.", parameter);
 
-    /// <summary>Copies the endpoints, the region and the key to options.</summary>
+    /// <summary>Copies the endpoints, the region, the key and the limit to options.</summary>
     public void CopyTo(HttpGeoStoreOptions options)
     {
-        (options.Region, options.ApiKey) = (Region, ApiKey);
+        (options.Region, options.ApiKey, options.RequestsMax) = (Region, ApiKey, RequestsMax ?? options.RequestsMax);
         foreach (var address in Addresses)
         {
             options.Endpoints.Add(new(address));
@@ -58,4 +62,9 @@ internal sealed record GeoConnectionString(string Endpoints, string? Region, str
 
     // The generated text would show the key.
     public override string ToString() => Endpoints;
+
+    private static int ParseRequestsMax(string text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && HttpGeoStoreOptions.IsRequestsMax(number)
+            ? number
+            : throw Wrong("RequestsMax must be a whole number between 4 and 100000");
 }

@@ -2,6 +2,7 @@ using OrleansGeo.Client.Endpoints;
 using OrleansGeo.Primitives;
 using OrleansGeo.Requests;
 using OrleansGeo.Rest;
+using OrleansGeo.Tables;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Client;
@@ -11,22 +12,35 @@ namespace OrleansGeo.Client;
 /// <para>
 /// <b>Failover.</b> If an endpoint does not answer, the request is sent to the next one, unless it may have been executed and would then
 /// take effect twice. Such a request ends with an unknown outcome, and the next request uses another endpoint.
-/// <see cref="Tables.GeoClient"/> repeats it with the same idempotency key.
+/// <see cref="GeoClient"/> repeats it with the same idempotency key.
 /// </para>
 /// <para><b>Time.</b> Every request ends at its timeout, or half a second later if no node answers.</para>
+/// <para><b>Load.</b> Requests above <see cref="HttpGeoStoreOptions.RequestsMax"/> wait until others have ended.</para>
 /// </summary>
-public sealed class HttpGeoStore : IForwardingStore, IDisposable
+public sealed class HttpGeoStore : IForwardingStore, IReservingStore, IDisposable
 {
+    private const string NotSent = "The request was cancelled before it was sent";
+
     private static readonly TimeSpan s_timeoutMax = TimeSpan.FromSeconds(60);
 
     // At the deadline, the node itself returns a response, which is more precise. This is the extra time to wait for it.
     private static readonly TimeSpan s_grace = TimeSpan.FromMilliseconds(500);
+
+    // A write that starts just before its timeout would end with an unknown outcome. So it must have this time left, or half its timeout.
+    private static readonly TimeSpan s_runningMin = TimeSpan.FromSeconds(1);
+
+    private static readonly GeoError s_overloaded = new(
+        GeoErrorKind.Overloaded, "client-overloaded",
+        "the request was not sent in time, because earlier ones were still running; send fewer at once, or raise RequestsMax");
 
     private readonly HttpGeoStoreOptions _options;
     private readonly TimeProvider _time;
     private readonly HttpClient? _own;
     private readonly IReadOnlyList<HttpEndpoint> _endpoints;
     private readonly EndpointSelector _selector;
+    private readonly RequestSlots _slots;
+    private readonly Lock _lock = new();
+    private Task<IReadOnlyList<Uri>>? _ready;
 
     /// <summary>Creates a store with connections of its own, which <see cref="Dispose"/> closes.</summary>
     /// <exception cref="ArgumentException">The options are invalid.</exception>
@@ -44,21 +58,76 @@ public sealed class HttpGeoStore : IForwardingStore, IDisposable
 
         _options = options;
         _time = time;
-        _own = http is null ? new(RestClient.CreateHandler(options.AnswerTimeout)) { Timeout = Timeout.InfiniteTimeSpan } : null;
+        _own = http is null ? new(CreateHandler(options)) { Timeout = Timeout.InfiniteTimeSpan } : null;
         _endpoints = [.. options.Endpoints.Select(one => new HttpEndpoint(new(one.Address), options, http ?? (() => _own!), time))];
         _selector = new(_endpoints, options, time);
+        _slots = new(options.RequestsMax);
     }
 
     /// <summary>Closes the connections that the store has opened itself.</summary>
     public void Dispose() => _own?.Dispose();
 
     /// <inheritdoc />
-    async Task<GeoResult<T>> IForwardingStore.AskAsync<T>(
-        StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
+    Task<GeoResult<T>> IForwardingStore.AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(request, options, null, cancellation);
+
+    /// <inheritdoc />
+    IGeoStore IReservingStore.ReserveFor(UrgentWork work) => new Reserve(this, work);
+
+    /// <summary>Creates the connections of a store.</summary>
+    internal static SocketsHttpHandler CreateHandler(HttpGeoStoreOptions options)
+    {
+        var handler = RestClient.CreateHandler(options.AnswerTimeout);
+        handler.MaxConnectionsPerServer = RequestSlots.CountConnections(options);
+        return handler;
+    }
+
+    /// <summary>Returns the addresses at which a node is ready. Concurrent callers share one check, which takes no slot.</summary>
+    internal Task<IReadOnlyList<Uri>> ListReadyAsync(CancellationToken cancellation)
+    {
+        lock (_lock)
+        {
+            _ready = _ready is { IsCompleted: false } ? _ready : ProbeAllAsync();
+            return _ready.WaitAsync(cancellation);
+        }
+    }
+
+    private static TimeSpan TimeoutOf(RequestOptions options) =>
+        options.Timeout < TimeSpan.Zero ? TimeSpan.Zero : options.Timeout > s_timeoutMax ? s_timeoutMax : options.Timeout;
+
+    private async Task<GeoResult<T>> AskAsync<T>(
+        StoreRequest<T> request, RequestOptions options, UrgentWork? work, CancellationToken cancellation)
+        where T : class
+    {
+        var slot = _slots.TryTake(request);
+        var hasWaited = slot is null;
+        if (hasWaited)
+        {
+            var (began, timeout) = (_time.GetTimestamp(), TimeoutOf(options));
+            using var patience = new CancellationTokenSource(timeout - (timeout / 2 < s_runningMin ? timeout / 2 : s_runningMin), _time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, patience.Token);
+            slot = await _slots.TakeAsync(request, work, either.Token);
+            options = options with { Timeout = timeout - _time.GetElapsedTime(began) };
+        }
+
+        try
+        {
+            return slot is not null && (!hasWaited || options.Timeout.TotalMilliseconds >= 1)
+                ? await SendAsync(request, options, cancellation)
+                : cancellation.IsCancellationRequested ? request.Unanswered(NotSent, isSent: false)
+                : new(null, s_overloaded, ResponseMeta.Local());
+        }
+        finally
+        {
+            slot?.Release();
+        }
+    }
+
+    private async Task<GeoResult<T>> SendAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
+        where T : class
     {
         var began = _time.GetTimestamp();
-        var timeout = options.Timeout < TimeSpan.Zero ? TimeSpan.Zero : options.Timeout > s_timeoutMax ? s_timeoutMax : options.Timeout;
-        using var deadline = new CancellationTokenSource(timeout + s_grace, _time);
+        using var deadline = new CancellationTokenSource(TimeoutOf(options) + s_grace, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
         var (token, noToken) = await GetTokenAsync(either.Token);
         if (noToken is not null)
@@ -106,16 +175,13 @@ public sealed class HttpGeoStore : IForwardingStore, IDisposable
             }
         }
 
-        return request.Unanswered(
-            failures.Length > 0 ? $"No endpoint answered: {failures}" : "The request was cancelled before it was sent", isSent: false);
+        return request.Unanswered(failures.Length > 0 ? $"No endpoint answered: {failures}" : NotSent, isSent: false);
     }
 
-    /// <summary>Returns the addresses at which a node is ready. They are asked at the same time.</summary>
-    internal async Task<IReadOnlyList<Uri>> ListReadyAsync(CancellationToken cancellation)
+    private async Task<IReadOnlyList<Uri>> ProbeAllAsync()
     {
         using var timeout = new CancellationTokenSource(_options.AnswerTimeout, _time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
-        var answers = await Task.WhenAll(_endpoints.Select(endpoint => endpoint.ProbeAsync(either.Token)));
+        var answers = await Task.WhenAll(_endpoints.Select(endpoint => endpoint.ProbeAsync(timeout.Token)));
         return [.. _endpoints.Where((_, i) => answers[i] is not null).Select(static endpoint => endpoint.Address)];
     }
 
@@ -158,5 +224,11 @@ public sealed class HttpGeoStore : IForwardingStore, IDisposable
         {
             return request.Unanswered($"The answer from {endpoint.Address} cannot be read: {why.Message}");
         }
+    }
+
+    private sealed class Reserve(HttpGeoStore store, UrgentWork work) : IForwardingStore
+    {
+        public Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
+            where T : class => store.AskAsync(request, options, work, cancellation);
     }
 }

@@ -43,6 +43,15 @@ public sealed class HttpGeoStoreOptions
     /// <summary>How often the client checks whether a better endpoint answers again. It checks only while it is in use.</summary>
     public TimeSpan CheckPeriod { get; set; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>
+    /// The most requests in flight, each of which needs a connection: 4 to 100,000. Further requests wait. Checks of health, the membership
+    /// of Orleans and renewals of locks have a small reserve beside these.
+    /// </summary>
+    public int RequestsMax { get; set; } = 256;
+
+    /// <summary>Returns whether a number is a valid <see cref="RequestsMax"/>.</summary>
+    internal static bool IsRequestsMax(int number) => number is >= 4 and <= 100_000;
+
     /// <summary>Returns the address in a text; null if it is not one of HTTP or HTTPS.</summary>
     internal static Uri? ParseAddress(string text) =>
         Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" ? uri : null;
@@ -84,6 +93,11 @@ public sealed class HttpGeoStoreOptions
         if (ApiKey is not null && TokenProvider is not null)
         {
             yield return $"{nameof(ApiKey)} and {nameof(TokenProvider)} cannot be used together.";
+        }
+
+        if (!IsRequestsMax(RequestsMax))
+        {
+            yield return $"{nameof(RequestsMax)} is {RequestsMax}; it must be between 4 and 100,000.";
         }
 
         if (AnswerTimeout <= TimeSpan.Zero || CheckPeriod <= TimeSpan.Zero)

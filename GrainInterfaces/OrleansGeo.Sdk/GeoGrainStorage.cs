@@ -11,8 +11,8 @@ namespace OrleansGeo.Sdk;
 /// succeeds only if the state is as the grain last saw it; otherwise it throws <see cref="InconsistentStateException"/>. So if two
 /// activations of a grain write, in any regions, one of them detects the other. A write is retried with the same request id until its
 /// outcome is known, so a lost response never looks like another writer. If the outcome stays unknown, the write throws
-/// <see cref="GeoOutcomeUnknownException"/>, and the grain must read its state again. Clearing deletes the rows. The next write creates
-/// them again, without an ETag.
+/// <see cref="GeoOutcomeUnknownException"/>. The grain can then write again: it may replace its own write, but never that of another
+/// activation. Clearing deletes the rows. The next write creates them again, without an ETag.
 /// </summary>
 /// <remarks>A provider stores the states of one Orleans service.</remarks>
 public sealed class GeoGrainStorage : IGrainStorage
@@ -20,6 +20,7 @@ public sealed class GeoGrainStorage : IGrainStorage
     private readonly HomeTables<GrainStateRow> _tables;
     private readonly GeoGrainStorageOptions _options;
     private readonly IActivatorProvider _activators;
+    private readonly StateWrites _writes;
     private readonly string _service;
 
     /// <summary>Creates a storage. Its table is opened at the first use.</summary>
@@ -31,7 +32,7 @@ public sealed class GeoGrainStorage : IGrainStorage
     internal GeoGrainStorage(
         GeoClient client, GeoGrainStorageOptions options, string serviceId, IActivatorProvider activators, Func<GrainId, string?>? regionOf)
     {
-        (_options, _service, _activators) = (options, serviceId, activators);
+        (_options, _service, _activators, _writes) = (options, serviceId, activators, new(client));
         _tables = new(client, options, regionOf, readsMax: StoredState.BytesMax / GeoLimits.RowBytesMax);
         Homes = new(client, _tables.Common, serviceId);
     }
@@ -81,14 +82,18 @@ public sealed class GeoGrainStorage : IGrainStorage
         }
 
         var stored = await FindAsync(stateName, grainId, cancellationToken);
-        try
+        await _writes.RunAsync(grainState, expected, WriteAsync, cancellationToken);
+
+        async Task<StateTag?> WriteAsync(StateTag? tag, string requestId, CancellationToken cancellation)
         {
-            grainState.ETag = (await stored.WriteAsync(data, expected, cancellationToken)).ToString();
-            grainState.RecordExists = true;
-        }
-        catch (GeoConditionException refused)
-        {
-            throw Inconsistent(stateName, grainId, refused.CurrentVersion, grainState.ETag);
+            try
+            {
+                return await stored.WriteAsync(data, tag, requestId, cancellation);
+            }
+            catch (GeoConditionException refused)
+            {
+                throw Inconsistent(stateName, grainId, refused.CurrentVersion, tag?.ToString());
+            }
         }
     }
 
@@ -97,23 +102,28 @@ public sealed class GeoGrainStorage : IGrainStorage
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         var stored = await FindAsync(stateName, grainId, cancellationToken);
-        if (TagOf(stateName, grainId, grainState.ETag) is { } expected)
+        await _writes.RunAsync(grainState, TagOf(stateName, grainId, grainState.ETag), ClearAsync, cancellationToken);
+        SetState(grainState, default, null);
+
+        async Task<StateTag?> ClearAsync(StateTag? tag, string requestId, CancellationToken cancellation)
         {
+            if (tag is not { } expected)
+            {
+                return await stored.ReadAsync(cancellation) is var (_, found)
+                    ? throw Inconsistent(stateName, grainId, found.Version, null)
+                    : null;
+            }
+
             try
             {
-                await stored.DeleteAsync(expected, cancellationToken);
+                await stored.DeleteAsync(expected, requestId, cancellation);
+                return null;
             }
             catch (GeoConditionException refused)
             {
-                throw Inconsistent(stateName, grainId, refused.CurrentVersion, grainState.ETag);
+                throw Inconsistent(stateName, grainId, refused.CurrentVersion, expected.ToString());
             }
         }
-        else if (await stored.ReadAsync(cancellationToken) is var (_, found))
-        {
-            throw Inconsistent(stateName, grainId, found.Version, null);
-        }
-
-        SetState(grainState, default, null);
     }
 
     private void SetState<T>(IGrainState<T> grainState, T? state, string? etag)

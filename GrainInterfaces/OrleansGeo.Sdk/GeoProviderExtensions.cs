@@ -30,7 +30,7 @@ public static class GeoProviderExtensions
     /// <summary>Keeps the membership of the cluster in a table. The nodes must be outside this Orleans cluster.</summary>
     public static ISiloBuilder UseGeoClustering(this ISiloBuilder silo, Action<GeoProviderOptions>? configure = null)
     {
-        var options = AddOptions(silo.AddOrleansGeo().Services, "clustering", "orleans_silos", configure);
+        var options = ProviderOptions.AddWithTable(silo.AddOrleansGeo().Services, "clustering", "orleans_silos", configure);
         silo.Services.AddSingleton<IMembershipTable>(host =>
             host.GetService<NodeOnSilo>() is null && host.GetService<IGeoStore>() is not null
                 ? new GeoMembershipTable(host.GetRequiredService<GeoClient>(), options(host), host.Cluster().ClusterId)
@@ -41,14 +41,14 @@ public static class GeoProviderExtensions
     /// <summary>Makes the client find its gateways in the table of the membership. It only reads, and never creates the table.</summary>
     public static IClientBuilder UseGeoClustering(this IClientBuilder client, Action<GeoProviderOptions>? configure = null)
     {
-        var options = AddOptions<GeoProviderOptions>(client.Services, "clustering", "orleans_silos", table =>
+        var options = ProviderOptions.AddWithTable<GeoProviderOptions>(client.Services, "clustering", "orleans_silos", table =>
         {
             configure?.Invoke(table);
             table.CreateTable = false;
         });
         client.Services.AddSingleton<IGatewayListProvider>(host =>
         {
-            var store = HostConnection.FindOutsideStore(host) ?? throw new OrleansConfigurationException(NeedsAnotherCluster);
+            var store = host.GetService<OutsideStore>()?.Store ?? throw new OrleansConfigurationException(NeedsAnotherCluster);
             return new GeoGatewayListProvider(
                 new(HostedClient.Create(host, store), options(host), host.Cluster().ClusterId),
                 host.GetRequiredService<IOptions<GatewayOptions>>().Value.GatewayListRefreshPeriod);
@@ -58,11 +58,12 @@ public static class GeoProviderExtensions
 
     /// <summary>
     /// Keeps reminders in a table. Each tick is delivered once, also among several clusters with the same service id. If no silo was there
-    /// for the latest tick, that tick is delivered late.
+    /// for the latest tick, that tick is delivered late. If a silo fails during a tick, it is delivered again.
     /// </summary>
     public static ISiloBuilder UseGeoReminders(this ISiloBuilder silo, Action<GeoReminderOptions>? configure = null)
     {
-        var options = AddOptions(silo.AddOrleansGeo().AddReminders().Services, "reminder service", "orleans_reminders", configure);
+        var options = ProviderOptions.AddWithTable(
+            silo.AddOrleansGeo().AddReminders().Services, "reminder service", "orleans_reminders", configure);
         silo.AddOutgoingGrainCallFilter<TickFilter>().AddIncomingGrainCallFilter<TickCalls>().Services
             .AddSingleton(host => new ReminderRows(host.GetRequiredService<GeoClient>(), options(host), host.Cluster().ServiceId))
             .AddSingleton(host => new ReminderShares(AddressOf(host), MembershipOf(host), options(host).Owner))
@@ -74,7 +75,8 @@ public static class GeoProviderExtensions
     /// <summary>Adds a grain directory with a name, as in <c>[GrainDirectory("geo")]</c>.</summary>
     public static ISiloBuilder AddGeoGrainDirectory(this ISiloBuilder silo, string name, Action<GeoProviderOptions>? configure = null)
     {
-        var options = AddOptions(silo.AddOrleansGeo().Services, $"grain directory {name}", "orleans_activations", configure);
+        var options = ProviderOptions.AddWithTable(
+            silo.AddOrleansGeo().Services, $"grain directory {name}", "orleans_activations", configure);
         return silo.AddGrainDirectory(name, (host, _) => new GeoGrainDirectory(
             new(host.GetRequiredService<GeoClient>(), options(host), HomeSettings.KeyRegionsOf(host)), host.Cluster().ClusterId,
             CleanupOf(host)));
@@ -89,8 +91,8 @@ public static class GeoProviderExtensions
     /// </summary>
     public static ISiloBuilder AddGeoEventStorage(this ISiloBuilder silo, string name, Action<GeoEventStorageOptions>? configure = null)
     {
-        var options = ProviderOptions.Add<GeoEventStorageOptions>(
-            silo.AddOrleansGeo().Services, $"event storage {name}", name, (events, _) => Configure(events, "orleans_events", configure));
+        var options = ProviderOptions.AddWithTable(
+            silo.AddOrleansGeo().Services, $"event storage {name}", "orleans_events", configure, name);
 
         // Only Orleans' own providers can register the services that all adaptors need. The factory below replaces that of this one.
         silo.AddCustomStorageBasedLogConsistencyProvider(name).Services
@@ -101,18 +103,6 @@ public static class GeoProviderExtensions
                 new(host.GetRequiredService<GeoClient>(), options(host), HomeSettings.KeyRegionsOf(host)), options(host),
                 host.Cluster().ServiceId));
         return silo;
-    }
-
-    private static Func<IServiceProvider, TOptions> AddOptions<TOptions>(
-        IServiceCollection services, string provider, string table, Action<TOptions>? configure)
-        where TOptions : GeoProviderOptions =>
-        ProviderOptions.Add<TOptions>(services, provider, provider, (options, _) => Configure(options, table, configure));
-
-    private static void Configure<TOptions>(TOptions options, string table, Action<TOptions>? configure)
-        where TOptions : GeoProviderOptions
-    {
-        options.Table = options.Table.Length > 0 ? options.Table : table;
-        configure?.Invoke(options);
     }
 
     private static ReminderTicks TicksOf(IServiceProvider host)

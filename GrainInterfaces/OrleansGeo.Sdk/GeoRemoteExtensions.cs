@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using OrleansGeo.Client;
 using OrleansGeo.Sdk.Remote;
 using OrleansGeo.Tables;
 
@@ -32,6 +33,7 @@ public static class GeoRemoteExtensions
     {
         services.AddSingleton(host => new RemoteCluster(connect, host.GetRequiredService<ILoggerFactory>()));
         services.TryAddSingleton<IGeoStore>(static host => host.GetRequiredService<RemoteCluster>().Store);
+        services.TryAddSingleton(static host => new OutsideStore(host.GetRequiredService<RemoteCluster>().Store));
 
         // Starts before other services, such as a silo whose grains may need it immediately, and stops after them.
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(static host => host.GetRequiredService<RemoteCluster>()));

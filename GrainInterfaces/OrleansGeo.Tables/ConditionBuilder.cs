@@ -31,11 +31,8 @@ public sealed class ConditionBuilder<TRow>
     /// <param name="comparison">The operator.</param>
     /// <param name="literal">The value, which is serialized like a json column.</param>
     public ScanCondition Compare<TValue, TLiteral>(
-        Expression<Func<TRow, TValue>> property, ImmutableArray<string> path, ScanOperator comparison, TLiteral literal)
-    {
-        var json = DatumJson.Canonicalise(JsonSerializer.SerializeToElement(literal, JsonSerializerOptions.Web));
-        return new ScanCondition(_map.ColumnOf(property).Column, comparison, Datum.FromJson(json)).At(path);
-    }
+        Expression<Func<TRow, TValue>> property, ImmutableArray<string> path, ScanOperator comparison, TLiteral literal) =>
+        CompareJson(_map.ColumnOf(property), path, comparison, literal);
 
     /// <summary>Tests whether a column is null, or whether the value at a path in a json column is null or missing.</summary>
     public ScanCondition IsNull<TValue>(Expression<Func<TRow, TValue>> property, params ImmutableArray<string> path) =>
@@ -44,4 +41,11 @@ public sealed class ConditionBuilder<TRow>
     /// <summary>Tests the opposite of <see cref="IsNull"/>.</summary>
     public ScanCondition IsNotNull<TValue>(Expression<Func<TRow, TValue>> property, params ImmutableArray<string> path) =>
         new ScanCondition(_map.ColumnOf(property).Column, ScanOperator.IsNotNull, Datum.Null).At(path);
+
+    internal static ScanCondition CompareJson<TLiteral>(
+        ColumnMap column, ImmutableArray<string> path, ScanOperator comparison, TLiteral literal)
+    {
+        var json = DatumJson.Canonicalise(JsonSerializer.SerializeToElement(literal, JsonSerializerOptions.Web));
+        return new ScanCondition(column.Column, comparison, Datum.FromJson(json)).At(path);
+    }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.ComponentModel.DataAnnotations;
 using OrleansGeo.Requests;
 using OrleansGeo.Tables.Mapping;
@@ -90,6 +91,9 @@ public sealed class GeoClient : IDisposable
 
     internal RequestLoop Requests { get; }
 
+    /// <summary>The tables of <see cref="GeoLocks"/>, which programs may create for each use.</summary>
+    internal ConcurrentDictionary<(string Database, string Table), LazyTable<LockRow>> LockTables { get; } = [];
+
     /// <summary>The connection that belongs to this client alone; null if the client was created for an existing store.</summary>
     internal IDisposable? Connection { get; init; }
 
@@ -127,6 +131,9 @@ public sealed class GeoClient : IDisposable
         Timeout = timeout,
         AttemptTimeout = timeout < GeoClientOptions.AttemptTimeoutMax ? timeout : GeoClientOptions.AttemptTimeoutMax,
     });
+
+    /// <summary>Returns a client whose requests do not wait for those of other work.</summary>
+    internal GeoClient For(UrgentWork work) => Store is IReservingStore store ? new(store.ReserveFor(work), Options) : this;
 
     /// <summary>Starts work that serves many callers. So it must not run on the scheduler of one, or with its ambient values.</summary>
     internal Task RunDetached(Func<Task> work) => Detach(work).Unwrap();

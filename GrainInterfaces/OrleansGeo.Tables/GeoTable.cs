@@ -209,5 +209,8 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
         return refused;
     }
 
+    /// <summary>Returns the same table with another session. It keeps the result of the check of its type.</summary>
+    internal GeoTable<TRow> InSession(GeoSession? session) => new(_client, Reference, _map, session) { _fit = _fit };
+
     void ITransactionTable.Forget() => _fit = null;
 }

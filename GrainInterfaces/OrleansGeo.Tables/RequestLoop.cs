@@ -73,6 +73,7 @@ internal sealed class RequestLoop(IGeoStore store, GeoClientOptions options)
         }
     }
 
-    private static TResult ValueOf<TResult>(GeoResult<TResult> result, string? requestId)
+    /// <summary>Returns the value of a result, or throws its error.</summary>
+    public static TResult ValueOf<TResult>(GeoResult<TResult> result, string? requestId)
         where TResult : class => result.IsOk ? result.Value : throw GeoException.Of(result.Error, result.Meta, requestId);
 }

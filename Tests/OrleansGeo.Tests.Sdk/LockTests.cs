@@ -1,4 +1,5 @@
 using OrleansGeo.Tables;
+using OrleansGeo.Wire;
 
 namespace OrleansGeo.Tests.Sdk;
 
@@ -82,6 +83,25 @@ public sealed class LockTests(EmbeddedFixture cluster) : IClassFixture<EmbeddedF
         await Eventually.HoldsAsync("the holder gives up", () => held.Lost.IsCancellationRequested);
     }
 
+    [Fact]
+    public async Task Only_renewals_use_the_reserve_of_the_store()
+    {
+        var reserve = ScriptedStore.Over(cluster.HomeStore);
+        await using var held = await Locks(_holder, new Reserving(cluster.HomeStore, reserve.Store)).AcquireAsync("reserve", Cancellation);
+        await _holder.UntilDelayAsync(s_renewal);
+        _holder.Advance(s_renewal);
+        await _holder.UntilDelayAsync(s_renewal);
+        Assert.Single(reserve.Options);
+    }
+
     private GeoLocks Locks(ManualTime time, IGeoStore? store = null) =>
         new(new GeoClient(store ?? cluster.HomeStore, new() { Time = time }).Database("geo")) { Lease = s_lease };
+
+    private sealed class Reserving(IGeoStore common, IGeoStore renewals) : RemoteGeoStore, IReservingStore
+    {
+        public IGeoStore ReserveFor(UrgentWork work) => work == UrgentWork.LockRenewal ? renewals : this;
+
+        protected override Task<byte[]> SendAsync(StoreArea area, string subject, byte[] request, CancellationToken cancellation) =>
+            StoreWire.AnswerAsync(common, area, request, cancellation);
+    }
 }

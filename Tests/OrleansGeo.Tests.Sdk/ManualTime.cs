@@ -6,6 +6,8 @@ internal sealed class ManualTime(DateTimeOffset start = default) : TimeProvider
     private readonly List<ManualTimer> _timers = [];
     private long _ticks;
 
+    public TimeSpan Now => TimeSpan.FromTicks(GetTimestamp());
+
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
     public override long GetTimestamp() => Interlocked.Read(ref _ticks);
@@ -43,6 +45,53 @@ internal sealed class ManualTime(DateTimeOffset start = default) : TimeProvider
         }
 
         due.ForEach(static timer => timer.Fire());
+    }
+
+    /// <summary>
+    /// Moves the clock from timer to timer until the work has ended. Continuations of a timer run before the next step, so the order is
+    /// deterministic. This requires a thread without a synchronization context. Only cancelled operations end on another thread, and the
+    /// clock waits for them.
+    /// </summary>
+    public T Run<T>(Func<Task<T>> work)
+    {
+        var context = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        try
+        {
+            var running = work();
+            while (!running.IsCompleted)
+            {
+                if (!Step() && !((IAsyncResult)running).AsyncWaitHandle.WaitOne(TimeSpan.FromMinutes(1)))
+                {
+                    throw new InvalidOperationException("the work waits, but not for a timer");
+                }
+            }
+
+            return running.GetAwaiter().GetResult();
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(context);
+        }
+    }
+
+    private bool Step()
+    {
+        ManualTimer? next;
+        lock (_timers)
+        {
+            next = _timers.MinBy(static timer => timer.DueAt);
+            if (next is null)
+            {
+                return false;
+            }
+
+            Interlocked.Exchange(ref _ticks, Math.Max(_ticks, next.DueAt));
+            _timers.Remove(next);
+        }
+
+        next.Fire();
+        return true;
     }
 
     private sealed class ManualTimer(ManualTime owner, TimeSpan delay, long dueAt, Action fire) : ITimer

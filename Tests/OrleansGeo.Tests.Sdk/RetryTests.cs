@@ -20,7 +20,7 @@ public sealed class RetryTests
 
     private static readonly WriteResult s_written = new(true, [Datum.FromString("a")], s_version, City("a", 1));
 
-    private readonly SteppedTime _time = new();
+    private readonly ManualTime _time = new();
     private readonly ScriptedStore _store = ScriptedStore.Over(null).Answer(s_info);
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

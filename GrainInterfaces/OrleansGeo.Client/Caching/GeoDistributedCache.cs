@@ -34,20 +34,8 @@ internal sealed class GeoDistributedCache(GeoDatabase database, GeoCacheOptions 
 
     private DateTimeOffset Now => database.Client.Options.Time.GetUtcNow();
 
-    public async Task<byte[]?> GetAsync(string key, CancellationToken token = default)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        var table = await _table.OpenAsync(token);
-        var read = await table.GetAsync(key, ReadBound.Strong, token);
-        if (read.Value is { Sliding: { } sliding } row && EndOf(sliding, row.Until) is var end
-            && (end - row.ExpiresAt >= sliding / RefreshesPerWindow || (end == row.Until && end != row.ExpiresAt)))
-        {
-            var patch = new Patch<CacheRow>().Set(static one => one.ExpiresAt, end);
-            await WriteUnlessChangedAsync(table.PatchAsync(key, patch, Precondition.VersionIs(read.Version), token));
-        }
-
-        return read.Value?.Value;
-    }
+    // The value is right also if its life could not be extended. The next read tries that again.
+    public Task<byte[]?> GetAsync(string key, CancellationToken token = default) => ReadAsync(key, mustExtend: false, token);
 
     public async Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
     {
@@ -58,12 +46,12 @@ internal sealed class GeoDistributedCache(GeoDatabase database, GeoCacheOptions 
         await (await _table.OpenAsync(token)).PutAsync(new(key, value, end, options.SlidingExpiration, until), cancellation: token);
     }
 
-    public Task RefreshAsync(string key, CancellationToken token = default) => GetAsync(key, token);
+    public Task RefreshAsync(string key, CancellationToken token = default) => ReadAsync(key, mustExtend: true, token);
 
     public async Task RemoveAsync(string key, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(key);
-        await WriteUnlessChangedAsync((await _table.OpenAsync(token)).DeleteAsync(key, cancellation: token));
+        await GeoConditionException.TryAsync((await _table.OpenAsync(token)).DeleteAsync(key, cancellation: token));
     }
 
     // The thread pool keeps the continuations away from the scheduler of the caller, which is blocked.
@@ -72,20 +60,30 @@ internal sealed class GeoDistributedCache(GeoDatabase database, GeoCacheOptions 
     public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
         Task.Run(() => SetAsync(key, value, options)).GetAwaiter().GetResult();
 
-    public void Refresh(string key) => Get(key);
+    public void Refresh(string key) => Task.Run(() => RefreshAsync(key)).GetAwaiter().GetResult();
 
     public void Remove(string key) => Task.Run(() => RemoveAsync(key)).GetAwaiter().GetResult();
 
-    private static async Task WriteUnlessChangedAsync(Task write)
+    private async Task<byte[]?> ReadAsync(string key, bool mustExtend, CancellationToken token)
     {
-        try
+        ArgumentNullException.ThrowIfNull(key);
+        var table = await _table.OpenAsync(token);
+        var read = await table.GetAsync(key, ReadBound.Strong, token);
+        if (read.Value is { Sliding: { } sliding } row && EndOf(sliding, row.Until) is var end
+            && (end - row.ExpiresAt >= sliding / RefreshesPerWindow || (end == row.Until && end != row.ExpiresAt)))
         {
-            await write;
+            try
+            {
+                var patch = new Patch<CacheRow>().Set(static one => one.ExpiresAt, end);
+                await GeoConditionException.TryAsync(table.PatchAsync(key, patch, Precondition.VersionIs(read.Version), token));
+            }
+            catch (GeoException failure) when (!mustExtend && GeoException.IsTransient(failure))
+            {
+                // The write requires the version that was read, so it does no harm if it arrives later.
+            }
         }
-        catch (GeoConditionException)
-        {
-            // The entry was replaced or removed meanwhile.
-        }
+
+        return read.Value?.Value;
     }
 
     private DateTimeOffset EndOf(TimeSpan life, DateTimeOffset? until)

@@ -23,9 +23,11 @@ internal static class GrainKeyText
         new(text.StartsWith(Mark, StringComparison.Ordinal) ? Convert.FromHexString(text[Mark.Length..]) : Encoding.UTF8.GetBytes(text));
 
     /// <summary>Returns the text under which 0.1.0 stored a key, if that is not its text today.</summary>
-    public static string? FormerOf(IdSpan key) =>
-        Decode(key) is var text && text.Contains(Replacement, StringComparison.Ordinal) && !text.StartsWith(Mark, StringComparison.Ordinal)
-            ? text
+    /// <param name="key">The key.</param>
+    /// <param name="text">Its text today.</param>
+    public static string? FormerOf(IdSpan key, string text) =>
+        text.StartsWith(Mark, StringComparison.Ordinal) && Decode(key) is var former && !former.StartsWith(Mark, StringComparison.Ordinal)
+            ? former
             : null;
 
     private static string Decode(IdSpan key) => Encoding.UTF8.GetString(key.AsSpan());

@@ -2,17 +2,14 @@ using Microsoft.Extensions.DependencyInjection;
 using OrleansGeo.Client;
 using OrleansGeo.GrainInterfaces;
 using OrleansGeo.Sdk.Remote;
-using OrleansGeo.Tables;
 
 namespace OrleansGeo.Sdk.Providers;
-
-/// <summary>A store that the program has given to <c>UseOrleansGeo</c>.</summary>
-internal sealed record GivenStore(IGeoStore Store);
 
 /// <summary>Registers the one store that all providers of a host share.</summary>
 internal static class HostConnection
 {
-    private const string OtherStore = "The host already has a node, or a client of OrleansGeo with other Endpoints, Region or ApiKey.";
+    private const string OtherStore =
+        "The host already has a node, or a client of OrleansGeo with other Endpoints, Region, ApiKey or RequestsMax.";
 
     /// <summary>Registers the client of a connection string, unless the host has the same one.</summary>
     /// <exception cref="ArgumentException">The connection string is invalid.</exception>
@@ -23,7 +20,7 @@ internal static class HostConnection
         var known = services.FirstOrDefault(static service => service.ServiceType == typeof(GeoConnectionString))?.ImplementationInstance;
         if (known is not GeoConnectionString first || first with { Database = connection.Database } != connection)
         {
-            RequireOnlyStore(services).AddOrleansGeoClient(connectionString);
+            RequireOnlyStore(services).AddConnection(connection);
         }
 
         DefaultDatabase.Add(services, connection.Database);
@@ -34,14 +31,10 @@ internal static class HostConnection
     /// <exception cref="OrleansConfigurationException">The host already has another store.</exception>
     public static void Add(IServiceCollection services, IGeoStore store, string database, string? region)
     {
-        RequireOnlyStore(services).AddSingleton(store).AddSingleton(new GivenStore(store))
+        RequireOnlyStore(services).AddSingleton(store).AddSingleton(new OutsideStore(store))
             .AddGeoClient(options => options.Region ??= region);
         DefaultDatabase.Add(services, database);
     }
-
-    /// <summary>Returns the store of a client, if it needs no gateway of the client's own cluster.</summary>
-    public static IGeoStore? FindOutsideStore(IServiceProvider services) =>
-        services.GetService<GivenStore>()?.Store ?? services.GetService<HttpGeoStore>() ?? services.GetService<RemoteCluster>()?.Store;
 
     private static IServiceCollection RequireOnlyStore(IServiceCollection services) =>
         services.Any(static service => service.ServiceType == typeof(IGeoStore))

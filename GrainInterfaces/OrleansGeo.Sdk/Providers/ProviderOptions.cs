@@ -45,6 +45,15 @@ internal static class ProviderOptions
         TOptions Get(IServiceProvider host) => host.GetRequiredService<IOptionsMonitor<TOptions>>().Get(name);
     }
 
+    /// <summary>Registers options with a default for the table. Their name is that of the provider, unless another is given.</summary>
+    public static Func<IServiceProvider, TOptions> AddWithTable<TOptions>(
+        IServiceCollection services, string provider, string table, Action<TOptions>? configure, string? name = null)
+        where TOptions : class, IProviderTableOptions => Add<TOptions>(services, provider, name ?? provider, (options, _) =>
+        {
+            options.Table = options.Table.Length > 0 ? options.Table : table;
+            configure?.Invoke(options);
+        });
+
     /// <summary>Changes options to a table of one region, whose name ends with that of the region. Null changes nothing.</summary>
     public static void MoveTo(this IProviderTableOptions options, string? region)
     {

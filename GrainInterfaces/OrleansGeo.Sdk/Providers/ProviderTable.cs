@@ -9,6 +9,9 @@ internal sealed class ProviderTable<TRow>
     /// <summary>The default for the most rows that one request reads. Large rows need a lower limit.</summary>
     public const int ReadsMax = 200;
 
+    /// <summary>The most bytes of a state or an event in one row. The rest is for its key and its small columns.</summary>
+    public const int DataBytesMax = GeoLimits.RowBytesMax - (2 * GeoLimits.KeyBytesMax);
+
     private readonly IProviderTableOptions _options;
     private readonly LazyTable<TRow> _table;
 

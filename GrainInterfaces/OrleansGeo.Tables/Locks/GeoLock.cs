@@ -12,16 +12,20 @@ public sealed class GeoLock : IAsyncDisposable
     private const double UsableLease = 0.9;
 
     private readonly CancellationTokenSource _lost = new();
-    private readonly GeoDatabase _database;
-    private readonly GeoTable<LockRow> _table;
-    private readonly LockRow _row;
+    private readonly LockClaim _claim;
     private readonly Task _renewing;
     private int _isDisposed;
 
-    internal GeoLock(GeoDatabase database, GeoTable<LockRow> table, LockRow row, HlcTimestamp version, long sentAt)
+    internal GeoLock(LockClaim claim, HlcTimestamp version, long sentAt)
     {
-        (_database, _table, _row, Token, Lost) = (database, table, row, (long)version.Value, _lost.Token);
-        _renewing = Task.Run(() => KeepAsync(sentAt), CancellationToken.None);
+        (_claim, Token, Lost) = (claim, (long)version.Value, _lost.Token);
+        if (TimeLeft(sentAt) <= TimeSpan.Zero)
+        {
+            // The answer took so long that another program may have the lock already.
+            CancelLost();
+        }
+
+        _renewing = claim.Client.RunDetached(() => KeepAsync(sentAt));
     }
 
     /// <summary>The fencing token, which is greater than that of every earlier holder of this lock.</summary>
@@ -30,9 +34,9 @@ public sealed class GeoLock : IAsyncDisposable
     /// <summary>Cancelled when the lock could not be renewed in time, or was released.</summary>
     public CancellationToken Lost { get; }
 
-    private TimeProvider Time => _database.Client.Options.Time;
+    private TimeProvider Time => _claim.Client.Options.Time;
 
-    /// <summary>Releases the lock. If the cluster does not answer, the lock is free after its lease.</summary>
+    /// <summary>Releases the lock. If the cluster does not answer, the release continues in the background.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) == 1)
@@ -40,32 +44,29 @@ public sealed class GeoLock : IAsyncDisposable
             return;
         }
 
-        await _lost.CancelAsync();
+        CancelLost();
         await _renewing;
         _lost.Dispose();
-        try
-        {
-            await _database.TransactAsync(steps => Require(steps).Delete(_table, _row.Id), cancellation: CancellationToken.None);
-        }
-        catch (GeoException)
-        {
-            // Another program has the lock, or can take it after the lease.
-        }
+        await _claim.ReleaseAsync();
     }
 
-    internal TransactionSteps Require(TransactionSteps steps) =>
-        steps.Require(_table, _row.Id, static row => row.Holder, ScanOperator.Equal, _row.Holder);
+    internal TransactionSteps Require(TransactionSteps steps) => _claim.Require(steps);
+
+    // CancelAsync would leave the thread of a simulation.
+    private void CancelLost() => _lost.Cancel();
 
     // A lease counts from the sending of its write, because others can see the write only later.
+    private TimeSpan TimeLeft(long sentAt) => (_claim.Lease * UsableLease) - Time.GetElapsedTime(sentAt);
+
     private async Task KeepAsync(long sentAt)
     {
         try
         {
-            while ((_row.Lease * UsableLease) - Time.GetElapsedTime(sentAt) is { Ticks: > 0 } left)
+            while (TimeLeft(sentAt) is { Ticks: > 0 } left)
             {
                 using var deadline = new CancellationTokenSource(left, Time);
                 using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, Lost);
-                if ((_row.Lease / RenewalsPerLease) - Time.GetElapsedTime(sentAt) is { Ticks: > 0 } pause)
+                if ((_claim.Lease / RenewalsPerLease) - Time.GetElapsedTime(sentAt) is { Ticks: > 0 } pause)
                 {
                     await Task.Delay(pause, Time, either.Token);
                 }
@@ -80,7 +81,7 @@ public sealed class GeoLock : IAsyncDisposable
         }
         finally
         {
-            await _lost.CancelAsync();
+            CancelLost();
         }
     }
 
@@ -88,12 +89,12 @@ public sealed class GeoLock : IAsyncDisposable
     {
         try
         {
-            await _database.TransactAsync(steps => Require(steps).Put(_table, _row), cancellation: cancellation);
+            await _claim.RenewAsync(cancellation);
             return true;
         }
         catch (GeoException failure) when (GeoException.IsTransient(failure))
         {
-            await Task.Delay(_database.Client.Options.PauseMin, Time, cancellation);
+            await Task.Delay(_claim.Client.Options.PauseMin, Time, cancellation);
             return false;
         }
     }

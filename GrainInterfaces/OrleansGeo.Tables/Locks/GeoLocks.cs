@@ -18,11 +18,10 @@ public sealed class GeoLocks
     private static readonly TimeSpan s_leaseMax = TimeSpan.FromHours(1);
 
     private readonly GeoDatabase _database;
-    private readonly LazyTable<LockRow> _table;
+    private readonly string _table;
 
     /// <summary>Uses a table of the database, which is created at the first use.</summary>
-    public GeoLocks(GeoDatabase database, string table = "locks") =>
-        (_database, _table) = (database, new(database.Client, () => database.EnsureTableAsync<LockRow>(table)));
+    public GeoLocks(GeoDatabase database, string table = "locks") => (_database, _table) = (database, table);
 
     /// <summary>How long a lock outlives a holder that has crashed: one second to one hour; 15 seconds by default.</summary>
     public TimeSpan Lease
@@ -39,18 +38,40 @@ public sealed class GeoLocks
     private TimeProvider Time => _database.Client.Options.Time;
 
     /// <summary>Waits until the lock is free, and takes it. Dispose the result to release it.</summary>
-    /// <exception cref="GeoException">The cluster did not answer. If the lock was taken, it is free again after a lease.</exception>
+    /// <exception cref="GeoException">The cluster did not answer. If the lock was taken, it is released in the background.</exception>
     public async Task<GeoLock> AcquireAsync(string name, CancellationToken cancellation = default) =>
         (await AcquireAsync(name, waits: true, cancellation))!;
 
     /// <summary>Takes the lock, unless a live program holds it. Then it returns null, after up to a third of a lease.</summary>
-    /// <exception cref="GeoException">The cluster did not answer. If the lock was taken, it is free again after a lease.</exception>
+    /// <exception cref="GeoException">The cluster did not answer. If the lock was taken, it is released in the background.</exception>
     public Task<GeoLock?> TryAcquireAsync(string name, CancellationToken cancellation = default) =>
         AcquireAsync(name, waits: false, cancellation);
 
     private async Task<GeoLock?> AcquireAsync(string name, bool waits, CancellationToken cancellation)
     {
-        var (table, mine) = (await _table.OpenAsync(cancellation), new LockRow(name, Guid.NewGuid(), Lease));
+        try
+        {
+            return await AcquireAsync(await OpenAsync(cancellation), name, waits, cancellation);
+        }
+        catch (GeoRequestException dropped) when (dropped.Error.Code == "table-not-found")
+        {
+            _database.Client.LockTables.TryRemove((_database.Name, _table), out _);
+            return await AcquireAsync(await OpenAsync(cancellation), name, waits, cancellation);
+        }
+    }
+
+    private async Task<GeoTable<LockRow>> OpenAsync(CancellationToken cancellation)
+    {
+        var shared = _database.Client.LockTables.GetOrAdd(
+            (_database.Name, _table),
+            static (key, client) => new(client, () => client.Database(key.Database).EnsureTableAsync<LockRow>(key.Table)),
+            _database.Client);
+        return (await shared.OpenAsync(cancellation)).InSession(_database.Session);
+    }
+
+    private async Task<GeoLock?> AcquireAsync(GeoTable<LockRow> table, string name, bool waits, CancellationToken cancellation)
+    {
+        var claim = new LockClaim(_database, table, new(name, Guid.NewGuid(), Lease));
         (HlcTimestamp Version, long Since)? watched = null;
         while (true)
         {
@@ -71,15 +92,10 @@ public sealed class GeoLocks
                 continue;
             }
 
-            try
+            var sentAt = Time.GetTimestamp();
+            if (await claim.TryTakeAsync(read, cancellation) is { } version)
             {
-                var (sentAt, condition) = (Time.GetTimestamp(), read.Found ? Precondition.VersionIs(read.Version) : Precondition.Absent);
-                var written = await table.PutAsync(mine, condition, cancellation);
-                return new(_database, table, mine, written.Version, sentAt);
-            }
-            catch (GeoConditionException)
-            {
-                // Another program has taken or renewed the lock meanwhile.
+                return new(claim, version, sentAt);
             }
         }
     }

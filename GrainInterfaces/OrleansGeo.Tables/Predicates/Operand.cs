@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Linq.Expressions;
-using System.Text.Json;
 using OrleansGeo.Tables.Mapping;
 
 namespace OrleansGeo.Tables.Predicates;
@@ -66,9 +65,8 @@ internal sealed record Operand<TRow>(Expression Source, ColumnMap Column, Immuta
             // JSON has floats as their shortest digits, and times as texts in several forms.
             var isExact = isNumber ? Type != typeof(float) || literal is float
                 : isEquality && (Type.IsEnum || Type == typeof(string) || Type == typeof(bool) || Type == typeof(Guid));
-            var json = isExact ? JsonSerializer.SerializeToElement(literal, JsonSerializerOptions.Web)
+            return isExact ? ConditionBuilder<TRow>.CompareJson(Column, Path, comparison, literal)
                 : throw Refuse(Source, "is stored as JSON, where only numbers are ordered, and only texts, enums and booleans are equal");
-            return new ScanCondition(Column.Column, comparison, Datum.FromJson(DatumJson.Canonicalise(json))).At(Path);
         }
 
         if (literal is double.NaN or float.NaN)

@@ -32,6 +32,9 @@ public sealed class UnreliableStore(IGeoStore store, TimeProvider time, Random r
     /// <summary>The share of the other requests that get a random fault.</summary>
     public double FaultRate { get; set; }
 
+    /// <summary>True if only requests that change something get faults.</summary>
+    public bool SparesReads { get; set; }
+
     public int Requests { get; private set; }
 
     public int RunningMax { get; private set; }
@@ -59,6 +62,7 @@ public sealed class UnreliableStore(IGeoStore store, TimeProvider time, Random r
         try
         {
             var fault = Fault == StoreFault.None && random.NextDouble() < FaultRate ? RandomFault() : Fault;
+            fault = SparesReads && !request.Changes ? StoreFault.None : fault;
             if (fault == StoreFault.Refused)
             {
                 return request.Unanswered("refused by the test", isSent: false);

@@ -1,6 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
-using Orleans.EventSourcing;
 using Orleans.Runtime;
 using Orleans.Serialization;
 using Orleans.Serialization.Serializers;
@@ -103,7 +101,7 @@ public sealed class EventLogTests(EmbeddedFixture cluster) : IClassFixture<Embed
         Assert.Equal(["x", "y", "z"], (await ActivateAsync(snapshotEvery: 100)).Log.ConfirmedView);
     });
 
-    private static Task RaiseAsync(Activation grain, params string[] events)
+    private static Task RaiseAsync(JournalActivation grain, params string[] events)
     {
         grain.Log.SubmitRange(events);
         return grain.Log.ConfirmSubmittedEntries();
@@ -111,12 +109,12 @@ public sealed class EventLogTests(EmbeddedFixture cluster) : IClassFixture<Embed
 
     private Task RunAsync(Func<Task> test) => _turns.StartNew(test, TestContext.Current.CancellationToken).Unwrap();
 
-    private async Task<Activation> ActivateAsync(GeoClient? client = null, int snapshotEvery = 0)
+    private async Task<JournalActivation> ActivateAsync(GeoClient? client = null, int snapshotEvery = 0)
     {
         var serializer = new OrleansGrainStorageSerializer(_services.GetRequiredService<Serializer>());
         var options = new GeoEventStorageOptions { Database = "geo", Table = "events", GrainStorageSerializer = serializer };
         options.SnapshotEvery = snapshotEvery;
-        var (grain, plain) = (new Activation(_grain), cluster.Client(cluster.HomeStore));
+        var (grain, plain) = (new JournalActivation(_grain), cluster.Client(cluster.HomeStore));
         var states = new GeoGrainStorage(
             plain, new() { Database = "geo", CreateTable = true, GrainStorageSerializer = serializer }, "service",
             _services.GetRequiredService<IActivatorProvider>());
@@ -125,46 +123,5 @@ public sealed class EventLogTests(EmbeddedFixture cluster) : IClassFixture<Embed
         await grain.Log.PreOnActivate();
         await grain.Log.Synchronize();
         return grain;
-    }
-
-    private sealed class Activation(GrainId id) : ILogViewAdaptorHost<List<string>, string>, ILogConsistencyProtocolServices
-    {
-        public ILogViewAdaptor<List<string>, string> Log { get; set; } = null!;
-
-        public int Applied { get; private set; }
-
-        public int Issues { get; private set; }
-
-        public GrainId GrainId => id;
-
-        public string MyClusterId => "cluster";
-
-        public void UpdateView(List<string> view, string entry)
-        {
-            view.Add(entry);
-            Applied++;
-        }
-
-        public void OnConnectionIssue(ConnectionIssue issue) => Issues++;
-
-        public T DeepCopy<T>(T value) => (T)(object)((List<string>)(object)value!).ToList();
-
-        public void ProtocolError(string msg, bool throwexception) => throw new OrleansException(msg);
-
-        public void CaughtException(string where, Exception e) => Assert.Fail($"{e}");
-
-        public void CaughtUserCodeException(string callback, string where, Exception e) => Assert.Fail($"{e}");
-
-        void ILogConsistencyProtocolServices.Log(LogLevel level, string format, params object[] args)
-        {
-        }
-
-        public void OnViewChanged(bool tentative, bool confirmed)
-        {
-        }
-
-        public void OnConnectionIssueResolved(ConnectionIssue issue)
-        {
-        }
     }
 }

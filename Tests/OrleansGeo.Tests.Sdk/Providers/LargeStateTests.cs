@@ -7,6 +7,7 @@ using Orleans.Storage;
 using OrleansGeo.Sdk;
 using OrleansGeo.Sdk.Providers;
 using OrleansGeo.Tables;
+using OrleansGeo.Wire;
 
 namespace OrleansGeo.Tests.Sdk.Providers;
 
@@ -72,6 +73,23 @@ public sealed class LargeStateTests(TwoRegionsFixture cluster) : IClassFixture<T
         Assert.Null((await Storage().Homes.FindAsync(GrainId.Create("moved", "b"))).Region);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Move_without_an_answer_does_not_disturb_the_next_activation(bool arrivesFirst)
+    {
+        var (grain, store) = (GrainId.Create("delayed", $"{arrivesFirst}"), new DelayingStore(cluster.HomeStore));
+        await Storage().WriteStateAsync("state", grain, new GrainState<byte[]>([1]), Cancellation);
+        await Assert.ThrowsAsync<GeoOutcomeUnknownException>(
+            () => Storage(store: store).Homes.MoveAsync(grain, EmbeddedFixture.Away, Cancellation));
+        await (arrivesFirst ? store.DeliverAsync() : Task.CompletedTask);
+        var state = await ReadAsync(grain);
+        await Storage().WriteStateAsync("state", grain, state, Cancellation);
+        await store.DeliverAsync();
+        await Storage().WriteStateAsync("state", grain, state, Cancellation);
+        Assert.Equal([1], (await ReadAsync(grain)).State);
+    }
+
     private async Task<GrainState<byte[]>> ReadAsync(GrainId grain, string name = "state")
     {
         var state = new GrainState<byte[]>([]);
@@ -82,12 +100,26 @@ public sealed class LargeStateTests(TwoRegionsFixture cluster) : IClassFixture<T
     private async Task<int> CountAsync(GrainId grain) => (int)await cluster.Database(cluster.HomeStore).Table<GrainStateRow>("grain_state")
         .CountAsync(new() { Prefix = GrainKeyText.RowKeyOf("service", grain) }, cancellation: Cancellation);
 
-    private GeoGrainStorage Storage(string region = EmbeddedFixture.Home) => new(
-        new(cluster.HomeStore, cluster.Options with { Region = region }),
+    private GeoGrainStorage Storage(string region = EmbeddedFixture.Home, IGeoStore? store = null) => new(
+        new(store ?? cluster.HomeStore, cluster.Options with { Region = region }),
         new() { Database = "geo", CreateTable = true, Locality = s_byRow, GrainStorageSerializer = new Raw() },
         "service", _services.GetRequiredService<IActivatorProvider>());
 
     private sealed record Placed(string Service, string GrainType, string GrainKey, string State, string Region);
+
+    /// <summary>Keeps the latest write until the test delivers it.</summary>
+    private sealed class DelayingStore(IGeoStore inner) : RemoteGeoStore
+    {
+        private byte[] _write = [];
+
+        public Task<byte[]> DeliverAsync() => StoreWire.AnswerAsync(inner, StoreArea.Write, _write, Cancellation);
+
+        protected override Task<byte[]> SendAsync(StoreArea area, string subject, byte[] request, CancellationToken cancellation)
+        {
+            _write = area == StoreArea.Write ? request : _write;
+            return area == StoreArea.Write ? throw new IOException("delayed") : StoreWire.AnswerAsync(inner, area, request, cancellation);
+        }
+    }
 
     private sealed class Raw : IGrainStorageSerializer
     {

@@ -16,7 +16,8 @@ internal sealed record ActivationRow(
 
 /// <summary>
 /// The grain directory of an Orleans cluster in a table. Unlike Orleans' own directory, no part of it is lost with a silo. Rows never
-/// expire, because an activation does not renew its row.
+/// expire, because an activation does not renew its row. A write with an unknown outcome can leave a row without an activation. That row
+/// leads the next call to its silo, where Orleans replaces it.
 /// </summary>
 internal sealed class GeoGrainDirectory(HomeTables<ActivationRow> tables, string clusterId, DeadSiloCleanup cleanup) : IGrainDirectory
 {
@@ -26,10 +27,10 @@ internal sealed class GeoGrainDirectory(HomeTables<ActivationRow> tables, string
     public async Task<GrainAddress?> Register(GrainAddress address, GrainAddress? previousAddress, CancellationToken cancellationToken)
     {
         var (activations, grain) = (await tables.FindAsync(address.GrainId, cancellationToken), address.GrainId);
-        var key = KeyOf(grain);
         var row = new ActivationRow(
             clusterId, grain.Type.ToString()!, GrainKeyText.Of(grain.Key), address.SiloAddress!.ToParsableString(),
             address.ActivationId.ToParsableString(), address.MembershipVersion.Value);
+        var key = RowKey.Of(clusterId, row.GrainType, row.GrainKey);
 
         // Most grains have no row, so a first registration does not read. It fails if another activation was registered or removed since.
         for (var reads = previousAddress is not null; ; reads = true)

@@ -5,13 +5,13 @@ using OrleansGeo.Tables;
 namespace OrleansGeo.Sdk.Providers;
 
 /// <summary>
-/// The membership of an Orleans cluster in a table. A read is one scan, so it shows one moment. A change is one transaction that requires
-/// and advances the version. Tags are versions of the membership, not of rows, so a heartbeat invalidates none. A cluster without a row for
-/// its version has version 0.
+/// The membership of an Orleans cluster in a table. A read shows one moment. A change is one transaction that requires and advances the
+/// version, so one that arrives late cannot undo another. Tags are versions of the membership, not of rows, so a heartbeat invalidates
+/// none. A cluster without a row for its version has version 0.
 /// </summary>
 internal sealed class GeoMembershipTable(GeoClient client, GeoProviderOptions options, string clusterId) : IMembershipTable
 {
-    private readonly ProviderTable<SiloRow> _table = new(client, options);
+    private readonly ProviderTable<SiloRow> _table = new(client.For(UrgentWork.Membership), options);
     private readonly OutdatedVotes _votes = new(client.Options.Time, GeoException.IsTransient);
 
     public Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken = default) =>
@@ -25,8 +25,12 @@ internal sealed class GeoMembershipTable(GeoClient client, GeoProviderOptions op
 
     public async Task<MembershipTableData> ReadRowAsync(SiloAddress key, CancellationToken cancellationToken = default)
     {
-        var all = await ReadAllAsync(cancellationToken);
-        return all.TryGet(key) is { } entry ? new(entry, all.Version) : new(all.Version);
+        var table = await _table.OpenAsync(cancellationToken);
+        RowKey[] keys = [RowKey.Of(clusterId, SiloRow.VersionKey), RowKey.Of(clusterId, key.ToParsableString())];
+        var rows = await _votes.NoteAsync(table.GetManyAsync(keys, ReadBound.Strong, cancellationToken));
+        var number = rows[0].Value?.Version ?? 0;
+        var version = new TableVersion(number, SiloRow.TagOf(number));
+        return rows[1].Value is { } row ? new(row.ToEntry(), version) : new(version);
     }
 
     public async Task<bool> InsertRowAsync(

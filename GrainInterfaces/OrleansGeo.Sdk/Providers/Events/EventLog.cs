@@ -27,6 +27,9 @@ internal sealed class EventLog(HomeTables<EventRow> tables, string service, Grai
 {
     private const int DeletesAtOnce = 200;
 
+    // The latest append that got no answer. Its repeat has the same id, or the first could still arrive after the log was cleared.
+    private (LogPosition End, Guid First, Guid Last, string RequestId)? _unanswered;
+
     /// <summary>Returns the row for an event. <see cref="TryAppendAsync"/> gives it its number.</summary>
     public EventRow RowOf(string type, byte[] data) =>
         new(service, grain.Type.ToString()!, GrainKeyText.Of(grain.Key), 0, Guid.NewGuid(), type, data);
@@ -43,11 +46,15 @@ internal sealed class EventLog(HomeTables<EventRow> tables, string service, Grai
     }
 
     /// <summary>Appends events in one transaction. Returns false if the log does not end at the position.</summary>
-    public async Task<bool> TryAppendAsync(LogPosition end, IEnumerable<EventRow> rows)
+    public async Task<bool> TryAppendAsync(LogPosition end, List<EventRow> rows)
     {
         var events = await tables.FindAsync(grain, CancellationToken.None);
         var table = await events.OpenAsync(CancellationToken.None);
-        return await events.TryTransactAsync(
+        var requestId = _unanswered is { } same && (same.End, same.First, same.Last) == (end, rows[0].Id, rows[^1].Id)
+            ? same.RequestId
+            : events.Client.Requests.NewRequestId();
+        _unanswered = (end, rows[0].Id, rows[^1].Id, requestId);
+        var isAppended = await GeoConditionException.TryAsync(events.Database.TransactAsync(
             steps =>
             {
                 if (end.Sequence > 0)
@@ -60,7 +67,9 @@ internal sealed class EventLog(HomeTables<EventRow> tables, string service, Grai
                     steps.Insert(table, row with { Sequence = checked(end.Sequence + 1 + i) });
                 }
             },
-            CancellationToken.None);
+            new() { RequestId = requestId }, CancellationToken.None));
+        _unanswered = null;
+        return isAppended;
     }
 
     /// <summary>Deletes the events from the end, so that an interruption leaves a log without gaps.</summary>
@@ -69,13 +78,16 @@ internal sealed class EventLog(HomeTables<EventRow> tables, string service, Grai
         var events = await tables.FindAsync(grain, cancellation);
         var table = await events.OpenAsync(cancellation);
         var query = new ScanQuery<EventRow> { Prefix = GrainKeyText.RowKeyOf(service, grain), Descending = true, Take = DeletesAtOnce };
-        while (await table.Scan(query).Select(static row => row.Sequence).ToListAsync(cancellation) is [var last, ..] numbers)
+        while (await table.Scan(query).Select(static row => new LogPosition(row.Sequence, row.Id)).ToListAsync(cancellation)
+            is [var last, ..] some)
         {
             await events.TryTransactAsync(
                 steps =>
                 {
-                    steps.RequireAbsent(table, KeyOf(last + 1L));
-                    numbers.ForEach(number => steps.Delete(table, KeyOf(number)));
+                    // The id protects a new log of the same length from a deletion that arrives late.
+                    steps.Require(table, KeyOf(last.Sequence), static row => row.Id, ScanOperator.Equal, last.Id)
+                        .RequireAbsent(table, KeyOf(last.Sequence + 1L));
+                    some.ForEach(one => steps.Delete(table, KeyOf(one.Sequence)));
                 },
                 cancellation);
         }

@@ -56,14 +56,19 @@ internal sealed class EventLogAdaptor<TView, TEvent>(
 
     protected override Task ReadAsync() => GuardAsync(CatchUpAsync);
 
-    protected override Task<int> WriteAsync() => GuardAsync(AppendAsync);
+    protected override async Task<int> WriteAsync()
+    {
+        var confirmed = 0;
+        await GuardAsync(async () => confirmed = await AppendAsync());
+        return confirmed;
+    }
 
-    private async Task<int> GuardAsync(Func<Task<int>> work)
+    private async Task GuardAsync(Func<Task> work)
     {
         try
         {
             _failure?.Throw();
-            return await work();
+            await work();
         }
         catch (Exception failure)
         {
@@ -74,8 +79,7 @@ internal sealed class EventLogAdaptor<TView, TEvent>(
         }
     }
 
-    // Returns the number of the last event.
-    private async Task<int> CatchUpAsync()
+    private async Task CatchUpAsync()
     {
         if (_end.Sequence == 0 && snapshots is not null && await snapshots.LoadAsync() is { } snapshot)
         {
@@ -89,7 +93,6 @@ internal sealed class EventLogAdaptor<TView, TEvent>(
         }
 
         snapshots?.Offer(_end, _view);
-        return _end.Sequence;
     }
 
     // Returns the number of events that are confirmed. After 0, Orleans drops the events whose condition has failed, and calls again.
@@ -99,7 +102,7 @@ internal sealed class EventLogAdaptor<TView, TEvent>(
         try
         {
             while (RaisedEvent<TEvent>.FirstAppendOf(batch.Where(static one => !one.IsStored)) is { Count: > 0 } next
-                && await SucceedsAsync(() => log.TryAppendAsync(end, next.Select(static one => one.Row))))
+                && await SucceedsAsync(() => log.TryAppendAsync(end, next.ConvertAll(static one => one.Row))))
             {
                 next.ForEach(static one => one.MarkStored());
                 appended.AddRange(next);
@@ -181,10 +184,10 @@ internal sealed class EventLogAdaptor<TView, TEvent>(
     private RaisedEvent<TEvent> Prepare(TEvent entry, bool beginsGroup)
     {
         var data = serializer.Serialize(entry).ToArray();
-        return data.Length <= RaisedEvent<TEvent>.BytesMax
+        return data.Length <= ProviderTable<EventRow>.DataBytesMax
             ? new(log.RowOf(entry.GetType().Name, data), beginsGroup) { Entry = entry }
             : throw new ArgumentException(
-                $"The event has {data.Length} bytes; the limit is {RaisedEvent<TEvent>.BytesMax}.", nameof(entry));
+                $"The event has {data.Length} bytes; the limit is {ProviderTable<EventRow>.DataBytesMax}.", nameof(entry));
     }
 
     private List<TEvent> PrepareGroup(IEnumerable<TEvent> entries)

@@ -7,9 +7,6 @@ namespace OrleansGeo.Sdk.Providers;
 /// <param name="beginsGroup">True for the first of the events that were raised together.</param>
 internal sealed class RaisedEvent<TEvent>(EventRow row, bool beginsGroup) : SubmissionEntry<TEvent>
 {
-    /// <summary>The most bytes of one event. The rest of its row is for the key and the name of its type.</summary>
-    public const int BytesMax = GeoLimits.RowBytesMax - (2 * GeoLimits.KeyBytesMax);
-
     // Orleans marks an event without a condition in this way.
     private const int Unconditional = -1;
 

@@ -19,7 +19,9 @@ internal sealed class StateHomes(GeoClient client, ProviderTable<GrainStateRow> 
     private static readonly ReadBound s_nearest = ReadBound.BoundedStaleness(TimeSpan.FromHours(1));
     private static readonly TimeSpan s_layoutRefresh = TimeSpan.FromSeconds(30);
 
+    private readonly Lock _lock = new();
     private volatile Layout? _layout;
+    private Task<Layout>? _reading;
     private long _askedAt;
 
     /// <summary>Returns the home of a grain whose key names its region.</summary>
@@ -33,15 +35,14 @@ internal sealed class StateHomes(GeoClient client, ProviderTable<GrainStateRow> 
             return table.Spec.Locality is TableLocality.Global ? GrainHome.Unknown : await FindAsync(table.HomeRegion);
         }
 
-        var first = await ScanAsync(table, byRow, grain, limit: 1, s_nearest);
-        if (first.Value is not { Rows: [_] } && !database.SuperRegions.IsEmpty)
+        var first = (await ScanAsync(table, byRow, grain, limit: 1, s_nearest)).Value;
+        if (first is not { Rows: [_] } && !database.SuperRegions.IsEmpty)
         {
             // A guess could take the state out of its super region.
-            first = await ScanAsync(table, byRow, grain, limit: 1, ReadBound.Strong);
-            ThrowIfFailed(first);
+            first = RequestLoop.ValueOf(await ScanAsync(table, byRow, grain, limit: 1, ReadBound.Strong), null);
         }
 
-        var region = first.Value is { Rows: [var row] } ? row.Row[byRow.Column].AsString() : null;
+        var region = first is { Rows: [var row] } ? row.Row[byRow.Column].AsString() : null;
         var allowed = SuperRegionOf(database, region);
 
         // No state moves into a super region either, because callers that know the old silo would activate the grain outside it.
@@ -59,28 +60,22 @@ internal sealed class StateHomes(GeoClient client, ProviderTable<GrainStateRow> 
             return;
         }
 
-        var rows = await ScanAsync(table, byRow, grain, GeoLimits.PageRowsMax, ReadBound.Strong);
-        ThrowIfFailed(rows);
-        foreach (var row in rows.Value!.Rows.Where(row => row.Row[byRow.Column].AsString() != region).Reverse())
+        var page = RequestLoop.ValueOf(await ScanAsync(table, byRow, grain, GeoLimits.PageRowsMax, ReadBound.Strong), null);
+        foreach (var row in page.Rows.Where(row => row.Row[byRow.Column].AsString() != region).Reverse())
         {
-            var write = new RowWrite(WriteKind.Merge, row.Key, [new(byRow.Column, Datum.FromString(region))], Precondition.None);
-            ThrowIfFailed(await client.Requests.RunAsync(
-                (store, options, token) => store.WriteRowAsync(new(table.Database, table.Spec.Name), write, options, token),
-                client.Requests.NewRequestId(), null, cancellation));
+            // A move that arrives late must not invalidate the ETag of a later write.
+            var unchanged = Precondition.VersionIs(row.Version);
+            var write = new RowWrite(WriteKind.Merge, row.Key, [new(byRow.Column, Datum.FromString(region))], unchanged);
+            var requestId = client.Requests.NewRequestId();
+            var result = await client.Requests.RunAsync(
+                (store, options, token) => store.WriteRowAsync(new(table.Database, table.Spec.Name), write, options, token), requestId,
+                null, cancellation);
+            RequestLoop.ValueOf(result, requestId);
         }
     }
 
     private static ImmutableArray<string> SuperRegionOf(DatabaseSpec database, string? region) =>
         database.SuperRegions.FirstOrDefault(group => group.Regions.Contains(region!, StringComparer.Ordinal))?.Regions ?? [];
-
-    private static void ThrowIfFailed<T>(GeoResult<T> result)
-        where T : class
-    {
-        if (result.Error is { } error)
-        {
-            throw GeoException.Of(error, result.Meta, null);
-        }
-    }
 
     private Task<GeoResult<ScanPage>> ScanAsync(
         TableInfo table, TableLocality.RegionalByRow byRow, GrainId grain, int limit, ReadBound bound)
@@ -95,21 +90,19 @@ internal sealed class StateHomes(GeoClient client, ProviderTable<GrainStateRow> 
     }
 
     // Only the first activations wait for the catalog. Later ones use the last answer, and ask again in the background.
-    private async ValueTask<Layout> GetLayoutAsync()
+    private ValueTask<Layout> GetLayoutAsync()
     {
-        var (time, askedAt) = (client.Options.Time, Interlocked.Read(ref _askedAt));
-        if (_layout is not { } known)
+        var time = client.Options.Time;
+        lock (_lock)
         {
-            return await ReadLayoutAsync();
-        }
+            if (_reading is null || (_reading.IsCompleted && (_layout is null || time.GetElapsedTime(_askedAt) > s_layoutRefresh)))
+            {
+                (_askedAt, _reading) = (time.GetTimestamp(), client.RunDetached(ReadLayoutAsync));
+                _reading.Ignore();
+            }
 
-        if (time.GetElapsedTime(askedAt) > s_layoutRefresh
-            && Interlocked.CompareExchange(ref _askedAt, time.GetTimestamp(), askedAt) == askedAt)
-        {
-            ReadLayoutAsync().Ignore();
+            return _layout is { } known ? new(known) : new(_reading);
         }
-
-        return known;
     }
 
     private async Task<Layout> ReadLayoutAsync()

@@ -21,8 +21,10 @@ internal sealed class StoredState(ProviderTable<GrainStateRow> states, string se
 {
     public const int BytesMax = 15 << 20;
 
-    // The rest of a row is for its key and its region.
-    private const int PartBytes = GeoLimits.RowBytesMax - (2 * GeoLimits.KeyBytesMax);
+    private const int PartBytes = ProviderTable<GrainStateRow>.DataBytesMax;
+
+    private readonly string _grainType = grain.Type.ToString()!;
+    private readonly string _grainKey = GrainKeyText.Of(grain.Key);
 
     private static ReadOnlySpan<byte> Mark => "\0OrleansGeo: a state in parts\0"u8;
 
@@ -59,7 +61,7 @@ internal sealed class StoredState(ProviderTable<GrainStateRow> states, string se
 
     /// <summary>Replaces the state, and returns its new tag.</summary>
     /// <exception cref="GeoConditionException">The state does not have the expected tag; null stands for no state.</exception>
-    public async Task<StateTag> WriteAsync(byte[] data, StateTag? expected, CancellationToken cancellation)
+    public async Task<StateTag> WriteAsync(byte[] data, StateTag? expected, string requestId, CancellationToken cancellation)
     {
         var table = await states.OpenAsync(cancellation);
         var parts = data.Length > PartBytes || data.AsSpan().StartsWith(Mark) ? data.Chunk(PartBytes).ToList() : [];
@@ -67,7 +69,7 @@ internal sealed class StoredState(ProviderTable<GrainStateRow> states, string se
         if (parts.Count == 0 && expected is null or { Parts: 0 })
         {
             var condition = expected is { } only ? Precondition.VersionIs(only.Version) : Precondition.Absent;
-            return new((await table.PutAsync(own, condition, cancellation)).Version, 0);
+            return new((await table.PutAsync(own, new() { Condition = condition, RequestId = requestId }, cancellation)).Version, 0);
         }
 
         var done = await states.Database.TransactAsync(
@@ -81,20 +83,21 @@ internal sealed class StoredState(ProviderTable<GrainStateRow> states, string se
 
                 DeleteParts(steps, table, parts.Count, expected?.Parts ?? 0);
             },
-            cancellation: cancellation);
+            new() { RequestId = requestId }, cancellation);
         return new(done.CommitTimestamp, parts.Count);
     }
 
     /// <summary>Deletes all rows of the state.</summary>
     /// <exception cref="GeoConditionException">The state does not have the expected tag.</exception>
-    public async Task DeleteAsync(StateTag expected, CancellationToken cancellation)
+    public async Task DeleteAsync(StateTag expected, string requestId, CancellationToken cancellation)
     {
         var table = await states.OpenAsync(cancellation);
         await (expected.Parts == 0
-            ? (Task)table.DeleteAsync(Key, Precondition.VersionIs(expected.Version), cancellation)
+            ? (Task)table.DeleteAsync(
+                Key, new() { Condition = Precondition.VersionIs(expected.Version), RequestId = requestId }, cancellation)
             : states.Database.TransactAsync(
                 steps => DeleteParts(steps.RequireVersion(table, Key, expected.Version).Delete(table, Key), table, 0, expected.Parts),
-                cancellation: cancellation));
+                new() { RequestId = requestId }, cancellation));
     }
 
     private static int CountParts(GrainStateRow own) =>
@@ -112,19 +115,19 @@ internal sealed class StoredState(ProviderTable<GrainStateRow> states, string se
         }
     }
 
-    private RowKey KeyOf(string state) => RowKey.Of(GrainKeyText.RowKeyOf(service, grain), state);
+    private RowKey KeyOf(string state) => RowKey.Of(service, _grainType, _grainKey, state);
 
-    private GrainStateRow RowOf(string state, byte[] data) => new(service, grain.Type.ToString()!, GrainKeyText.Of(grain.Key), state, data);
+    private GrainStateRow RowOf(string state, byte[] data) => new(service, _grainType, _grainKey, state, data);
 
     // 0.1.0 stored all keys that differ only in invalid UTF-8 under one text. The first grain that reads such a row takes it.
     private async Task<RowRead<GrainStateRow>> ReadOwnRowAsync(GeoTable<GrainStateRow> table, CancellationToken cancellation)
     {
-        if (GrainKeyText.FormerOf(grain.Key) is not { } text)
+        if (GrainKeyText.FormerOf(grain.Key, _grainKey) is not { } text)
         {
             return await states.Reads.ReadAsync(Key, cancellation);
         }
 
-        var formerKey = RowKey.Of(service, grain.Type.ToString()!, text, name);
+        var formerKey = RowKey.Of(service, _grainType, text, name);
         while (true)
         {
             var rows = await table.GetManyAsync([Key, formerKey], ReadBound.Strong, cancellation);
