@@ -94,10 +94,17 @@ internal sealed class GoldenCluster : IAsyncDisposable
         var range = await FirstAsync(table);
         var voters = range.Replicas.Select(replica => _cluster[replica.Node].Record.Id).ToArray();
         var added = Nodes.Select(node => node.Record.Id).Single(node => !voters.Contains(node));
+        var (id, target) = (new RangeId(range.Id), Configuration.Of([.. voters.Skip(1), added], []));
 
-        // A voter must have caught up, so the node first joins as a non-voter.
-        await ReconfigureAsync(table, new(range.Id), Configuration.Of(voters, [added]));
-        await ReconfigureAsync(table, new(range.Id), Configuration.Of([.. voters.Skip(1), added], []));
+        // A voter must have caught up, so the node first joins as a non-voter. The rebalancer may remove it again before the second step.
+        await UntilAsync("the change was accepted", async () =>
+        {
+            var next = target;
+            var outcome = await AskLeaderAsync(id, now => new RangeOperation.Reconfigure(
+                next = now.Configuration.IsMember(added) ? target : Configuration.Of(voters, [added]), now.Generation));
+            return outcome is RangeOutcome.Described && next.Equals(target) ? null : outcome?.ToString() ?? "no leader";
+        });
+        await AwaitMembersAsync(table, id, target);
     }
 
     public async ValueTask DisposeAsync()
@@ -111,13 +118,8 @@ internal sealed class GoldenCluster : IAsyncDisposable
         error.Code is "unsuitable" or "range-not-found"
         || error.Kind is GeoErrorKind.QuorumUnavailable or GeoErrorKind.RegionUnavailable or GeoErrorKind.Overloaded;
 
-    private async Task ReconfigureAsync(TableRef table, RangeId range, Configuration target)
+    private async Task AwaitMembersAsync(TableRef table, RangeId range, Configuration target)
     {
-        await UntilAsync("the change was accepted", async () =>
-        {
-            var outcome = await AskLeaderAsync(range, generation => new RangeOperation.Reconfigure(target, generation));
-            return outcome is RangeOutcome.Described ? null : outcome?.ToString() ?? "no leader";
-        });
         var wanted = string.Join(',', target.Voters.Concat(target.NonVoters).Order());
         await UntilAsync("the change came to its end", async () =>
         {
@@ -144,12 +146,12 @@ internal sealed class GoldenCluster : IAsyncDisposable
     private async Task<RangeInfo> FirstAsync(TableRef table) =>
         (await AskAsync(1, (store, options) => store.ListRangesAsync(table, options, Cancellation))).Items[0];
 
-    private async Task<RangeOutcome?> AskLeaderAsync(RangeId range, Func<long, RangeOperation> make)
+    private async Task<RangeOutcome?> AskLeaderAsync(RangeId range, Func<RangeDescriptor, RangeOperation> make)
     {
         foreach (var node in Nodes)
         {
             var outcome = await OnNodeAsync(node, async engine => engine.LocalReplica(range) is { HasLease: true } here
-                ? (await engine.CallAsync(engine.Id, range, make(here.Descriptor.Generation), s_options.Timeout, Cancellation)).Outcome
+                ? (await engine.CallAsync(engine.Id, range, make(here.Descriptor), s_options.Timeout, Cancellation)).Outcome
                 : null);
             if (outcome is not null)
             {
