@@ -26,7 +26,7 @@ public static class GeoApplicationExtensions
     private static readonly TimeSpan s_probeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_tableRefresh = TimeSpan.FromSeconds(5);
 
-    // A cluster can take over only the reminders that it has read.
+    // While the table has no index, a cluster can take over only the reminders that it has read.
     private static readonly TimeSpan s_reminderRefresh = TimeSpan.FromMinutes(1);
 
     /// <summary>

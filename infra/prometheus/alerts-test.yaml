@@ -483,3 +483,18 @@ tests:
             exp_annotations:
               summary: '2 operations of the kind verify-backup failed in the last hour'
               runbook: docs/metrics.md#alert-backup-operation-failed
+
+  - name: events of a stream fail
+    interval: 15s
+    input_series:
+      - series: 'orleansgeo_provider_failed_events{provider="walks"}'
+        values: '0x20 3x100'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: GeoEventsFailed, exp_alerts: []}
+      - eval_time: 7m
+        alertname: GeoEventsFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, provider: walks}
+            exp_annotations:
+              summary: '3 events of the stream provider walks were not delivered'
+              runbook: docs/metrics.md#alert-events-failed

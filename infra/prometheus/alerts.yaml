@@ -238,3 +238,11 @@ groups:
         annotations:
           summary: 'membership database {{ $labels.acceptor }} is excluded: {{ $labels.reason }}'
           runbook: docs/metrics.md#alert-membership-database-unfit
+      - alert: GeoEventsFailed
+        expr: 'max by (provider) (orleansgeo_provider_failed_events) > 0'
+        for: 0s
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value }} events of the stream provider {{ $labels.provider }} were not delivered'
+          runbook: docs/metrics.md#alert-events-failed

@@ -17,7 +17,7 @@ internal static class ProviderMetrics
     static ProviderMetrics() => s_meter.CreateObservableGauge(
         "orleansgeo.provider.failed_events",
         static () => s_failed.Select(static one => new Measurement<long>(one.Value, [new("provider", one.Key.Provider)])),
-        "{event}", "Rows in the table of failed events. The silo that reads the first queue of the stream provider reports them.");
+        "{event}", "Batches in the table of failed events. The silo that reads the first queue of the stream provider reports them.");
 
     public static void NoteTick(TimeSpan lateness) => s_lateness.Record(Math.Max(0, lateness.TotalSeconds));
 

@@ -13,7 +13,10 @@ public static class MetricsList
 
     // Their meters belong to the process, not to a node.
     private static readonly string[] s_ofProcess =
-        ["orleansgeo_membership_", "orleansgeo_audit_", "orleansgeo_certificate_", "orleansgeo_api_key_", "orleansgeo_sql_"];
+    [
+        "orleansgeo_membership_", "orleansgeo_audit_", "orleansgeo_certificate_", "orleansgeo_api_key_", "orleansgeo_sql_",
+        "orleansgeo_provider_",
+    ];
 
     /// <summary>Returns whether a metric has the labels of a node.</summary>
     public static bool IsOfNode(string name) => name.StartsWith("orleansgeo_", StringComparison.Ordinal)

@@ -90,6 +90,7 @@ public sealed class MetricsPageTests(DemoFixture demo) : IClassFixture<DemoFixtu
             typeof(OrleansGeo.Membership.RegisterClient).Assembly.GetType("OrleansGeo.Membership.RegisterMetrics", true)!.TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(AuditMetrics).TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(CertificateMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(OrleansGeo.Sdk.Providers.ProviderMetrics).TypeHandle);
         using var keys = new Meter("OrleansGeo.Keys");
         OrleansGeo.Api.Access.ExpiringKeys.AddMetric(keys, static () => []);
         var published = new SortedDictionary<string, ListedMetric>(StringComparer.Ordinal);
