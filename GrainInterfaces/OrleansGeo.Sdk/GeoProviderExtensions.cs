@@ -65,7 +65,10 @@ public static class GeoProviderExtensions
         var options = ProviderOptions.AddWithTable(
             silo.AddOrleansGeo().AddReminders().Services, "reminder service", "orleans_reminders", configure);
         silo.AddOutgoingGrainCallFilter<TickFilter>().AddIncomingGrainCallFilter<TickCalls>().Services
-            .AddSingleton(host => new ReminderRows(host.GetRequiredService<GeoClient>(), options(host), host.Cluster().ServiceId))
+            .AddSingleton(host => new ReminderRows(host.GetRequiredService<GeoClient>(), options(host), host.Cluster().ServiceId)
+            {
+                Clock = host.GetKeyedService<TimeProvider>("Orleans.Reminders") ?? TimeProvider.System,
+            })
             .AddSingleton(host => new ReminderShares(AddressOf(host), MembershipOf(host), options(host).Owner))
             .AddSingleton(TicksOf).AddSingleton<IReminderTable>(ReminderTableOf);
         silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, ReminderScheduler>());

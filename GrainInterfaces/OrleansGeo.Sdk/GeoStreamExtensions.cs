@@ -20,6 +20,9 @@ public static class GeoStreamExtensions
     private static readonly TimeSpan s_pollPeriod = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_patience = TimeSpan.FromHours(1);
 
+    // The agent's own limit unless the program sets one. The agent would give up an event also if no table can take it.
+    private static readonly TimeSpan s_unset = TimeSpan.FromDays(10_000);
+
     /// <summary>Adds streams whose events stay in a table until they are delivered; by default in <c>orleans_stream_NAME</c>.</summary>
     public static ISiloBuilder AddGeoStreams(this ISiloBuilder silo, string name, Action<GeoStreamOptions>? configure = null) =>
         AddFilter(silo.AddOrleansGeo()).AddPersistentStreams(name, EventAdapters(silo.Services, name, configure), ConfigureAgents);
@@ -45,7 +48,7 @@ public static class GeoStreamExtensions
     {
         var options = AddOptions(silo.AddOrleansGeo().Services, name, "orleans_checkpoints", configure);
         return AddFilter(silo).AddPersistentStreams(
-            name, (host, _) => FactoryOf(host, new ChangeAdapter(name, () => ReceiverOf(host)), 1), ConfigureAgents);
+            name, (host, _) => FactoryOf(host, new ChangeAdapter(name, () => ReceiverOf(host)), 1, options(host)), ConfigureAgents);
 
         ChangeReceiver ReceiverOf(IServiceProvider host) => new(
             host.GetRequiredService<GeoClient>(), options(host), table, host.Cluster().ServiceId, FailedOf(host, name, options(host)),
@@ -60,7 +63,7 @@ public static class GeoStreamExtensions
     {
         ClientSubscriptions.Add(client.Services);
         var adapter = new ChangeAdapter(name, static () => throw new NotSupportedException("Only silos read changes."));
-        return client.AddPersistentStreams(name, (host, _) => FactoryOf(host, adapter, 1), null);
+        return client.AddPersistentStreams(name, (host, _) => FactoryOf(host, adapter, 1, new()), null);
     }
 
     private static ISiloBuilder AddFilter(ISiloBuilder silo)
@@ -80,10 +83,10 @@ public static class GeoStreamExtensions
             var queues = new EventQueues(
                 new(host.GetRequiredService<GeoClient>(), options(host)), host.Cluster().ServiceId, name, count,
                 host.GetRequiredService<Serializer>());
-            return FactoryOf(host, new EventAdapter(queues, ReceiverOf), count);
+            return FactoryOf(host, new EventAdapter(queues, ReceiverOf), count, options(host));
 
             EventReceiver ReceiverOf((long From, long To) numbers) => new(
-                queues, numbers, FailedOf(host, name, options(host)), AgentsOf(host, name).MaxEventDeliveryTime,
+                queues, numbers, FailedOf(host, name, options(host)), PatienceOf(host, name),
                 host.GetRequiredService<ILogger<EventReceiver>>())
             {
                 IsFirst = numbers.From == 0,
@@ -95,17 +98,29 @@ public static class GeoStreamExtensions
     private static FailedEvents FailedOf(IServiceProvider host, string name, GeoProviderOptions own)
     {
         var region = host.GetService<ClusterRegion>()?.Name ?? (own.Locality as TableLocality.Regional)?.Region;
-        var options = new GeoProviderOptions { Database = own.Database, Table = "orleans_failed_events", Survive = own.Survive };
+        var options = new GeoProviderOptions
+        {
+            Database = own.Database,
+            Table = "orleans_failed_events",
+            CreateTable = own.CreateTable,
+            Survive = own.Survive,
+        };
         options.MoveTo(region);
-        return new(host.GetRequiredService<GeoClient>(), options, host.Cluster().ServiceId, name);
+        return new(
+            host.GetRequiredService<GeoClient>(), options, host.Cluster().ServiceId, name,
+            host.GetRequiredService<ILogger<FailedEvents>>());
     }
 
     private static StreamPullingAgentOptions AgentsOf(IServiceProvider host, string name) =>
         host.GetRequiredService<IOptionsMonitor<StreamPullingAgentOptions>>().Get(name);
 
-    private static DeliveryWatch WatchOf(IServiceProvider host, string name)
+    private static TimeSpan PatienceOf(IServiceProvider host, string name) =>
+        AgentsOf(host, name).MaxEventDeliveryTime is var time && time != s_unset ? time : s_patience;
+
+    private static DeliveryWatch WatchOf(IServiceProvider host, string name, GeoProviderOptions options)
     {
-        var watch = new DeliveryWatch(host.GetRequiredService<GeoClient>().Options.Time, AgentsOf(host, name).MaxEventDeliveryTime);
+        var failed = FailedOf(host, name, options);
+        var watch = new DeliveryWatch(failed.Time, PatienceOf(host, name), failed.TryOpen);
         host.GetRequiredService<IGrainContextAccessor>().GrainContext.SetComponent(watch);
         return watch;
     }
@@ -121,13 +136,13 @@ public static class GeoStreamExtensions
         });
 
     // With larger deliveries, Orleans moves a cursor past events before they are delivered, and a failure of the silo would lose them.
-    private static StreamAdapterFactory FactoryOf(IServiceProvider host, IQueueAdapter adapter, int queues) =>
+    private static StreamAdapterFactory FactoryOf(IServiceProvider host, IQueueAdapter adapter, int queues, GeoProviderOptions options) =>
         AgentsOf(host, adapter.Name).BatchContainerBatchSize <= 1
-            ? new(adapter, queues, () => WatchOf(host, adapter.Name))
+            ? new(adapter, queues, () => WatchOf(host, adapter.Name, options))
             : throw new OrleansConfigurationException(
                 $"The stream provider {adapter.Name} needs a BatchContainerBatchSize of 1. Publish several events in one call instead.");
 
     // Orleans would give up an event after a minute, for example while its consumer cannot reach the store.
     private static void ConfigureAgents(ISiloPersistentStreamConfigurator streams) => streams.ConfigurePullingAgent(static agents =>
-        agents.Configure(static agent => (agent.GetQueueMsgsTimerPeriod, agent.MaxEventDeliveryTime) = (s_pollPeriod, s_patience)));
+        agents.Configure(static agent => (agent.GetQueueMsgsTimerPeriod, agent.MaxEventDeliveryTime) = (s_pollPeriod, s_unset)));
 }

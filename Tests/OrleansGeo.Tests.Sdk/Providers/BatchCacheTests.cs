@@ -10,7 +10,7 @@ public sealed class BatchCacheTests
     private static readonly StreamId s_own = StreamId.Create("n", "own");
     private static readonly StreamId s_other = StreamId.Create("n", "other");
 
-    private readonly BatchCache _cache = new(new(TimeProvider.System, Timeout.InfiniteTimeSpan));
+    private readonly BatchCache _cache = new(new(TimeProvider.System, Timeout.InfiniteTimeSpan, static () => true));
     private long _added;
 
     [Fact]

@@ -161,7 +161,8 @@ public sealed class StreamReceiverTests(EmbeddedFixture cluster) : IClassFixture
 
     private EventQueues Queues(int count, string provider = "p") => new(Rows, _service, provider, count, Serializer);
 
-    private FailedEvents Failed() => new(cluster.Client(cluster.HomeStore), new() { Database = "geo", Table = "failed" }, _service, "p");
+    private FailedEvents Failed() =>
+        new(cluster.Client(cluster.HomeStore), new() { Database = "geo", Table = "failed" }, _service, "p", NullLogger.Instance);
 
     private EventAdapter Adapter(int queues, string provider = "p") => new(
         Queues(queues, provider),

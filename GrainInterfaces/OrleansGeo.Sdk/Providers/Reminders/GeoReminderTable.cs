@@ -39,7 +39,7 @@ internal sealed class GeoReminderTable(ReminderRows rows, Action<RowKey> offer, 
         var found = parts.SelectMany(static part => part).ToList();
 
         // Orleans would skip a tick that was due while no silo had the reminder.
-        var now = rows.Client.Options.Time.GetUtcNow().UtcTicks;
+        var now = rows.Now;
         foreach (var row in found.Where(row => isForTimers && StoredReminder.NumberAt(row.StartTicks, row.PeriodTicks, now) > row.LastTick))
         {
             offer(row.ToKey());

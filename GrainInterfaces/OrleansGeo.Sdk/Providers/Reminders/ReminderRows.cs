@@ -27,7 +27,7 @@ internal sealed partial class ReminderRows
 
     public ReminderRows(GeoClient client, GeoReminderOptions options, string service)
     {
-        (Client, _options, Service) = (client, options, service);
+        (Client, _options, Service, Clock) = (client, options, service, client.Options.Time);
         Table = new(client, options) { Create = CreateAsync };
         _indexed = new(client, new GeoProviderOptions { Database = options.Database, Table = options.Table, CreateTable = false });
         _ticks = new(Table) { ResolvesOutcomes = true };
@@ -36,6 +36,12 @@ internal sealed partial class ReminderRows
     public GeoClient Client { get; }
 
     public string Service { get; }
+
+    /// <summary>The clock by which ticks are due. A program can give Orleans another one for its reminders.</summary>
+    public TimeProvider Clock { get; init; }
+
+    /// <summary>The time of that clock, in ticks of UTC.</summary>
+    public long Now => Clock.GetUtcNow().UtcTicks;
 
     /// <summary>The name of this cluster as an owner; null if reminders have no owners.</summary>
     public string? Owner => _options.Owner;
@@ -50,19 +56,20 @@ internal sealed partial class ReminderRows
         ? StoredReminder.Of(await _indexed.Reads.ReadAsync(key, cancellation))
         : StoredReminder.Of(await Table.Reads.ReadAsync(key, cancellation));
 
-    /// <summary>Returns the reminders that must be looked at before a time, and that satisfy a condition.</summary>
+    /// <summary>
+    /// Returns the reminders that must be looked at before a time, and that satisfy a condition. The index has those that have ticked apart
+    /// from the others.
+    /// </summary>
     public async IAsyncEnumerable<StoredReminder> FindDueAsync(
-        long before, Expression<Func<IndexedReminderRow, bool>>? condition, [EnumeratorCancellation] CancellationToken cancellation)
+        bool haveTicked, long before, Expression<Func<IndexedReminderRow, bool>>? condition,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var (table, unticked) = (await _indexed.OpenAsync(cancellation), RowKey.Of(Service, RowKey.OfValues([Datum.Null])));
-        (RowKey From, RowKey To)[] spans = [(unticked, RowKey.Of(unticked, before)), (RowKey.Of(Service, 0), RowKey.Of(Service, before))];
-        foreach (var (from, to) in spans)
+        var prefix = haveTicked ? RowKey.Of(Service) : RowKey.Of(Service, RowKey.OfValues([Datum.Null]));
+        var query = new ScanQuery<IndexedReminderRow> { Index = s_due.Name, From = RowKey.Of(prefix, 0), To = RowKey.Of(prefix, before) };
+        var table = await _indexed.OpenAsync(cancellation);
+        await foreach (var read in table.Scan(condition is null ? query : query.Where(condition)).WithVersions(cancellation))
         {
-            var query = new ScanQuery<IndexedReminderRow> { Index = s_due.Name, From = from, To = to };
-            await foreach (var read in table.Scan(condition is null ? query : query.Where(condition)).WithVersions(cancellation))
-            {
-                yield return StoredReminder.Of(read)!;
-            }
+            yield return StoredReminder.Of(read)!;
         }
     }
 

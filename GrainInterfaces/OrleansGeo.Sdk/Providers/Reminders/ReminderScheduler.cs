@@ -1,3 +1,4 @@
+using System.Linq.Expressions;
 using Microsoft.Extensions.Logging;
 using OrleansGeo.Tables;
 
@@ -8,7 +9,7 @@ namespace OrleansGeo.Sdk.Providers;
 /// second it looks for the share of this silo. Less often, it looks for all ticks that other silos have left.
 /// </summary>
 internal sealed partial class ReminderScheduler(
-    ReminderRows rows, ReminderShares shares, ReminderTicks ticks, ILogger<ReminderScheduler> log)
+    ReminderRows rows, ReminderShares shares, ReminderTicks ticks, IReminderTable table, ILogger<ReminderScheduler> log)
     : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
@@ -17,14 +18,16 @@ internal sealed partial class ReminderScheduler(
     // Silos that all have a backlog would only compete for the same rows.
     private static readonly TimeSpan s_busyOverduePeriod = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_indexPeriod = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_outageEnd = TimeSpan.FromSeconds(20);
+
+    // A long part of the index, as after an upgrade, must not hold up the other one.
+    private static readonly TimeSpan s_scanMax = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_fullPause = TimeSpan.FromMilliseconds(20);
 
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
     private long _overdueAt;
-
-    /// <summary>The most reminders that this silo works on at a time.</summary>
-    public int RunningMax { get; init; } = 5_000;
+    private long? _failedAt;
 
     private TimeProvider Time => rows.Client.Options.Time;
 
@@ -37,7 +40,8 @@ internal sealed partial class ReminderScheduler(
         },
         _ => StopAsync());
 
-    public void Start() => _running = rows.Client.RunDetached(RunAsync);
+    // A program can replace the reminders of UseOrleansGeo with another provider.
+    public void Start() => _running = table is GeoReminderTable ? rows.Client.RunDetached(RunAsync) : Task.CompletedTask;
 
     public Task StopAsync()
     {
@@ -69,6 +73,7 @@ internal sealed partial class ReminderScheduler(
                     await rows.TryAddIndexAsync(log, cancellation);
                 }
 
+                shares.IsAfterOutage = _failedAt is { } failed && Time.GetElapsedTime(failed) < s_outageEnd;
                 await (rows.IsIndexed ? StartDueAsync(cancellation) : Task.CompletedTask);
                 (isFailing, period) = (false, rows.IsIndexed ? s_period : s_indexPeriod);
             }
@@ -79,7 +84,7 @@ internal sealed partial class ReminderScheduler(
                     LogFailure(log, failure);
                 }
 
-                isFailing = true;
+                (isFailing, _failedAt) = (true, Time.GetTimestamp());
             }
 
             var pause = period - Time.GetElapsedTime(began);
@@ -91,24 +96,31 @@ internal sealed partial class ReminderScheduler(
     private async Task StartDueAsync(CancellationToken cancellation)
     {
         var (from, to) = shares.FindOwn();
-        var soon = Time.GetUtcNow().UtcTicks + ReminderTicks.LookAheadTicks;
-        await StartAllAsync(rows.FindDueAsync(soon, row => row.Hash >= from && row.Hash < to && row.Claim == null, cancellation));
-        if (Time.GetElapsedTime(_overdueAt) >= (ticks.Running < RunningMax / 2 ? s_overduePeriod : s_busyOverduePeriod))
+        await StartAllAsync(ReminderTicks.LookAheadTicks, row => row.Hash >= from && row.Hash < to && row.Claim == null);
+        if (Time.GetElapsedTime(_overdueAt) >= (ticks.Running < ticks.RunningMax / 2 ? s_overduePeriod : s_busyOverduePeriod))
         {
             _overdueAt = Time.GetTimestamp();
-            await StartAllAsync(rows.FindDueAsync(Time.GetUtcNow().UtcTicks - ReminderShares.GraceTicks, null, cancellation));
+            await StartAllAsync(-ReminderShares.GraceTicks, null);
         }
 
-        async Task StartAllAsync(IAsyncEnumerable<StoredReminder> reminders)
+        async Task StartAllAsync(long ahead, Expression<Func<IndexedReminderRow, bool>>? condition)
         {
-            await foreach (var reminder in reminders)
+            foreach (var haveTicked in (bool[])[true, false])
             {
-                while (ticks.Running >= RunningMax)
+                var began = Time.GetTimestamp();
+                await foreach (var reminder in rows.FindDueAsync(haveTicked, rows.Now + ahead, condition, cancellation))
                 {
-                    await Task.Delay(s_fullPause, Time, cancellation);
-                }
+                    while (ticks.Running >= ticks.RunningMax)
+                    {
+                        await Task.Delay(s_fullPause, Time, cancellation);
+                    }
 
-                ticks.Start(reminder, isOwnShare: reminder.Row.Hash >= from && reminder.Row.Hash < to);
+                    ticks.Start(reminder, isOwnShare: reminder.Row.Hash >= from && reminder.Row.Hash < to);
+                    if (Time.GetElapsedTime(began) > s_scanMax && ticks.Running > ticks.RunningMax / 2)
+                    {
+                        break;
+                    }
+                }
             }
         }
     }

@@ -23,6 +23,9 @@ internal sealed class ReminderShares(SiloAddress self, Func<ClusterMembershipSna
     /// <summary>The claim of this silo.</summary>
     public string Claim { get; } = self.ToParsableString();
 
+    /// <summary>True for a while after the store has failed. The holder of an old claim then needs time to remove it.</summary>
+    public bool IsAfterOutage { get; set; }
+
     /// <summary>Returns the hashes of this silo; none unless it is active.</summary>
     public (long From, long To) FindOwn()
     {
@@ -44,7 +47,7 @@ internal sealed class ReminderShares(SiloAddress self, Func<ClusterMembershipSna
         && membership().GetSiloStatus(SiloAddress.FromParsableString(claim)) switch
         {
             SiloStatus.Dead => false,
-            SiloStatus.None => reminder.Age < s_foreignClaimAge,
-            _ => reminder.Age < s_memberClaimAge,
+            SiloStatus.None => IsAfterOutage || reminder.Age < s_foreignClaimAge,
+            _ => IsAfterOutage || reminder.Age < s_memberClaimAge,
         };
 }

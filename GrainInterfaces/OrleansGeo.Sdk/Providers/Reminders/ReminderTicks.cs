@@ -5,7 +5,7 @@ using OrleansGeo.Tables;
 namespace OrleansGeo.Sdk.Providers;
 
 /// <summary>Sends a tick to a grain. Throws if the tick may not have reached it.</summary>
-internal delegate Task TickSender(GrainId grain, string name, TickStatus tick, CancellationToken cancellation);
+internal delegate Task TickSender(GrainId grain, string name, TickStatus tick);
 
 /// <summary>
 /// Delivers the ticks of reminders, however many silos and clusters know them. A silo claims a tick in the row of its reminder, sends it,
@@ -20,6 +20,7 @@ internal sealed partial class ReminderTicks(ReminderRows rows, ReminderShares sh
     /// <summary>A tick that is due within this time waits in memory. Later ones are found again.</summary>
     public const long LookAheadTicks = TimeSpan.TicksPerSecond * 3 / 2;
 
+    private static readonly TimeSpan s_longTick = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_stopPoll = TimeSpan.FromMilliseconds(20);
 
@@ -42,15 +43,29 @@ internal sealed partial class ReminderTicks(ReminderRows rows, ReminderShares sh
         }
     }
 
+    /// <summary>The most reminders that scans may give to this silo at a time.</summary>
+    public int RunningMax { get; init; } = 5_000;
+
     private TimeProvider Time => rows.Client.Options.Time;
 
-    private long Now => Time.GetUtcNow().UtcTicks;
+    private long Now => rows.Now;
 
     /// <summary>Delivers the tick of a reminder that a scan has found, if this silo may.</summary>
     public void Start(StoredReminder reminder, bool isOwnShare) => Start(reminder.Row.ToKey(), reminder, isOwnShare);
 
     /// <summary>Reads a reminder for which Orleans has a timer on this silo, and delivers its tick.</summary>
     public void Offer(RowKey key) => Start(key, null, isOwnShare: true);
+
+    /// <summary>
+    /// Removes the claim of a tick that a grain on this silo has begun, if the tick takes long. Its sender may stop waiting, and could then
+    /// not tell whether it has arrived.
+    /// </summary>
+    public void ConfirmIfLong(GrainId grain, string name, TickStatus tick, Task running) => rows.Client.RunDetached(async () =>
+    {
+        await running.WaitAsync(s_longTick, Time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await (running.IsCompleted ? Task.CompletedTask : ConfirmAsync(RowKey.Of(ReminderRow.KeyOf(rows.Service, grain), name), tick));
+    }).Ignore();
 
     /// <summary>Claims no further ticks, and gives those that are claimed some seconds. Other silos send the rest again.</summary>
     public async Task StopAsync()
@@ -100,7 +115,8 @@ internal sealed partial class ReminderTicks(ReminderRows rows, ReminderShares sh
             reminder ??= await PersistAsync(token => rows.ReadAsync(key, token), _stopping.Token);
             while (reminder is not null)
             {
-                reminder = await TickAsync(reminder, isOwnShare);
+                // A reminder with a short period must leave its place to others.
+                reminder = await TickAsync(reminder, isOwnShare) is { } next && (!next.IsIndexed || Running < RunningMax) ? next : null;
             }
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
@@ -141,7 +157,7 @@ internal sealed partial class ReminderTicks(ReminderRows rows, ReminderShares sh
             return null;
         }
 
-        await Task.Delay(new TimeSpan(Math.Max(0, wait)), Time, _stopping.Token);
+        await Task.Delay(new TimeSpan(Math.Max(0, wait)), rows.Clock, _stopping.Token);
 
         // A timer may end a little early, and a grain finds the number of its tick from this time.
         var at = Math.Max(Math.Min(Now, reminder.DueOf(number + 1) - 1), reminder.DueOf(number));
@@ -153,6 +169,18 @@ internal sealed partial class ReminderTicks(ReminderRows rows, ReminderShares sh
 
         var progress = await TrySendAsync(claimed, at) ? claimed.Delivered() : claimed.Postponed(Now);
         return claimed.IsIndexed || progress.LastTick != number ? await TryChangeAsync(claimed, progress) : null;
+    }
+
+    // The sender may have postponed the tick already.
+    private async Task ConfirmAsync(RowKey key, TickStatus tick)
+    {
+        var number = StoredReminder.NumberOf(tick);
+        while (await PersistAsync(token => rows.ReadAsync(key, token), _stopped.Token) is { IsIndexed: true } reminder
+            && reminder.Row.StartTicks == tick.FirstTickTime.Ticks
+            && reminder.Progress.LastTick == (reminder.Progress.Claim is null ? number - 1 : number))
+        {
+            await TryChangeAsync(reminder, (reminder with { Progress = new(number, null, null) }).Delivered());
+        }
     }
 
     // Silos of earlier versions claim ticks, but leave the row where the index has it.
@@ -172,7 +200,12 @@ internal sealed partial class ReminderTicks(ReminderRows rows, ReminderShares sh
         {
             ProviderMetrics.NoteTick(new(Now - reminder.DueOf(reminder.Progress.LastTick)));
             var tick = new TickStatus(UtcTicks.ToTime(row.StartTicks), new(row.PeriodTicks), UtcTicks.ToTime(at));
-            await send(row.ToGrainId(), row.Name, tick, _stopped.Token);
+            await send(row.ToGrainId(), row.Name, tick).WaitAsync(_stopped.Token);
+            return true;
+        }
+        catch (TimeoutException) when (!reminder.IsIndexed)
+        {
+            // Without a claim in the row, the grain's silo cannot confirm a tick that takes long.
             return true;
         }
         catch (Exception failure) when (!_stopped.IsCancellationRequested)

@@ -39,6 +39,8 @@ internal sealed record StoredReminder(ReminderRow Row, TickProgress Progress, Hl
     /// <summary>Returns the number of the latest tick that is due at a time; -1 before the first one.</summary>
     public static long NumberAt(long start, long period, long time) => time < start ? -1 : period > 0 ? (time - start) / period : 0;
 
+    public static long NumberOf(TickStatus tick) => NumberAt(tick.FirstTickTime.Ticks, tick.Period.Ticks, tick.CurrentTickTime.Ticks);
+
     public long DueOf(long number) => number > 0 && Row.PeriodTicks <= 0 ? s_never
         : (long)Int128.Min(Row.StartTicks + ((Int128)number * Row.PeriodTicks), s_never);
 

@@ -7,18 +7,18 @@ namespace OrleansGeo.Sdk.Providers;
 /// Both ends of the call that delivers a tick. The sender must know whether a failure came from the grain, which then has had its tick. An
 /// activation skips a tick that it has already begun, because a sender repeats a call that has timed out.
 /// </summary>
-internal sealed partial class TickCalls : IIncomingGrainCallFilter
+internal sealed partial class TickCalls(IServiceProvider host) : IIncomingGrainCallFilter
 {
     private const string Mark = "geo-tick";
 
     /// <summary>Returns the sender of a silo.</summary>
-    public static TickSender SenderOf(IGrainFactory grains, ILogger log) => async (grain, name, tick, cancellation) =>
+    public static TickSender SenderOf(IGrainFactory grains, ILogger log) => async (grain, name, tick) =>
     {
         CallerRegion.Omit();
         RequestContext.Set(Mark, true);
         try
         {
-            await grains.GetGrain<IRemindable>(grain).ReceiveReminder(name, tick, cancellation);
+            await grains.GetGrain<IRemindable>(grain).ReceiveReminder(name, tick, CancellationToken.None);
         }
         catch (Exception failure) when (failure.Data.Contains(Mark))
         {
@@ -34,14 +34,15 @@ internal sealed partial class TickCalls : IIncomingGrainCallFilter
     [LoggerMessage(Level = LogLevel.Error, Message = "The grain {Grain} has thrown during a tick of its reminder {Name}.")]
     private static partial void LogThrown(ILogger log, string name, GrainId grain, Exception failure);
 
-    private static async Task ReceiveAsync(IIncomingGrainCallContext call)
+    private async Task ReceiveAsync(IIncomingGrainCallContext call)
     {
         if (call.TargetContext.GetComponent<BegunTicks>() is not { } begun)
         {
             call.TargetContext.SetComponent(begun = new());
         }
 
-        if (!begun.TryAdd((string)call.Request.GetArgument(0)!, (TickStatus)call.Request.GetArgument(1)!))
+        var (name, tick) = ((string)call.Request.GetArgument(0)!, (TickStatus)call.Request.GetArgument(1)!);
+        if (!begun.TryAdd(name, tick))
         {
             call.Response = Response.Completed;
             return;
@@ -49,7 +50,13 @@ internal sealed partial class TickCalls : IIncomingGrainCallFilter
 
         try
         {
-            await call.Invoke();
+            var running = call.Invoke();
+            if (!running.IsCompleted)
+            {
+                host.GetRequiredService<ReminderTicks>().ConfirmIfLong(call.TargetId, name, tick, running);
+            }
+
+            await running;
         }
         catch (Exception failure)
         {
@@ -68,8 +75,7 @@ internal sealed partial class TickCalls : IIncomingGrainCallFilter
 
         public bool TryAdd(string name, TickStatus tick)
         {
-            var start = tick.FirstTickTime.Ticks;
-            var next = (start, StoredReminder.NumberAt(start, tick.Period.Ticks, tick.CurrentTickTime.Ticks));
+            var next = (tick.FirstTickTime.Ticks, StoredReminder.NumberOf(tick));
             if (_last.TryGetValue(name, out var last) && last == next)
             {
                 return false;

@@ -112,16 +112,17 @@ internal sealed class ChangeReceiver(
     }
 
     // A change has no queue to return to. So it stays in the failed events until it is done.
-    protected override async Task ResendAsync(List<ResentEvent> events)
+    protected override Task<bool> ResendAsync(List<ResentEvent> events)
     {
         foreach (var one in events.Where(one => !_resentKeys.ContainsKey(one.Keys[0])))
         {
+            // A damaged row must fail here, and not in the read of a queue.
             _ = ChangeBatch.Decode(one.Data);
             _resentKeys[one.Keys[0]] = true;
             _resent.Enqueue(one);
         }
 
-        await Task.Delay(TimeSpan.FromSeconds(1), client.Options.Time);
+        return Task.FromResult(false);
     }
 
     private ChangeBatch? TakeNext()

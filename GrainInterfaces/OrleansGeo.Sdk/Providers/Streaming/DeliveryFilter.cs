@@ -49,8 +49,9 @@ internal sealed partial class DeliveryFilter(IServiceProvider host, ILogger<Deli
                     LogRemoved(log, call.TargetId, batch.StreamId);
                     throw;
                 case AfterFailure.Repeat when failure is ClientNotAvailableException:
-                    // Orleans would remove the subscription at once, although the client may only be looking for another gateway.
-                    throw new OrleansException($"The client {call.TargetId} is not connected now.");
+                    // Orleans would remove the subscription at once, although the client may only be looking for another gateway. It
+                    // would also remove that of a grain which has called such a client.
+                    throw new OrleansException($"A client is not connected: {failure.Message}");
                 default:
                     throw;
             }

@@ -23,10 +23,10 @@ internal sealed record DeliveryFailure(string? Subscriber, string Reason)
 /// <summary>The reaction to a delivery that has failed.</summary>
 internal enum AfterFailure
 {
-    /// <summary>The agent sends the batch again, until its <c>MaxEventDeliveryTime</c> has passed.</summary>
+    /// <summary>The agent sends the batch again.</summary>
     Repeat,
 
-    /// <summary>The batch goes to the failed events now, because its subscriber has failed with earlier ones for that long.</summary>
+    /// <summary>The batch goes to the failed events now, because its subscriber has failed for too long.</summary>
     GiveUp,
 
     /// <summary>The subscriber is a client that has not come back. Orleans removes its subscription.</summary>
@@ -35,8 +35,9 @@ internal enum AfterFailure
 
 /// <summary>Remembers the failed deliveries of one agent, and decides what follows from each. It runs on the agent's scheduler.</summary>
 /// <param name="time">The clock.</param>
-/// <param name="patience">The <c>MaxEventDeliveryTime</c> of the agent.</param>
-internal sealed class DeliveryWatch(TimeProvider time, TimeSpan patience)
+/// <param name="patience">How long a subscriber may fail until its events count as failed; negative for ever.</param>
+/// <param name="canStore">Tells whether the table of failed events can be used. Until then, a stream keeps its order and waits.</param>
+internal sealed class DeliveryWatch(TimeProvider time, TimeSpan patience, Func<bool> canStore)
 {
     /// <summary>How long the subscriptions of a client outlive its last connection.</summary>
     public static readonly TimeSpan ClientGrace = TimeSpan.FromMinutes(2);
@@ -61,7 +62,7 @@ internal sealed class DeliveryWatch(TimeProvider time, TimeSpan patience)
         _outages[subscription] = outage = outage with
         {
             Last = now,
-            GoneSince = failure is ClientNotAvailableException ? outage.GoneSince ?? now : null,
+            GoneSince = failure is ClientNotAvailableException && subscriber.IsClient() ? outage.GoneSince ?? now : null,
         };
         if (outage.GoneSince is { } gone && time.GetElapsedTime(gone) >= ClientGrace)
         {
@@ -70,7 +71,7 @@ internal sealed class DeliveryWatch(TimeProvider time, TimeSpan patience)
         }
 
         _latest.AddOrUpdate(batch, DeliveryFailure.Of(subscriber, failure));
-        if (patience <= TimeSpan.Zero || time.GetElapsedTime(outage.Since) < patience)
+        if (patience <= TimeSpan.Zero || time.GetElapsedTime(outage.Since) < patience || !canStore())
         {
             return AfterFailure.Repeat;
         }

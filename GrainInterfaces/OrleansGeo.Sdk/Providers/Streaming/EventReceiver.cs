@@ -24,10 +24,11 @@ internal sealed partial class EventReceiver(
     private const int ReadBytesMax = 4 << 20;
     private const int WaitingMax = 250_000;
 
-    // Each scan passes the rows that wait. So it is repeated less often when there are many.
-    private const int WaitingRowsPerMillisecond = 50;
+    // Each scan passes the rows that are not done. So it is repeated less often when they are many or large.
+    private const int ScannedBytesPerMillisecond = 64 << 10;
 
     private static readonly TimeSpan s_decodePeriod = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_decodePauseMin = TimeSpan.FromSeconds(5);
 
     private readonly StreamBacklog _backlog = new(queues.Rows.Client.Options.Time);
 
@@ -47,7 +48,7 @@ internal sealed partial class EventReceiver(
     {
         var (table, batches) = (await queues.Rows.OpenAsync(cancellation), new List<IBatchContainer>());
         await SaveProgressAsync(cancellation);
-        if (_due.Count == 0 && Time.GetElapsedTime(_scannedAt).TotalMilliseconds >= _backlog.Waiting / WaitingRowsPerMillisecond)
+        if (_due.Count == 0 && Time.GetElapsedTime(_scannedAt).TotalMilliseconds >= _backlog.Bytes / ScannedBytesPerMillisecond)
         {
             _due = await FindDueAsync(table, cancellation);
             _scannedAt = Time.GetTimestamp();
@@ -92,11 +93,11 @@ internal sealed partial class EventReceiver(
     }
 
     // The rows get one version, so their ids must keep their order.
-    protected override async Task ResendAsync(List<ResentEvent> events)
+    protected override async Task<bool> ResendAsync(List<ResentEvent> events)
     {
         var (table, now) = (await queues.Rows.OpenAsync(CancellationToken.None), Time.GetUtcNow());
         var rows = events.Select((one, i) => queues.RowOf(queues.StreamOf(one.Data), one.Data, now.AddMilliseconds(i))).ToList();
-        await Failed.TryRemoveAsync(events, steps => rows.ForEach(row => steps.Insert(table, row)));
+        return await Failed.TryRemoveAsync(events, steps => rows.ForEach(row => steps.Insert(table, row)));
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The events in the row {Key} cannot be decoded, so the stream {Stream} waits.")]
@@ -138,10 +139,11 @@ internal sealed partial class EventReceiver(
 
         var (batch, failure) = decoded is null && read.Found ? Decode(entry, read.Value) : (decoded, null);
         var left = patience - TimeSpan.FromMilliseconds((read.ReadTimestamp ?? entry.Version).WallMillis - entry.Version.WallMillis);
-        if (failure is not null && (patience <= TimeSpan.Zero || left > TimeSpan.Zero))
+        if (failure is not null && (patience <= TimeSpan.Zero || left > TimeSpan.Zero || !Failed.TryOpen()))
         {
             LogUndecodable(Log, KeyOf(entry), stream, failure);
-            _backlog.Pause(stream, patience > TimeSpan.Zero && left < s_decodePeriod ? left : s_decodePeriod);
+            var pause = patience > TimeSpan.Zero && left < s_decodePeriod ? left : s_decodePeriod;
+            _backlog.Pause(stream, pause > s_decodePauseMin ? pause : s_decodePauseMin);
             return null;
         }
 

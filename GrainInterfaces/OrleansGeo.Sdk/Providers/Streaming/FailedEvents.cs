@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using System.ComponentModel.DataAnnotations.Schema;
+using Microsoft.Extensions.Logging;
 using OrleansGeo.Tables;
 
 namespace OrleansGeo.Sdk.Providers;
@@ -39,7 +40,7 @@ internal sealed record FailedEvent(long Sequence, Guid Id, StreamId Stream, byte
 internal sealed record ResentEvent(byte[] Data, List<RowKey> Keys);
 
 /// <summary>The failed events of one stream provider, in a table that all providers of a database share.</summary>
-internal sealed class FailedEvents
+internal sealed partial class FailedEvents
 {
     private const int ResentMax = 200;
     private const int ResentBytesMax = 4 << 20;
@@ -48,17 +49,20 @@ internal sealed class FailedEvents
     private const int PartBytes = GeoLimits.RowBytesMax / 2;
     private const int StreamCharsMax = 4_000;
 
+    private static readonly TimeSpan s_openPause = TimeSpan.FromSeconds(10);
     private static readonly IndexSpec s_resent = new("resent", ["service", "provider", "resend"]);
 
     private readonly ProviderTable<FailedEventRow> _table;
     private readonly GeoProviderOptions _options;
     private readonly string _service;
+    private readonly ILogger _log;
+    private Task<bool>? _opening;
     private bool _exists;
 
     /// <summary>Uses the table of some options. It is created at the first failure.</summary>
-    public FailedEvents(GeoClient client, GeoProviderOptions options, string service, string provider)
+    public FailedEvents(GeoClient client, GeoProviderOptions options, string service, string provider, ILogger log)
     {
-        (_options, _service, Provider) = (options, service, provider);
+        (_options, _service, Provider, _log) = (options, service, provider, log);
         _table = new(client, options) { Create = CreateAsync };
     }
 
@@ -67,6 +71,16 @@ internal sealed class FailedEvents
     public string Table => _options.Table;
 
     public TimeProvider Time => _table.Client.Options.Time;
+
+    /// <summary>Returns true if the table is open. Otherwise it begins to open or create it.</summary>
+    public bool TryOpen()
+    {
+        _opening = _opening is { IsCompleted: true, Result: false } or null ? OpenAsync() : _opening;
+        return _opening is { IsCompleted: true, Result: true };
+    }
+
+    /// <summary>Logs that the table cannot be used.</summary>
+    public void Report(Exception failure) => LogFailure(_log, Table, failure);
 
     /// <summary>Stores batches. It may be repeated.</summary>
     public async Task AddAsync(IEnumerable<FailedEvent> events)
@@ -114,6 +128,24 @@ internal sealed class FailedEvents
         return await _table.TryTransactAsync(
             steps => also(events.SelectMany(static one => one.Keys).Aggregate(steps, (more, key) => more.Delete(table, key))),
             CancellationToken.None);
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The table {Table} cannot be used. Events that fail stay in their queue.")]
+    private static partial void LogFailure(ILogger log, string table, Exception failure);
+
+    private async Task<bool> OpenAsync()
+    {
+        try
+        {
+            await _table.OpenAsync(CancellationToken.None);
+            return true;
+        }
+        catch (GeoException failure)
+        {
+            Report(failure);
+            await Task.Delay(s_openPause, Time);
+            return false;
+        }
     }
 
     private IEnumerable<FailedEventRow> RowsOf(FailedEvent failed) => failed.Data.Chunk(PartBytes).DefaultIfEmpty([]).Select((data, part) =>

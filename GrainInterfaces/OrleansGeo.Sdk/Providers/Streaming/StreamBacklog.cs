@@ -13,9 +13,11 @@ internal sealed class StreamBacklog(TimeProvider time)
 {
     private const int StreamBytesMax = 4 << 20;
 
-    // Above the first limit, a stream gets a batch only when it has none. Above the second, no stream gets one.
-    private const int SharedBytesMax = 64 << 20;
-    private const int BytesMax = 128 << 20;
+    // Above the first limit, a stream begins with little memory, and earns more with each batch that is done.
+    // Above the second, no stream gets a batch.
+    private const int SharedBytesMax = 16 << 20;
+    private const int BytesMax = 256 << 20;
+    private const int FirstBytes = 8 << 10;
 
     // The objects of a batch beside its data.
     private const int BatchBytes = 1 << 10;
@@ -27,6 +29,9 @@ internal sealed class StreamBacklog(TimeProvider time)
     /// <summary>The number of rows that wait.</summary>
     public int Waiting { get; private set; }
 
+    /// <summary>The size of all rows that wait or are held.</summary>
+    public long Bytes { get; private set; }
+
     public bool IsFull => _heldBytes >= BytesMax;
 
     /// <summary>Returns the rows that have waited and that their streams can take now.</summary>
@@ -35,7 +40,7 @@ internal sealed class StreamBacklog(TimeProvider time)
         foreach (var stream in _withWaiting.Where(stream => time.GetElapsedTime(stream.PausedAt) >= stream.Pause))
         {
             var held = stream.HeldBytes;
-            foreach (var entry in stream.Waiting.TakeWhile(_ => HasRoom(held)))
+            foreach (var entry in stream.Waiting.TakeWhile(_ => HasRoom(stream, held)))
             {
                 held += CostOf(entry);
                 yield return (entry, stream.Id);
@@ -49,12 +54,12 @@ internal sealed class StreamBacklog(TimeProvider time)
         var stream = _streams.TryGetValue(id, out var known) ? known : _streams[id] = new(id);
         stream.Waiting.Enqueue(entry);
         _withWaiting.Add(stream);
-        Waiting++;
+        (Waiting, Bytes) = (Waiting + 1, Bytes + CostOf(entry));
     }
 
     /// <summary>True if a row is the first one that waits in its stream, and the stream can take it.</summary>
     public bool IsNext(StreamId id, QueueEntry entry) => _streams[id] is var stream && stream.Waiting.Peek() == entry
-        && HasRoom(stream.HeldBytes) && time.GetElapsedTime(stream.PausedAt) >= stream.Pause;
+        && HasRoom(stream, stream.HeldBytes) && time.GetElapsedTime(stream.PausedAt) >= stream.Pause;
 
     /// <summary>Counts the first row that waits in a stream as held, until it is released.</summary>
     public void Hold(StreamId id)
@@ -70,8 +75,9 @@ internal sealed class StreamBacklog(TimeProvider time)
 
     public void Release(StreamId id, QueueEntry entry)
     {
-        var stream = _streams[id];
-        (stream.HeldBytes, _heldBytes) = (stream.HeldBytes - CostOf(entry), _heldBytes - CostOf(entry));
+        var (stream, cost) = (_streams[id], CostOf(entry));
+        (stream.HeldBytes, _heldBytes, Bytes) = (stream.HeldBytes - cost, _heldBytes - cost, Bytes - cost);
+        stream.EarnedBytes += cost;
         if (stream is { HeldBytes: 0, Waiting.Count: 0 })
         {
             _streams.Remove(id);
@@ -83,7 +89,8 @@ internal sealed class StreamBacklog(TimeProvider time)
 
     private static long CostOf(QueueEntry entry) => entry.Size + BatchBytes;
 
-    private bool HasRoom(long held) => !IsFull && (held == 0 || (held < StreamBytesMax && _heldBytes < SharedBytesMax));
+    private bool HasRoom(StreamState stream, long held) =>
+        !IsFull && held < StreamBytesMax && (_heldBytes < SharedBytesMax || held < FirstBytes + stream.EarnedBytes);
 
     private sealed class StreamState(StreamId id)
     {
@@ -92,6 +99,8 @@ internal sealed class StreamBacklog(TimeProvider time)
         public Queue<QueueEntry> Waiting { get; } = [];
 
         public long HeldBytes { get; set; }
+
+        public long EarnedBytes { get; set; }
 
         public long PausedAt { get; set; }
 

@@ -77,17 +77,14 @@ internal abstract partial class StreamReceiver(FailedEvents failed, ILogger log)
 
     protected abstract FailedEvent Describe(IBatchContainer batch, DeliveryFailure failure);
 
-    /// <summary>Sends failed batches again, and removes them from their table. It runs beside the reads.</summary>
-    protected abstract Task ResendAsync(List<ResentEvent> events);
+    /// <summary>Sends failed batches again, beside the reads. Returns true if they have left their table.</summary>
+    protected abstract Task<bool> ResendAsync(List<ResentEvent> events);
 
     /// <summary>Moves a batch to the failed events, and then calls an action.</summary>
     protected void Fail(FailedEvent one, Action done) => _unstored.Enqueue((one, done));
 
     [LoggerMessage(Level = LogLevel.Error, Message = "{Count} batches of events went to {Table}. The first is of {Stream}: {Reason}")]
     private static partial void LogStored(ILogger log, int count, string table, StreamId stream, string reason);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The table {Table} cannot be used. Events that fail stay in their queue.")]
-    private static partial void LogFailure(ILogger log, string table, Exception failure);
 
     private void StoreFailed()
     {
@@ -122,7 +119,7 @@ internal abstract partial class StreamReceiver(FailedEvents failed, ILogger log)
         }
         catch (Exception failure)
         {
-            LogFailure(log, failed.Table, failure);
+            failed.Report(failure);
             await Task.Delay(s_resendPeriod, failed.Time);
             return 0;
         }
@@ -132,9 +129,8 @@ internal abstract partial class StreamReceiver(FailedEvents failed, ILogger log)
     {
         try
         {
-            while (!_isShutDown && await failed.FindResentAsync() is [_, ..] events)
+            while (!_isShutDown && await failed.FindResentAsync() is [_, ..] events && await ResendAsync(events))
             {
-                await ResendAsync(events);
                 _countedAt = null;
             }
 
@@ -146,7 +142,7 @@ internal abstract partial class StreamReceiver(FailedEvents failed, ILogger log)
         }
         catch (Exception failure)
         {
-            LogFailure(log, failed.Table, failure);
+            failed.Report(failure);
         }
 
         if (_isShutDown)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Orleans.Runtime;
 using OrleansGeo.Sdk.Providers;
@@ -89,20 +90,37 @@ public sealed class FailedEventTests
     });
 
     [Fact]
-    public void Client_keeps_its_subscription_for_two_minutes_without_a_connection()
+    public void Stream_keeps_its_order_while_there_is_no_table_for_failed_events() => ProviderWorld.Run(1, async world =>
+    {
+        var (app, store) = (new StreamApplication(world, s_patience) { OnDelivery = ThrowForBad, CreatesTable = false }, world.Store());
+        using var agent = app.StartAgent(store);
+        await app.Producer(store).QueueMessageBatchAsync(StreamOf("bad"), [1], null, null);
+        await world.PauseAsync(60);
+        app.OnDelivery = static _ => Task.CompletedTask;
+        await app.Producer(store).QueueMessageBatchAsync(StreamOf("bad"), [2], null, null);
+        await world.PauseAsync(5);
+
+        Assert.Equal([1, 2], app.EventsOf("bad"));
+    });
+
+    [Theory]
+    [InlineData("sys.client", true)]
+    [InlineData("chat", false)]
+    public void Only_a_client_loses_its_subscription_after_two_minutes_without_a_connection(string type, bool isRemoved)
     {
         var (time, id, batch) = (new ManualTime(), Guid.NewGuid(), new ChangeBatch(StreamOf("a"), 0, []));
-        var (watch, answers) = (new DeliveryWatch(time, TimeSpan.FromHours(1)), new List<AfterFailure>());
-        var gone = (Exception)System.Runtime.CompilerServices.RuntimeHelpers.GetUninitializedObject(typeof(ClientNotAvailableException));
+        var (watch, answers) = (new DeliveryWatch(time, TimeSpan.FromHours(1), static () => true), new List<AfterFailure>());
+        var gone = (Exception)RuntimeHelpers.GetUninitializedObject(typeof(ClientNotAvailableException));
         for (var i = 0; i < 3; i++, time.Advance(TimeSpan.FromMinutes(1)))
         {
-            answers.Add(watch.NoteFailure(id, GrainId.Create("client", "a"), batch, gone));
+            answers.Add(watch.NoteFailure(id, GrainId.Create(type, "a"), batch, gone));
         }
 
-        Assert.Equal([AfterFailure.Repeat, AfterFailure.Repeat, AfterFailure.Unsubscribe], answers);
+        Assert.Equal([AfterFailure.Repeat, AfterFailure.Repeat, isRemoved ? AfterFailure.Unsubscribe : AfterFailure.Repeat], answers);
         watch.GiveUp(batch);
-        Assert.Null(watch.TakeFailure(batch));
+        Assert.Equal(isRemoved, watch.TakeFailure(batch) is null);
     }
 
-    private static Task ThrowForBad(string stream) => stream == "bad" ? throw new InvalidOperationException("as planned") : Task.CompletedTask;
+    private static Task ThrowForBad(string stream) =>
+        stream == "bad" ? throw new InvalidOperationException("as planned") : Task.CompletedTask;
 }

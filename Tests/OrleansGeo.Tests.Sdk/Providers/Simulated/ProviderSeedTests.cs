@@ -4,7 +4,7 @@ using OrleansGeo.Tables;
 
 namespace OrleansGeo.Tests.Sdk.Providers;
 
-/// <summary>The store delays, refuses and loses requests at random, grains fail, and silos crash. No tick and no event may be lost.</summary>
+/// <summary>The store delays, refuses and loses requests at random, grains fail, and silos crash. No tick or event is lost.</summary>
 public sealed class ProviderSeedTests
 {
     private const int Seeds = 8;
@@ -78,7 +78,7 @@ public sealed class ProviderSeedTests
         async Task CrashAsync()
         {
             await world.PauseAsync(world.Random.Next(5, FaultSeconds));
-            silos[1].Scheduler.Dispose();
+            cluster.Crash(silos[1]);
             await world.PauseAsync(8);
             cluster.Set(silos[1], SiloStatus.Dead);
         }

@@ -83,7 +83,7 @@ public sealed class ReminderTests
 
         Assert.Empty((await silo.Table.ReadRows(0, 0)).Reminders);
         Assert.Equal((100, rows), (_received.Count, silo.Store.ScannedRows));
-        Assert.InRange(silo.Store.Requests - requests, 1, 3 * 60 + 2);
+        Assert.InRange(silo.Store.Requests - requests, 1, (3 * 60) + 2);
     });
 
     [Theory]
@@ -147,13 +147,43 @@ public sealed class ReminderTests
     });
 
     [Fact]
+    public void Tick_that_outlasts_the_timeout_of_its_call_is_not_sent_again() => ProviderWorld.Run(1, async world =>
+    {
+        var cluster = new ReminderCluster(world, _received)
+        {
+            Work = async (silo, grain, tick) =>
+            {
+                silo.Ticks.ConfirmIfLong(grain, "a", tick, world.PauseAsync(45));
+                await world.PauseAsync(30);
+                throw new TimeoutException();
+            },
+        };
+        await cluster.RegisterAsync(cluster.Start(), "a", 5, Day);
+        await world.PauseAsync(90);
+
+        Assert.Single(_received);
+    });
+
+    [Fact]
+    public void Reminders_with_a_short_period_do_not_starve_others() => ProviderWorld.Run(1, async world =>
+    {
+        var cluster = new ReminderCluster(world, _received);
+        var silo = cluster.Start(runningMax: 1);
+        await cluster.RegisterAsync(silo, "short", 1, TimeSpan.FromSeconds(1));
+        await cluster.RegisterAsync(silo, "daily", 5, Day);
+
+        await world.UntilAsync("the daily one ticks", 10, () => _received.Exists(static tick => tick.Grain == "daily"));
+    });
+
+    [Fact]
     public void Table_of_an_earlier_version_gets_the_index_and_repeats_no_tick() => ProviderWorld.Run(1, async world =>
     {
         var table = await world.Database.EnsureTableAsync<ReminderRow>("reminders");
         foreach (var (grain, last) in new[] { ("delivered", 1), ("missed", 0) })
         {
             var start = world.Now - Day - TimeSpan.FromHours(1);
-            await table.PutAsync(new("service", GrainOf(grain).GetUniformHashCode(), "clock", grain, "a", start.Ticks, Day.Ticks) { LastTick = last });
+            var row = new ReminderRow("service", GrainOf(grain).GetUniformHashCode(), "clock", grain, "a", start.Ticks, Day.Ticks);
+            await table.PutAsync(row with { LastTick = last });
         }
 
         var silo = new ReminderCluster(world, _received).Start();

@@ -17,9 +17,9 @@ internal sealed class StreamAgent : IDisposable
     private bool _isStopped;
 
     /// <summary>Starts the agent. A delivery fails if it throws.</summary>
-    public StreamAgent(ProviderWorld world, IQueueAdapterReceiver receiver, TimeSpan patience, Func<IBatchContainer, Task> deliver)
+    public StreamAgent(ProviderWorld world, IQueueAdapterReceiver receiver, DeliveryWatch watch, Func<IBatchContainer, Task> deliver)
     {
-        (_world, _receiver, _deliver, _watch) = (world, receiver, deliver, new(world.Time, patience));
+        (_world, _receiver, _deliver, _watch) = (world, receiver, deliver, watch);
         _cache = new BatchCache(_watch);
         Running = RunAsync();
     }

@@ -22,6 +22,9 @@ internal sealed class StreamApplication(ProviderWorld world, TimeSpan patience)
     /// <summary>Runs before a subscriber takes a batch. If it throws, the delivery has failed.</summary>
     public Func<string, Task> OnDelivery { get; set; } = static _ => Task.CompletedTask;
 
+    /// <summary>False for silos that may not create the table of failed events.</summary>
+    public bool CreatesTable { get; init; } = true;
+
     public static StreamId StreamOf(string key) => StreamId.Create("n", key);
 
     public EventQueues Queues(IGeoStore store) =>
@@ -57,10 +60,11 @@ internal sealed class StreamApplication(ProviderWorld world, TimeSpan patience)
     /// <summary>Runs the statement of the manual.</summary>
     public Task ResendAsync() => world.Database.ExecuteAsync($"UPDATE failed SET resend = true WHERE provider = 'p' AND part = 0");
 
-    private FailedEvents FailedOf(IGeoStore store) => new(world.Client(store), new() { Database = "geo", Table = "failed" }, "service", "p");
+    private FailedEvents FailedOf(IGeoStore store) => new(
+        world.Client(store), new() { Database = "geo", Table = "failed", CreateTable = CreatesTable }, "service", "p", NullLogger.Instance);
 
     private StreamAgent Start(IQueueAdapterReceiver receiver, Func<IBatchContainer, IEnumerable<int>> eventsOf) =>
-        new(world, receiver, patience, async batch =>
+        new(world, receiver, new(world.Time, patience, FailedOf(world.Store()).TryOpen), async batch =>
         {
             var stream = batch.StreamId.GetKeyAsString();
             await OnDelivery(stream);
