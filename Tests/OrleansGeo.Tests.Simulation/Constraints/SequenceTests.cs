@@ -172,9 +172,12 @@ public sealed class SequenceTests
     {
         var table = _story.Create(s_spec);
         Assert.Equal(1, Insert(table, 1));
-        Ok(_story.Host.Ask(7, async store => (await Task.WhenAll(
-            store.AdvanceSequenceAsync(table, "id", 30_000, SqlHost.Patient, default),
-            store.AdvanceSequenceAsync(table, "id", 20_000, SqlHost.Patient, default)))[0]));
+        Ok(_story.Host.Ask(7, async store =>
+        {
+            var far = store.AdvanceSequenceAsync(table, "id", 30_000, SqlHost.Patient, default);
+            Ok(await store.AdvanceSequenceAsync(table, "id", 20_000, SqlHost.Patient, default));
+            return await far;
+        }));
         Assert.Equal(30_001, Insert(table, 1));
     }
 

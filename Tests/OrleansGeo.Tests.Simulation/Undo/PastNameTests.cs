@@ -80,7 +80,8 @@ public sealed class PastNameTests
         var id = Ok(_host.Ask(1, static store => store.CopyTableAsync(s_table, "v", null, SqlHost.Patient, default))).Id;
         _host.RunUntil(() => _host.View().Operations[id].HasEnded, 60_000, "the copy does not end");
 
-        AssertRefused("v");
+        Assert.Equal("42P01", Query("TABLE v"));
+        Assert.Empty(Ok(Scan(s_table with { Table = "v" }, s_all)).Rows);
     }
 
     [Fact]
