@@ -47,6 +47,15 @@ internal sealed class FamilyStory(ulong seed)
         return step => Host.Ask(node, store => store.StepTransactionAsync(BackupStory.Database, id, step, Patient, default));
     }
 
-    public void AwaitOperations() => Host.RunUntil(
-        () => Host.Cluster.View.Operations.Values.All(static operation => operation.HasEnded), 60_000, "an operation does not end");
+    /// <summary>Waits until all operations have ended and every node knows it: a node describes a table from its own view.</summary>
+    public void AwaitOperations()
+    {
+        Host.RunUntil(
+            () => Host.Cluster.View.Operations.Values.All(static operation => operation.HasEnded), 60_000, "an operation does not end");
+        var applied = Host.Cluster.View.Applied;
+        Host.RunUntil(
+            () => Host.Cluster.Cluster.Nodes.Values.All(node => node.Node is not { } running || running.System.Applied >= applied),
+            60_000,
+            "a node does not learn of the end");
+    }
 }
