@@ -51,7 +51,7 @@ internal sealed partial class DeliveryFilter(IServiceProvider host, ILogger<Deli
                 case AfterFailure.Repeat when failure is ClientNotAvailableException:
                     // Orleans would remove the subscription at once, although the client may only be looking for another gateway. It
                     // would also remove that of a grain which has called such a client.
-                    throw new OrleansException($"A client is not connected: {failure.Message}");
+                    throw new OrleansException("A client is not connected.", failure);
                 default:
                     throw;
             }

@@ -164,5 +164,6 @@ internal sealed partial class FailedEvents
         return _exists ? await _table.OpenAsync(CancellationToken.None) : null;
     }
 
-    private Task CreateAsync() => _table.Database.EnsureTableAsync<FailedEventRow>(Table, _options.Locality, _options.Survive, [s_resent]);
+    private async Task CreateAsync() =>
+        await _table.Database.EnsureTableAsync<FailedEventRow>(Table, _options.Locality, _options.Survive, [s_resent]);
 }

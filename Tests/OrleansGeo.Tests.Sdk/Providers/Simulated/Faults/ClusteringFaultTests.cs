@@ -34,7 +34,7 @@ public sealed class ClusteringFaultTests
             "update" => (
                 () => table.UpdateRow(Entry(1, SiloStatus.Active), "1", next), static all => all[0].Status == SiloStatus.Active, 1),
             "heartbeat" => (() => table.UpdateIAmAlive(Entry(1, SiloStatus.Dead, days: 1)), static all => all[0].IAmAliveTime > s_start, 0),
-            "cleanup" => (() => table.CleanupDefunctSiloEntries(s_start.AddDays(1)), static all => all.Length == 0, 0),
+            "cleanup" => (() => table.CleanupDefunctSiloEntries(new(s_start.AddDays(1))), static all => all.Length == 0, 0),
             "delete" => (() => table.DeleteMembershipTableEntries("cluster"), static all => all.Length == 0, 1),
             _ => null,
         };
