@@ -186,11 +186,12 @@ internal sealed partial class StoreLiveness : ISupportView
 
     /// <summary>
     /// Sends the next heartbeat now, for a leader that waits for a bound, unless a heartbeat that asks for this bound was already sent. So
-    /// a clock jump costs its ranges one round trip, without waiting for the rest of the heartbeat interval.
+    /// a clock jump costs its ranges one round trip, without waiting for the rest of the heartbeat interval. A bound that the heartbeat
+    /// would not ask for hurries nothing: every reply retries the waiting request, and would cause another heartbeat to every peer.
     /// </summary>
-    public void HurryBound(HlcTimestamp bound, MonoTime now)
+    public void HurryBound(HlcTimestamp bound, MonoTime now, HlcTimestamp clock, long physicalMillis)
     {
-        if (bound > _requestedBound)
+        if (bound > _requestedBound && bound <= BoundToAskFor(clock, Math.Max(_latestWallMillis, physicalMillis)))
         {
             _nextHeartbeat = MonoTime.Min(_nextHeartbeat, now);
         }
@@ -248,13 +249,9 @@ internal sealed partial class StoreLiveness : ISupportView
         var regular = now >= _nextHeartbeat;
         _nextHeartbeat = regular ? now.AddMicros(_settings.HeartbeatMicros) : _nextHeartbeat;
         _latestWallMillis = Math.Max(_latestWallMillis, physicalMillis);
-        var reachMillis = (_settings.SupportMicros + (2 * _settings.HeartbeatMicros)) / 1000;
-        _limitCap = HlcTimestamp.FromMillis(_latestWallMillis).AddMillis(reachMillis);
+        _limitCap = LimitCapAt(_latestWallMillis);
         _retryHeartbeat = MonoTime.Forever;
-        var aboveClock = HlcTimestamp.Earlier(
-            clock.AddMillis(BoundSlackMillis), HlcTimestamp.Later(_limitCap, new(clock.Value + ReadingsAboveCap)));
-        var wanted = HlcTimestamp.Later(
-            HlcTimestamp.FromMillis(_latestWallMillis).AddMillis(_settings.SupportMicros / 1000), aboveClock);
+        var wanted = BoundToAskFor(clock, _latestWallMillis);
         if (!storageHealthy)
         {
             return;
@@ -294,6 +291,16 @@ internal sealed partial class StoreLiveness : ISupportView
             });
         }
     }
+
+    private HlcTimestamp BoundToAskFor(HlcTimestamp clock, long wallMillis)
+    {
+        var aboveClock = HlcTimestamp.Earlier(
+            clock.AddMillis(BoundSlackMillis), HlcTimestamp.Later(LimitCapAt(wallMillis), new(clock.Value + ReadingsAboveCap)));
+        return HlcTimestamp.Later(HlcTimestamp.FromMillis(wallMillis).AddMillis(_settings.SupportMicros / 1000), aboveClock);
+    }
+
+    private HlcTimestamp LimitCapAt(long wallMillis) =>
+        HlcTimestamp.FromMillis(wallMillis).AddMillis((_settings.SupportMicros + (2 * _settings.HeartbeatMicros)) / 1000);
 
     // A bound from a clock far ahead would push the clocks of all later leaders ahead too.
     private bool IsPlausible(HlcTimestamp bound, HlcTimestamp clock) =>

@@ -111,13 +111,29 @@ public sealed class StoreLivenessTests
         {
             // Each new leader raises its clock to the limit in its votes, and waits for a bound above that.
             clock = HlcTimestamp.Later(clock, liveness.DurableLimit);
-            liveness.HurryBound(clock.Next, At(i));
+            liveness.HurryBound(clock.Next, At(i), clock, s_clock.WallMillis);
             liveness.Tick(At(i), clock, true, s_clock.WallMillis);
             Assert.True(liveness.Effects.Limit > clock.Next);
             Persist(liveness);
         }
 
         Assert.InRange(liveness.DurableLimit.WallMillis - s_clock.WallMillis, 1_500, 2_500);
+    }
+
+    [Fact]
+    public void A_heartbeat_is_hurried_only_for_a_bound_that_it_asks_for()
+    {
+        var liveness = New([]);
+        liveness.SetPeers([s_peer]);
+        liveness.Tick(At(0), s_clock, true);
+        var regular = liveness.NextWake;
+        var ahead = s_clock.AddMillis(60_000);
+
+        liveness.HurryBound(ahead, At(10), s_clock, s_clock.WallMillis);
+        Assert.Equal(regular, liveness.NextWake);
+
+        liveness.HurryBound(ahead, At(10), ahead, s_clock.WallMillis);
+        Assert.Equal(At(10), liveness.NextWake);
     }
 
     [Fact]

@@ -29,7 +29,7 @@ internal sealed class Heartbeats(Node node, HlcTimestamp storedLimit)
             _awaitingBound.Add(replica);
         }
 
-        node.Liveness.HurryBound(bound, node.Clock.Mono());
+        node.Liveness.HurryBound(bound, node.Clock.Mono(), node.Clock.Peek(), node.Clock.PhysicalMillis());
         BeatIfDue();
     }
 
