@@ -69,8 +69,9 @@ public sealed class EndpointRightTests : IDisposable
             var least = method == "GET" ? Right.Observe : isWrite ? Right.Write : isTransaction || isQuery ? Right.Read : Right.Admin;
             var most = method == "GET" ? Right.Read : least;
             Assert.True(right.Right >= least && right.Right <= most, $"{method} {path} needs {right.Right}");
-            var isOfDatabase = path.StartsWith("/v1/databases/{db}", StringComparison.Ordinal)
-                && (method, path) is not (("DELETE", "/v1/databases/{db}") or (_, "/v1/databases/{db}/undrop" or "/v1/databases/{db}/purge"));
+            var isDropOrUndo = (method, path) is ("DELETE", "/v1/databases/{db}")
+                or (_, "/v1/databases/{db}/undrop" or "/v1/databases/{db}/purge");
+            var isOfDatabase = path.StartsWith("/v1/databases/{db}", StringComparison.Ordinal) && !isDropOrUndo;
             Assert.True(right.IsOfDatabase == isOfDatabase, $"{method} {path} is of one database: {right.IsOfDatabase}");
         }
     }
