@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 
@@ -12,8 +13,13 @@ internal sealed class CanonicalJson(bool keepsScale, bool allowsRepeats)
     // The most digits after the point that a number without trailing zeros can have.
     private const int ScaleMax = DatumNumber.DigitsMax + DatumNumber.ExponentMax;
 
-    private readonly StringBuilder _output = new();
     private string _why = "";
+
+    /// <summary>The order of the members of an object.</summary>
+    public static Comparer<string> NameOrder { get; } = Comparer<string>.Create(static (x, y) => DatumText.CompareCodePoints(x, y));
+
+    /// <summary>The text so far.</summary>
+    public StringBuilder Output { get; } = new();
 
     /// <summary>Returns the canonical text for any form. A text that has none stays: clients of the binary format can send one.</summary>
     public static string Of(string json)
@@ -60,20 +66,39 @@ internal sealed class CanonicalJson(bool keepsScale, bool allowsRepeats)
             members.Add((name, member.Value));
         }
 
-        if (!isSorted)
+        if (isSorted)
         {
-            members = [.. Enumerable.Reverse(members).DistinctBy(static member => member.Name, StringComparer.Ordinal)];
-            members.Sort(static (x, y) => DatumText.CompareCodePoints(x.Name, y.Name));
+            return members;
         }
 
-        return members;
+        members.Sort(static (x, y) => DatumText.CompareCodePoints(x.Name, y.Name));
+        if (!members.Zip(members.Skip(1)).Any(static pair => pair.First.Name == pair.Second.Name))
+        {
+            return members;
+        }
+
+        // The sort has not kept the order of members with the same name.
+        return
+        [
+            .. element.EnumerateObject().Select(static member => (member.Name, member.Value)).Reverse()
+                .DistinctBy(static member => member.Name, StringComparer.Ordinal).OrderBy(static member => member.Name, NameOrder),
+        ];
     }
 
     public bool TryWrite(JsonElement element, [NotNullWhen(true)] out string? text, out string why)
     {
-        text = TryAppend(element, depth: 0) ? _output.ToString() : null;
+        text = TryAppend(element, depth: 0) ? Output.ToString() : null;
         why = _why;
         return text is not null;
+    }
+
+    /// <summary>Appends a value at a depth of the text; <see cref="ArgumentException"/> if it has no canonical text.</summary>
+    public void Append(JsonElement element, int depth)
+    {
+        if (!TryAppend(element, depth))
+        {
+            throw new ArgumentException(_why, nameof(element));
+        }
     }
 
     private bool TryAppend(JsonElement element, int depth)
@@ -81,12 +106,15 @@ internal sealed class CanonicalJson(bool keepsScale, bool allowsRepeats)
         switch (element.ValueKind)
         {
             case JsonValueKind.Null or JsonValueKind.True or JsonValueKind.False:
-                _output.Append(element.ValueKind switch { JsonValueKind.Null => "null", JsonValueKind.True => "true", _ => "false" });
+                Output.Append(element.ValueKind switch { JsonValueKind.Null => "null", JsonValueKind.True => "true", _ => "false" });
+                return true;
+            case JsonValueKind.Number when element.TryGetInt32(out var whole) && whole != 0:
+                Output.Append(CultureInfo.InvariantCulture, $"{whole}");
                 return true;
             case JsonValueKind.Number:
                 return TryAppendNumber(element.GetRawText());
             case JsonValueKind.String when DatumJson.TryGetString(element, out var text):
-                DatumJson.AppendString(_output, text);
+                DatumJson.AppendString(Output, text);
                 return true;
             case JsonValueKind.String:
                 return Refuse("a JSON string has an unpaired surrogate");
@@ -110,18 +138,18 @@ internal sealed class CanonicalJson(bool keepsScale, bool allowsRepeats)
                 + $"got {DatumText.Quote(raw)}");
         }
 
-        _output.Append(keepsScale && number.IsZero && raw[0] == '-' ? "-" : "");
-        _output.Append(scale > number.Scale ? number.ToPlainText(scale) : number.ToString());
+        Output.Append(keepsScale && number.IsZero && raw[0] == '-' ? "-" : "");
+        Output.Append(scale > number.Scale ? number.ToPlainText(scale) : number.ToString());
         return true;
     }
 
     private bool TryAppendArray(JsonElement element, int depth)
     {
-        _output.Append('[');
+        Output.Append('[');
         var separator = "";
         foreach (var item in element.EnumerateArray())
         {
-            _output.Append(separator);
+            Output.Append(separator);
             separator = ",";
             if (!TryAppend(item, depth + 1))
             {
@@ -129,7 +157,7 @@ internal sealed class CanonicalJson(bool keepsScale, bool allowsRepeats)
             }
         }
 
-        _output.Append(']');
+        Output.Append(']');
         return true;
     }
 
@@ -151,19 +179,19 @@ internal sealed class CanonicalJson(bool keepsScale, bool allowsRepeats)
             return Refuse($"the JSON member {DatumText.Quote(repeated.Key)} is given twice");
         }
 
-        _output.Append('{');
+        Output.Append('{');
         for (var i = 0; i < members.Count; i++)
         {
-            _output.Append(i > 0 ? "," : "");
-            DatumJson.AppendString(_output, members[i].Name);
-            _output.Append(':');
+            Output.Append(i > 0 ? "," : "");
+            DatumJson.AppendString(Output, members[i].Name);
+            Output.Append(':');
             if (!TryAppend(members[i].Value, depth + 1))
             {
                 return false;
             }
         }
 
-        _output.Append('}');
+        Output.Append('}');
         return true;
 
         static bool IsRepeated(KeyValuePair<string, int> name) => name.Value > 1;

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 
 namespace OrleansGeo.Primitives;
@@ -14,27 +13,50 @@ public static class JsonMerge
     {
         using var targetDocument = JsonDocument.Parse(target);
         using var patchDocument = JsonDocument.Parse(patch);
-        var output = new StringBuilder();
-        Append(output, targetDocument.RootElement, patchDocument.RootElement);
-        if (form == ValueForm.Verbatim)
+        var canonical = form == ValueForm.Verbatim ? null : new CanonicalJson(keepsScale: form == ValueForm.Scaled, allowsRepeats: true);
+        var output = canonical?.Output ?? new();
+        Append(targetDocument.RootElement, patchDocument.RootElement, depth: 0);
+        return output.ToString();
+
+        // A value of the kind Undefined is absent.
+        void Append(JsonElement old, JsonElement change, int depth)
         {
-            return output.ToString();
+            if (change.ValueKind != JsonValueKind.Object)
+            {
+                AppendValue(change.ValueKind == JsonValueKind.Undefined ? old : change, depth);
+                return;
+            }
+
+            var members = Pair(old, change).Where(static member => member.Value.Change.ValueKind != JsonValueKind.Null);
+            var separator = "";
+            output.Append('{');
+            foreach (var (name, pair) in canonical is null ? members : members.OrderBy(static one => one.Key, CanonicalJson.NameOrder))
+            {
+                DatumJson.AppendString(output.Append(separator), name);
+                output.Append(':');
+                Append(pair.Old, pair.Change, depth + 1);
+                separator = ",";
+            }
+
+            output.Append('}');
         }
 
-        using var merged = JsonDocument.Parse(output.ToString());
-        var writer = new CanonicalJson(keepsScale: form == ValueForm.Scaled, allowsRepeats: true);
-        return writer.TryWrite(merged.RootElement, out var text, out var why) ? text : throw new ArgumentException(why, nameof(patch));
+        void AppendValue(JsonElement value, int depth)
+        {
+            if (canonical is null)
+            {
+                output.Append(value.GetRawText());
+            }
+            else
+            {
+                canonical.Append(value, depth);
+            }
+        }
     }
 
-    // A value of the kind Undefined is absent.
-    private static void Append(StringBuilder output, JsonElement target, JsonElement patch)
+    // The members of the target in their order, and then the new ones of the patch.
+    private static OrderedDictionary<string, (JsonElement Old, JsonElement Change)> Pair(JsonElement target, JsonElement patch)
     {
-        if (patch.ValueKind != JsonValueKind.Object)
-        {
-            output.Append((patch.ValueKind == JsonValueKind.Undefined ? target : patch).GetRawText());
-            return;
-        }
-
         var count = Math.Max(patch.GetPropertyCount(), target.ValueKind == JsonValueKind.Object ? target.GetPropertyCount() : 0);
         var members = new OrderedDictionary<string, (JsonElement Old, JsonElement Change)>(count, StringComparer.Ordinal);
         if (target.ValueKind == JsonValueKind.Object)
@@ -50,15 +72,6 @@ public static class JsonMerge
             members[member.Name] = (members.GetValueOrDefault(member.Name).Old, member.Value);
         }
 
-        var separator = "";
-        output.Append('{');
-        foreach (var (name, (old, change)) in members.Where(static member => member.Value.Change.ValueKind != JsonValueKind.Null))
-        {
-            DatumJson.AppendString(output.Append(separator), name);
-            Append(output.Append(':'), old, change);
-            separator = ",";
-        }
-
-        output.Append('}');
+        return members;
     }
 }
