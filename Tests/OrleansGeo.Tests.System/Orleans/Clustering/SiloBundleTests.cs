@@ -34,7 +34,6 @@ public sealed class SiloBundleTests(PostgresFixture postgres) : IDisposable
         await File.AppendAllTextAsync(keys, $"{Marker}-line\n", TestContext.Current.CancellationToken);
         await _geo.OkAsync("db", "create", "shop", "r1");
         await _geo.OkAsync("table", "create", "shop.users", "id:string");
-        await _geo.OkAsync("row", "put", "shop.users", $"{Marker}-row");
         await _geo.OkAsync("backup", "create", "shop", "cloud/first", "--wait");
         s3.Refusal = (403, $"{Marker}-refusal");
         Assert.Contains(Marker, (await _geo.RunAsync(["backup", "list", "cloud"])).Errors, StringComparison.Ordinal);
@@ -42,6 +41,8 @@ public sealed class SiloBundleTests(PostgresFixture postgres) : IDisposable
             (await _geo.RunAsync(["status"])).Output.Contains("in the log of n1", StringComparison.Ordinal)
             && silo.Output.Contains(Marker, StringComparison.Ordinal));
 
+        // A node keeps only its last slow requests, so this one must follow those that wait for a condition.
+        await _geo.OkAsync("row", "put", "shop.users", $"{Marker}-row");
         var bundle = await Bundle.CollectAsync(_geo);
         Assert.Empty(((string[])[Marker, S3Mock.AccessKey, text, cluster.TokenSecret, "Host="]).SelectMany(bundle.Find));
         Assert.Empty(bundle.Missing);
