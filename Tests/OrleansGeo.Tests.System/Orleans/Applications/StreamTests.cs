@@ -18,7 +18,7 @@ public interface IListener : IGrainWithStringKey
     [Alias("Get")]
     Task<List<string>> GetAsync();
 
-    /// <summary>Subscribes to a stream, publishes to it, and stays busy until the agent has deleted the row of the event.</summary>
+    /// <summary>Subscribes to a stream and publishes to it, so that the grain is busy when its first event is due.</summary>
     [Alias("SubscribeAndPublish")]
     Task SubscribeAndPublishAsync();
 }
@@ -32,7 +32,7 @@ public sealed class Heard
 
 /// <summary>Stores each event once, with the sender in its context. Its first attempt at the event "fail" throws.</summary>
 [ImplicitStreamSubscription("heard")]
-public sealed class Listener([PersistentState("heard")] IPersistentState<Heard> heard, GeoDatabase database) : Grain, IListener
+public sealed class Listener([PersistentState("heard")] IPersistentState<Heard> heard) : Grain, IListener
 {
     private bool _hasFailed;
 
@@ -46,7 +46,6 @@ public sealed class Listener([PersistentState("heard")] IPersistentState<Heard> 
         var stream = this.GetStreamProvider("events").GetStream<string>("explicit", "a");
         await stream.SubscribeAsync(HearAsync);
         await stream.OnNextAsync("own");
-        await StreamTests.UntilEmptyAsync(database);
     }
 
     private async Task HearAsync(string text, StreamSequenceToken? token)
