@@ -45,7 +45,7 @@ public sealed class HttpGeoStoreOptions
 
     /// <summary>
     /// The most requests in flight, each of which needs a connection: 4 to 100,000. Further requests wait. Checks of health, the membership
-    /// of Orleans and renewals of locks have a small reserve beside these.
+    /// of Orleans and renewals of locks can use a few additional connections.
     /// </summary>
     public int RequestsMax { get; set; } = 256;
 

@@ -105,8 +105,8 @@ internal sealed class ColumnReader(FileColumn column, ImportOptions options, boo
 
     /// <summary>
     /// Chooses the convention for values with two readings: the option, or else the only one that the column shows, or else the only one
-    /// that similar columns show. A usual convention applies if nothing contradicts it. Throws if such values exist and none applies,
-    /// or if it would give one of them a fraction in a column of whole numbers.
+    /// that similar columns show. It chooses the usual convention if nothing contradicts it. It throws if the column has ambiguous
+    /// values and no convention applies, or if the convention would give one of them a fraction in a column of whole numbers.
     /// </summary>
     public void Settle(Reading shownByFile)
     {

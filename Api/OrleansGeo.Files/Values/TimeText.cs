@@ -13,7 +13,7 @@ internal sealed record TimeParts(Readings Date, string? Time, string? Offset, bo
     /// <summary>True for a date such as 17-06-19 or 6/19/17, in which no number has four digits.</summary>
     public bool HasOnlyShortNumbers { get; init; }
 
-    /// <summary>Such a date with the year first; null if that is no date.</summary>
+    /// <summary>A date of only short numbers, read with the year first; null if that reading is invalid.</summary>
     public string? YearFirst { get; init; }
 }
 

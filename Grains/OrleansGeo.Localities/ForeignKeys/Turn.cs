@@ -2,7 +2,7 @@ namespace OrleansGeo.Localities;
 
 /// <summary>
 /// A time in the order in which PostgreSQL enforces foreign keys. It queues the rows that a statement changes. For each, it runs the keys
-/// that refer to its table, and then checks its own. The rows that an action changes join the end of the queue. Pure.
+/// that refer to its table, and then checks its own. It appends the rows that an action changes to the queue. This type does no I/O.
 /// </summary>
 /// <param name="cause">For a key, the turn of the row. For a row, that of the key whose action has changed it, or null.</param>
 /// <param name="index">The position among the turns with the same cause.</param>

@@ -12,7 +12,7 @@ internal sealed record BoundWindow(ImmutableArray<Expression> Partition, Immutab
     public override int GetHashCode() => Partition.Aggregate(Order.Aggregate(0, HashCode.Combine), HashCode.Combine);
 }
 
-/// <summary>What the enclosing construct needs from a query.</summary>
+/// <summary>Specifies how the enclosing statement or expression uses a query.</summary>
 internal enum QueryUse
 {
     Rows,

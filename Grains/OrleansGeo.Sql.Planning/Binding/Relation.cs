@@ -43,7 +43,7 @@ internal sealed record Relation(string? Name, ImmutableArray<NamedValue> Columns
     /// <summary>Whether these are all columns of a stored row, which then also has a <see cref="RowVersion"/>.</summary>
     public bool IsStored { get; init; }
 
-    /// <summary>That version; null if it is computed from the columns.</summary>
+    /// <summary>The version of the stored row; null if it is computed from the columns.</summary>
     public Expression? Version { get; init; }
 
     /// <summary>Returns the one or two columns that match a name best, or none.</summary>

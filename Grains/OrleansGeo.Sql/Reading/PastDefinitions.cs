@@ -5,7 +5,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Lets statements that read the past see the columns of that time. They keep the positions of today, by which rows are decoded. A column
-/// that was added since has no name. One that was dropped since follows the others, so that a statement that needs it can be refused.
+/// that was added later gets no name. A column that was dropped later is appended, so that a statement that needs it can be refused.
 /// Statements see them in the order of that time.
 /// </summary>
 /// <param name="bound">The consistency of the statements.</param>

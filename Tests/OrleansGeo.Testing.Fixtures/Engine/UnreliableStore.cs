@@ -2,7 +2,7 @@ using OrleansGeo.Requests;
 
 namespace OrleansGeo.Tests.Engine;
 
-/// <summary>What happens to a request.</summary>
+/// <summary>The fault that the store injects into a request.</summary>
 public enum StoreFault
 {
     /// <summary>It is executed and answered.</summary>

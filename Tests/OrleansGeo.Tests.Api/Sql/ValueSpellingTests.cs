@@ -3,7 +3,7 @@ using OrleansGeo.Tests.Api.Limits;
 
 namespace OrleansGeo.Tests.Api.Sql;
 
-/// <summary>What REST writes and reads of json, jsonb, NaN and minus zero, in columns with and without a declared type.</summary>
+/// <summary>Tests how REST writes and reads json, jsonb, NaN and minus zero, in columns with and without a declared type.</summary>
 public sealed class ValueSpellingTests(EngineApi engine) : IClassFixture<EngineApi>
 {
     private const string Tables = "/v1/databases/d/tables";

@@ -21,7 +21,7 @@ public interface IFragile : IGrainWithStringKey
     Task RemindAsync();
 }
 
-/// <summary>What the fragile grains of a silo have received, and whether the one with the key "broken" can start.</summary>
+/// <summary>Records the events of the fragile grains of a silo, and controls whether the grain "broken" can start.</summary>
 public sealed class FragileGrains
 {
     public ConcurrentQueue<string> Received { get; } = [];
