@@ -21,7 +21,7 @@ internal sealed class PeerAnswers(Node node)
 
     private async Task<byte[]> AnswerOneAsync(Envelope call, RangeRequest request, CancellationToken cancellation)
     {
-        var result = await ExecuteAsync(call.From, request, cancellation);
+        var result = await ExecuteAsync(call, request, cancellation);
         return result.Failure == CallFailure.NoAnswer ? throw TimedOut()
             : result.Outcome is { } outcome ? Encode(call, [ReplyTo(request, outcome)])
             : Refuse(call);
@@ -45,7 +45,7 @@ internal sealed class PeerAnswers(Node node)
 
         async Task ReplyAsync(RangeRequest request)
         {
-            var result = await ExecuteAsync(call.From, request, cancellation);
+            var result = await ExecuteAsync(call, request, cancellation);
             if (result.Failure != CallFailure.NoAnswer)
             {
                 var outcome = result.Outcome ?? new RangeOutcome.Expired(false);
@@ -66,12 +66,17 @@ internal sealed class PeerAnswers(Node node)
         }
     }
 
-    private Task<CallResult> ExecuteAsync(NodeId from, RangeRequest request, CancellationToken cancellation) =>
-        node.IncomingRequests.TryAccept(from, request)
-            ? node.Calls.CallDirectlyAsync(
-                from, request.Range, request.Operation, TimeSpan.FromMicroseconds(request.TimeoutMicros), request.Trace?.ToContext(),
-                cancellation)
-            : Task.FromResult(new CallResult(new RangeOutcome.Expired(false), node.Id, null, CallFailure.None));
+    private Task<CallResult> ExecuteAsync(Envelope call, RangeRequest request, CancellationToken cancellation)
+    {
+        if (!node.IncomingRequests.TryAccept(call.From, request))
+        {
+            return Task.FromResult(new CallResult(new RangeOutcome.Expired(false), node.Id, null, CallFailure.None));
+        }
+
+        node.Version.Observe(call);
+        var timeout = TimeSpan.FromMicroseconds(request.TimeoutMicros);
+        return node.Calls.CallDirectlyAsync(call.From, request.Range, request.Operation, timeout, request.Trace?.ToContext(), cancellation);
+    }
 
     private RangeReply ReplyTo(RangeRequest request, RangeOutcome outcome) =>
         node.IncomingRequests.MessageOf(request.CallId, request.Path, outcome);

@@ -17,7 +17,7 @@ internal static class PeerEnvelopes
             Lane = Lane.Normal,
             FromIncarnation = from.Incarnation,
             ToIncarnation = toIncarnation,
-            Version = from.System.Version,
+            Version = from.Version.Current,
             Messages = messages,
         };
         if (from.System.Nodes.TryGetValue(to, out var record) && record.Region != from.Options.Region)

@@ -129,12 +129,18 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
         _ => NoAnswer(to),
     };
 
-    private static async ValueTask<IReadOnlyList<NodeMessage>?> DecodeAsync(NodeId to, Task<byte[]> carried)
+    private async ValueTask<IReadOnlyList<NodeMessage>?> DecodeAsync(NodeId to, Task<byte[]> carried)
     {
         try
         {
             var answer = EnvelopeCodec.Standard.Read(await carried);
-            return answer.From == to ? answer.Messages : null;
+            if (answer.From != to)
+            {
+                return null;
+            }
+
+            node.Version.Observe(answer);
+            return answer.Messages;
         }
         catch (Exception)
         {

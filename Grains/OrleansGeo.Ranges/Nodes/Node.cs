@@ -57,6 +57,7 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
         Space = new(this);
         RangeIds = new(this);
         Upgrade = new(this);
+        Version = new(this);
         ClockMeasurement = new(this);
         Admission = new(this, BeginWork);
         Health = new(this);
@@ -192,6 +193,8 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
     internal DiskSpace Space { get; }
 
     internal ClusterUpgrade Upgrade { get; }
+
+    internal KnownVersion Version { get; }
 
     internal ClockMeasurement ClockMeasurement { get; }
 

@@ -126,7 +126,7 @@ internal sealed class NodeTurns(Node node, NodeScheduler scheduler)
         // Storage may have failed in this turn. Then the node sends nothing more.
         if (!node.IsStopped)
         {
-            node.Messages.Flush(node.System.Version);
+            node.Messages.Flush(node.Version.Current);
             if (Current.Sync.IsNeeded && !_syncing)
             {
                 using var urgent = scheduler.EnterUrgent();

@@ -55,7 +55,7 @@ internal sealed class RangeLocks(Node node, RangeReplica replica)
     /// <summary>True if the request must wait until the log says that this node has dropped locks. It then starts again.</summary>
     public bool MustLogDrops(Caller caller, RangeOperation.LockRows request)
     {
-        if (_loggedDrops == Locks.Drops || node.System.Version < ClusterVersion.Third || PlantedBug.Is(BugDropsSilently))
+        if (_loggedDrops == Locks.Drops || node.Version.Current < ClusterVersion.Third || PlantedBug.Is(BugDropsSilently))
         {
             return false;
         }
@@ -81,7 +81,7 @@ internal sealed class RangeLocks(Node node, RangeReplica replica)
     public LockGrant? Grant(ImmutableArray<Key> keys)
     {
         var grant = Locks.Grants.Grant(keys, _history, replica.Id, replica.Applied);
-        return node.System.Version >= ClusterVersion.Third ? grant : null;
+        return node.Version.Current >= ClusterVersion.Third ? grant : null;
     }
 
     /// <summary>Sends the locks of the range to the node that is about to get its lease.</summary>

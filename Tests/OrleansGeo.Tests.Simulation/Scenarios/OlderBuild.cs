@@ -1,3 +1,4 @@
+using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Scenarios;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
@@ -5,6 +6,9 @@ namespace OrleansGeo.Tests.Simulation.Scenarios;
 /// <summary>Makes a node behave like one of an older build.</summary>
 internal static class OlderBuild
 {
+    // By then every node has the new version, and no envelope with the old one is on its way.
+    private const long SpreadMs = 600;
+
     /// <summary>Keeps the cluster at the version in which the called node sends each step of a request to its range.</summary>
     public static void StopForwarding(ScenarioHost host) => Keep(host, ClusterVersion.Initial);
 
@@ -38,5 +42,21 @@ internal static class OlderBuild
         var answer = host.World.RunTask(
             host.Cluster.Driver, () => host.Cluster.CallAsync(leader, SystemKeys.RangeId, write, TimeSpan.FromSeconds(2)), 5_000_000);
         Assert.IsType<RangeOutcome.Written>(answer.Outcome);
+
+        // Only a test lowers the version. The nodes would go on teaching each other the higher one.
+        RunWithOwnVersions(host, SpreadMs);
+    }
+
+    /// <summary>Runs the cluster while every node takes the version from its own replica of the system range alone.</summary>
+    public static void RunWithOwnVersions(ScenarioHost host, long ms)
+    {
+        var nodes = host.Nodes.Select(node => host.Cluster.Cluster.Nodes[node].Node).OfType<Node>().ToList();
+        host.World.RunUntil(Forget, host.World.NowMicros + (ms * 1000));
+
+        bool Forget()
+        {
+            nodes.ForEach(static node => node.Version.Received = ClusterVersion.Initial);
+            return false;
+        }
     }
 }

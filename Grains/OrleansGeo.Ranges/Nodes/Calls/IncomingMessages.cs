@@ -20,6 +20,7 @@ internal sealed class IncomingMessages(Node node)
             return;
         }
 
+        node.Version.Observe(envelope);
         foreach (var message in envelope.Liveness)
         {
             node.PeerClocks.Observe(message);

@@ -5,6 +5,9 @@ namespace OrleansGeo.Ranges;
 /// <summary>The requests that this node has sent to ranges, until they are answered or time out.</summary>
 internal sealed class OutgoingCalls
 {
+    /// <summary>Test builds only: an answer that lacks the result of its fragment counts as one without any rows.</summary>
+    public const string BugAcceptsMissingResult = "fragments.accepts-missing-result";
+
     private readonly Node _node;
     private readonly NodeScheduler _scheduler;
     private readonly Dictionary<long, PendingCall> _calls = [];
@@ -42,7 +45,7 @@ internal sealed class OutgoingCalls
         }
 
         var micros = (long)timeout.TotalMicroseconds;
-        var call = new PendingCall(++_lastCall, to);
+        var call = new PendingCall(++_lastCall, to) { HasFragment = operation.Unwrapped is RangeOperation.Scan { Fragment: not null } };
         _calls.Add(call.Id, call);
         if (cancellation.CanBeCanceled)
         {
@@ -92,7 +95,11 @@ internal sealed class OutgoingCalls
         if (_calls.Remove(id, out var call))
         {
             call.Cancellation.Dispose();
-            call.SetResult(result);
+
+            // A node of an older build leaves the result out while its replica of the system range is behind.
+            var isIncomplete = call.HasFragment && result.Outcome is RangeOutcome.Scanned { Result: null };
+            call.SetResult(
+                isIncomplete && !PlantedBug.Is(BugAcceptsMissingResult) ? result with { Outcome = new RangeOutcome.NoReplica() } : result);
         }
     }
 
@@ -152,6 +159,8 @@ internal sealed class OutgoingCalls
         public long Id => id;
 
         public NodeId To => to;
+
+        public bool HasFragment { get; init; }
 
         public CancellationTokenRegistration Cancellation { get; set; }
 
