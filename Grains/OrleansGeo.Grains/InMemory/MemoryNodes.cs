@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using OrleansGeo.Hosting;
 using OrleansGeo.Primitives;
@@ -8,12 +6,12 @@ using OrleansGeo.Storage.Memory;
 
 namespace OrleansGeo.Grains;
 
-/// <summary>Runs the nodes of a <see cref="GeoMemoryCluster"/>, and passes their messages to each other.</summary>
-internal sealed class MemoryNodes(ImmutableArray<string> regions) : IPeerCarrier, INodeEvents
+/// <summary>Runs the nodes of a <see cref="GeoMemoryCluster"/>.</summary>
+internal sealed class MemoryNodes(ImmutableArray<string> regions) : INodeEvents
 {
     private const int SecretBytes = 32;
 
-    private readonly ConcurrentDictionary<NodeId, NodeHost> _hosts = [];
+    private readonly InProcessCarrier _carrier = new();
 
     // A single node accepts every goal. In a larger cluster, each region needs three zones.
     private readonly ImmutableArray<NodeRecord> _records =
@@ -28,40 +26,26 @@ internal sealed class MemoryNodes(ImmutableArray<string> regions) : IPeerCarrier
     /// <exception cref="InvalidOperationException">A node has failed.</exception>
     public IGeoStore StoreIn(string region) => _failure is { } failure
         ? throw new InvalidOperationException($"A node of the cluster in memory has failed: {failure.Message}", failure)
-        : _hosts[_records.First(node => node.Region == region).Id].Store;
+        : _carrier.Hosts[_records.First(node => node.Region == region).Name].Store;
 
     public async Task StartAsync()
     {
         var seed = new ClusterSeed("memory", RandomNumberGenerator.GetBytes(SecretBytes), _records) { Version = ClusterVersions.Newest };
         foreach (var node in _records)
         {
-            _hosts[node.Id] = await NodeHost.StartAsync(new()
+            _carrier.Hosts[node.Name] = await NodeHost.StartAsync(new()
             {
                 Node = new() { Name = node.Name, Region = node.Region, Zone = node.Zone },
                 Seed = seed,
                 OpenStorage = static () => new MemoryDisk().Open(TimeProvider.System),
-                Carrier = this,
+                Carrier = _carrier,
                 Events = this,
                 Unhandled = failure => _failure ??= failure,
             });
         }
     }
 
-    public Task StopAsync() => Task.WhenAll(_hosts.Values.Select(static host => host.StopAsync()));
-
-    public bool TryCarry(NodeRecord to, Lane lane, byte[] envelope, [NotNullWhen(true)] out Task? carried)
-    {
-        carried = _hosts.GetValueOrDefault(to.Id)?.TakeAsync(lane, envelope);
-        return carried is not null;
-    }
-
-    public bool TryAsk(
-        NodeRecord to, RangeId range, RequestKind kind, byte[] request, CancellationToken cancellation,
-        [NotNullWhen(true)] out Task<byte[]>? answer)
-    {
-        answer = _hosts.GetValueOrDefault(to.Id)?.AnswerAsync(request, cancellation);
-        return answer is not null;
-    }
+    public Task StopAsync() => Task.WhenAll(_carrier.Hosts.Values.Select(static host => host.StopAsync()));
 
     public void NodeFailed(Node node, Exception reason) => _failure ??= reason;
 

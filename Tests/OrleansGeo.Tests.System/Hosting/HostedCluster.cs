@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
 using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
@@ -10,11 +9,9 @@ namespace OrleansGeo.Tests.Hosting;
 /// <summary>
 /// Five nodes in three regions, each in a host of its own as in a separate process. Messages between them arrive immediately.
 /// </summary>
-internal sealed class HostedCluster : IPeerCarrier, INodeEvents, IAsyncDisposable
+internal sealed class HostedCluster : INodeEvents, IAsyncDisposable
 {
-    private readonly ConcurrentDictionary<string, NodeHost> _hosts = new(StringComparer.Ordinal);
     private readonly ConcurrentQueue<Exception> _bugs = new();
-    private int _asked;
 
     public static ClusterSeed Seed { get; } = new(
         "hosted",
@@ -24,15 +21,12 @@ internal sealed class HostedCluster : IPeerCarrier, INodeEvents, IAsyncDisposabl
             new(new(4), "n4", "r2", "r2-b", null), new(new(5), "n5", "r3", "r3-a", null),
         ]);
 
-    public IEnumerable<NodeHost> Hosts => _hosts.OrderBy(host => host.Key, StringComparer.Ordinal).Select(host => host.Value);
+    public IEnumerable<NodeHost> Hosts =>
+        Carrier.Hosts.OrderBy(host => host.Key, StringComparer.Ordinal).Select(host => host.Value);
 
-    public NodeHost this[string name] => _hosts[name];
+    public NodeHost this[string name] => Carrier.Hosts[name];
 
-    /// <summary>The number of requests between nodes.</summary>
-    public int Asked => Volatile.Read(ref _asked);
-
-    /// <summary>Whether the answers to all requests between nodes are lost.</summary>
-    public volatile bool LoseAnswers;
+    public LossyCarrier Carrier { get; } = new();
 
     public static async Task<HostedCluster> StartAsync()
     {
@@ -47,25 +41,10 @@ internal sealed class HostedCluster : IPeerCarrier, INodeEvents, IAsyncDisposabl
 
     public void Kill(string name)
     {
-        if (_hosts.TryRemove(name, out var host))
+        if (Carrier.Hosts.TryRemove(name, out var host))
         {
             host.Dispose();
         }
-    }
-
-    public bool TryCarry(NodeRecord to, Lane lane, byte[] envelope, [NotNullWhen(true)] out Task? carried)
-    {
-        carried = _hosts.GetValueOrDefault(to.Name)?.TakeAsync(lane, envelope);
-        return carried is not null;
-    }
-
-    public bool TryAsk(
-        NodeRecord to, RangeId range, RequestKind kind, byte[] request, CancellationToken cancellation,
-        [NotNullWhen(true)] out Task<byte[]>? answer)
-    {
-        Interlocked.Increment(ref _asked);
-        answer = _hosts.GetValueOrDefault(to.Name) is { } host ? LoseOrGive(host.AnswerAsync(request, cancellation)) : null;
-        return answer is not null;
     }
 
     public void NodeFailed(Node node, Exception reason) => _bugs.Enqueue(reason);
@@ -84,19 +63,13 @@ internal sealed class HostedCluster : IPeerCarrier, INodeEvents, IAsyncDisposabl
         Assert.Empty(_bugs);
     }
 
-    private async Task<byte[]> LoseOrGive(Task<byte[]> answer)
-    {
-        var bytes = await answer;
-        return LoseAnswers ? throw new IOException("lost on its way back") : bytes;
-    }
-
     /// <summary>Starts a node that is not in the cluster file, on a disk that may already have data.</summary>
     public async Task<NodeHost> JoinAsync(
         NodeOptions node, MemoryDisk disk, Func<byte[], CancellationToken, Task<byte[]?>> askAnyMember, CancellationToken cancellation) =>
-        _hosts[node.Name] = await NodeHost.StartAsync(
+        Carrier.Hosts[node.Name] = await NodeHost.StartAsync(
             SettingsOf(node, disk) with { Join = new() { ClusterId = Seed.ClusterId, AskAnyMember = askAnyMember } }, cancellation);
 
-    private async Task StartAsync(NodeRecord node) => _hosts[node.Name] = await NodeHost.StartAsync(
+    private async Task StartAsync(NodeRecord node) => Carrier.Hosts[node.Name] = await NodeHost.StartAsync(
         SettingsOf(new() { Name = node.Name, Region = node.Region, Zone = node.Zone }, new()));
 
     private NodeHostSettings SettingsOf(NodeOptions node, MemoryDisk disk) => new()
@@ -104,8 +77,24 @@ internal sealed class HostedCluster : IPeerCarrier, INodeEvents, IAsyncDisposabl
         Node = node,
         Seed = Seed,
         OpenStorage = () => disk.Open(TimeProvider.System),
-        Carrier = this,
+        Carrier = Carrier,
         Events = this,
         Unhandled = _bugs.Enqueue,
     };
+
+    /// <summary>Counts the requests between nodes, and can lose their answers.</summary>
+    internal sealed class LossyCarrier : InProcessCarrier
+    {
+        public volatile bool LoseAnswers;
+        private int _asked;
+
+        public int Asked => Volatile.Read(ref _asked);
+
+        protected override async Task<byte[]> AskAsync(NodeHost host, byte[] request, CancellationToken cancellation)
+        {
+            Interlocked.Increment(ref _asked);
+            var answer = await base.AskAsync(host, request, cancellation);
+            return LoseAnswers ? throw new IOException("lost on its way back") : answer;
+        }
+    }
 }

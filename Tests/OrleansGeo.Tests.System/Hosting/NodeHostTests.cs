@@ -64,14 +64,14 @@ public sealed class NodeHostTests
     {
         await using var cluster = await ReadyAsync();
         Assert.Null((await PutAsync(cluster["n3"], "a")).Error);
-        cluster.LoseAnswers = true;
+        cluster.Carrier.LoseAnswers = true;
         var insert = cluster["n3"].Store.WriteRowAsync(
             s_table, new(WriteKind.Insert, [Datum.FromString("b")], [], Precondition.None), s_options, Cancellation);
-        var before = cluster.Asked;
-        await Eventually.HoldsAsync("the write was sent three times", () => cluster.Asked >= before + 3 || insert.IsCompleted);
+        var before = cluster.Carrier.Asked;
+        await Eventually.HoldsAsync("the write was sent three times", () => cluster.Carrier.Asked >= before + 3 || insert.IsCompleted);
 
         // Every attempt after the first one found the inserted row and recognized it as its own.
-        cluster.LoseAnswers = false;
+        cluster.Carrier.LoseAnswers = false;
         var result = await insert;
         Assert.True(result.IsOk, $"{result.Error}");
         Assert.True(result.Value.Created);
