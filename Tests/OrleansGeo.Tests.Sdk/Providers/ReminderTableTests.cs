@@ -51,9 +51,17 @@ public sealed class ReminderTableTests(EmbeddedFixture cluster) : IClassFixture<
         Assert.Equal(4, (await Table("ring2").ReadRows(0, 0, Cancellation)).Reminders.Count);
     }
 
+    [Fact]
+    public async Task Reminder_service_of_Orleans_gets_no_rows_and_so_starts_no_timers()
+    {
+        await Table("timers").UpsertRow(Entry(GrainId.Create("clock", "1"), "a"), Cancellation);
+        Assert.Empty((await Table("timers", isReadByService: true).ReadRows(0, 0, Cancellation)).Reminders);
+        Assert.Single((await Table("timers").ReadRows(0, 0, Cancellation)).Reminders);
+    }
+
     private static ReminderEntry Entry(GrainId grain, string name) =>
         new() { GrainId = grain, ReminderName = name, StartAt = DateTime.MaxValue, Period = TimeSpan.FromTicks(600_000_001) };
 
-    private GeoReminderTable Table(string service) =>
-        new(new(cluster.Client(cluster.HomeStore), new() { Database = "geo", Table = "reminders" }, service), null!, static () => false);
+    private GeoReminderTable Table(string service, bool isReadByService = false) =>
+        new(new(cluster.Client(cluster.HomeStore), new() { Database = "geo", Table = "reminders" }, service), null!, () => isReadByService);
 }
