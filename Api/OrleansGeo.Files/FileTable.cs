@@ -37,7 +37,7 @@ internal sealed record FileColumn(string Name, DatumType Type, bool IsNullable =
     /// <summary>The distance between two numbers of the column's sequence; zero if it has none.</summary>
     public long SequenceIncrement { get; init; }
 
-    /// <summary>How much the column keeps of the spelling of a value.</summary>
+    /// <summary>The part of the spelling of a value that the column keeps.</summary>
     public ValueForm Form => ValueForms.Of(Declared?.Name);
 
     /// <summary>True if any text is a value of the column.</summary>

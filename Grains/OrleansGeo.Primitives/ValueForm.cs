@@ -1,6 +1,6 @@
 namespace OrleansGeo.Primitives;
 
-/// <summary>How much a column keeps of the spelling of a value. No form changes equality or order. The numbers are stored.</summary>
+/// <summary>The part of the spelling of a value that a column keeps. No form changes equality or order. The numbers are stored.</summary>
 public enum ValueForm : byte
 {
     /// <summary>JSON has its canonical text, minus zero is zero, and a decimal keeps trailing zeros up to 28 digits.</summary>

@@ -23,7 +23,7 @@ internal sealed record DroppedTablesView(ImmutableArray<DroppedTableView> Tables
 /// <summary>A foreign key of <c>Table</c>, after the undo of a drop.</summary>
 internal sealed record UndroppedKeyView(string Table, ForeignKeyBody ForeignKey)
 {
-    /// <summary>Why the key is lost: table-dropped, name-taken or table-changed. Left out if it is restored.</summary>
+    /// <summary>The reason why the key is lost: table-dropped, name-taken or table-changed. Left out if it is restored.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Reason { get; init; }
 

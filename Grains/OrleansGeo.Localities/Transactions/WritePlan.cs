@@ -150,7 +150,7 @@ internal interface ITransactionBody
     /// <summary>Spans in which every row must be unchanged since it read them.</summary>
     ImmutableArray<KeySpan> Spans { get; }
 
-    /// <summary>Those of <see cref="ReadOnlyKeys"/> whose row locks <see cref="RequestState.Holder"/> must not have lost.</summary>
+    /// <summary>The <see cref="ReadOnlyKeys"/> whose row locks <see cref="RequestState.Holder"/> must not have lost.</summary>
     ImmutableArray<Key> LockedKeys => [];
 
     /// <summary>The keys that must have a value at the commit; null for none.</summary>

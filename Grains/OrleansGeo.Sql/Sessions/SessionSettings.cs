@@ -145,7 +145,7 @@ internal static class SessionSettings
             return value;
         }
 
-        // Such a setting was never changed, so a reset has its effect.
+        // This setting was never changed, so a reset has its effect.
         if (PostgresSettings.OfSession.Contains(name))
         {
             return value is null ? null : throw Unsupported(name);

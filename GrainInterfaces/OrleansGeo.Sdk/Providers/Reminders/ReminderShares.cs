@@ -9,7 +9,7 @@ namespace OrleansGeo.Sdk.Providers;
 /// <param name="cluster">The name of this cluster as an owner; null if reminders have no owners.</param>
 internal sealed class ReminderShares(SiloAddress self, Func<ClusterMembershipSnapshot> membership, string? cluster)
 {
-    /// <summary>How long a tick waits for the silo or the cluster that it belongs to.</summary>
+    /// <summary>The time that a tick waits for the silo or the cluster that it belongs to.</summary>
     public const long GraceTicks = 5 * TimeSpan.TicksPerSecond;
 
     private const long Hashes = uint.MaxValue + 1L;

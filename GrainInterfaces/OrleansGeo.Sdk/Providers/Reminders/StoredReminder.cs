@@ -27,7 +27,7 @@ internal sealed record StoredReminder(ReminderRow Row, TickProgress Progress, Hl
     /// <summary>False if the row was read without the columns of the index.</summary>
     public bool IsIndexed => Row is IndexedReminderRow;
 
-    /// <summary>How long the row had been unchanged when it was seen.</summary>
+    /// <summary>The time for which the row had been unchanged when it was seen.</summary>
     public TimeSpan Age => TimeSpan.FromMilliseconds(SeenAt.WallMillis - Version.WallMillis);
 
     /// <summary>Returns the reminder of a read; null if it has found none.</summary>

@@ -3,7 +3,7 @@ using Orleans.Streams;
 
 namespace OrleansGeo.Sdk.Providers;
 
-/// <summary>Why a batch was not delivered.</summary>
+/// <summary>The reason why a batch was not delivered.</summary>
 /// <param name="Subscriber">The grain or client that did not take it; null if the batch cannot be read.</param>
 /// <param name="Reason">The last error.</param>
 internal sealed record DeliveryFailure(string? Subscriber, string Reason)
@@ -39,7 +39,7 @@ internal enum AfterFailure
 /// <param name="canStore">Tells whether the table of failed events can be used. Until then, a stream keeps its order and waits.</param>
 internal sealed class DeliveryWatch(TimeProvider time, TimeSpan patience, Func<bool> canStore)
 {
-    /// <summary>How long the subscriptions of a client outlive its last connection.</summary>
+    /// <summary>The time by which the subscriptions of a client outlive its last connection.</summary>
     public static readonly TimeSpan ClientGrace = TimeSpan.FromMinutes(2);
 
     // Longer than a call and the longest pause of the agent. A subscriber without a failure for so long begins again with the whole time.
