@@ -25,6 +25,9 @@ internal sealed class RestrictedValues : SwarmFeature
 
     public override IEnumerable<string> Events => [Crossed];
 
+    // The record of a request keeps no results that show rows of other regions.
+    protected override bool RepetitionsMayLackResults => true;
+
     private string Near => Run.Regions[0];
 
     private string Far => Run.Regions[^1];

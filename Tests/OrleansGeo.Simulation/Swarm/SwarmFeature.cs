@@ -40,6 +40,9 @@ internal abstract class SwarmFeature
     /// <summary>True if versions may be collected during the run.</summary>
     protected bool CollectsVersions => Run.Options.VersionRetentionMs is not null;
 
+    /// <summary>True if the answer to a repeated write may say only that it was committed.</summary>
+    protected virtual bool RepetitionsMayLackResults => CollectsVersions;
+
     /// <summary>Changes the options of the run. Returns null if the feature cannot be combined with those before it in the list.</summary>
     public virtual SimRunOptions? Configure(SimRunOptions options) => options;
 
@@ -98,7 +101,7 @@ internal abstract class SwarmFeature
         for (var until = Run.World.NowMicros + PatienceMicros; ; await DelayAsync(20, 200))
         {
             var result = Pick([.. Cluster.Cluster.Nodes.Values]).Store is { } store ? await ask(store, options) : null;
-            if (result is not null && (IsFinal(result.Error) || (CollectsVersions && TookEffect(result))))
+            if (result is not null && (IsFinal(result.Error) || (RepetitionsMayLackResults && TookEffect(result))))
             {
                 return result;
             }
