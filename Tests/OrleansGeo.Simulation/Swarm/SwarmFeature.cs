@@ -11,6 +11,7 @@ namespace OrleansGeo.Simulation.Swarm;
 internal abstract class SwarmFeature
 {
     private const long PatienceMicros = 120_000_000;
+    private static readonly TimeSpan s_firstTimeout = TimeSpan.FromSeconds(3);
     private int _requests;
 
     /// <summary>The name in reports.</summary>
@@ -42,6 +43,9 @@ internal abstract class SwarmFeature
 
     /// <summary>True if the answer to a repeated write may say only that it was committed.</summary>
     protected virtual bool RepetitionsMayLackResults => CollectsVersions;
+
+    /// <summary>The timeout of a request doubles up to this one, each time that it passes.</summary>
+    protected virtual TimeSpan TimeoutMax => s_firstTimeout;
 
     /// <summary>Changes the options of the run. Returns null if the feature cannot be combined with those before it in the list.</summary>
     public virtual SimRunOptions? Configure(SimRunOptions options) => options;
@@ -97,9 +101,10 @@ internal abstract class SwarmFeature
     protected async Task<GeoResult<T>> AskAsync<T>(Func<IGeoStore, RequestOptions, Task<GeoResult<T>>> ask, string? key = null)
         where T : class
     {
-        var options = new RequestOptions(TimeSpan.FromSeconds(3), key ?? NewKey());
+        var options = new RequestOptions(s_firstTimeout, key ?? NewKey());
         for (var until = Run.World.NowMicros + PatienceMicros; ; await DelayAsync(20, 200))
         {
+            var began = Run.Time.GetTimestamp();
             var result = Pick([.. Cluster.Cluster.Nodes.Values]).Store is { } store ? await ask(store, options) : null;
             if (result is not null && (IsFinal(result.Error) || (RepetitionsMayLackResults && TookEffect(result))))
             {
@@ -109,6 +114,11 @@ internal abstract class SwarmFeature
             if (result is not null && Run.World.NowMicros > until)
             {
                 Fail($"a request for a {typeof(T).Name} is not executed within two minutes: {result.Error}\n{Cluster.DescribeReplicas()}");
+            }
+
+            if (Run.Time.GetElapsedTime(began) > options.Timeout * 0.9 && options.Timeout < TimeoutMax)
+            {
+                options = options with { Timeout = options.Timeout * 2 };
             }
         }
     }
