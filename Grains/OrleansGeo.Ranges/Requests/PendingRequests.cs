@@ -90,6 +90,9 @@ internal abstract class PendingChange : LatchedRequest
 
     public ImmutableArray<KeyWrite> Writes { get; }
 
+    /// <summary>The bytes for which it has a turn in an oversized range.</summary>
+    public long ReservedBytes { get; set; }
+
     /// <summary>The checks that must hold when the writes are evaluated.</summary>
     public abstract ImmutableArray<KeyCheck> Checks { get; }
 

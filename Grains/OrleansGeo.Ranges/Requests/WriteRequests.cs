@@ -23,14 +23,15 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
     private Term _throttledIn;
     private int _waitingForTurn;
 
-    public void Write(Caller caller, RangeOperation.Write write, bool hasTurn = false)
+    public void Write(Caller caller, RangeOperation.Write write, long reservedBytes = 0)
     {
-        if (replica.Requests.MustGoElsewhere(caller, write) || (!hasTurn && MustWaitForTurn(caller, write, write.Writes)))
+        if (replica.Requests.MustGoElsewhere(caller, write)
+            || (reservedBytes == 0 && MustWaitForTurn(caller, write, write.Writes, out reservedBytes)))
         {
             return;
         }
 
-        var pending = new PendingWrite(caller, write);
+        var pending = new PendingWrite(caller, write) { ReservedBytes = reservedBytes };
         foreach (var check in write.Checks)
         {
             pending.Latch.Add(check.Key, LatchAccess.Read);
@@ -39,9 +40,10 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
         Admit(pending);
     }
 
-    public void WriteIntents(Caller caller, RangeOperation.WriteIntents operation, bool hasTurn = false)
+    public void WriteIntents(Caller caller, RangeOperation.WriteIntents operation, long reservedBytes = 0)
     {
-        if (replica.Requests.MustGoElsewhere(caller, operation) || (!hasTurn && MustWaitForTurn(caller, operation, operation.Writes)))
+        if (replica.Requests.MustGoElsewhere(caller, operation)
+            || (reservedBytes == 0 && MustWaitForTurn(caller, operation, operation.Writes, out reservedBytes)))
         {
             return;
         }
@@ -60,7 +62,7 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
             return;
         }
 
-        var pending = new PendingIntentWrite(caller, operation);
+        var pending = new PendingIntentWrite(caller, operation) { ReservedBytes = reservedBytes };
 
         // Two copies of one request must run one after the other. The latches of shared locks do not ensure that.
         if (operation.Stage is not null || operation.Writes[0].IsSharedLock)
@@ -72,6 +74,13 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
     }
 
     public void NoteAborted(TransactionId attempt) => _throttle?.NoteAborted(attempt);
+
+    /// <summary>Returns the turn of a request that writes nothing now. Its caller may need that turn for its next step.</summary>
+    public void ReturnTurn(PendingChange request)
+    {
+        _throttle?.NoteUnwritten(request.ReservedBytes, (request as PendingIntentWrite)?.Operation.Transaction.Id);
+        request.ReservedBytes = 0;
+    }
 
     public void Decide(Caller caller, RangeOperation operation)
     {
@@ -145,8 +154,9 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
 
     // Only new data waits. Deletes, locks and the decisions of transactions add little, and others may be waiting for them. A repeated
     // write that has its record adds nothing, and must not be told that it failed.
-    private bool MustWaitForTurn(Caller caller, RangeOperation operation, ImmutableArray<KeyWrite> writes)
+    private bool MustWaitForTurn(Caller caller, RangeOperation operation, ImmutableArray<KeyWrite> writes, out long reservedBytes)
     {
+        reservedBytes = 0;
         if (!replica.Splits.IsOversized || PlantedBug.Is(BugNeverSlows))
         {
             _throttle = null;
@@ -174,13 +184,14 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
         }
         else if (turn > now)
         {
-            WaitForTurn(caller, operation, turn.Value);
+            WaitForTurn(caller, operation, turn.Value, bytes);
         }
 
+        reservedBytes = bytes;
         return turn != now;
     }
 
-    private void WaitForTurn(Caller caller, RangeOperation operation, MonoTime turn)
+    private void WaitForTurn(Caller caller, RangeOperation operation, MonoTime turn, long reservedBytes)
     {
         _waitingForTurn++;
         replica.At(turn, () =>
@@ -188,11 +199,11 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
             _waitingForTurn--;
             if (operation is RangeOperation.Write write)
             {
-                Write(caller, write, hasTurn: true);
+                Write(caller, write, reservedBytes);
             }
             else
             {
-                WriteIntents(caller, (RangeOperation.WriteIntents)operation, hasTurn: true);
+                WriteIntents(caller, (RangeOperation.WriteIntents)operation, reservedBytes);
             }
         });
     }

@@ -6,8 +6,8 @@ namespace OrleansGeo.Ranges;
 /// Gives the writes of an oversized range their turns. At the limit, the range accepts a sixteenth of it in a second, and half as much for
 /// each further multiple of the limit. So its size grows only with the logarithm of time, and no writer is refused permanently.
 /// <para>
-/// For that, a transaction needs one turn for all its parts, and returns it if it is aborted. Otherwise its own first parts, or its own
-/// earlier attempts, would keep it out in every attempt.
+/// For that, a transaction needs one turn for all its parts, and returns it if it is aborted. A request that writes nothing returns its
+/// turn too. Otherwise the first steps of a writer, or its earlier attempts, would keep it out in every attempt.
 /// </para>
 /// </summary>
 internal sealed class WriteThrottle(long limitBytes)
@@ -17,6 +17,9 @@ internal sealed class WriteThrottle(long limitBytes)
 
     /// <summary>Test builds only: an aborted transaction delays later writes.</summary>
     public const string BugChargesAborted = "ranges.charges-aborted";
+
+    /// <summary>Test builds only: a request that has written nothing delays later writes.</summary>
+    public const string BugChargesUnwritten = "ranges.charges-unwritten";
 
     private const int SecondsForLimit = 16;
     private const int AttemptsMax = 1_024;
@@ -70,9 +73,31 @@ internal sealed class WriteThrottle(long limitBytes)
     {
         if (_attempts.Remove(attempt, out var paid) && !PlantedBug.Is(BugChargesAborted))
         {
-            _next = _next.AddMicros(-MicrosFor(paid.Bytes, _sizeBefore));
-            _reserved = Math.Max(0, _reserved - paid.Bytes);
+            Return(paid.Bytes);
         }
+    }
+
+    /// <summary>Returns the time that was reserved for one request. Its transaction keeps the turn for its other parts.</summary>
+    public void NoteUnwritten(long bytes, TransactionId? attempt)
+    {
+        if (attempt is { } id)
+        {
+            // An aborted transaction has returned everything.
+            if (!_attempts.TryGetValue(id, out var paid))
+            {
+                return;
+            }
+
+            _attempts[id] = (paid.Turn, paid.Bytes - bytes);
+        }
+
+        Return(PlantedBug.Is(BugChargesUnwritten) ? 0 : bytes);
+    }
+
+    private void Return(long bytes)
+    {
+        _next = _next.AddMicros(-MicrosFor(bytes, _sizeBefore));
+        _reserved = Math.Max(0, _reserved - bytes);
     }
 
     private bool HasTurn(TransactionId? attempt) => attempt is { } id && _attempts.ContainsKey(id) && !PlantedBug.Is(BugRefusesLaterParts);

@@ -11,7 +11,10 @@ public sealed class SlowedTransactionTests
     private const string TooLarge = "range-too-large";
     private static readonly string s_forFiveSeconds = new('x', 20_000);
 
-    private readonly ScenarioHost _host = new(23, static options => options with { OversizedBytes = 1 << 10 }, syncMicros: 200);
+    private readonly ScenarioHost _host = new(
+        23,
+        static options => options with { OversizedBytes = 1 << 10, WorkLimits = options.WorkLimits with { StoredBytes = 10_000 } },
+        syncMicros: 200);
 
     public SlowedTransactionTests()
     {
@@ -41,6 +44,14 @@ public sealed class SlowedTransactionTests
 
         _host.RunFor(500);
         Assert.Null(_host.Write(1, ScenarioHost.Zonal, "k", "v").Error?.Code);
+    }
+
+    [Fact]
+    [ShowsPlantedBug(WriteThrottle.BugChargesUnwritten, TooLarge)]
+    public void A_write_that_the_range_sends_back_to_be_divided_returns_its_turn()
+    {
+        Assert.Null(Transact(Put(ScenarioHost.Zonal, "k", s_forFiveSeconds), Put(ScenarioHost.Zonal, "l", "v"))?.Code);
+        Assert.Equal(TooLarge, _host.Write(1, ScenarioHost.Zonal, "k", "v").Error?.Code);
     }
 
     private static TransactionWrite Put(TableRef table, string key, string value) => new(table.Table, ScenarioHost.Put(key, value));
