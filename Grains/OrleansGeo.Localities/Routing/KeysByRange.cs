@@ -138,8 +138,9 @@ internal static class KeysByRange
     private static async Task<CallEnd> AskAfterAsync(
         Task<CallEnd>[] calls, int before, GatewayServices core, RequestState scope, Key route, RangeOperation operation)
     {
+        // A replica on this node may answer before the later calls exist.
         await calls[before];
-        var hasFailed = Array.Exists(calls, static call => call.IsCompletedSuccessfully
+        var hasFailed = Array.Exists(calls, static call => call is { IsCompletedSuccessfully: true }
             && call.Result.Outcome is not (RangeOutcome.IntentsWritten or RangeOutcome.Moved or RangeOutcome.TooHeavy));
         return hasFailed ? default : await core.AskAsync(scope, route, operation);
     }
