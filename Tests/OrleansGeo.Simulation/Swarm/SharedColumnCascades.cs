@@ -21,10 +21,6 @@ internal sealed class SharedColumnCascades : SwarmFeature
 
     public override IEnumerable<string> Events => [Renumbered];
 
-    // With LongScansAndCounts, each search for the children of a row takes a round trip for every row or two of their table.
-    protected override TimeSpan TimeoutMax =>
-        Run.Options.Features.OfType<LongScansAndCounts>().Any() ? TimeSpan.FromSeconds(24) : base.TimeoutMax;
-
     public override async Task SetUpAsync()
     {
         await MustAsync((store, options) => store.CreateDatabaseAsync(new(Database, Run.Regions[0], [.. Run.Regions]), options, default));
