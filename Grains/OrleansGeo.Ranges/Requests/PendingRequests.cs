@@ -24,6 +24,9 @@ internal readonly record struct Caller(
     /// <summary>The grant of the row locks that the caller has just got, for the answer to their read; else null.</summary>
     public LockGrant? Grant { get; init; }
 
+    /// <summary>The turn that the caller has got in an oversized range; else null.</summary>
+    public ReservedTurn? Turn { get; init; }
+
     /// <summary>The time until the deadline; zero after it.</summary>
     public long MicrosLeft(MonoTime now) => Deadline > now ? Deadline.MicrosSince(now) : 0;
 }
@@ -62,7 +65,8 @@ internal abstract class LatchedRequest(Caller caller)
     /// <summary>Answers the caller of a later copy of the request instead, if that caller waits longer.</summary>
     public void AnswerCopy(LatchedRequest copy)
     {
-        Caller = copy.Caller.Deadline < Caller.Deadline ? Caller : copy.Caller;
+        (Caller, var dropped) = copy.Caller.Deadline < Caller.Deadline ? (Caller, copy.Caller) : (copy.Caller, Caller);
+        dropped.Turn?.Settle(null);
         TakeOver(copy);
     }
 
@@ -89,9 +93,6 @@ internal abstract class PendingChange : LatchedRequest
     }
 
     public ImmutableArray<KeyWrite> Writes { get; }
-
-    /// <summary>The bytes for which it has a turn in an oversized range.</summary>
-    public long ReservedBytes { get; set; }
 
     /// <summary>The checks that must hold when the writes are evaluated.</summary>
     public abstract ImmutableArray<KeyCheck> Checks { get; }

@@ -214,11 +214,6 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
 
     private void Perform(LatchedRequest request, NextStep step)
     {
-        if (step is not (NextStep.Propose or NextStep.AwaitLock) && request is PendingChange { ReservedBytes: > 0 } unwritten)
-        {
-            _writes.ReturnTurn(unwritten);
-        }
-
         var sequencer = replica.Sequencer;
         switch (step)
         {

@@ -23,15 +23,14 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
     private Term _throttledIn;
     private int _waitingForTurn;
 
-    public void Write(Caller caller, RangeOperation.Write write, long reservedBytes = 0)
+    public void Write(Caller caller, RangeOperation.Write write)
     {
-        if (replica.Requests.MustGoElsewhere(caller, write)
-            || (reservedBytes == 0 && MustWaitForTurn(caller, write, write.Writes, out reservedBytes)))
+        if (replica.Requests.MustGoElsewhere(caller, write) || MustWaitForTurn(ref caller, write, write.Writes))
         {
             return;
         }
 
-        var pending = new PendingWrite(caller, write) { ReservedBytes = reservedBytes };
+        var pending = new PendingWrite(caller, write);
         foreach (var check in write.Checks)
         {
             pending.Latch.Add(check.Key, LatchAccess.Read);
@@ -40,10 +39,9 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
         Admit(pending);
     }
 
-    public void WriteIntents(Caller caller, RangeOperation.WriteIntents operation, long reservedBytes = 0)
+    public void WriteIntents(Caller caller, RangeOperation.WriteIntents operation)
     {
-        if (replica.Requests.MustGoElsewhere(caller, operation)
-            || (reservedBytes == 0 && MustWaitForTurn(caller, operation, operation.Writes, out reservedBytes)))
+        if (replica.Requests.MustGoElsewhere(caller, operation) || MustWaitForTurn(ref caller, operation, operation.Writes))
         {
             return;
         }
@@ -62,7 +60,7 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
             return;
         }
 
-        var pending = new PendingIntentWrite(caller, operation) { ReservedBytes = reservedBytes };
+        var pending = new PendingIntentWrite(caller, operation);
 
         // Two copies of one request must run one after the other. The latches of shared locks do not ensure that.
         if (operation.Stage is not null || operation.Writes[0].IsSharedLock)
@@ -74,13 +72,6 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
     }
 
     public void NoteAborted(TransactionId attempt) => _throttle?.NoteAborted(attempt);
-
-    /// <summary>Returns the turn of a request that writes nothing now. Its caller may need that turn for its next step.</summary>
-    public void ReturnTurn(PendingChange request)
-    {
-        _throttle?.NoteUnwritten(request.ReservedBytes, (request as PendingIntentWrite)?.Operation.Transaction.Id);
-        request.ReservedBytes = 0;
-    }
 
     public void Decide(Caller caller, RangeOperation operation)
     {
@@ -154,9 +145,8 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
 
     // Only new data waits. Deletes, locks and the decisions of transactions add little, and others may be waiting for them. A repeated
     // write that has its record adds nothing, and must not be told that it failed.
-    private bool MustWaitForTurn(Caller caller, RangeOperation operation, ImmutableArray<KeyWrite> writes, out long reservedBytes)
+    private bool MustWaitForTurn(ref Caller caller, RangeOperation operation, ImmutableArray<KeyWrite> writes)
     {
-        reservedBytes = 0;
         if (!replica.Splits.IsOversized || PlantedBug.Is(BugNeverSlows))
         {
             _throttle = null;
@@ -165,7 +155,7 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
 
         var bytes = writes.Where(DiskSpace.AddsData)
             .Sum(static write => (long)write.Bytes + VersionOverheadBytes);
-        if (bytes == 0
+        if (bytes == 0 || caller.Turn is not null
             || (operation is RangeOperation.Write { MayRepeat: true } write && replica.Evaluators.Recorded.OutcomeOf(write) is not null))
         {
             return false;
@@ -175,23 +165,25 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
         (_throttle, _throttledIn) = (_throttledIn == replica.Core.Term ? _throttle : null, replica.Core.Term);
         var now = node.Clock.Mono();
         var patience = _waitingForTurn < node.Options.ProposalsMax ? caller.MicrosLeft(now) / 2 : 0;
+        var attempt = (operation as RangeOperation.WriteIntents)?.Transaction.Id;
         var turn = (_throttle ??= new(node.Options.OversizedBytes)).Reserve(
-            bytes, (replica.Data.SizeBytes, replica.Data.BytesWritten), now, now.AddMicros(Math.Min(patience, TurnWaitMicrosMax)),
-            (operation as RangeOperation.WriteIntents)?.Transaction.Id);
+            bytes, (replica.Data.SizeBytes, replica.Data.BytesWritten), now, now.AddMicros(Math.Min(patience, TurnWaitMicrosMax)), attempt);
         if (turn is null)
         {
             node.Reply(caller, RangeOutcome.Overloaded.RangeTooLarge);
-        }
-        else if (turn > now)
-        {
-            WaitForTurn(caller, operation, turn.Value, bytes);
+            return true;
         }
 
-        reservedBytes = bytes;
+        caller = caller with { Turn = new(_throttle, bytes, attempt) };
+        if (turn > now)
+        {
+            WaitForTurn(caller, operation, turn.Value);
+        }
+
         return turn != now;
     }
 
-    private void WaitForTurn(Caller caller, RangeOperation operation, MonoTime turn, long reservedBytes)
+    private void WaitForTurn(Caller caller, RangeOperation operation, MonoTime turn)
     {
         _waitingForTurn++;
         replica.At(turn, () =>
@@ -199,11 +191,11 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
             _waitingForTurn--;
             if (operation is RangeOperation.Write write)
             {
-                Write(caller, write, reservedBytes);
+                Write(caller, write);
             }
             else
             {
-                WriteIntents(caller, (RangeOperation.WriteIntents)operation, reservedBytes);
+                WriteIntents(caller, (RangeOperation.WriteIntents)operation);
             }
         });
     }

@@ -54,6 +54,15 @@ public sealed class SlowedTransactionTests
         Assert.Equal(TooLarge, _host.Write(1, ScenarioHost.Zonal, "k", "v").Error?.Code);
     }
 
+    [Fact]
+    public void A_write_whose_refusal_is_recorded_returns_its_turn()
+    {
+        var insert = ScenarioHost.Put("k", s_forFiveSeconds) with { Kind = WriteKind.Insert };
+        var refused = _host.Ask(1, store => store.WriteRowAsync(ScenarioHost.Zonal, insert, new(TimeSpan.FromSeconds(3), "once"), default));
+        Assert.Equal(GeoErrorKind.AlreadyExists, refused.Error?.Kind);
+        Assert.Null(_host.Write(1, ScenarioHost.Zonal, "k", "v").Error?.Code);
+    }
+
     private static TransactionWrite Put(TableRef table, string key, string value) => new(table.Table, ScenarioHost.Put(key, value));
 
     private GeoError? Transact(params ImmutableArray<TransactionWrite> writes) => _host.Ask(1, store => store.TransactAsync(

@@ -110,6 +110,7 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
             return;
         }
 
+        caller.Turn?.Settle(outcome);
         if (outcome is RangeOutcome.Overloaded overloaded)
         {
             node.Metrics?.Refused(overloaded.Queue);

@@ -1,0 +1,21 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>The turn of one request in an oversized range. It travels with the caller, so that every way to an answer settles it.</summary>
+internal sealed class ReservedTurn(WriteThrottle throttle, long bytes, TransactionId? attempt)
+{
+    private bool _isSettled;
+
+    /// <summary>Returns the turn unless it was used. The throttle charges for the rows of a run when they are applied.</summary>
+    /// <param name="outcome">The answer; null if a copy of the request has taken its place.</param>
+    public void Settle(RangeOutcome? outcome)
+    {
+        if (!_isSettled && outcome is not (RangeOutcome.Written { Replayed: false } or RangeOutcome.IntentsWritten))
+        {
+            throttle.NoteUnwritten(bytes, attempt);
+        }
+
+        _isSettled = true;
+    }
+}
