@@ -40,7 +40,7 @@ internal static class ConcealedKeys
             }
         }
 
-        if (concealed is null || core.View.Version < ClusterVersion.Third)
+        if (concealed is null || core.Host.KnownVersion < ClusterVersion.Third)
         {
             return plan.Keys;
         }

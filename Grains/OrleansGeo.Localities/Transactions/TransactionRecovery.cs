@@ -62,7 +62,7 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
         return await UpdateRecordAsync(scope, new(tag, verdict, current.Record?.Timestamp ?? HlcTimestamp.Zero, [], RequestName.None));
     }
 
-    public async Task<bool> MayBeWritingAsync(TransactionTag tag, TimeSpan timeout) => core.View.Version >= ClusterVersion.TaggedFields
+    public async Task<bool> MayBeWritingAsync(TransactionTag tag, TimeSpan timeout) => core.Host.KnownVersion >= ClusterVersion.TaggedFields
         && (await core.AskAsync(core.Host.NewRequest(timeout), tag.Anchor, new RangeOperation.AskProgress(tag))).Outcome
             is RangeOutcome.ConditionChecked { Holds: true };
 

@@ -44,7 +44,7 @@ internal sealed class ReplicaView(Node node, RangeReplica replica) : IRangeView
 {
     public NodeId NodeId => node.Id;
 
-    public ClusterVersion Version => node.System.Version;
+    public ClusterVersion Version => node.Version.Current;
 
     public RangeDescriptor Descriptor => replica.Descriptor!;
 
