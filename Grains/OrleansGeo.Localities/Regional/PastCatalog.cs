@@ -18,6 +18,11 @@ internal readonly record struct PastTable(TableInfo? Then, GeoError? Error)
 /// </summary>
 internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixedReads)
 {
+    /// <summary>Test builds only: the name of a table means none from the timestamp of its drop on.</summary>
+    public const string BugFreesDroppedName = "past.frees-dropped-name";
+
+    private const int DroppedTablesMax = 64;
+
     /// <summary>Returns the definition that a table had then, or an error if the name did not mean this table.</summary>
     /// <param name="scope">The state of the request.</param>
     /// <param name="name">The name in the request.</param>
@@ -49,9 +54,10 @@ internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixe
         ImmutableArray<Key> keys =
         [
             SystemKeys.Table(name.Database, name.Table), SystemKeys.FormerTableName(name.Database, name.Table), SystemKeys.Dropped(id),
+            .. DroppedWithName(name).Select(SystemKeys.Dropped),
         ];
         var end = await fixedReads.AskAsync(scope, keys[0], before: false, pin, new RangeOperation.Get(keys, pin.At));
-        if (end.Outcome is not RangeOutcome.Found { Values: [var named, var former, var dropped] })
+        if (end.Outcome is not RangeOutcome.Found { Values: [var named, var former, var dropped, .. var others] })
         {
             return new(null, end.Error ?? CatalogReader.Unexpected(end.Outcome));
         }
@@ -69,8 +75,14 @@ internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixe
             }
         }
 
+        // The last writes of a dropped table can have later timestamps than its drop. So its name is not unused until it is given again.
+        meant ??= PlantedBug.Is(BugFreesDroppedName) ? null : others.Select(Decode).FirstOrDefault(static table => table is not null)?.Id;
         return then?.Id == id ? new(then, null) : new(null, OtherTable(name, meant, pin.At)) { WasUnused = meant is null };
     }
+
+    private IEnumerable<long> DroppedWithName(TableRef name) => core.View.Dropped.Values.Select(static record => record.Info)
+        .Where(table => DroppedTables.PlainName(table.Database) == name.Database && DroppedTables.PlainName(table.Spec.Name) == name.Table)
+        .Select(static table => table.Id).OrderDescending().Take(DroppedTablesMax);
 
     private async Task<PastTable> SearchAsync(RequestState scope, string database, long id, FixedReadTimestamp pin)
     {

@@ -40,6 +40,18 @@ public sealed class PastNameTests
     }
 
     [Fact]
+    [Long]
+    [ShowsPlantedBug(PastCatalog.BugFreesDroppedName, "Expected: table-not-at-timestamp")]
+    public void A_name_means_its_dropped_table_until_it_is_given_again()
+    {
+        Ok(_host.Define("DROP TABLE t", "d"));
+        var between = _host.Read(1, s_table with { Table = "u" }, "u").Meta.ReadTimestamp!.Value;
+        Ok(_host.Define(Create, "d"));
+
+        Assert.Equal("table-not-at-timestamp", _host.Read(7, s_table, "x", new ReadBound.At(between)).Error?.Code);
+    }
+
+    [Fact]
     public void A_name_that_meant_no_table_had_no_rows()
     {
         Ok(_host.Define("CREATE TABLE v (k text PRIMARY KEY); INSERT INTO v VALUES ('x')", "d"));
