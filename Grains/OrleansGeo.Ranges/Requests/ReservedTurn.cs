@@ -2,7 +2,7 @@ using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Ranges;
 
-/// <summary>The turn of one request in an oversized range. It travels with the caller, so that every way to an answer settles it.</summary>
+/// <summary>The turn of one request in an oversized range. It stays with the caller, so that every answer settles it.</summary>
 internal sealed class ReservedTurn(WriteThrottle throttle, long bytes, TransactionId? attempt)
 {
     private bool _isSettled;
