@@ -398,6 +398,8 @@ internal sealed class TransactionCoordinator(
                 return Refused(refused);
             case RangeOutcome.Moved or RangeOutcome.TooHeavy:
                 return null;
+            case RangeOutcome.TooOld:
+                return Fail(GatewayServices.Deadline("the write took longer than old versions are kept; nothing was written"));
             case RangeOutcome.RowsLocked locked:
                 // The attempt has given up its intents, so no reader waits meanwhile.
                 return await WriteTurn.AwaitAsync(core, scope, body.Plan.Writes, locked) is { } error ? Fail(error) : null;
