@@ -17,7 +17,7 @@ public interface IRangeGrain : IGrainWithStringKey
     [ResponseTimeout("00:01:10")]
     Task<Immutable<byte[]>> WriteAsync(Immutable<byte[]> request, CancellationToken cancellation);
 
-    /// <summary>Executes a step of a transaction: reads rows for it, writes or resolves its intents, or changes its record.</summary>
+    /// <summary>Executes a step of a commit: writes, finds or resolves the intents of a transaction, or changes its record.</summary>
     [Alias("Transact")]
     [ResponseTimeout("00:01:10")]
     Task<Immutable<byte[]>> TransactAsync(Immutable<byte[]> request, CancellationToken cancellation);

@@ -3,7 +3,7 @@ namespace OrleansGeo.Hosting;
 /// <summary>The kind of a request. On silos, it selects the grain and its method.</summary>
 internal enum RequestKind
 {
-    /// <summary>A read or a question about the state of a node; also every request while the cluster has nodes of 0.1.0.</summary>
+    /// <summary>A read, a row lock, or a request to a node itself; also every request while the cluster has nodes of 0.1.0.</summary>
     Other,
     Write,
     Transact,
@@ -23,10 +23,9 @@ internal static class RequestKinds
     {
         _ when version < ClusterVersion.TaggedFields => RequestKind.Other,
         RangeOperation.Write => RequestKind.Write,
-        RangeOperation.TransactionalGet or RangeOperation.TransactionalScan or RangeOperation.WriteIntents or RangeOperation.Refresh
-            or RangeOperation.FindIntents or RangeOperation.UpdateTransactionRecord or RangeOperation.Finish
+        RangeOperation.WriteIntents or RangeOperation.FindIntents or RangeOperation.UpdateTransactionRecord or RangeOperation.Finish
             or RangeOperation.CommitSpans or RangeOperation.ResolveIntents or RangeOperation.CountIntents
-            or RangeOperation.RefuseRequest or RangeOperation.LockRows or RangeOperation.CheckLocks => RequestKind.Transact,
+            or RangeOperation.RefuseRequest => RequestKind.Transact,
         RangeOperation.Split => RequestKind.Split,
         RangeOperation.Freeze => RequestKind.Merge,
         RangeOperation.TransferLeader => RequestKind.TransferLease,
