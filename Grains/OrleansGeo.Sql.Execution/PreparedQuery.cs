@@ -31,6 +31,7 @@ internal sealed class PreparedQuery
     private readonly ExplainStatement? _explain;
     private readonly QuerySyntax _syntax;
     private readonly Dictionary<PlanNode, PushedWork>? _pushed;
+    private readonly CompiledPlans _compiled;
     private EvaluationContext _context;
 
     /// <summary>Binds and plans a statement. It reads no rows.</summary>
@@ -60,6 +61,7 @@ internal sealed class PreparedQuery
         _pushed = options is { Optimizes: true, PushesDown: true } && written.Count == 0 && !bound.LocksRows
             ? Pushdown.Find(Plan, options.TakesFragments)
             : null;
+        _compiled = new(Plan, _pushed, options.Limits);
     }
 
     /// <summary>The names and types of the result. A write without RETURNING has none.</summary>
@@ -139,11 +141,12 @@ internal sealed class PreparedQuery
         var rowCounts = _explain is { Analyze: true } ? new Dictionary<PlanNode, long>(ReferenceEqualityComparer.Instance) : null;
         if (Executes)
         {
-            var (run, rows) = (new StatementRun(_context, source, sink, host, _options.Limits), 0L);
+            var (compiled, rows) = (_compiled.Take(rowCounts), 0L);
+            var (root, run) = compiled;
+            run.Begin(_context, source, sink, host);
             await using (run)
             {
-                var root = new OperatorCompiler(run, Plan, rowCounts) { Pushed = _pushed }.Compile(Plan, []);
-                await foreach (var batch in root.RunAsync(Frame.Root(run), Operator.AllRows))
+                await foreach (var batch in root.RunAsync(run.Root, Operator.AllRows))
                 {
                     rows += batch.Count;
                     await run.SpendAsync(batch.Count * StatementRun.RowWorkBytes);
@@ -154,7 +157,13 @@ internal sealed class PreparedQuery
                 }
             }
 
-            await run.Changes.ApplyAsync(sink);
+            var changes = run.End();
+            if (rowCounts is null)
+            {
+                _compiled.Return(compiled, _context);
+            }
+
+            await (changes?.ApplyAsync(sink) ?? default);
             ChangedRows = _explain is null && (Copy is not null || _syntax is InsertSyntax or UpdateSyntax or DeleteSyntax) ? rows : null;
         }
 

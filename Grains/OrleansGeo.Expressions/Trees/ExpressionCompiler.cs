@@ -1,6 +1,6 @@
 namespace OrleansGeo.Expressions;
 
-/// <summary>Computes an expression for a row. It may keep state between calls, so it belongs to one execution.</summary>
+/// <summary>Computes an expression for a row. It may have buffers and caches, so one execution uses it at a time.</summary>
 internal delegate SqlValue Evaluator(SqlValue[] row, EvaluationContext context);
 
 /// <summary>Turns an expression into delegates, with the slots of columns and the behaviors of types looked up once.</summary>

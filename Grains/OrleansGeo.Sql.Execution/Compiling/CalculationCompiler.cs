@@ -81,12 +81,15 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
                 _ => Reductions.ArrayAsync,
             };
             var plan = operators.Compile(query.Plan, [.. query.OuterColumns.Select(column => column.Column)]);
-            _runners[query.Plan] = runner = new(plan, reduce, isInvariant ? Repetition.Once : RepetitionOf(query));
+            _runners[query.Plan] = runner = CreateRunner(plan, reduce, isInvariant ? Repetition.Once : RepetitionOf(query));
         }
 
         return new SubqueryValue(
             run, runner, [.. query.OuterColumns.Select(column => Lower(column, scope, takeSlot))], takeSlot(), query.Type);
     }
+
+    private SubqueryRunner CreateRunner(Operator plan, Reduction reduce, Repetition repetition) =>
+        run.Track(new SubqueryRunner(plan, reduce, repetition));
 
     private Repetition RepetitionOf(Subquery query) => query.OwnVolatility == Volatility.Volatile ? Repetition.PerRow
         : invariance.ReadsFixedTables(query.Plan) ? Repetition.PerArguments : Repetition.PerBatch;
@@ -97,7 +100,7 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
         if (isInvariant && EquiJoin.Split(query.Test!, id => !own.Contains(id), own.Contains) is var (operand, element))
         {
             var elements = operators.Compile(new ProjectNode(query.Plan, [new(CreateColumn(element.Type), element)]), []);
-            var collector = new SubqueryRunner(elements, ValueSet.Collect(element.Type), Repetition.Once);
+            var collector = CreateRunner(elements, ValueSet.Collect(element.Type), Repetition.Once);
             return new InValueSet(Lower(operand, scope, takeSlot), new(run, collector, [], takeSlot(), SqlType.Boolean));
         }
 
@@ -116,7 +119,7 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
         });
         var tests = new ProjectNode(isInvariant ? new CacheNode(query.Plan, [], []) : query.Plan, [new(CreateColumn(test.Type), test)]);
         var plan = operators.Compile(tests, [.. arguments.Select(argument => argument.Id)]);
-        var runner = new SubqueryRunner(plan, Reductions.AnyAsync, RepetitionOf(query));
+        var runner = CreateRunner(plan, Reductions.AnyAsync, RepetitionOf(query));
         return new SubqueryValue(
             run, runner, [.. arguments.Select(argument => Lower(argument.Value, scope, takeSlot))], takeSlot(), query.Type);
     }

@@ -6,15 +6,16 @@ namespace OrleansGeo.Sql.Execution;
 /// <summary>Turns a plan into operators. It executes a plan as the binder made it as well as an optimised one.</summary>
 internal sealed class OperatorCompiler
 {
+    private readonly StatementRun _run;
     private readonly Invariance _invariance;
     private readonly CalculationCompiler _calculations;
     private readonly Dictionary<PlanNode, long>? _rowCounts;
 
-    /// <summary>Creates the compiler for one execution of a plan.</summary>
+    /// <summary>Creates the compiler of a plan.</summary>
     /// <param name="rowCounts">Receives the number of rows of each node that runs, if it is given.</param>
     public OperatorCompiler(StatementRun run, PlanNode root, Dictionary<PlanNode, long>? rowCounts)
     {
-        (_invariance, _rowCounts) = (new(root), rowCounts);
+        (_run, _invariance, _rowCounts) = (run, new(root), rowCounts);
         _calculations = new(run, _invariance, this);
     }
 
@@ -29,6 +30,7 @@ internal sealed class OperatorCompiler
         PlanTraversal.CheckStack();
         var compiled = node switch
         {
+            _ when _rowCounts is null && FlatOperator.ScanOf(node) is { } scan => CompileFlat(node, scan, outer),
             ScanNode scan => CompileScan(scan, outer),
             SystemScanNode scan => new SystemScanOperator(context => scan.Table.Read(context, scan.Positions)),
             ValuesNode values when values.Rows.All(row => row.All(value => value is Constant)) =>
@@ -56,24 +58,26 @@ internal sealed class OperatorCompiler
                 join.KeepsOrder),
             ApplyNode apply => CompileApply(apply, outer),
             SetOperationNode set => CompileSetOperation(set, outer),
-            WriteNode write =>
-                WriteOperator.Create(write, Compile(write.Input, outer), values => Calculate(values, write.Input.Columns, outer)),
-            WithNode with => new WithOperator(
-                with, Compile(with.Definition, outer), Compile(with.Body, outer), _invariance.IsInvariant(with.Definition)),
+            WriteNode write => CompileWrite(write, outer),
+            WithNode with => _run.Track(new WithOperator(
+                with, Compile(with.Definition, outer), Compile(with.Body, outer), _invariance.IsInvariant(with.Definition))),
             CteScanNode scan => new CteScanOperator(scan.Id),
             RecursiveUnionNode union => new RecursiveUnionOperator(
                 union.Id, Compile(union.Anchor, outer), Compile(union.Step, outer), union.All ? null : CompareRows(union)),
             WorkTableNode table => new WorkTableOperator(table.Id),
-            CacheNode cache => new CacheOperator(
+            CacheNode cache => _run.Track(new CacheOperator(
                 Compile(cache.Input, outer),
                 CompareKeys(cache.Keys),
                 _calculations.CompileKey(cache.Keys, new(cache.Columns, outer)),
-                cache.Probes.IsEmpty ? null : _calculations.CompileKey(cache.Probes, new([], outer))),
+                cache.Probes.IsEmpty ? null : _calculations.CompileKey(cache.Probes, new([], outer)))),
             _ => throw new InvalidOperationException($"{node.GetType().Name} has no operator."),
         };
         return _rowCounts is not { } counts ? compiled
             : new CountingOperator(compiled, rows => counts[node] = counts.GetValueOrDefault(node) + rows);
     }
+
+    private static bool KeepsRows(ProjectNode project) => project.Items.Select(item => (item.Value as ColumnRef)?.Column)
+        .SequenceEqual(project.Input.Columns.Select(column => (int?)column.Id));
 
     private static KeyComparer CompareRows(PlanNode node) => new(node.Columns.Select(column => column.Type));
 
@@ -98,17 +102,43 @@ internal sealed class OperatorCompiler
     {
         return new(scan, CompileAll(scan.Access.Prefix), CompileAll(scan.Access.Bounds), CompileAll(scan.Access.Hints));
 
-        KeyValues[] CompileAll(ImmutableArray<KeyCondition> conditions) =>
-            [.. conditions.Select(key =>
-                new KeyValues(key, scan.Table.Columns[key.Column.Column].Type, Calculate(key.Values, row, outer)))];
+        KeyValues[] CompileAll(ImmutableArray<KeyCondition> conditions) => [.. conditions.Select(key =>
+            _run.Track(new KeyValues(key, scan.Table.Columns[key.Column.Column].Type, Calculate(key.Values, row, outer))))];
+    }
+
+    private FlatOperator CompileFlat(PlanNode top, ScanNode scan, ImmutableArray<int> outer)
+    {
+        var steps = new Stack<FlatStep>();
+        for (var node = top; node is UnaryNode { Input: var input }; node = input)
+        {
+            if (node is FilterNode || (node is ProjectNode project && !KeepsRows(project)))
+            {
+                var values = node is FilterNode filter ? [filter.Condition] : ((ProjectNode)node).Items.Select(item => item.Value);
+                steps.Push(new(Calculate(values, input.Columns, outer), IsFilter: node is FilterNode));
+            }
+        }
+
+        return new(CompileReads(scan, [], outer), [.. steps]);
+    }
+
+    private WriteOperator CompileWrite(WriteNode node, ImmutableArray<int> outer)
+    {
+        var input = Compile(node.Input, outer);
+        return node switch
+        {
+            InsertNode insert => _run.Track(new InsertOperator(input, insert, OnInput)),
+            UpdateNode update => new UpdateOperator(input, new(update.Table, update.Update, OnInput)),
+            _ => new DeleteOperator(input, (DeleteNode)node, OnInput([((DeleteNode)node).Row])),
+        };
+
+        Calculation OnInput(IEnumerable<Expression> values) => Calculate(values, node.Input.Columns, outer);
     }
 
     private Operator CompileProject(ProjectNode project, ImmutableArray<int> outer, bool isBounded)
     {
-        var (input, columns) = (Compile(project.Input, outer, isBounded), project.Input.Columns);
-        var values = project.Items.Select(item => item.Value).ToList();
-        return values.Select(value => (value as ColumnRef)?.Column).SequenceEqual(columns.Select(column => (int?)column.Id)) ? input
-            : new CalculateOperator(input, Calculate(values, columns, outer), isFilter: false);
+        var input = Compile(project.Input, outer, isBounded);
+        var values = project.Items.Select(item => item.Value);
+        return KeepsRows(project) ? input : new CalculateOperator(input, Calculate(values, project.Input.Columns, outer), isFilter: false);
     }
 
     // A bounded sort relies on the whole count.

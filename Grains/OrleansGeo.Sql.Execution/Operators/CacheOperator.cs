@@ -4,10 +4,12 @@ namespace OrleansGeo.Sql.Execution;
 /// Stores the rows of an input that is the same in every run, and returns those that may have the key of the outer values. If the input is
 /// too large or fails, the operator stores nothing and runs it each time.
 /// </summary>
-internal sealed class CacheOperator(Operator input, KeyComparer comparer, KeyReader keys, KeyReader? probe) : Operator
+internal sealed class CacheOperator(Operator input, KeyComparer comparer, KeyReader keys, KeyReader? probe) : Operator, IRunState
 {
     private KeyedRows? _stored;
     private bool _hasTried;
+
+    public void Reset() => (_stored, _hasTried) = (null, false);
 
     /// <summary>Returns the stored rows, or null if the input must run each time.</summary>
     public async ValueTask<KeyedRows?> LoadAsync(Frame frame)

@@ -4,11 +4,13 @@ namespace OrleansGeo.Sql.Execution;
 
 /// <summary>Gives its body the rows of a common table expression.</summary>
 /// <param name="isInvariant">Whether the definition has the same rows in every run of this operator.</param>
-internal sealed class WithOperator(WithNode node, Operator definition, Operator body, bool isInvariant) : Operator
+internal sealed class WithOperator(WithNode node, Operator definition, Operator body, bool isInvariant) : Operator, IRunState
 {
     // A row with effects must not be computed before a reader needs it.
     private readonly bool _isLazy = !node.Writes && node.Definition.HasEffects();
     private Spool? _shared;
+
+    public void Reset() => _shared = null;
 
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {

@@ -3,8 +3,8 @@ global using Batch = System.Collections.Generic.List<OrleansGeo.Expressions.SqlV
 namespace OrleansGeo.Sql.Execution;
 
 /// <summary>
-/// A compiled node of a plan. It belongs to one execution of a statement, in which it can run many times, also interleaved. So
-/// <see cref="RunAsync"/> keeps the state of each run in local variables.
+/// A compiled node of a plan. It serves one execution of a statement at a time, in which it can run many times, also interleaved. So
+/// <see cref="RunAsync"/> keeps the state of each run in local variables. An operator with other state is an <see cref="IRunState"/>.
 /// </summary>
 internal abstract class Operator
 {

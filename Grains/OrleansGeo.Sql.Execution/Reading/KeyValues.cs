@@ -6,7 +6,7 @@ namespace OrleansGeo.Sql.Execution;
 /// <summary>
 /// Evaluates a <see cref="KeyCondition"/> to values of its column's type. It may widen the condition, and never narrows it.
 /// </summary>
-internal sealed class KeyValues
+internal sealed class KeyValues : IRunState
 {
     private const int PatternPrefixLengthMax = 256;
 
@@ -36,6 +36,8 @@ internal sealed class KeyValues
         }
     }
 
+    public void Reset() => _constant = null;
+
     /// <summary>Returns conditions that each matching row meets, or null if no row can match. An equality gives at most one.</summary>
     public async ValueTask<ColumnCondition[]?> EvaluateAsync(Frame frame, SqlValue[] row) =>
         _isConstant ? _constant ??= await ComputeAsync(frame, row) : await ComputeAsync(frame, row);
@@ -48,6 +50,8 @@ internal sealed class KeyValues
             return _condition switch
             {
                 { Form: KeyForm.Null } => [Create(KeyComparison.Equal, default)],
+                { Form: KeyForm.Values, Comparison: KeyComparison.Equal } when values is [var only] =>
+                    ConvertExactly(only, frame.Run.Context) is { IsNull: false } value ? [Create(KeyComparison.Equal, value)] : null,
                 { Form: KeyForm.Values, Comparison: KeyComparison.Equal } => await ListAsync(values, frame.Run),
                 _ when values[0].IsNull => null,
                 { Form: KeyForm.Array } => await ListAsync(values[0].AsArray, frame.Run),
@@ -66,11 +70,6 @@ internal sealed class KeyValues
 
     private async ValueTask<ColumnCondition[]?> ListAsync(SqlValue[] values, StatementRun run)
     {
-        if (values.Length == 1)
-        {
-            return ConvertExactly(values[0], run.Context) is { IsNull: false } value ? [Create(KeyComparison.Equal, value)] : null;
-        }
-
         var rows = new Batch();
         foreach (var value in values)
         {

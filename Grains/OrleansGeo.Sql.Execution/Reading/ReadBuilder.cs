@@ -10,12 +10,14 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
 
     private const int SpanBytes = 160;
 
+    private static readonly IndexSpan[] s_all = [IndexSpan.All];
+
     public int PrefixLength => prefix.Length;
 
     /// <summary>Returns null if no row can match.</summary>
     public async ValueTask<TableRead?> BuildAsync(Frame frame, SqlValue[] row, int goal, MemoryBudget.Reservation memory)
     {
-        List<IndexSpan> spans = [IndexSpan.All];
+        var spans = s_all;
         var isComplete = true;
         foreach (var column in prefix)
         {
@@ -26,23 +28,24 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
             }
 
             if (conditions is not [{ Values: var values }]
-                || (spans.Count > 1 && (long)spans.Count * values.Length > Math.Max(spans.Count, CombinedSpansMax)))
+                || (spans.Length > 1 && (long)spans.Length * values.Length > Math.Max(spans.Length, CombinedSpansMax)))
             {
                 isComplete = false;
                 break;
             }
 
-            memory.Add((long)SpanBytes * spans.Count * values.Length);
+            memory.Add((long)SpanBytes * spans.Length * values.Length);
             spans = Extend(spans, values);
         }
 
         if (await EvaluateAllAsync(isComplete ? bounds : [], frame, row) is not { } limits
-            || await EvaluateAllAsync(hints, frame, row) is not { } others)
+            || await EvaluateAllAsync(hints, frame, row) is not { } others
+            || (limits.Length > 0 ? Narrow(spans, limits) : spans) is not { } narrowed)
         {
             return null;
         }
 
-        return limits.Count > 0 && !Narrow(spans, limits) ? null : new(scan.Table, scan.Access.Index, spans, scan.Positions)
+        return new(scan.Table, scan.Access.Index, narrowed, scan.Positions)
         {
             Order = scan.Access.Order,
             LimitHint = goal == Operator.AllRows ? null : goal,
@@ -51,23 +54,20 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
         };
     }
 
-    private static List<IndexSpan> Extend(List<IndexSpan> spans, ImmutableArray<SqlValue> values)
+    private static IndexSpan[] Extend(IndexSpan[] spans, ImmutableArray<SqlValue> values)
     {
-        var extended = new List<IndexSpan>(spans.Count * values.Length);
-        foreach (var span in spans)
+        var extended = new IndexSpan[spans.Length * values.Length];
+        for (var i = 0; i < extended.Length; i++)
         {
-            foreach (var value in values)
-            {
-                extended.Add(new(span.Prefix.Add(value)));
-            }
+            extended[i] = new(spans[i / values.Length].Prefix.Add(values[i % values.Length]));
         }
 
         return extended;
     }
 
-    private static async ValueTask<List<ColumnCondition>?> EvaluateAllAsync(KeyValues[] columns, Frame frame, SqlValue[] row)
+    private static async ValueTask<ColumnCondition[]?> EvaluateAllAsync(KeyValues[] columns, Frame frame, SqlValue[] row)
     {
-        var all = new List<ColumnCondition>();
+        ColumnCondition[] all = [];
         foreach (var column in columns)
         {
             if (await column.EvaluateAsync(frame, row) is not { } conditions)
@@ -75,14 +75,14 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
                 return null;
             }
 
-            all.AddRange(conditions);
+            all = [.. all, .. conditions];
         }
 
         return all;
     }
 
-    /// <summary>Gives the tightest bounds to all spans, and tells if a value lies between them.</summary>
-    private bool Narrow(List<IndexSpan> spans, List<ColumnCondition> limits)
+    /// <summary>Gives the tightest bounds to all spans. Returns null if no value lies between them.</summary>
+    private IndexSpan[]? Narrow(IndexSpan[] spans, ColumnCondition[] limits)
     {
         var behavior = scan.Table.Columns[limits[0].Column].Type.Behavior;
         SpanBound? lower = null, upper = null;
@@ -100,12 +100,8 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
             }
         }
 
-        for (var i = 0; i < spans.Count; i++)
-        {
-            spans[i] = spans[i] with { Lower = lower, Upper = upper };
-        }
-
-        return lower is not { } from || upper is not { } to
-            || behavior.Compare(from.Value, to.Value) < (from.Inclusive && to.Inclusive ? 1 : 0);
+        var isEmpty = lower is { } from && upper is { } to
+            && behavior.Compare(from.Value, to.Value) >= (from.Inclusive && to.Inclusive ? 1 : 0);
+        return isEmpty ? null : Array.ConvertAll(spans, span => span with { Lower = lower, Upper = upper });
     }
 }

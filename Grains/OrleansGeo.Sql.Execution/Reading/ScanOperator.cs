@@ -16,7 +16,7 @@ internal sealed class ScanOperator(ReadBuilder reads, int movedNulls, FragmentBu
         }
 
         // The reads of several outer rows become one, which cannot have the fragments of all.
-        var pushed = ReferenceEquals(frame.Source, frame.Run.Source) ? fragment?.Build(frame) : null;
+        var pushed = ReferenceEquals(frame.Source, frame.Run) ? fragment?.Build(frame) : null;
         foreach (var (read, wantsNulls) in Divide(pushed is null ? whole : whole with { Fragment = pushed }))
         {
             await using var cursor = frame.Source.Open(read);

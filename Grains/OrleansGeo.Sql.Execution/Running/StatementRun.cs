@@ -1,8 +1,17 @@
 namespace OrleansGeo.Sql.Execution;
 
-/// <summary>The state that all operators of one execution share. Only one of them runs at a time.</summary>
-internal sealed class StatementRun(EvaluationContext context, IRowSource source, IRowSink sink, IQueryHost host, QueryLimits limits)
-    : IAsyncDisposable
+/// <summary>A part of compiled operators that remembers something for the length of one execution.</summary>
+internal interface IRunState
+{
+    /// <summary>Forgets the execution that has ended.</summary>
+    void Reset();
+}
+
+/// <summary>
+/// The state that the compiled operators of a statement share. It serves one execution at a time, in which only one operator runs at a
+/// time.
+/// </summary>
+internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDisposable
 {
     /// <summary>Work is counted in bytes, because functions count theirs so. Handling a row costs as much as this many.</summary>
     public const int RowWorkBytes = 128;
@@ -10,18 +19,22 @@ internal sealed class StatementRun(EvaluationContext context, IRowSource source,
     private const long SliceWorkBytes = 1 << 20;
 
     private readonly List<IAsyncDisposable> _kept = [];
+    private readonly List<IRunState> _states = [];
+    private IRowSource _source = null!;
+    private IQueryHost _host = null!;
     private PendingChanges? _changes;
-    private long _sliceEnd = context.WorkBytes + SliceWorkBytes;
+    private long _sliceEnd;
 
-    public EvaluationContext Context => context;
+    public EvaluationContext Context { get; private set; } = null!;
 
-    public IRowSource Source => source;
+    /// <summary>The frame of the whole statement.</summary>
+    public Frame Root => field ??= new(this, this, [], [], []);
 
-    public IRowSink Sink => sink;
+    public IRowSink Sink { get; private set; } = null!;
 
     public PendingChanges Changes => _changes ??= new(limits.ChangedBytesMax);
 
-    public MemoryBudget Memory { get; } = new(limits.MemoryBytesMax);
+    public MemoryBudget Memory { get; private set; } = null!;
 
     /// <summary>The outer values of the expression that is being evaluated.</summary>
     public SqlValue[] Outer { get; set; } = [];
@@ -29,18 +42,46 @@ internal sealed class StatementRun(EvaluationContext context, IRowSource source,
     /// <summary>The results of subqueries for the row that is being evaluated.</summary>
     public RowProgress? Progress { get; set; }
 
+    /// <summary>Begins an execution.</summary>
+    public void Begin(EvaluationContext context, IRowSource source, IRowSink sink, IQueryHost host)
+    {
+        (Context, _source, Sink, _host) = (context, source, sink, host);
+        (Memory, _sliceEnd) = (new(limits.MemoryBytesMax), context.WorkBytes + SliceWorkBytes);
+    }
+
+    /// <summary>Forgets an execution that is disposed, and returns its changes; null if it has none.</summary>
+    public PendingChanges? End()
+    {
+        var changes = _changes;
+        (Context, _source, Sink, _host) = (null!, null!, null!, null!);
+        (_changes, Outer, Progress) = (null, [], null);
+        _kept.Clear();
+        _states.ForEach(static state => state.Reset());
+        return changes;
+    }
+
+    /// <summary>Resets a part of the operators at the end of each execution.</summary>
+    public T Track<T>(T state)
+        where T : IRunState
+    {
+        _states.Add(state);
+        return state;
+    }
+
+    IRowCursor IRowSource.Open(TableRead read) => _source.Open(read);
+
     /// <summary>Counts work, and tells if the caller must now await <see cref="YieldAsync"/>.</summary>
-    public bool Spend(long workBytes = RowWorkBytes) => (context.WorkBytes += workBytes) >= _sliceEnd;
+    public bool Spend(long workBytes = RowWorkBytes) => (Context.WorkBytes += workBytes) >= _sliceEnd;
 
     public ValueTask SpendAsync(long workBytes = RowWorkBytes) => Spend(workBytes) ? YieldAsync() : default;
 
     public ValueTask YieldAsync()
     {
-        _sliceEnd = context.WorkBytes + SliceWorkBytes;
-        return host.YieldAsync(Memory.UsedBytes + (_changes?.Bytes ?? 0));
+        _sliceEnd = Context.WorkBytes + SliceWorkBytes;
+        return _host.YieldAsync(Memory.UsedBytes + (_changes?.Bytes ?? 0));
     }
 
-    public ValueTask SleepAsync(TimeSpan time) => host.SleepAsync(time);
+    public ValueTask SleepAsync(TimeSpan time) => _host.SleepAsync(time);
 
     /// <summary>Disposes something when the statement ends.</summary>
     public T Keep<T>(T resource)
@@ -72,10 +113,8 @@ internal sealed record Frame(
     /// <summary>Takes the partial groups of a scan, for the aggregate above it.</summary>
     public Action<PartialGroup>? MergeGroup { get; init; }
 
-    public static Frame Root(StatementRun run) => new(run, run.Source, [], [], []);
-
     /// <summary>Returns the frame for a result that all outer rows share. Its reads must not wait for those of other outer rows.</summary>
-    public Frame Detach() => this with { Source = Run.Source };
+    public Frame Detach() => this with { Source = Run };
 
     public SqlValue Evaluate(Evaluator evaluator, SqlValue[] row)
     {

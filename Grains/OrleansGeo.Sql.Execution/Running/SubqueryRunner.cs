@@ -31,7 +31,7 @@ internal interface IDeferredValues
 }
 
 /// <summary>Runs one subquery for the rows that need it.</summary>
-internal sealed class SubqueryRunner(Operator plan, Reduction reduce, Repetition repetition) : IDeferredValues
+internal sealed class SubqueryRunner(Operator plan, Reduction reduce, Repetition repetition) : IDeferredValues, IRunState
 {
     private const long RecentBytesMax = 256 << 10;
 
@@ -58,6 +58,12 @@ internal sealed class SubqueryRunner(Operator plan, Reduction reduce, Repetition
             distinct.Add(values);
             return distinct.Count - 1;
         }
+    }
+
+    public void Reset()
+    {
+        (Shared, _recentMemory) = (null, null);
+        _recent.Clear();
     }
 
     public Outcome? Recall(SqlValue[] arguments) => _recent.TryGetValue(arguments, out var outcome) ? outcome : null;

@@ -8,7 +8,7 @@ namespace OrleansGeo.Sql.Execution;
 /// while the statement has not changed them; the rows that it has written count in their place.
 /// </summary>
 internal sealed class InsertOperator(Operator input, InsertNode node, Func<IEnumerable<Expression>, Calculation> compile)
-    : WriteOperator(input)
+    : WriteOperator(input), IRunState
 {
     private readonly Calculation _values = compile(node.Values);
     private readonly Calculation _handles = compile(node.Arbiters.Select(arbiter => arbiter.Row));
@@ -16,9 +16,11 @@ internal sealed class InsertOperator(Operator input, InsertNode node, Func<IEnum
     private readonly RowUpdater? _updater = node.OnConflict is null ? null : new(node.Table, node.OnConflict.Update, compile);
     private WrittenKeys[]? _written;
 
+    public void Reset() => _written = null;
+
     protected override async ValueTask PrepareAsync(Frame frame)
     {
-        _written ??= [.. node.Arbiters.Select(arbiter => new WrittenKeys(frame.Run, node.Table, arbiter.Key))];
+        _written ??= node.Arbiters.IsEmpty ? [] : CreateKeys(frame.Run);
         foreach (var keys in _written)
         {
             while (keys.AddNextRow())
@@ -59,6 +61,9 @@ internal sealed class InsertOperator(Operator input, InsertNode node, Func<IEnum
 
         return null;
     }
+
+    private WrittenKeys[] CreateKeys(StatementRun run) =>
+        [.. node.Arbiters.Select(arbiter => new WrittenKeys(run, node.Table, arbiter.Key))];
 
     /// <summary>The values of a unique key in the rows that the statement has inserted or updated.</summary>
     private sealed class WrittenKeys

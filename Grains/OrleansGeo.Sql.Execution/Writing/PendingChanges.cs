@@ -56,7 +56,8 @@ internal sealed class PendingChanges(long bytesMax)
 
     public async ValueTask ApplyAsync(IRowSink sink)
     {
-        foreach (var rows in _locked.GroupBy(static one => one.Table.Name).SelectMany(static table => table.Chunk(LockedAtOnceMax)))
+        var locked = _locked.Count == 0 ? [] : _locked.GroupBy(static one => one.Table.Name);
+        foreach (var rows in locked.SelectMany(static table => table.Chunk(LockedAtOnceMax)))
         {
             await sink.LockAsync(rows[0].Table, Array.ConvertAll(rows, static one => one.Row), RowLocking.Wait);
         }

@@ -6,15 +6,6 @@ namespace OrleansGeo.Sql.Execution;
 /// <summary>Runs a <see cref="WriteNode"/>. It runs once in a statement, and to its end.</summary>
 internal abstract class WriteOperator(Operator input) : Operator
 {
-    /// <summary>Returns the operator of a node.</summary>
-    /// <param name="compile">Compiles expressions on the rows of the input.</param>
-    public static WriteOperator Create(WriteNode node, Operator input, Func<IEnumerable<Expression>, Calculation> compile) => node switch
-    {
-        InsertNode insert => new InsertOperator(input, insert, compile),
-        UpdateNode update => new UpdateOperator(input, new(update.Table, update.Update, compile)),
-        _ => new DeleteOperator(input, (DeleteNode)node, compile([((DeleteNode)node).Row])),
-    };
-
     public sealed override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
         await foreach (var batch in input.RunAsync(frame, AllRows))
