@@ -74,6 +74,8 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     Task<byte[]> INodeGateway.AnswerPeerAsync(ImmutableArray<byte> request) =>
         StoreWire.ReadRequest(null, request.AsSpan(), CancellationToken.None).AnswerAsync(this);
 
+    Task<RangeOutcome> INodeGateway.AnswerSequenceAsync(RangeOperation operation) => _core.Sequences.AnswerAsync(operation);
+
     RangeOutcome INodeGateway.FindLockOwners(RangeOperation.FindLockOwners find) => _core.Locks.Find(find);
 
     Task<byte[]> INodeGateway.WorkOnBackupAsync(ImmutableArray<byte> task) => _operations.Backups.Worker.AnswerAsync(task);
@@ -135,6 +137,8 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         return result;
     }
 
+    private bool HasNodesIn(string region) => _host.System.Nodes.Values.Any(node => node.Region == region);
+
     // The session's timestamp raises this node's clock. The node sends its clock with every call, so every leaseholder reads and writes
     // above the timestamp.
     private GeoError? Begin(string operation, RequestOptions options, CancellationToken cancellation, out RequestState scope)
@@ -163,7 +167,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
                 GeoErrorKind.Invalid, "session-ahead",
                 $"the session's timestamp {session} is too far ahead of this node's clock {_host.Clock}", "Geo-Session");
         }
-        else if (options.Region is { } region && !_host.System.Nodes.Values.Any(node => node.Region == region))
+        else if (options.Region is { } region && !HasNodesIn(region))
         {
             error = new(GeoErrorKind.Invalid, "unknown-region", $"no node is in the region {DatumText.Quote(region)}", "Geo-Region");
         }

@@ -111,8 +111,12 @@ internal sealed class GeneratedDefaults(GatewayServices core)
         return note is null ? (writes, error) : await RunAsync(writes.Length, () => Fill(table, writes, missing, note, id));
     }
 
-    /// <summary>Returns the keys that are written to complete some writes, in rounds. A cache is taken to have enough values.</summary>
-    public IEnumerable<Key[]> WrittenKeys(IEnumerable<(TableInfo Table, RowWrite Write)> writes, bool mayRepeat, string? region)
+    /// <summary>
+    /// Returns the keys that are written or read to complete some writes, in rounds. Caches and reservations are taken to have enough
+    /// values.
+    /// </summary>
+    public IEnumerable<(Key[] Keys, bool AreWritten)> UsedKeys(
+        IEnumerable<(TableInfo Table, RowWrite Write)> writes, bool mayRepeat, string? region)
     {
         foreach (var rows in writes.GroupBy(static row => row.Table.Id))
         {
@@ -122,12 +126,12 @@ internal sealed class GeneratedDefaults(GatewayServices core)
                 .Select(position => new SequenceCounter(core, table, position)).Where(static counter => counter.Block == 1);
             if (counters.Select(static counter => counter.Key).ToArray() is [_, ..] keys)
             {
-                yield return keys;
+                yield return (keys, !counters.All(core.Reservations.IsAlwaysReserved));
             }
 
             if (mayRepeat && Array.Exists(missing, defaults.MustRepeat))
             {
-                yield return [DefaultsNote.AnchorOf(table, missing, region, [])];
+                yield return ([DefaultsNote.AnchorOf(table, missing, region, [])], true);
             }
         }
     }

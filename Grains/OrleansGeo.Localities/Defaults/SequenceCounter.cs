@@ -2,6 +2,12 @@ using OrleansGeo.Expressions;
 
 namespace OrleansGeo.Localities;
 
+/// <summary>One version of a <see cref="SequenceCounter"/>.</summary>
+/// <param name="Next">The first value that no node has taken or reserved.</param>
+/// <param name="Version">Zero if the row is missing.</param>
+/// <param name="Holder">The node that has reserved values with this version, and may not have handed out all; or none.</param>
+internal readonly record struct StoredCounter(decimal Next, HlcTimestamp Version, NodeId Holder);
+
 /// <summary>
 /// The stored counter of the sequence of a column: a row with the next value, which is missing until the first one is taken. It lies in
 /// the partition with the id of the table, which every locality has, and under an index id of its own, which no scan, count, change feed
@@ -12,7 +18,11 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
     /// <summary>The index of counters, and of keys that only have a record beside them. Indexes of users have higher ids.</summary>
     public const long Index = 0;
 
+    /// <summary>Test builds only: a sequence is not moved past a number that a node has reserved.</summary>
+    public const string BugIgnoresReserved = "sequences.advance-ignores-reserved";
+
     private const int ValueId = 1;
+    private const int HolderId = 2;
 
     // Otherwise every insert into a table that is regional by row would ask one region.
     private const int RegionalBlock = 256;
@@ -20,6 +30,9 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
     private const int ExactAdvancesMax = 3;
 
     public TableInfo Table => table;
+
+    /// <summary>The position of its column.</summary>
+    public int Position => position;
 
     public ColumnSequence Sequence { get; } = table.Spec.Columns[position].Sequence!;
 
@@ -59,8 +72,10 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
 
     /// <summary>Returns up to so many values from a first one. They end with the type of the column.</summary>
     public IEnumerable<long> ValuesFrom(decimal first, int count) => Enumerable.Range(0, count)
-        .Select(step => first + ((decimal)step * Sequence.Increment)).TakeWhile(value => value >= ~Max && value <= Max)
-        .Select(static value => (long)value);
+        .Select(step => first + ((decimal)step * Sequence.Increment)).TakeWhile(Holds).Select(static value => (long)value);
+
+    /// <summary>True if the type of the column has a value.</summary>
+    public bool Holds(decimal value) => value >= ~Max && value <= Max;
 
     /// <summary>Returns the next value after a setval.</summary>
     public decimal NextAfter(long value, bool isCalled) => value + (isCalled ? (decimal)Sequence.Increment : 0);
@@ -102,43 +117,53 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
     }
 
     /// <summary>
-    /// Skips all values up to a number, and returns whether there were any. The counter never moves back. It is replaced if it has not
-    /// changed, because two calls that both added the distance could exhaust it. Only a counter that keeps changing gets an addition.
+    /// Skips all values up to a number, and returns whether there were any. The sequence never moves back. Its counter is replaced if it has
+    /// not changed, because two calls that both added the distance could exhaust it. Only one that keeps changing gets an addition.
     /// </summary>
     public async Task<(bool WasMoved, GeoError? Error)> AdvanceAsync(RequestState scope, long past)
     {
         for (var attempt = 0; ; attempt++)
         {
-            var end = await core.AskAsync(scope, Key, new RangeOperation.Get([Key], null));
-            if (end.Outcome is not RangeOutcome.Found { Values: [var found] })
+            var (stored, error) = await ReadAsync(scope, at: null);
+            if (error is not null)
             {
-                return (false, ErrorOf(end));
+                return (false, error);
             }
 
-            var next = found.Value is { } row ? Decode(row) : First;
-            var skipped = Math.Floor((past - next) / Sequence.Increment) + 1;
-            if (skipped <= 0)
+            // A node hands out reserved values until the counter changes, also if it has not answered.
+            var isReserved = stored.Holder.IsSome && !PlantedBug.Is(BugIgnoresReserved);
+            var next = isReserved ? await core.Reservations.TakeBackAsync(scope, Key, stored) : stored.Next;
+            var skipped = Math.Max(0, Math.Floor((past - next) / Sequence.Increment) + 1);
+            if (skipped == 0 && !isReserved)
             {
                 return (false, null);
             }
 
-            if (CheckBounds(past) is { } invalid)
+            if (skipped > 0 && CheckBounds(past) is { } invalid)
             {
                 return (false, invalid);
             }
 
-            if (attempt == ExactAdvancesMax)
+            (var hasPassed, error) = await SkipAsync(scope, stored, next, skipped, isExact: attempt < ExactAdvancesMax);
+            if (hasPassed || error is not null)
             {
-                return (true, (await TakeAsync(scope, skipped)).Error);
-            }
-
-            var unchanged = Precondition.None with { IfAbsent = found.Value is null, IfMatch = found.Value is null ? [] : [found.Version] };
-            end = await WriteAsync(scope, WriteKind.Put, Encode(next + (skipped * Sequence.Increment)), unchanged);
-            if (end.Outcome is not RangeOutcome.Refused)
-            {
-                return (true, end.Outcome is RangeOutcome.Written ? null : ErrorOf(end));
+                return (skipped > 0, error);
             }
         }
+    }
+
+    /// <summary>Replaces a version of the counter. Returns the new version, or neither that nor an error if it has changed.</summary>
+    public async Task<(HlcTimestamp? Version, GeoError? Error)> ReplaceAsync(
+        RequestState scope, StoredCounter stored, decimal next, NodeId holder)
+    {
+        var isMissing = stored.Version == HlcTimestamp.Zero;
+        var unchanged = Precondition.None with { IfAbsent = isMissing, IfMatch = isMissing ? [] : [stored.Version] };
+        var row = holder.IsSome
+            ? RowCodec.Encode([new ColumnValue(ValueId, Datum.FromDecimal(next)), new ColumnValue(HolderId, Datum.FromInt64(holder.Value))])
+            : Encode(next);
+        var end = await WriteAsync(scope, WriteKind.Put, row, unchanged);
+        return end.Outcome is RangeOutcome.Written written ? (written.Version, null)
+            : (null, end.Outcome is RangeOutcome.Refused ? null : ErrorOf(end));
     }
 
     /// <summary>Sets the next value. With <paramref name="onlyIfUnused"/>, a counter that exists stays as it is.</summary>
@@ -146,17 +171,40 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
         await WriteAsync(scope, onlyIfUnused ? WriteKind.Insert : WriteKind.Put, Encode(next)) is var end
         && end.Outcome is RangeOutcome.Written or RangeOutcome.Refused { Reason: RefusalReason.Exists } ? null : ErrorOf(end);
 
-    /// <summary>Returns the next value now, or at a timestamp.</summary>
-    public async Task<(decimal Next, GeoError? Error)> ReadAsync(RequestState scope, HlcTimestamp? at) =>
-        await core.AskAsync(scope, Key, new RangeOperation.Get([Key], at)) is var end && end.Outcome is RangeOutcome.Found found
-            ? (found.Values[0].Value is { } row ? Decode(row) : First, null)
-            : (0, ErrorOf(end));
+    /// <summary>Returns the counter now, or at a timestamp.</summary>
+    public async Task<(StoredCounter Stored, GeoError? Error)> ReadAsync(RequestState scope, HlcTimestamp? at)
+    {
+        var end = await core.AskAsync(scope, Key, new RangeOperation.Get([Key], at));
+        if (end.Outcome is not RangeOutcome.Found { Values: [var found] })
+        {
+            return (default, ErrorOf(end));
+        }
+
+        var columns = found.Value is null ? null : RowCodec.DecodeColumns(found.Value, [ValueId, HolderId]);
+        return columns is [var next, var holder]
+            ? (new(next.AsDecimal(), found.Version, holder.IsNull ? NodeId.None : new((int)holder.AsInt64())), null)
+            : (new(First, HlcTimestamp.Zero, NodeId.None), null);
+    }
 
     public static byte[] Encode(decimal next) => RowCodec.Encode([new ColumnValue(ValueId, Datum.FromDecimal(next))]);
 
     public static decimal Decode(byte[] row) => RowCodec.Decode(row)[0].Value.AsDecimal();
 
     private static GeoError ErrorOf(CallEnd end) => end.Error ?? CatalogReader.Unexpected(end.Outcome);
+
+    // Returns true if the counter has reached the value after the skipped ones. It may have fallen since it was read.
+    private async Task<(bool HasPassed, GeoError? Error)> SkipAsync(
+        RequestState scope, StoredCounter stored, decimal next, decimal skipped, bool isExact)
+    {
+        if (isExact)
+        {
+            var (version, refusal) = await ReplaceAsync(scope, stored, next + (skipped * Sequence.Increment), NodeId.None);
+            return (version is not null, refusal);
+        }
+
+        var (first, error) = await TakeAsync(scope, skipped);
+        return ((first - next) / Sequence.Increment >= 0, error);
+    }
 
     private Task<CallEnd> WriteAsync(RequestState scope, WriteKind kind, byte[] value, Precondition? condition = null)
     {

@@ -1,17 +1,25 @@
 namespace OrleansGeo.Localities;
 
 /// <summary>
-/// Hands out the values of sequences on one node. A node writes a counter once at a time, for all callers that are waiting. Unless the
-/// sequence has a cache, it takes no more values than they need. So a value is above all that any node has handed out before the call.
+/// Hands out the values of sequences on one node. One call asks for the values of all callers that are waiting. Unless the
+/// sequence has a cache, it takes no more than they need, from the <see cref="SequenceReservations"/> of the counter's leaseholder. So a
+/// value is above all that any node has handed out before the call.
 /// </summary>
 internal sealed class Sequences(GatewayServices core)
 {
     /// <summary>Test builds only: a node hands out the values that it has cached before a setval through another node.</summary>
     public const string BugKeepsCache = "sequences.keeps-cache";
 
+    private const int PeerCallsMax = 2;
+
     // The deadline of a request says nothing about the rows here: no row was written yet.
     private static readonly GeoError s_late =
         GatewayServices.Deadline("the values of a sequence did not arrive in time; nothing was written");
+
+    private static readonly TimeSpan s_peerTimeout = TimeSpan.FromSeconds(2);
+
+    // The other statements of a transaction take their values first. Its commit then takes longer than the renewal.
+    private static readonly TimeSpan s_renewalDelay = TimeSpan.FromMilliseconds(10);
 
     private readonly Dictionary<Key, Supply> _supplies = [];
 
@@ -25,26 +33,32 @@ internal sealed class Sequences(GatewayServices core)
             return (supply.Take(count), null);
         }
 
-        var caller = new Caller(scope, counter, count);
-        supply.Waiting.Add(caller);
-        if (!supply.IsBusy)
+        return await WaitAsync(supply, new(scope, counter, count));
+    }
+
+    /// <inheritdoc cref="INodeGateway.AnswerSequenceAsync"/>
+    public async Task<RangeOutcome> AnswerAsync(RangeOperation operation)
+    {
+        if (operation is RangeOperation.ReturnSequenceValues returned)
         {
-            supply.IsBusy = true;
-            core.Host.StartShared(supply, ServeAsync);
+            var first = core.Reservations.Return(returned.Counter, returned.Version);
+            return new RangeOutcome.SequenceValues(first is >= long.MinValue and <= long.MaxValue ? [(long)first] : [], null);
         }
 
-        try
+        var (key, position, count) = (RangeOperation.TakeSequenceValues)operation;
+        if (LeaderOf(key) is var leader && leader != core.Host.Self.Id)
         {
-            var time = TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(scope.Remaining.TotalMilliseconds)));
-            var (values, error, path) = await caller.Answer.Task.WaitAsync(time, core.Host.Time, scope.Cancellation);
-            scope.AddHops(path);
-            return (values, error);
+            return new RangeOutcome.NotLeaseholder(leader, Ambiguous: false, NoQuorum: false, Descriptor: null);
         }
-        catch (Exception late) when (late is TimeoutException or OperationCanceledException)
-        {
-            supply.Waiting.Remove(caller);
-            return (null, s_late);
-        }
+
+        var table = core.View.TableOf(TableKeys.TableOf(key.Span))?.Info;
+        var hasSequence = table?.Spec.Columns.ElementAtOrDefault(position)?.Sequence is not null;
+        var counter = hasSequence ? new SequenceCounter(core, table!, position) : null;
+        var scope = core.Host.NewRequest(s_peerTimeout);
+        var (values, _) = counter is { Block: 1 } && counter.Key == key
+            ? await WaitAsync(SupplyOf(counter), new(scope, counter, count) { MustStayHere = true })
+            : default;
+        return new RangeOutcome.SequenceValues([.. values ?? []], scope.Path);
     }
 
     /// <summary>Sets a sequence as setval does. Other nodes keep their cached values until the table changes.</summary>
@@ -67,6 +81,30 @@ internal sealed class Sequences(GatewayServices core)
         return error;
     }
 
+    private async Task<(long[]? Values, GeoError? Error)> WaitAsync(Supply supply, Caller caller)
+    {
+        var scope = caller.Scope;
+        supply.Waiting.Add(caller);
+        if (!supply.IsBusy)
+        {
+            supply.IsBusy = true;
+            core.Host.StartShared(supply, ServeAsync);
+        }
+
+        try
+        {
+            var time = TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(scope.Remaining.TotalMilliseconds)));
+            var (values, error, path) = await caller.Answer.Task.WaitAsync(time, core.Host.Time, scope.Cancellation);
+            scope.AddHops(path);
+            return (values, error);
+        }
+        catch (Exception late) when (late is TimeoutException or OperationCanceledException)
+        {
+            supply.Waiting.Remove(caller);
+            return (null, s_late);
+        }
+    }
+
     // A supply that is replaced still serves the callers that it has. The version is that of the node, because the caller's may be older.
     private Supply SupplyOf(SequenceCounter counter)
     {
@@ -87,6 +125,7 @@ internal sealed class Sequences(GatewayServices core)
 
     private async Task ServeAsync(Supply supply)
     {
+        GeoError? error = null;
         while (supply.Waiting.Count > 0)
         {
             Caller[] callers = [.. supply.Waiting];
@@ -95,7 +134,8 @@ internal sealed class Sequences(GatewayServices core)
             var scope = core.Host.NewRequest(callers.Max(static caller => caller.Scope.Remaining));
             scope.AddTable(counter.Table);
             var missing = callers.Sum(static caller => caller.Count) - supply.Values.Count;
-            var error = missing > 0 ? await RefillAsync(scope, supply, counter, Math.Max(missing, counter.Block)) : null;
+            var mustStayHere = Array.Exists(callers, static caller => caller.MustStayHere);
+            error = await RefillAsync(scope, supply, counter, Math.Max(0, missing), mustStayHere);
             foreach (var caller in callers)
             {
                 caller.Answer.SetResult(supply.Values.Count >= caller.Count
@@ -105,11 +145,34 @@ internal sealed class Sequences(GatewayServices core)
         }
 
         supply.IsBusy = false;
+        if (error is null && !supply.IsRenewing && core.Reservations.RunsLow(supply.Counter.Key))
+        {
+            await RenewAsync(supply);
+        }
     }
 
-    private static async Task<GeoError?> RefillAsync(RequestState scope, Supply supply, SequenceCounter counter, int count)
+    private async Task RenewAsync(Supply supply)
     {
-        var (next, error) = await counter.TakeAsync(scope, count);
+        supply.IsRenewing = true;
+        await Task.Delay(s_renewalDelay, core.Host.Time);
+        if (core.Reservations.RunsLow(supply.Counter.Key) && LeaderOf(supply.Counter.Key) == core.Host.Self.Id)
+        {
+            await WaitAsync(supply, new(core.Host.NewRequest(s_peerTimeout), supply.Counter, Count: 0) { MustStayHere = true });
+        }
+
+        supply.IsRenewing = false;
+    }
+
+    private async Task<GeoError?> RefillAsync(RequestState scope, Supply supply, SequenceCounter counter, int missing, bool mustStayHere)
+    {
+        var isReserved = counter.Block == 1 && core.View.Version >= ClusterVersion.Third;
+        if (isReserved ? !mustStayHere && await AskLeaseholderAsync(scope, supply, counter, missing) : missing == 0)
+        {
+            return null;
+        }
+
+        var count = isReserved ? missing : Math.Max(missing, counter.Block);
+        var (next, error) = await (isReserved ? core.Reservations.TakeAsync(scope, counter, count) : counter.TakeAsync(scope, count));
         foreach (var value in counter.ValuesFrom(next, error is null ? count : 0))
         {
             supply.Values.Enqueue(value);
@@ -118,8 +181,44 @@ internal sealed class Sequences(GatewayServices core)
         return error?.Kind == GeoErrorKind.OutcomeUnknown ? s_late : error;
     }
 
+    // Returns false if this node must take the values itself. The leaseholder reports no error, so this node meets it again.
+    private async ValueTask<bool> AskLeaseholderAsync(RequestState scope, Supply supply, SequenceCounter counter, int count)
+    {
+        if (core.Router.Find(core.View, counter.Key) is not { } range)
+        {
+            return false;
+        }
+
+        var request = new RangeOperation.TakeSequenceValues(counter.Key, counter.Position, count);
+        var node = core.LeaseholderHint(range.Id) is { IsSome: true } known ? known : LeaseholderGuess.Of(core, range);
+        for (var calls = 0; calls < PeerCallsMax && node.IsSome && node != core.Host.Self.Id && core.Host.IsLive(node); calls++)
+        {
+            var timeout = scope.Remaining / 2 < s_peerTimeout ? scope.Remaining / 2 : s_peerTimeout;
+            var call = await core.Host.CallAsync(node, SystemKeys.RangeId, request, timeout, CancellationToken.None);
+            scope.AddHops(call.Path);
+            if (call.Outcome is RangeOutcome.SequenceValues answer && answer.Values.Length == count)
+            {
+                core.Router.NoteLeaseholder(range.Id, node);
+                scope.AddHops(answer.Path);
+                Array.ForEach([.. answer.Values], supply.Values.Enqueue);
+                return true;
+            }
+
+            node = call.Outcome is RangeOutcome.NotLeaseholder other ? other.Hint : NodeId.None;
+        }
+
+        return false;
+    }
+
+    // None unless this node has a replica of the range that knows its leader.
+    private NodeId LeaderOf(Key counter) =>
+        core.Router.Find(core.View, counter) is { } range ? core.Host.LeaderHint(range.Id) : NodeId.None;
+
     private sealed record Caller(RequestState Scope, SequenceCounter Counter, int Count)
     {
+        /// <summary>True for another node, and for the renewal of a reservation. They are never passed on.</summary>
+        public bool MustStayHere { get; init; }
+
         public TaskCompletionSource<(long[]? Values, GeoError? Error, WanPath? Path)> Answer { get; } = new();
     }
 
@@ -135,6 +234,8 @@ internal sealed class Sequences(GatewayServices core)
         public List<Caller> Waiting { get; } = [];
 
         public bool IsBusy { get; set; }
+
+        public bool IsRenewing { get; set; }
 
         public long[] Take(int count) => [.. Enumerable.Range(0, count).Select(_ => Values.Dequeue())];
     }

@@ -18,7 +18,7 @@ internal sealed class GatewayServices
         ReadReplicas = new(this);
         (Distances, Locks) = (new(this), new(this));
         (Homes, Forwarder) = (new(this), new(this));
-        (Sequences, Defaults) = (new(this), new(this));
+        (Sequences, Reservations, Defaults) = (new(this), new(this), new(this));
         DatabaseUse = new(this);
     }
 
@@ -45,6 +45,8 @@ internal sealed class GatewayServices
     public RequestForwarder Forwarder { get; }
 
     public Sequences Sequences { get; }
+
+    public SequenceReservations Reservations { get; }
 
     public GeneratedDefaults Defaults { get; }
 

@@ -23,6 +23,9 @@ internal interface INodeGateway : IGeoStore
     /// <exception cref="CodecException">The bytes are no request, or one of a newer build.</exception>
     Task<byte[]> AnswerPeerAsync(ImmutableArray<byte> request);
 
+    /// <summary>Answers <see cref="RangeOperation.TakeSequenceValues"/> and <see cref="RangeOperation.ReturnSequenceValues"/>.</summary>
+    Task<RangeOutcome> AnswerSequenceAsync(RangeOperation operation);
+
     /// <inheritdoc cref="RangeOperation.FindLockOwners"/>
     RangeOutcome FindLockOwners(RangeOperation.FindLockOwners find);
 

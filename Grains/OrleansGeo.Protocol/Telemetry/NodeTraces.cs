@@ -95,6 +95,8 @@ internal static class NodeTraces
         RangeOperation.UnlockRows => "unlock-rows",
         RangeOperation.AdoptLocks => "adopt-locks",
         RangeOperation.FindLockOwners => "find-lock-owners",
+        RangeOperation.TakeSequenceValues => "take-sequence-values",
+        RangeOperation.ReturnSequenceValues => "return-sequence-values",
         RangeOperation.Refresh => "refresh",
         RangeOperation.FindIntents or RangeOperation.CountIntents => "find-intents",
         RangeOperation.UpdateTransactionRecord or RangeOperation.CommitSpans => "conclude",
@@ -116,7 +118,7 @@ internal static class NodeTraces
         RangeOutcome.Found or RangeOutcome.Scanned or RangeOutcome.Written or RangeOutcome.Fresh or RangeOutcome.Described
             or RangeOutcome.RowsEstimated or RangeOutcome.Executed
             or RangeOutcome.Rtts or RangeOutcome.TransactionalRows or RangeOutcome.GatewayAnswered or RangeOutcome.IntentsWritten
-            or RangeOutcome.CurrentRecord or RangeOutcome.Frozen or RangeOutcome.LockOwnersFound
+            or RangeOutcome.CurrentRecord or RangeOutcome.Frozen or RangeOutcome.LockOwnersFound or RangeOutcome.SequenceValues
             or RangeOutcome.ConditionChecked or RangeOutcome.Finished or RangeOutcome.Survivors => ("ok", false),
         RangeOutcome.Claimed => ("claimed", false),
         RangeOutcome.RowsLocked => ("rows_locked", false),

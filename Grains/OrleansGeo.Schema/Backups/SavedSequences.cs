@@ -53,7 +53,8 @@ internal sealed class SavedSequences(GatewayServices core)
         var counter = new SequenceCounter(core, table, position);
         var (then, now) = (await counter.ReadAsync(scope, at), await counter.ReadAsync(scope, null));
         then = then.Error?.Kind == GeoErrorKind.TooOld ? now : then;
-        var next = counter.Sequence.Increment > 0 ? Math.Max(then.Next, now.Next) : Math.Min(then.Next, now.Next);
+        var next = counter.Sequence.Increment > 0 ? Math.Max(then.Stored.Next, now.Stored.Next)
+            : Math.Min(then.Stored.Next, now.Stored.Next);
         return (new(table.Id, table.ColumnIds[position], next), then.Error ?? now.Error);
     }
 

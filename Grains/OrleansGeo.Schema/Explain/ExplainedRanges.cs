@@ -41,6 +41,10 @@ internal sealed class ExplainedRanges(GatewayServices core, RegionRtts rtts)
     public RequestWork Read(IEnumerable<RangeDescriptor> ranges) =>
         RequestWork.Together(ranges.Select(range => Of(range).Read(Caller)));
 
+    /// <summary>The same for keys that only leaseholders read, also in a global table.</summary>
+    public RequestWork ReadAtLeaseholder(IEnumerable<Key> keys) =>
+        RequestWork.Together(Holding(keys).Select(range => (Of(range) with { Responders = [] }).Read(Caller)));
+
     /// <summary>
     /// The work of reading ranges at a fixed timestamp, each at a replica that can serve it. Null when only replicas in this region may
     /// answer and one of the ranges has none that can.

@@ -77,8 +77,8 @@ internal sealed class Explanations(
         var planned = await rest;
         return planned.Work is not { } work ? planned : planned with
         {
-            Work = core.Defaults.WrittenKeys(rows, isNamed, scope.Region).Reverse()
-                .Aggregate(work, (later, keys) => RequestWork.Then(ranges.Write(keys), later)),
+            Work = core.Defaults.UsedKeys(rows, isNamed, scope.Region).Reverse().Aggregate(work, (later, used) =>
+                RequestWork.Then(used.AreWritten ? ranges.Write(used.Keys) : ranges.ReadAtLeaseholder(used.Keys), later)),
         };
     }
 

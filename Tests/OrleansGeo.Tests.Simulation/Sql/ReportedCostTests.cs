@@ -19,10 +19,10 @@ public sealed class ReportedCostTests
         _host.RunFor(5_000);
         far.Run("INSERT INTO lines (n) VALUES (0)");
 
-        // Each number of the sequence takes a round of consensus. Forty of them are more than a path can list.
-        const string Insert = "INSERT INTO lines (n) VALUES (1);";
+        // Each setval takes a round of consensus. Forty of them are more than a path can list.
+        const string Set = "SELECT setval('lines_id_seq', 7);";
         foreach (var (step, trips) in ((string, int)[])
-            [($"BEGIN; {Insert}", 2), (string.Concat(Enumerable.Repeat(Insert, 40)), 41), ("COMMIT", 2)])
+            [($"BEGIN; INSERT INTO lines VALUES (2, 1); {Set}", 2), (string.Concat(Enumerable.Repeat(Set, 40)), 41), ("COMMIT", 2)])
         {
             var (answer, ms) = _host.Measure(() => far.Query(step));
             Assert.Null(answer.State);

@@ -87,6 +87,10 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         {
             _ = ExecuteAsync(range, caller, forward);
         }
+        else if (operation is RangeOperation.TakeSequenceValues or RangeOperation.ReturnSequenceValues)
+        {
+            _ = AnswerSequenceAsync(caller, operation);
+        }
         else if (operation is RangeOperation.BackupWork work)
         {
             _ = AnswerAsync(caller, gateway => gateway.WorkOnBackupAsync(work.Request));
@@ -161,12 +165,17 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
     };
 
     // After an exception the request may have been executed, so it gets no answer. The scheduler reports the exception.
-    private async Task ExecuteAsync(RangeId range, Caller caller, RangeOperation.Forward forward)
+    private Task ExecuteAsync(RangeId range, Caller caller, RangeOperation.Forward forward) =>
+        ReplyAsync(caller, gateway => gateway.ExecuteAsync(range, forward, caller.Span));
+
+    private Task AnswerSequenceAsync(Caller caller, RangeOperation operation) =>
+        ReplyAsync(caller, gateway => gateway.AnswerSequenceAsync(operation));
+
+    private async Task ReplyAsync(Caller caller, Func<INodeGateway, Task<RangeOutcome>> ask)
     {
         try
         {
-            var gateway = node.Gateway;
-            Reply(caller, gateway is null ? new RangeOutcome.NoReplica() : await gateway.ExecuteAsync(range, forward, caller.Span));
+            Reply(caller, node.Gateway is { } gateway ? await ask(gateway) : new RangeOutcome.NoReplica());
         }
         catch (Exception bug)
         {
