@@ -4,38 +4,35 @@ namespace OrleansGeo.Sql;
 /// A cache in two generations. When the young one is full, the old one is dropped; an item that is used moves to the young one. So
 /// rarely used items do not evict frequently used ones.
 /// </summary>
-/// <param name="generationSize">It holds at most twice so many items.</param>
+/// <param name="generationSize">The weight of the items that fill a generation.</param>
 internal sealed class RecentItems<TKey, TValue>(int generationSize)
     where TKey : notnull
 {
-    private Dictionary<TKey, TValue> _young = [];
-    private Dictionary<TKey, TValue> _old = [];
+    private Dictionary<TKey, (TValue Value, int Weight)> _young = [];
+    private Dictionary<TKey, (TValue Value, int Weight)> _old = [];
+    private int _youngWeight;
 
     public bool TryGet(TKey key, out TValue value)
     {
-        if (_young.TryGetValue(key, out value!))
+        var isYoung = _young.TryGetValue(key, out var item);
+        var isOld = !isYoung && _old.Remove(key, out item);
+        if (isOld)
         {
-            return true;
+            Set(key, item.Value, item.Weight);
         }
 
-        if (!_old.Remove(key, out value!))
-        {
-            return false;
-        }
-
-        Set(key, value);
-        return true;
+        value = item.Value;
+        return isYoung || isOld;
     }
 
-    public void Set(TKey key, TValue value)
+    public void Set(TKey key, TValue value, int weight = 1)
     {
-        if (_young.Count >= generationSize)
+        if (_youngWeight >= generationSize)
         {
-            (_old, _young) = (_young, []);
+            (_old, _young, _youngWeight) = (_young, [], 0);
         }
 
-        _young[key] = value;
+        _youngWeight += weight - _young.GetValueOrDefault(key).Weight;
+        _young[key] = (value, weight);
     }
-
-    public void Clear() => (_old, _young) = ([], []);
 }

@@ -12,7 +12,7 @@ internal sealed class SqlRequests(SqlServices sql)
 
     public async Task<GeoResult<SqlResults>> ExecuteAsync(RequestState scope, ExecuteSql request)
     {
-        var result = await sql.Running.RunAsync(scope, () => ParseAndRunAsync(scope, request));
+        var result = await ParseAndRunAsync(scope, request);
         return result.Error is { } error ? result with { Error = SqlErrors.WithState(error) } : result;
     }
 
@@ -27,7 +27,7 @@ internal sealed class SqlRequests(SqlServices sql)
     {
         try
         {
-            var parts = await sql.Preparer.ParseAsync(request.Sql.Text, isPart: scope.ForwardedAs is not null);
+            var parts = await sql.Scripts.ParseAsync(request.Sql.Text, isPart: scope.ForwardedAs is not null);
             return scope.ForwardedAs is { } name ? await sql.Transactions.RunAsync(new(scope, request, parts[0], name))
                 : await RefusalOfAsync(scope, request, parts) is { } refusal ? scope.Fail<SqlResults>(refusal)
                 : scope.IdempotencyKey is { } key && parts.Any(static part => part.Changes) ? await RunOnceAsync(scope, request, parts, key)
@@ -61,7 +61,8 @@ internal sealed class SqlRequests(SqlServices sql)
     private async Task<GeoResult<SqlResults>> RunOnceAsync(
         RequestState scope, ExecuteSql request, ImmutableArray<ScriptPart> parts, string idempotencyKey)
     {
-        var hash = Preparer.IsSmall(request.Sql) ? HashOf(request.Sql) : await _core.Host.RunBesideAsync(() => HashOf(request.Sql));
+        var isSmall = request.Sql.Text.Length + HeapSize.Of(request.Sql.Parameters) <= 2 * StatementParameters.CheapBytesMax;
+        var hash = isSmall ? HashOf(request.Sql) : await _core.Host.RunBesideAsync(() => HashOf(request.Sql));
         var key = new Key([.. RequestIds.FromKey(request.Database, idempotencyKey, 0)]);
         if (sql.Rows.Idempotency.Begin(key, hash) is { } refused)
         {

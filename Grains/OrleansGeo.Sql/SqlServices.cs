@@ -18,10 +18,11 @@ internal sealed class SqlServices
     public SqlServices(GatewayServices core, RowServices rows, IGeoStore gateway, Func<IRequestLog?> log)
     {
         (Core, Rows, _gateway, _log) = (core, rows, gateway, log);
-        Preparer = new(core, rows.Catalog, rows.FixedReads);
+        Scripts = new(core.Host);
+        Preparer = new(core, Scripts, rows.Catalog, rows.FixedReads);
         (_definitions, Discards, Streams) = (new(core), new(core), new(this));
         (Transactions, Blocks, TableLocks) = (new(core, rows, Preparer, Memory), new(this), new(core, rows.Catalog));
-        (Connections, Truncations) = (new(core), new(core, log));
+        (Connections, Batches, Truncations) = (new(core), new(core), new(core, log));
         core.DatabaseUse.AddHolder((scope, database) => Connections.AreAnyIn(scope, database) || Blocks.AreAnyIn(database));
     }
 
@@ -29,11 +30,13 @@ internal sealed class SqlServices
 
     public RowServices Rows { get; }
 
+    public KeptScripts Scripts { get; }
+
     public Preparer Preparer { get; }
 
     public SharedLimit Memory { get; } = SharedLimit.OfMemory();
 
-    public RunningRequests Running { get; } = new();
+    public CancelableBatches Batches { get; }
 
     public TransactionRunner Transactions { get; }
 
@@ -51,18 +54,15 @@ internal sealed class SqlServices
 
     public void AddTo(RequestHandlers handlers)
     {
-        handlers.Add<ExecuteSql, SqlResults>("sql", new SqlRequests(this).ExecuteAsync);
-        var batches = new CancelableBatches(Core);
-        handlers.Add<CancelSql, SqlCancelAnswer>("sql-cancel", batches.CancelAsync);
-        handlers.Add("sql-batch", (RequestState scope, ExecuteSqlBatch request) => Running.RunAsync(
-            scope, () => batches.RunAsync(scope, new BatchRun(this, scope, request).RunAsync),
-            isAdmitted: request.Batch.Session.Block is { Transaction: not null } or { TableLocks: not null }));
-        handlers.Add("sql-fetch", (RequestState scope, FetchSqlRows request) =>
-            batches.RunAsync(scope, () => Streams.FetchAsync(scope, request)));
-        handlers.Add("sql-step", (RequestState scope, StepSqlBlock request) =>
-            Running.RunAsync(scope, () => Blocks.AnswerAsync(scope, request), isAdmitted: request.Step.Number > 0));
-        handlers.Add("sql-describe", (RequestState scope, DescribeSql request) =>
-            Running.RunAsync(scope, () => new Descriptions(this).DescribeAsync(scope, request)));
+        var running = new RunningRequests();
+        handlers.Add("sql", running.Limit<ExecuteSql, SqlResults>(new SqlRequests(this).ExecuteAsync));
+        handlers.Add<CancelSql, SqlCancelAnswer>("sql-cancel", Batches.CancelAsync);
+        handlers.Add("sql-batch", running.Limit<ExecuteSqlBatch, SqlBatchAnswer>(
+            (scope, request) => new BatchRun(this, scope, request).RunAsync(),
+            isAdmitted: static request => request.Batch.Session.Block is { Transaction: not null } or { TableLocks: not null }));
+        handlers.Add<FetchSqlRows, SqlResult>("sql-fetch", Streams.FetchAsync);
+        handlers.Add("sql-step", running.Limit<StepSqlBlock, SqlStepAnswer>(Blocks.AnswerAsync, static request => request.Step.Number > 0));
+        handlers.Add("sql-describe", running.Limit<DescribeSql, SqlDescription>(new Descriptions(this).DescribeAsync));
     }
 
     /// <summary>

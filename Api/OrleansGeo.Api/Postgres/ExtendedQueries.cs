@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using OrleansGeo.Api.Postgres.Messages;
 using OrleansGeo.Sql;
 
@@ -21,6 +22,7 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
     private int _answered;
 
     /// <summary>Runs and removes all steps.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<QueryOutcome> RunAsync(bool endsImplicitBlock)
     {
         var outcome = default(QueryOutcome);
@@ -87,6 +89,7 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         return described.IsOk ? default : await RefuseAsync(described.Error);
     }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<QueryOutcome> RunUntilAsync(int end, bool endsImplicitBlock)
     {
         var answer = await SendAsync(end, endsImplicitBlock);
@@ -119,6 +122,7 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
     }
 
     // Returns null if the store has nothing to do.
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<SqlBatchAnswer?> SendAsync(int end, bool endsImplicitBlock)
     {
         _batch.Clear();

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using OrleansGeo.Api.Postgres.Messages;
 using OrleansGeo.Sql;
 
@@ -82,6 +83,7 @@ internal sealed class MessageLoop
         };
     }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask SyncAsync()
     {
         // After an error no step is left, but the store may still have to end the failed block.
@@ -132,6 +134,7 @@ internal sealed class MessageLoop
         }
     }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask QueryAsync(FrontendMessage message)
     {
         if (_steps.Count > 0 && !await RunStepsBeforeAsync(message))
@@ -151,6 +154,7 @@ internal sealed class MessageLoop
         }
     }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask ExecuteSimpleAsync(SqlCommand command)
     {
         var answer = await _session.ExecuteAsync([command], endsImplicitBlock: true);

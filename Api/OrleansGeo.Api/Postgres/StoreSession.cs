@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Sql;
@@ -43,6 +44,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
 
     /// <summary>Executes commands. If the request fails as a whole, the answer has its error and no results.</summary>
     /// <exception cref="ConnectionEndedException">The credential is no longer valid, or the state of the session is unknown.</exception>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<SqlBatchAnswer> ExecuteAsync(ImmutableArray<SqlCommand> commands, bool endsImplicitBlock)
     {
         caller.CheckCredential();
@@ -182,6 +184,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
         }
     }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<SqlBatchAnswer> SendAsync(SqlBatch batch)
     {
         _isCancelled = false;

@@ -68,6 +68,10 @@ internal sealed record SqlBlock(long BeganUnixMs, ImmutableSortedDictionary<stri
     /// <summary>True if a statement that writes was sent to the open transaction.</summary>
     public bool HasWritten { get; init; }
 
+    /// <summary>The <see cref="SqlStepAnswer.HasOnlyRead"/> of the last step.</summary>
+    [Since(3)]
+    public bool HasOnlyRead { get; init; }
+
     /// <summary>The number of steps that were sent to the open transaction. A savepoint is the state after so many.</summary>
     public int Steps { get; init; }
 

@@ -67,4 +67,9 @@ internal sealed record SqlStep(ImmutableArray<byte> Id, int Number, int From, Sq
 /// <param name="Error">The error of the next statement, or after all of them that of the commit.</param>
 /// <param name="IsOpen">False if the transaction has ended, or has not begun because the statements needed none.</param>
 [Encoded]
-internal sealed record SqlStepAnswer(ImmutableArray<SqlResult> Results, GeoError? Error, bool IsOpen);
+internal sealed record SqlStepAnswer(ImmutableArray<SqlResult> Results, GeoError? Error, bool IsOpen)
+{
+    /// <summary>True if the transaction has no writes and no locks, so that its commit would have nothing to check.</summary>
+    [Since(3)]
+    public bool HasOnlyRead { get; init; }
+}

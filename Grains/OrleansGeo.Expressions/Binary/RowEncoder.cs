@@ -6,26 +6,25 @@ namespace OrleansGeo.Expressions;
 /// <param name="types">The types of the columns.</param>
 /// <param name="binaryColumns">No flag for text, one flag for all columns, or one for each column.</param>
 /// <param name="context">The statement, whose session decides the texts.</param>
-internal sealed class RowEncoder(IReadOnlyList<SqlType> types, IReadOnlyList<bool> binaryColumns, EvaluationContext context)
+internal sealed class RowEncoder(IReadOnlyList<SqlType> types, ImmutableArray<bool> binaryColumns, EvaluationContext context)
 {
-    private readonly (SqlType Type, bool IsBinary)[] _columns =
-        [.. types.Select((type, index) => (type, binaryColumns.Count > 0 && binaryColumns[binaryColumns.Count == 1 ? 0 : index]))];
+    private const int FirstBytes = 64;
 
-    private readonly ArrayBufferWriter<byte> _buffer = new();
+    private readonly ArrayBufferWriter<byte> _buffer = new(FirstBytes);
 
     public ImmutableArray<byte> Encode(SqlValue[] row)
     {
         _buffer.ResetWrittenCount();
-        _buffer.WriteNumber((short)_columns.Length);
-        for (var i = 0; i < _columns.Length; i++)
+        _buffer.WriteNumber((short)types.Count);
+        for (var i = 0; i < types.Count; i++)
         {
-            if (_columns[i].IsBinary)
+            if (!binaryColumns.IsEmpty && binaryColumns[binaryColumns.Length == 1 ? 0 : i])
             {
-                _buffer.WriteBinaryField(_columns[i].Type, row[i]);
+                _buffer.WriteBinaryField(types[i], row[i]);
             }
             else
             {
-                _buffer.WriteTextField(_columns[i].Type, row[i], context);
+                _buffer.WriteTextField(types[i], row[i], context);
             }
         }
 

@@ -13,7 +13,12 @@ internal static class WireWriter
     public const int NullLength = -1;
 
     public static void WriteNumber<T>(this IBufferWriter<byte> output, T value)
-        where T : IBinaryInteger<T> => output.Advance(value.WriteBigEndian(output.GetSpan(Unsafe.SizeOf<T>())));
+        where T : IBinaryInteger<T>
+    {
+        // WriteBigEndian would box the value.
+        _ = value.TryWriteBigEndian(output.GetSpan(Unsafe.SizeOf<T>()), out var written);
+        output.Advance(written);
+    }
 
     public static void WriteText(this IBufferWriter<byte> output, ReadOnlySpan<char> text) => Encoding.UTF8.GetBytes(text, output);
 

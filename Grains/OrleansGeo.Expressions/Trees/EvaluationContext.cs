@@ -107,6 +107,15 @@ internal sealed class EvaluationContext
         return value;
     }
 
+    /// <summary>Reads a text as a value of a type, with the same limit.</summary>
+    public SqlValue ParseBounded(SqlType type, string text)
+    {
+        _workLeftBytes = EvaluationBytesMax;
+        var value = type.Parse(text, this);
+        _workLeftBytes = long.MaxValue;
+        return value;
+    }
+
     /// <summary>Returns the value of a column of an enclosing query.</summary>
     public SqlValue Outer(int column) => _outer[column];
 

@@ -74,7 +74,7 @@ internal sealed record Constant(SqlValue Value, SqlType Type) : Expression(Type)
                 + "and send a document as JSON text");
         }
 
-        return Value.IsNull ? Value : context.EvaluateBounded((_, _) => type.Parse(Value.AsText, context), []);
+        return Value.IsNull ? Value : context.ParseBounded(type, Value.AsText);
     }
 
     public override Evaluator CreateEvaluator(ExpressionCompiler compiler)

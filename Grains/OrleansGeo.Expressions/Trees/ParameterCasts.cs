@@ -12,6 +12,8 @@ internal sealed class ParameterCasts(int given)
     private static readonly SearchValues<char> s_plainChars = SearchValues.Create("0123456789+-.: TZ");
 
     private readonly List<(int Index, SqlType Type)> _casts = [];
+    private readonly List<Evaluator> _checks = [];
+    private bool _padsText;
 
     /// <summary>Returns the parameter that has the value of another in a type without modifiers.</summary>
     public Parameter Add(Parameter unknown, SqlType type)
@@ -24,16 +26,48 @@ internal sealed class ParameterCasts(int given)
         return new(given + _casts.IndexOf((unknown.Index, type)), type);
     }
 
+    /// <summary>Lets <see cref="Apply"/> fail if a cast of a parameter does. A cast has no state, so executions can share it.</summary>
+    public void AddCheck(Cast ofParameter)
+    {
+        _checks.Add(ExpressionCompiler.Compile(ofParameter, static _ => -1));
+        _padsText |= (ofParameter.Type.Element ?? ofParameter.Type).Kind == TypeKind.Char;
+    }
+
     /// <summary>False if a text may be a number with an exponent, name a time zone, or be nested: all are much work to read.</summary>
-    public static bool IsCheap(Datum value, SqlType type) => value.Type != DatumType.String
-        || type is { IsString: true } or { IsInteger: true } or { IsFloat: true }
+    public static bool IsCheap(string text, SqlType type) =>
+        type is { IsString: true } or { IsInteger: true } or { IsFloat: true }
             or { Kind: TypeKind.Uuid or TypeKind.Boolean or TypeKind.Unknown }
-        || !value.AsString().AsSpan().ContainsAnyExcept(s_plainChars);
+        || !text.AsSpan().ContainsAnyExcept(s_plainChars);
 
-    public bool AreCheap(ImmutableArray<Datum> values) => _casts.TrueForAll(cast => IsCheap(values[cast.Index], cast.Type));
+    /// <summary>True if <see cref="Apply"/> is little work for these values, provided that they are small.</summary>
+    public bool AreCheap(IReadOnlyList<SqlValue> values)
+    {
+        foreach (var (index, type) in _casts)
+        {
+            if (!values[index].IsNull && !IsCheap(values[index].AsText, type))
+            {
+                return false;
+            }
+        }
 
-    /// <summary>Returns the given values, and then the further ones.</summary>
-    /// <exception cref="SqlException">A text is not a value of its type.</exception>
-    public SqlValue[] Apply(EvaluationContext context) =>
-        [.. context.Parameters, .. _casts.Select(cast => Constant.OfParameter(cast.Index, context).ReadAs(cast.Type, context))];
+        return !_padsText;
+    }
+
+    /// <summary>Adds the further values to the parameters of a context.</summary>
+    /// <exception cref="SqlException">A text is not a value of its type, or a check fails.</exception>
+    public void Apply(EvaluationContext context)
+    {
+        var values = new SqlValue[given + _casts.Count];
+        for (var i = 0; i < values.Length; i++)
+        {
+            values[i] = i < given ? context.Parameters[i]
+                : Constant.OfParameter(_casts[i - given].Index, context).ReadAs(_casts[i - given].Type, context);
+        }
+
+        context.Parameters = values;
+        foreach (var check in _checks)
+        {
+            check([], context);
+        }
+    }
 }

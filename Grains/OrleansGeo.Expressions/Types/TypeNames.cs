@@ -37,19 +37,25 @@ internal static class TypeNames
     public static bool IsUnsupported(string name) => s_unsupported.Contains(name) || name.StartsWith("pg_", StringComparison.Ordinal)
         || (name is ['_', not '_', ..] && IsUnsupported(name[1..]));
 
+    private static Dictionary<long, SqlType> ByOid => field ??= s_types.SelectMany(static type => new[] { type.Oid, type.ArrayOid })
+        .Concat(s_vectors.Select(static vector => vector.Oid)).Where(static oid => oid != 0).Distinct()
+        .ToDictionary(static oid => (long)oid, Create);
+
     public static string Short(SqlType type) => type.IsVector ? Display(type) : s_types[(int)(type.Element ?? type).Kind].Short;
 
     public static int Oid(SqlType type) => type.IsVector ? Array.Find(s_vectors, vector => vector.Type == type).Oid
         : type.Element is { } element ? s_types[(int)element.Kind].ArrayOid : s_types[(int)type.Kind].Oid;
 
-    public static SqlType? FindByOid(long oid) =>
-        Array.FindIndex(s_types, type => type.Oid == oid || type.ArrayOid == oid) is >= 0 and var index && oid != 0
-            ? s_types[index].Oid == oid ? new((TypeKind)index) : new SqlType((TypeKind)index).ToArray()
-            : Array.Find(s_vectors, vector => vector.Oid == oid).Type;
+    public static SqlType? FindByOid(long oid) => ByOid.GetValueOrDefault(oid);
 
     /// <summary>Returns the type that has this name in pg_type, or null.</summary>
     public static SqlType? FindByShortName(string name) =>
         Array.FindIndex(s_types, type => type.Short == name) is > 0 and var index ? new((TypeKind)index) : null;
+
+    private static SqlType Create(int oid) =>
+        Array.FindIndex(s_types, type => type.Oid == oid || type.ArrayOid == oid) is >= 0 and var index
+            ? s_types[index].Oid == oid ? new((TypeKind)index) : new SqlType((TypeKind)index).ToArray()
+            : Array.Find(s_vectors, vector => vector.Oid == oid).Type;
 
     public static string Display(SqlType type)
     {

@@ -88,7 +88,9 @@ internal readonly struct SqlValue : IEquatable<SqlValue>
     public T As<T>() => (T)Reference!;
 
     public bool Equals(SqlValue other) =>
-        AsInt64 == other.AsInt64 && StructuralComparisons.StructuralEqualityComparer.Equals(Reference, other.Reference);
+        AsInt64 == other.AsInt64 && (Reference is byte[] bytes && other.Reference is byte[] others
+            ? bytes.AsSpan().SequenceEqual(others)
+            : StructuralComparisons.StructuralEqualityComparer.Equals(Reference, other.Reference));
 
     public override bool Equals(object? obj) => obj is SqlValue other && Equals(other);
 

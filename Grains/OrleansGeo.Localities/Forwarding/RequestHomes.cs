@@ -46,11 +46,19 @@ internal sealed class RequestHomes(GatewayServices core)
     }
 
     /// <summary>The same for a strong read of whole tables.</summary>
-    public RequestHome? OfTables(IEnumerable<TableInfo> tables)
+    public RequestHome? OfTables(ImmutableArray<TableInfo> tables)
     {
-        RequestHome?[] homes =
-            [.. tables.Where(static table => table.Spec.Locality is not TableLocality.Global).Select(table => Of(table, []))];
-        return homes is [{ } first, ..] && Array.TrueForAll(homes, home => home?.Region == first.Region) ? first : null;
+        RequestHome? first = null;
+        foreach (var table in tables)
+        {
+            if (table.Spec.Locality is not TableLocality.Global
+                && (Of(table, []) is not { } home || (first ??= home).Region != home.Region))
+            {
+                return null;
+            }
+        }
+
+        return first;
     }
 
     /// <summary>Returns the home of stored keys of any tables, if all their ranges have the same.</summary>
@@ -85,5 +93,5 @@ internal sealed class RequestHomes(GatewayServices core)
 
     // Without a whole key, as for a scan or a key that is yet to be generated, the first range stands for the table.
     private RangeDescriptor? RangeOf(TableInfo table, ImmutableArray<Datum> key) => core.Router.Find(
-        core.View, RowMapper.TryKey(table, key, out var stored) is null ? stored : TableKeys.Span(table.Partitions[0].Id).Start);
+        core.View, !key.IsEmpty && RowMapper.TryKey(table, key, out var stored) is null ? stored : RowLayout.Of(table).FirstKey);
 }

@@ -15,6 +15,11 @@ internal sealed class OpenEntries(OpenReads reads)
     public Task<GeoError?> AddEntriesAsync(
         RequestState scope, OpenTransaction transaction, WriteBuffer before, IReadOnlyDictionary<Key, FoundValue> found, StepWrite[] writes)
     {
+        if (Array.TrueForAll(writes, static one => one.Row.Table.Spec.Indexes.IsEmpty))
+        {
+            return Task.FromResult<GeoError?>(null);
+        }
+
         // A step may write a row more than once. The last write counts.
         var positions = new SortedDictionary<Key, int>();
         foreach (var (position, write) in writes.Index().Where(static one => !one.Item.Row.Table.Spec.Indexes.IsEmpty))

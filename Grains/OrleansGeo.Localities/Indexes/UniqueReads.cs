@@ -46,6 +46,34 @@ internal sealed class UniqueReads(GatewayServices core)
         return scope.Ok(page.End(null, read.ReadAt), "strong", read.ReadAt);
     }
 
+    /// <summary>
+    /// Returns the stored row that has an entry, in a table with one partition whose rows do not expire. It has no value if there is no
+    /// such entry. Row and error are both null if the row has lost the value; the caller must then read at one timestamp.
+    /// </summary>
+    public async ValueTask<(FoundValue? Row, HlcTimestamp ReadAt, GeoError? Error)> FindAsync(RequestState scope, RowIndex index, Key entry)
+    {
+        var end = await GetAsync(scope, entry);
+        if (end.Outcome is RangeOutcome.Found { Values: [{ Value: { } held }] })
+        {
+            end = await GetAsync(scope, index.RowOf(entry, index.Decode(entry, held)));
+            if (end.Outcome is RangeOutcome.Found { Values: [var row] } && !HasEntry(index, row, entry))
+            {
+                return default;
+            }
+        }
+
+        if (end.Outcome is not RangeOutcome.Found found)
+        {
+            return (null, default, end.Error ?? CatalogReader.Unexpected(end.Outcome));
+        }
+
+        scope.AddTimestamp(found.ReadAt);
+        return (found.Values[0], found.ReadAt, null);
+    }
+
+    private static bool HasEntry(RowIndex index, FoundValue row, Key entry) =>
+        (row.Value is not null && index.EntryOf(row).Key == entry) || PlantedBug.Is(BugTrustsEntry);
+
     private static GeoResult<ScanPage> Failure(RequestState scope, CallEnd end) =>
         scope.Fail<ScanPage>(end.Error ?? CatalogReader.Unexpected(end.Outcome));
 

@@ -65,16 +65,24 @@ internal sealed class RowReads(
             return First(await ReadStaleAsync(scope, table, [rowKey], [key], bound), table);
         }
 
+        var (found, readAt, error) = await FindAsync(scope, table, rowKey);
+        return found is null ? scope.Fail<VersionedRow>(error!)
+            : RowMapper.ToRow(table, key, found) is { } row ? scope.Ok(row, "strong", readAt)
+            : scope.Fail<VersionedRow>(NoRow(table), "strong", readAt);
+    }
+
+    /// <summary>Reads what is stored under a key, with strong consistency. An expired row has no value.</summary>
+    public async ValueTask<(FoundValue? Found, HlcTimestamp ReadAt, GeoError? Error)> FindAsync(
+        RequestState scope, TableInfo table, Key rowKey)
+    {
         var end = await core.AskAsync(scope, rowKey, new RangeOperation.Get([rowKey], null));
         if (end.Outcome is not RangeOutcome.Found found)
         {
-            return scope.Fail<VersionedRow>(end.Error ?? CatalogReader.Unexpected(end.Outcome));
+            return (null, default, end.Error ?? CatalogReader.Unexpected(end.Outcome));
         }
 
         scope.AddTimestamp(found.ReadAt);
-        return RowMapper.ToRow(table, key, ExpiredRows.Visible(scope, table, found.Values[0], found.ReadAt)) is { } row
-            ? scope.Ok(row, "strong", found.ReadAt)
-            : scope.Fail<VersionedRow>(NoRow(table), "strong", found.ReadAt);
+        return (ExpiredRows.Visible(scope, table, found.Values[0], found.ReadAt), found.ReadAt, null);
     }
 
     public async Task<GeoResult<Listing<VersionedRow?>>> ReadManyAsync(

@@ -44,6 +44,28 @@ internal sealed class TransactionRowLocator(GatewayServices core, OpenReads read
         return (found, null);
     }
 
+    /// <summary>Returns rows as the transaction sees them, and reads those that it does not know. A row that is null stays so.</summary>
+    public async ValueTask<(FoundValue?[] Seen, GeoError? Error)> SeeAsync(
+        RequestState scope, OpenTransaction transaction, RowLocations?[] rows)
+    {
+        var seen = new FoundValue?[rows.Length];
+        if (rows is [{ Places: [var place] }])
+        {
+            var (one, unread) = transaction.Writes.Find(place) is { } own ? (new(place, HlcTimestamp.Zero, own.Value), null)
+                : await reads.ReadAsync(scope, transaction, place, rows[0]!.Table.Spec.Name, rows[0]!.Key);
+            seen[0] = one?.Value is null ? null : one;
+            return (seen, unread);
+        }
+
+        var (found, error) = await FindAsync(scope, transaction, [.. rows.OfType<RowLocations>()]);
+        for (var i = 0; i < rows.Length && found is not null; i++)
+        {
+            seen[i] = rows[i] is { } row ? Seen(transaction, row, found) : null;
+        }
+
+        return (seen, error);
+    }
+
     /// <summary>Returns a row as the transaction sees it; null when there is none.</summary>
     public static FoundValue? Seen(OpenTransaction transaction, RowLocations row, IReadOnlyDictionary<Key, FoundValue> found)
     {

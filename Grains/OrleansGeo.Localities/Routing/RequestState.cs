@@ -29,6 +29,7 @@ internal sealed class RequestState
     private (HlcTimestamp Seen, string Text) _token;
     private int _calls;
     private bool _hasCheckedNames;
+    private bool _omitsToken;
 
     // Hops for which the request has waited, but which its path does not have, because the length of a path is limited.
     private int _unlistedHops;
@@ -114,6 +115,9 @@ internal sealed class RequestState
         get => _whole._hasCheckedNames;
         set => _whole._hasCheckedNames = value;
     }
+
+    /// <summary>The caller reads no session token, so the answers have none. All parts share it.</summary>
+    public bool OmitsToken { get => _whole._omitsToken; set => _whole._omitsToken = value; }
 
     /// <summary>The error of the last call to a range that ended without an outcome; null if there was none. All parts share it.</summary>
     public GeoError? LastError => _whole._lastError;
@@ -359,7 +363,7 @@ internal sealed class RequestState
             RoundTrips,
             _host.Time.GetElapsedTime(_started).TotalMilliseconds,
             CausalPath.OutboundLegs(Path, view),
-            Seen == HlcTimestamp.Zero ? null : _whole.TokenOf(Seen))
+            Seen == HlcTimestamp.Zero || OmitsToken ? null : _whole.TokenOf(Seen))
         {
             Route = Route,
         };

@@ -52,6 +52,7 @@ internal sealed class RowLayout
         _missing = Array.TrueForAll(_missing, static value => value.IsNull) ? [] : _missing;
         Indexes = [.. table.Spec.Indexes.Zip(table.IndexStates, (spec, state) => new RowIndex(this, spec, state))];
         Expiry = RowExpiry.Of(this);
+        FirstKey = table.Partitions.IsEmpty ? default : TableKeys.Span(table.Partitions[0].Id).Start;
     }
 
     /// <summary>The table.</summary>
@@ -79,6 +80,9 @@ internal sealed class RowLayout
 
     /// <summary>The table's secondary indexes, in their order.</summary>
     public ImmutableArray<RowIndex> Indexes { get; }
+
+    /// <summary>The least key of the first partition.</summary>
+    public Key FirstKey { get; }
 
     /// <summary>When rows expire; null if they never do.</summary>
     public RowExpiry? Expiry { get; }
@@ -245,6 +249,20 @@ internal sealed class RowLayout
         return row;
     }
 
+    /// <summary>Does the same for some columns only, and with the region. A position beyond the last column gives a null.</summary>
+    public Datum[] Decode(ReadOnlySpan<Datum> key, FoundValue row, ReadOnlySpan<int> positions)
+    {
+        Span<Range> fields = stackalloc Range[Types.Length];
+        RowCodec.FindFields(row.Value, Table.ColumnIds.AsSpan(), fields);
+        var values = new Datum[positions.Length];
+        for (var i = 0; i < values.Length; i++)
+        {
+            values[i] = positions[i] < fields.Length ? Decode(positions[i], key, row.Key, row.Value.AsSpan(fields[positions[i]])) : default;
+        }
+
+        return values;
+    }
+
     /// <summary>Returns the key of a row that is given by position.</summary>
     public ImmutableArray<Datum> KeyOf(ReadOnlySpan<Datum> row)
     {
@@ -337,6 +355,20 @@ internal sealed class RowLayout
         }
 
         return new(values);
+    }
+
+    private Datum Decode(int position, ReadOnlySpan<Datum> key, Key stored, ReadOnlySpan<byte> field)
+    {
+        var inKey = Array.IndexOf(KeyPositions, position);
+        if (inKey < 0 && position == Regions?.Position)
+        {
+            return Datum.FromString(Regions.PartitionOf(stored).Region);
+        }
+
+        var isStored = !field.IsEmpty && (inKey < 0 || SpelledKeyPositions.Contains(position));
+        var value = isStored ? RowCodec.ReadField(field) : inKey < 0 ? Missing(position) : Datum.Null;
+        value = value.IsNull && inKey >= 0 ? key[inKey] : value;
+        return _histories[position]?.FormerType is null ? value : DatumWidening.To(Column(position).Type, value);
     }
 
     // Old clients can read 5.00 only as 5.

@@ -44,6 +44,9 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
             throw new SqlException(SqlStates.ReadOnlyTransaction, $"a statement that {action} cannot have AS OF SYSTEM TIME", offset);
     }
 
+    /// <summary>Lets a plan for all values be used only for those that a cast of a parameter accepts.</summary>
+    public void CheckBeforeRun(Cast ofParameter) => context.ParameterCasts?.AddCheck(ofParameter);
+
     /// <summary>Computes an expression that reads no row, and pays for the work.</summary>
     public SqlValue Evaluate(Expression expression, int offset)
     {

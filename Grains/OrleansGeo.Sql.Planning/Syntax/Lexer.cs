@@ -123,10 +123,14 @@ internal sealed class Lexer
 
     private string ReadWord()
     {
-        var word = new StringBuilder();
-        for (; BeginsName(Peek()) || char.IsAsciiDigit(Peek()) || Peek() == '$'; _next++)
-            word.Append(char.IsAsciiLetterUpper(Peek()) ? char.ToLowerInvariant(Peek()) : Peek());
-        return Shorten(word.ToString());
+        var start = _next;
+        while (BeginsName(Peek()) || char.IsAsciiDigit(Peek()) || Peek() == '$')
+            _next++;
+        return Shorten(string.Create(_next - start, _text.AsSpan(start), static (word, given) =>
+        {
+            for (var i = 0; i < word.Length; i++)
+                word[i] = char.IsAsciiLetterUpper(given[i]) ? char.ToLowerInvariant(given[i]) : given[i];
+        }));
     }
 
     private string ReadQuotedName()

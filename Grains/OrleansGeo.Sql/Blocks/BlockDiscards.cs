@@ -17,12 +17,16 @@ internal sealed class BlockDiscards(GatewayServices core)
 
     private int _running;
 
-    public void Repeat(NodeId node, StepSqlBlock discard)
+    /// <summary>Begins to send a rollback in the background. Returns false if too many are on their way.</summary>
+    public bool TryRepeat(NodeId node, StepSqlBlock discard)
     {
-        if (_running < RunningMax && !PlantedBug.Is(BugSendsOnce))
+        var hasRoom = _running < RunningMax && !PlantedBug.Is(BugSendsOnce);
+        if (hasRoom)
         {
             _ = RepeatAsync(node, discard);
         }
+
+        return hasRoom;
     }
 
     private async Task RepeatAsync(NodeId node, StepSqlBlock discard)

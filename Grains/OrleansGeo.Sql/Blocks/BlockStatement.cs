@@ -20,11 +20,11 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
 
     /// <summary>Returns the result or the error, whose position counts in the text.</summary>
     /// <param name="parsed">The statement, if it is parsed already.</param>
-    public async Task<(SqlResult? Result, GeoError? Error)> RunAsync(ScriptPart? parsed)
+    public async ValueTask<(SqlResult? Result, GeoError? Error)> RunAsync(ScriptPart? parsed)
     {
         try
         {
-            var part = parsed ?? (await sql.Preparer.ParseAsync(text.Text, isPart: true))[0];
+            var part = parsed ?? (await sql.Scripts.ParseAsync(text.Text, isPart: true))[0];
             return (await RunWithLocksAsync(Check(part)), null);
         }
         catch (SqlException failure)
@@ -52,7 +52,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             : request;
     }
 
-    private async Task<SqlResult> RunWithLocksAsync(PartRequest request)
+    private async ValueTask<SqlResult> RunWithLocksAsync(PartRequest request)
     {
         SqlResult? result = null;
         block.Locks.Transaction.BeginStatement(block.IsReadCommitted);
@@ -67,7 +67,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     }
 
     // A statement can begin again as long as the reads and the tables of the earlier ones are unchanged.
-    private async Task<SqlResult> RepeatAsync(PartRequest request)
+    private async ValueTask<SqlResult> RepeatAsync(PartRequest request)
     {
         var tables = block.State.Tables.All.Count;
         for (var round = 0; ; round++)
@@ -101,7 +101,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
 
     private bool IsCurrent(TableInfo table) => sql.Core.View.TableOf(table.Id)?.Info.SchemaVersion == table.SchemaVersion;
 
-    private async Task<SqlResult> AttemptAsync(PartRequest request)
+    private async ValueTask<SqlResult> AttemptAsync(PartRequest request)
     {
         var prepared = await sql.Preparer.PrepareAsync(request);
         var plan = prepared.Plan;
@@ -122,10 +122,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         }
 
         using var memory = sql.Memory.Open(scope);
-        var run = new PartRun(sql.Core, sql.Rows, request, prepared, memory)
-        {
-            MayLeave = mayLeave && !plan.Tables.Any(static table => table.Spec.Locality is TableLocality.Regional),
-        };
+        var run = new PartRun(sql.Core, sql.Rows, request, prepared, memory) { MayLeave = mayLeave && !plan.HasRegionalTable };
         var statement = new RequestRun(run, new SqlTransaction(run, block.State) { Locks = block.Locks });
         var results = await statement.RunAsync();
         ResultBytes = statement.ResultBytes;
@@ -133,7 +130,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         return results.Items[0];
     }
 
-    private async Task RemoveExpiredAsync()
+    private async ValueTask RemoveExpiredAsync()
     {
         if (await sql.Rows.Removal.RemoveFoundAsync(scope) is { } error)
         {

@@ -36,7 +36,7 @@ internal sealed class OpenBlocks(SqlServices sql)
     /// <param name="request">The step.</param>
     /// <param name="parts">Its statements, if they are parsed already.</param>
     /// <param name="mayLeave">True if a first step may end with a <see cref="RowsElsewhereException"/>.</param>
-    public async Task<SqlStepAnswer> StepAsync(RequestState scope, StepSqlBlock request, ScriptPart[]? parts, bool mayLeave)
+    public async ValueTask<SqlStepAnswer> StepAsync(RequestState scope, StepSqlBlock request, ScriptPart[]? parts, bool mayLeave)
     {
         var (step, id) = (request.Step, new Key([.. request.Step.Id]));
         var entry = _byId.GetValueOrDefault(id) is { } known && known.Block.Database == request.Database ? known : null;
@@ -81,7 +81,7 @@ internal sealed class OpenBlocks(SqlServices sql)
             : new([], BlockErrors.Lost("it was idle for too long, or its node has restarted"), IsOpen: true);
     }
 
-    private async Task<SqlStepAnswer> RunAsync(RequestState scope, Key id, Entry entry, BlockStep step)
+    private async ValueTask<SqlStepAnswer> RunAsync(RequestState scope, Key id, Entry entry, BlockStep step)
     {
         var (answer, block) = (default(SqlStepAnswer), entry.Block);
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(scope.Cancellation);

@@ -11,7 +11,7 @@ namespace OrleansGeo.Sql;
 /// <param name="UuidSecret">See <see cref="EvaluationContext.UuidSecret"/>.</param>
 /// <param name="GatewayRegion">The region of the called node.</param>
 /// <param name="CallerRegion">The region of new rows that name none.</param>
-internal sealed record NodeFacts(
+internal readonly record struct NodeFacts(
     SystemView View, HlcTimestamp Now, Prng Random, ImmutableArray<byte> UuidSecret, string GatewayRegion, string CallerRegion)
 {
     /// <inheritdoc cref="PartRequest.IsInBlock"/>
@@ -21,7 +21,15 @@ internal sealed record NodeFacts(
 /// <summary>Binds the statements of a transaction to the tables and the parameters of one request. Pure.</summary>
 internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts node)
 {
-    public SqlType[] ParameterTypes { get; } = StatementParameters.TypesOf(request.Sql);
+    /// <summary>The types of the parameters of the request, or of those that stand for its literals.</summary>
+    public SqlType[] ParameterTypes { get; } =
+        part.Template is { } template ? template.ToArray(static one => one.Type) : StatementParameters.TypesOf(request.Sql);
+
+    public SystemView View => node.View;
+
+    public PlanKey Key => new(part.Statements, request.Database, node.CallerRegion, ParameterTypes, request.Sql.Connection is not null);
+
+    private string User => request.Sql.Connection?.User ?? EvaluationContext.DefaultUser;
 
     /// <summary>Makes plans for this request alone.</summary>
     /// <exception cref="SqlException">A statement or a parameter is wrong.</exception>
@@ -63,20 +71,32 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             return null;
         }
 
-        var scans = plan.Queries.SelectMany(static query => query.Plan.Descendants()).OfType<ScanNode>();
-        return context.HasReadTime || !PlanWeight.IsSmall(plan.Queries) || (ParameterTypes.Contains(SqlType.Unknown)
-            && scans.Any(static scan => scan.Access.IsFullScan || scan.Access.Bounds.Any(static bound => bound.Form == KeyForm.Pattern)))
-            ? null
-            : plan;
+        var nodes = plan.Queries.SelectMany(static query => query.Plan.Descendants()).ToList();
+        var needsValues = part.Template is null
+            ? ParameterTypes.Contains(SqlType.Unknown) && nodes.Exists(MayGainFromValues)
+            : nodes.Exists(MayGainFromValues) || MayMatchVolatileExpressions(nodes);
+        return context.HasReadTime || plan.Parts > PlanWeight.KeptPartsMax || needsValues ? null : plan;
     }
 
     /// <summary>Uses a result of <see cref="TryBindForAll"/>. Returns null after a mistake, which <see cref="Bind()"/> reports.</summary>
-    public PreparedPart? TryUse(PartPlan plan)
+    /// <param name="plan">The plans.</param>
+    /// <param name="onlyIfCheap">True to return null also if reading the parameters is much work.</param>
+    public PreparedPart? TryUse(PartPlan plan, bool onlyIfCheap = false)
     {
+        if (onlyIfCheap && !StatementParameters.AreCheap(request.Sql, ParameterTypes))
+        {
+            return null;
+        }
+
         try
         {
             var context = CreateContext(deducedTypes: []);
-            context.Parameters = plan.Casts!.Apply(context);
+            if (onlyIfCheap && !plan.Casts!.AreCheap(context.Parameters))
+            {
+                return null;
+            }
+
+            plan.Casts!.Apply(context);
             return Prepared(plan, context, request.Bound);
         }
         catch (SqlException)
@@ -99,9 +119,17 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         var columns = query.Copy is null ? query.Columns : [];
         return new(
             [.. request.Sql.Connection!.ParameterTypes.Select((oid, i) => ParameterTypes[i] == types[i] ? oid : TypeNames.Oid(types[i]))],
-            [.. columns.Select(static column => ConnectionRows.ColumnOf(column.Name, column.Type))],
+            [.. columns.Select(static column => ResultShape.ColumnOf(column.Name, column.Type))],
             ReturnsRows: query is { ReturnsRows: true, Copy: null });
     }
+
+    private static bool MayGainFromValues(PlanNode node) =>
+        node is ScanNode { Access: var access } && (access.IsFullScan || access.Bounds.Any(static bound => bound.Form == KeyForm.Pattern));
+
+    // GROUP BY and ORDER BY evaluate an expression only once if it equals a result. A parameter in only one of the two would hide that.
+    private static bool MayMatchVolatileExpressions(List<PlanNode> nodes) =>
+        nodes.Exists(static node => node is AggregateNode or SortNode or DistinctNode or WindowNode)
+        && nodes.SelectMany(static node => node.Expressions()).Any(static expression => expression.IsVolatile);
 
     private ParameterDeduction Deduce()
     {
@@ -113,7 +141,8 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     // On a connection, a statement that PostgreSQL accepts has its types. In any other, each use of a parameter gets its own.
     private IReadOnlyList<SqlType?> FindSharedTypes()
     {
-        if (request.Sql.Connection is null || part.Queries.Length != 1 || !StatementParameters.MayRepeat(request.Sql, ParameterTypes))
+        if (request.Sql.Connection is null || part is not { Queries.Length: 1, Template: null }
+            || !StatementParameters.MayRepeat(request.Sql, ParameterTypes))
         {
             return [];
         }
@@ -146,8 +175,6 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
 
     private EvaluationContext CreateContext(IReadOnlyList<SqlType?> deducedTypes)
     {
-        var (user, settings) = request.Sql.Connection is { } connection ? (connection.User, connection.Settings)
-            : (EvaluationContext.DefaultUser, SqlSession.NoSettings);
         var context = new EvaluationContext
         {
             NowUnixMicroseconds = (request.Sql.Connection?.NowUnixMs ?? node.Now.WallMillis) * 1_000,
@@ -160,13 +187,17 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             ArrayParameters = request.Sql.Arrays,
             CopyData = request.Sql.Connection?.CopyData?.Bytes.AsMemory() ?? default,
             Database = request.Database,
-            User = user,
-            Settings = name => SessionSettings.InQuery(settings, user, name.ToLowerInvariant()),
+            User = User,
+            Settings = SettingOf,
             Catalog = new CatalogSnapshot(node.View, request.Database, request.Sql.Rights),
         };
-        context.Parameters = StatementParameters.ValuesOf(request.Sql, ParameterTypes, context);
+        context.Parameters =
+            part.Template?.ToArray(static one => one.Value) ?? StatementParameters.ValuesOf(request.Sql, ParameterTypes, context);
         return context;
     }
+
+    private string? SettingOf(string name) =>
+        SessionSettings.InQuery(request.Sql.Connection?.Settings ?? SqlSession.NoSettings, User, name.ToLowerInvariant());
 
     // The other bounds move up to the first timestamp of the indexes and of the names.
     private HlcTimestamp? OldestOf(ReadBound bound) => bound switch

@@ -20,6 +20,7 @@ internal sealed class PartPlan
         Queries = [.. part.Queries.Select(statement => new PreparedQuery(statement, catalog, parameterTypes, context, options))];
         (Casts, CallerRegion) = (context.ParameterCasts, catalog.CallerRegion);
         Tables = TablesOf(Queries);
+        Results = [.. Queries.Select(static query => new ResultShape([.. query.Columns.Select(static one => (one.Name, one.Type))]))];
         FirstWritten = part.FirstWritten is { } first ? StoreCatalog.InfoOf(TableResolution.Find(first, catalog))
             : Queries.FirstOrDefault(static query => query.SetsSequences) is { } setting ? StoreCatalog.InfoOf(setting.SequenceTables[0])
             : null;
@@ -33,9 +34,17 @@ internal sealed class PartPlan
         ReadsDefinitions = Queries.Any(static query => query.ReadsDefinitions);
         IsLight = !ReadsDefinitions && PlanWeight.AreLight(Queries);
         IsBlindUpdate = IsLight && BlindUpdate.Fits(Queries);
+        LocksFirst = IsLight && !IsBlindUpdate && Queries is [{ Command: "UPDATE" }]
+            && Tables is [{ Spec.Locality: TableLocality.Regional }];
+        NamedTables = ReadsDefinitions || !Truncated.IsEmpty ? null : catalog.Named;
+        HasRegionalTable = Tables.Any(static table => table.Spec.Locality is TableLocality.Regional);
+        Parts = Casts is null ? 0 : PlanWeight.PartsOf(Queries);
     }
 
     public ImmutableArray<PreparedQuery> Queries { get; }
+
+    /// <summary>The columns of each query.</summary>
+    public ImmutableArray<ResultShape> Results { get; }
 
     /// <summary>Null if the plans hold only for the parameters with which they were bound.</summary>
     public ParameterCasts? Casts { get; }
@@ -47,6 +56,15 @@ internal sealed class PartPlan
 
     /// <summary>See <see cref="ScriptPart.FirstWritten"/>. For statements that only set sequences, the table of the first.</summary>
     public TableInfo? FirstWritten { get; }
+
+    /// <summary>The names that the plans have looked up, each with its table or null. Null if they depend on other tables too.</summary>
+    public IReadOnlyDictionary<string, TableInfo?>? NamedTables { get; }
+
+    /// <summary>True if one of its tables has a home region.</summary>
+    public bool HasRegionalTable { get; }
+
+    /// <summary>See <see cref="PlanWeight.PartsOf(IEnumerable{PreparedQuery})"/>. Zero for plans that cannot be kept.</summary>
+    public int Parts { get; }
 
     public bool ReadsRows { get; }
 
@@ -71,6 +89,12 @@ internal sealed class PartPlan
 
     /// <summary>See <see cref="PlanWeight.AreLight"/>.</summary>
     public bool IsLight { get; }
+
+    /// <summary>
+    /// True for an update that reads one row in its home region. Its read also locks the row, in the same call. Without the lock,
+    /// concurrent updates would all read the same version, and all but one would begin again.
+    /// </summary>
+    public bool LocksFirst { get; }
 
     /// <summary>See <see cref="BlindUpdate"/>.</summary>
     public bool IsBlindUpdate { get; }

@@ -6,12 +6,14 @@ namespace OrleansGeo.Sql;
 /// <summary>Tells from plans how much memory they hold, and how much work they can be. Pure.</summary>
 internal static class PlanWeight
 {
-    private const int KeptPartsMax = 2_000;
+    /// <summary>The size of the largest plans that are kept.</summary>
+    public const int KeptPartsMax = 20_000;
+
     private const int LightPartsMax = 200;
     private const int BytesPerPart = 64;
 
-    /// <summary>True if the plans are small enough to be kept.</summary>
-    public static bool IsSmall(IEnumerable<PreparedQuery> queries) => PartsOf(NodesOf(queries)) <= KeptPartsMax;
+    /// <summary>Returns the number of nodes, columns and expressions of plans. A large constant counts several times.</summary>
+    public static int PartsOf(IEnumerable<PreparedQuery> queries) => (int)Math.Min(PartsOf(NodesOf(queries)), int.MaxValue);
 
     /// <summary>
     /// True if the statements access a few rows by unique values, and use only comparisons and arithmetic. The node's thread runs

@@ -17,8 +17,20 @@ internal sealed class PreparedPart(PartPlan plan, EvaluationContext context, Rea
 
     public ReadBound Bound => bound;
 
-    public ImmutableArray<PreparedQuery> Queries { get; } = ImmutableArray.CreateRange(plan.Queries, query => query.With(context));
+    public ImmutableArray<PreparedQuery> Queries { get; } =
+        ImmutableArray.CreateRange(plan.Queries, static (query, own) => query.With(own), context);
 
     /// <summary>See <see cref="PlanWeight.AreLight"/>.</summary>
-    public bool IsLight { get; } = plan.IsLight && context.Parameters.Sum(static value => value.WorkBytes) <= LightParameterBytesMax;
+    public bool IsLight { get; } = plan.IsLight && WorkBytesOf(context.Parameters) <= LightParameterBytesMax;
+
+    private static long WorkBytesOf(IReadOnlyList<SqlValue> values)
+    {
+        var bytes = 0L;
+        for (var i = 0; i < values.Count; i++)
+        {
+            bytes += values[i].WorkBytes;
+        }
+
+        return bytes;
+    }
 }

@@ -1,47 +1,18 @@
+using System.Runtime.InteropServices;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>
-/// Parses and plans for the requests of a node, beside its thread. It keeps the results for short texts, and drops all plans when any table
-/// changes.
-/// </summary>
-internal sealed class Preparer(GatewayServices core, CatalogReader catalog, FixedTimestampReads fixedReads)
+/// <summary>Binds and plans for the requests of a node, beside its thread, unless it has a plan that holds.</summary>
+internal sealed class Preparer(GatewayServices core, KeptScripts scripts, CatalogReader catalog, FixedTimestampReads fixedReads)
 {
     /// <summary>Planted bug: the system tables show the node's view as it is.</summary>
     public const string BugTrustsOldView = "sql.system-tables-trust-old-view";
 
-    private const int KeptCharsMax = 4 << 10;
-    private const int GenerationSize = 256;
+    private const int KeptParametersMax = 4 << 10;
+    private const int RandomBytes = 16;
 
-    // Larger parameters are converted beside the node's thread.
-    private const long ParameterBytesOnThreadMax = 4 << 10;
-
-    private readonly RecentItems<(string Text, bool IsPart), ImmutableArray<ScriptPart>> _scripts = new(GenerationSize);
-
-    // Null stands for statements that are planned for each request.
-    private readonly RecentItems<PlanKey, PartPlan?> _plans = new(GenerationSize);
-    private (object? Tables, ClusterVersion Version) _planned;
-
-    /// <summary>True if a text and its parameters are so small that reading them costs less than a change of threads.</summary>
-    public static bool IsSmall(SqlText sql) => sql.Text.Length <= KeptCharsMax && HeapSize.Of(sql.Parameters) <= ParameterBytesOnThreadMax;
-
-    /// <summary>Returns the parts of a text, or of one that another node has cut from its own.</summary>
-    /// <exception cref="SqlException">The text has a mistake.</exception>
-    public async ValueTask<ImmutableArray<ScriptPart>> ParseAsync(string text, bool isPart)
-    {
-        var isKept = text.Length <= KeptCharsMax;
-        if (!isKept || !_scripts.TryGet((text, isPart), out var parts))
-        {
-            parts = await core.Host.ScanBesideAsync(() => isPart ? Script.ParsePart(text) : Script.Parse(text));
-            if (isKept)
-            {
-                _scripts.Set((text, isPart), parts);
-            }
-        }
-
-        return parts;
-    }
+    private readonly KeptPlans _plans = new();
 
     /// <summary>Returns the plans of a transaction, with its parameters.</summary>
     /// <exception cref="SqlException">A statement or a parameter is wrong.</exception>
@@ -51,7 +22,7 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog, Fixe
 
     /// <summary>Returns the types of the parameters and of the result of one statement. It fails like <see cref="PrepareAsync"/>.</summary>
     public ValueTask<SqlDescription> DescribeAsync(PartRequest request) => WithCatalogAsync(
-        request, (preparer, part) => new ValueTask<SqlDescription>(core.Host.ScanBesideAsync(preparer.BindingOf(part).Binding.Describe)));
+        request, (preparer, part) => new ValueTask<SqlDescription>(core.Host.ScanBesideAsync(preparer.BindingOf(part).Describe)));
 
     /// <summary>Returns null if statements can be executed in a database.</summary>
     public async ValueTask<GeoError?> RefusalOfDatabaseAsync(RequestState scope, string database) =>
@@ -90,7 +61,8 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog, Fixe
     // A read of the past may use fewer indexes, and EXPLAIN shows the values.
     private static bool MayKeepPlan(PartRequest request) => request.Whole is
     {
-        Bound: ReadBound.StrongRead or ReadBound.Bounded, Sql: { Text.Length: <= KeptCharsMax, Parameters.Length: <= KeptCharsMax },
+        Bound: ReadBound.StrongRead or ReadBound.Bounded,
+        Sql: { Text.Length: <= KeptScripts.CharsMax, Parameters.Length: <= KeptParametersMax },
     } && request.Part.Queries.All(static statement => statement is QueryStatement { AsOfSystemTime: null });
 
     // No range checks the schema version for a system table, so the node must first learn of all changes that have returned.
@@ -108,56 +80,65 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog, Fixe
             : await BindAsync(request);
     }
 
-    private (PartBinding Binding, NodeFacts Node) BindingOf(PartRequest request)
+    private PartBinding BindingOf(PartRequest request)
     {
         var (scope, whole, part, _) = request;
         var called = (scope.ForwardedAs is null && whole.Sql.Connection is null ? null : whole.Sql.GatewayRegion) ?? core.Host.Self.Region;
-        var node = new NodeFacts(
-            core.View, core.Host.WallTime, core.Host.Prng.Fork(0), [.. core.RandomId(), .. core.Host.TokenSecret.Span], called,
-            scope.Region ?? called)
+        var node = new NodeFacts(core.View, core.Host.WallTime, core.Host.Prng.Fork(0), DrawUuidSecret(), called, scope.Region ?? called)
         {
             IsInBlock = request.IsInBlock,
         };
-        return (new(whole, part, node), node);
+        return new(whole, part, node);
+    }
+
+    private ImmutableArray<byte> DrawUuidSecret()
+    {
+        var secret = new byte[RandomBytes + core.Host.TokenSecret.Length];
+        core.Host.Prng.Fill(secret.AsSpan(..RandomBytes));
+        core.Host.TokenSecret.CopyTo(secret.AsMemory(RandomBytes));
+        return ImmutableCollectionsMarshal.AsImmutableArray(secret);
     }
 
     private async ValueTask<PreparedPart> BindAsync(PartRequest request)
     {
-        var ((_, whole, part, _), (binding, node)) = (request, BindingOf(request));
-        if (!MayKeepPlan(request))
+        var (sql, isTemplate) = (request.Whole.Sql, request.Part.Template is not null);
+        if (MayKeepPlan(request) && !(isTemplate && !sql.Parameters.IsEmpty))
         {
-            return await BindAloneAsync(request, binding);
-        }
-
-        var types = string.Create(binding.ParameterTypes.Length, binding.ParameterTypes, static (text, all) =>
-        {
-            for (var i = 0; i < text.Length; i++)
+            var binding = BindingOf(request);
+            var isKnown = _plans.TryGet(binding.Key, binding.View, out var plan);
+            var prepared = plan is null ? null : binding.TryUse(plan, onlyIfCheap: true);
+            if ((prepared ?? await BindBesideAsync(request, binding, isKnown, plan)) is { } bound)
             {
-                text[i] = (char)TypeNames.Oid(all[i]);
+                return bound;
             }
-        });
-        var key = new PlanKey(part.Statements, whole.Database, node.CallerRegion, types, IsOfConnection: whole.Sql.Connection is not null);
-        var plans = PlansFor(node.View);
-        if (plans.TryGet(key, out var plan))
-        {
-            var isCheap = IsSmall(whole.Sql) && plan?.Casts!.AreCheap(whole.Sql.Parameters) == true
-                && StatementParameters.AreCheap(whole.Sql, binding.ParameterTypes);
-            return (isCheap ? binding.TryUse(plan!) : null) ?? await core.Host.ScanBesideAsync(Use);
         }
 
+        // The literals may give a better plan, and a mistake has its position only in the original text.
+        return isTemplate
+            ? await BindAsync(request with { Part = await WithLiteralsAsync(request) })
+            : await BindAloneAsync(request, BindingOf(request));
+    }
+
+    private async ValueTask<ScriptPart> WithLiteralsAsync(PartRequest request)
+    {
+        var isPart = request.Whole.Sql.Connection is not null || request.Scope.ForwardedAs is not null;
+        return (await scripts.ParseWithLiteralsAsync(request.Whole.Sql.Text, isPart))[0];
+    }
+
+    // Returns null only for a template.
+    private async ValueTask<PreparedPart?> BindBesideAsync(PartRequest request, PartBinding binding, bool isKnown, PartPlan? plan)
+    {
         var prepared = await core.Host.ScanBesideAsync(() =>
         {
-            plan = binding.TryBindForAll();
-            return Use();
+            plan = isKnown ? plan : binding.TryBindForAll();
+            return (plan is null ? null : binding.TryUse(plan)) ?? (request.Part.Template is null ? binding.Bind() : null);
         });
-        if (ReferenceEquals(node.View.Tables, core.View.Tables) && node.View.Version == core.View.Version)
+        if (!isKnown)
         {
-            PlansFor(node.View).Set(key, plan);
+            _plans.Set(binding.Key, binding.View, plan, request.Part.Statements.Sum(static one => one.Length));
         }
 
         return prepared;
-
-        PreparedPart Use() => (plan is null ? null : binding.TryUse(plan)) ?? binding.Bind();
     }
 
     private async Task<PreparedPart> BindAloneAsync(PartRequest request, PartBinding binding)
@@ -186,19 +167,4 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog, Fixe
         var (pin, error) = fixedReads.Named(bound, scope);
         return error is null ? new(new ReadBound.At(pin.At, pin.LocalOnly), pin.At) : throw new StoreFailedException(error);
     }
-
-    private RecentItems<PlanKey, PartPlan?> PlansFor(SystemView view)
-    {
-        if (!ReferenceEquals(_planned.Tables, view.Tables) || _planned.Version != view.Version)
-        {
-            _plans.Clear();
-            _planned = (view.Tables, view.Version);
-        }
-
-        return _plans;
-    }
-
-    // The statements are compared by reference. The types are one character for each parameter.
-    private readonly record struct PlanKey(
-        ImmutableArray<SqlStatement> Statements, string Database, string CallerRegion, string Types, bool IsOfConnection);
 }

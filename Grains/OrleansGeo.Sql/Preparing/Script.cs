@@ -9,12 +9,17 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
 {
     public bool IsReadOnly { get; init; }
 
+    /// <summary>
+    /// Set if its only statement was parsed from a template of the text. Positions after the first literal are then not those in the text.
+    /// </summary>
+    public LiteralTemplate? Template { get; init; }
+
     public bool IsRolledBack => Statements[^1] is TransactionStatement { Command: TransactionCommand.Rollback };
 
     /// <summary>The index of its first character in the text.</summary>
     public int Offset => Statements[0].Offset;
 
-    public int Length => Statements[^1].Offset + Statements[^1].Length - Offset;
+    public int Length => Template?.Length ?? Statements[^1].Offset + Statements[^1].Length - Offset;
 
     /// <summary>The statements that read or write rows.</summary>
     public ImmutableArray<SqlStatement> Queries { get; } =

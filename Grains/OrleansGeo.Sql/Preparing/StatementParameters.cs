@@ -1,28 +1,48 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 
 namespace OrleansGeo.Sql;
 
 /// <summary>Gives parameters their types and values: those of a request have the values of rows, those of a connection have oids.</summary>
 internal static class StatementParameters
 {
+    /// <summary>Reading larger parameters costs more than a change of threads.</summary>
+    public const long CheapBytesMax = 4 << 10;
+
     /// <summary>Returns the types. A text of the type unknown gets one from its place.</summary>
     /// <exception cref="SqlException">A type is not supported.</exception>
-    public static SqlType[] TypesOf(SqlText sql) => sql.Connection is not { ParameterTypes: var oids } ? [.. sql.Parameters.Select(TypeOf)]
-        : oids.Length == sql.Parameters.Length ? [.. oids.Select(TypeOf)]
-        : throw new SqlException(SqlStates.ProtocolViolation, $"{sql.Parameters.Length} parameters have {oids.Length} types");
+    public static SqlType[] TypesOf(SqlText sql) => ImmutableCollectionsMarshal.AsArray(
+        sql.Connection is not { ParameterTypes: var oids } ? ImmutableArray.CreateRange(sql.Parameters, TypeOf)
+        : oids.Length == sql.Parameters.Length ? ImmutableArray.CreateRange(oids, TypeOf)
+        : throw new SqlException(SqlStates.ProtocolViolation, $"{sql.Parameters.Length} parameters have {oids.Length} types"))!;
 
     /// <summary>Returns the values.</summary>
     /// <exception cref="SqlException">A value does not have its type.</exception>
-    public static SqlValue[] ValuesOf(SqlText sql, SqlType[] types, EvaluationContext context) =>
-    [
-        .. sql.Parameters.Select((value, i) => sql.Connection is { } connection
-            ? Read(value, types[i], connection.ParameterTypes[i], context)
-            : Read(value, context)),
-    ];
+    public static SqlValue[] ValuesOf(SqlText sql, SqlType[] types, EvaluationContext context)
+    {
+        var values = new SqlValue[sql.Parameters.Length];
+        for (var i = 0; i < values.Length; i++)
+        {
+            values[i] = sql.Connection is { ParameterTypes: var oids } ? Read(sql.Parameters[i], types[i], oids[i], context)
+                : Read(sql.Parameters[i], context);
+        }
 
-    /// <summary>True if <see cref="ValuesOf"/> is little work for small values.</summary>
-    public static bool AreCheap(SqlText sql, SqlType[] types) =>
-        sql.Connection is null || sql.Parameters.Zip(types).All(static one => ParameterCasts.IsCheap(one.First, one.Second));
+        return values;
+    }
+
+    /// <summary>True if <see cref="ValuesOf"/> is little work.</summary>
+    public static bool AreCheap(SqlText sql, SqlType[] types)
+    {
+        for (var i = 0; i < sql.Parameters.Length && sql.Connection is not null; i++)
+        {
+            if (sql.Parameters[i].Type == DatumType.String && !ParameterCasts.IsCheap(sql.Parameters[i].AsString(), types[i]))
+            {
+                return false;
+            }
+        }
+
+        return HeapSize.Of(sql.Parameters) <= CheapBytesMax;
+    }
 
     /// <summary>False if no parameter without a type has several uses. BETWEEN uses its operand twice.</summary>
     public static bool MayRepeat(SqlText sql, SqlType[] types) => types.Contains(SqlType.Unknown)
@@ -61,7 +81,7 @@ internal static class StatementParameters
     {
         DatumType.None => SqlValue.Null,
         DatumType.String when type.Kind == TypeKind.Unknown => SqlValue.Text(value.AsString()),
-        DatumType.String => context.EvaluateBounded((_, _) => type.Parse(value.AsString(), context), []),
+        DatumType.String => context.ParseBounded(type, value.AsString()),
         DatumType.Bytes when oid != 0 => type.ReadBinary(value.AsBytes(), context),
         _ => throw new SqlException(SqlStates.IndeterminateDatatype, "a parameter in the binary format needs a type"),
     };

@@ -2,9 +2,24 @@ using System.Collections.Immutable;
 
 namespace OrleansGeo.Sql;
 
+/// <summary>The search for the row with a key or a unique value.</summary>
+/// <param name="Table">The table.</param>
+/// <param name="Index">The unique index; null for the primary key.</param>
+/// <param name="Values">The value of each of its columns.</param>
+/// <param name="Name">Their key, without a partition.</param>
+internal readonly record struct RowSearch(TableInfo Table, RowIndex? Index, ImmutableArray<Datum> Values, Key Name);
+
 /// <summary>Reads the rows of one request, so that all of them are valid at one timestamp. Runs on the node's thread.</summary>
 internal interface IStoreReads
 {
+    /// <summary>True if <see cref="FindAsync"/> can read from a table, by its key or by a unique index.</summary>
+    bool FindsStoredRows(TableInfo table, RowIndex? index, bool isOnlyCall);
+
+    /// <summary>Returns the stored form of a row. It is null or has no value if there is no such row.</summary>
+    /// <exception cref="StoreFailedException">The row could not be read.</exception>
+    /// <exception cref="TimestampNeededException">The row has lost its unique value while it was read.</exception>
+    ValueTask<FoundValue?> FindAsync(RowSearch search);
+
     /// <summary>Returns the rows that exist of some keys.</summary>
     /// <exception cref="StoreFailedException">The rows could not be read.</exception>
     Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall);

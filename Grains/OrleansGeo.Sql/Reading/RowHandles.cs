@@ -6,7 +6,7 @@ namespace OrleansGeo.Sql;
 internal static class RowHandles
 {
     public static SqlValue Of(ImmutableArray<Datum> key) =>
-        SqlValue.Bytea(TableKeys.Row(tableId: 1, TableKeys.PrimaryIndex, key.AsSpan()).Span.ToArray());
+        SqlValue.Bytea(TableKeys.Row(tableId: 1, TableKeys.PrimaryIndex, key.AsSpan()).Array);
 
     public static ImmutableArray<Datum> KeyOf(SqlValue handle) => RowMapper.KeyOf(new(handle.AsBytes));
 }

@@ -27,6 +27,26 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     /// <summary>The consistency of the reads; null before the first.</summary>
     public (string Consistency, HlcTimestamp? At, double StalenessMs)? Taken { get; private set; }
 
+    public bool FindsStoredRows(TableInfo table, RowIndex? index, bool isOnlyCall) => isOnlyCall && bound is ReadBound.StrongRead
+        && table.Spec.Locality is not TableLocality.RegionalByRow && (index is null || table.Spec.Expiry is null);
+
+    public async ValueTask<FoundValue?> FindAsync(RowSearch search)
+    {
+        var (table, index, _, name) = search;
+        scope.AddTable(table);
+        scope.ReliesOnSchema |= index is not null;
+        var (found, readAt, error) =
+            await (index is null ? rows.Reads.FindAsync(scope, table, name) : new UniqueReads(core).FindAsync(scope, index, name));
+        RecordOf(table);
+        if (found is null)
+        {
+            throw error is null ? new TimestampNeededException() : new StoreFailedException(error);
+        }
+
+        Taken ??= ("strong", readAt, 0);
+        return found;
+    }
+
     public async Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
     {
         var read = await rows.Reads.ReadManyAsync(scope, NameOf(table), keys, await BoundAsync(isOnlyCall));

@@ -13,6 +13,9 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
 
     public string CallerRegion => caller;
 
+    /// <summary>The names that were looked up, each with its table or null.</summary>
+    public Dictionary<string, TableInfo?> Named { get; } = new(StringComparer.Ordinal);
+
     /// <summary>The definitions at the timestamp of the statements; null if they read the present, or choose their timestamp.</summary>
     public PastDefinitions? Past { get; init; }
 
@@ -26,7 +29,9 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
 
     public SqlTable? FindTable(string name)
     {
-        if (UnfinishedTables.IsName(name) || view.FindTable(new(database, name)) is not { Info: var table } record)
+        var record = view.FindTable(new(database, name));
+        Named[name] = record?.Info;
+        if (UnfinishedTables.IsName(name) || record is not { Info: var table })
         {
             return null;
         }

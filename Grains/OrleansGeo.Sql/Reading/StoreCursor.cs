@@ -48,8 +48,7 @@ internal sealed class StoreCursor : IRowCursor
         var limit = Math.Clamp(read.LimitHint ?? (BatchRows / Math.Clamp(scans.Count, 1, ScansMax)), 1, BatchRows);
         _scans = scans.ConvertAll(one => (one.Span, one.Scan with { Limit = limit }));
 
-        // A read by key refuses a key that names a wrong region, where a query must find no row.
-        _areKeys = RowLayout.Of(_table).Regions is not { FollowsFromKey: true } && _table.FormerLayouts.IsEmpty
+        _areKeys = IsReadByKeys(_table)
             && scans.TrueForAll(one => one.Scan.Index is null && one.Scan.Prefix.Length == _table.Spec.PrimaryKey.Length);
         _atOnce = _areKeys ? FirstKeys : FirstScans;
         _isOnlyCall = isOnly && scans.Count <= (_areKeys ? FirstKeys : 1);
@@ -57,6 +56,14 @@ internal sealed class StoreCursor : IRowCursor
         // The rows of a fragment have lost their stamps.
         _unopened = _areKeys || _versionSlot >= 0 ? null : read;
     }
+
+    /// <summary>False if a read by key may refuse a key, because it names a wrong region. A query must find no row then.</summary>
+    public static bool IsReadByKeys(TableInfo table) =>
+        RowLayout.Of(table).Regions is not { FollowsFromKey: true } && table.FormerLayouts.IsEmpty;
+
+    /// <summary>Returns the xmin of a row. Only the writes of the running transaction have no timestamp yet.</summary>
+    public static SqlValue VersionOf(HlcTimestamp version, uint stamp, EvaluationContext context) =>
+        SqlValue.Int64(version == HlcTimestamp.Zero ? context.OwnRowVersion!() : stamp != 0 ? stamp : RowVersion.Of(version));
 
     public async ValueTask<IReadOnlyList<SqlValue[]>?> NextAsync()
     {
@@ -136,16 +143,5 @@ internal sealed class StoreCursor : IRowCursor
     }
 
     private SqlValue SystemValueOf(VersionedRow row, int slot) =>
-        slot == _versionSlot ? SqlValue.Int64(VersionOf(row)) : RowHandles.Of(row.Key);
-
-    private uint VersionOf(VersionedRow row)
-    {
-        // Only the writes of this transaction have no timestamp yet.
-        if (row.Version == HlcTimestamp.Zero)
-        {
-            return _context.OwnRowVersion!();
-        }
-
-        return row.Stamp != 0 ? row.Stamp : RowVersion.Of(row.Version);
-    }
+        slot == _versionSlot ? VersionOf(row.Version, row.Stamp, _context) : RowHandles.Of(row.Key);
 }

@@ -28,6 +28,28 @@ internal sealed class StoreFragments
     public static bool AreTakenBy(ScanNode scan) => RowLayout.Of(StoreCatalog.InfoOf(scan.Table)) is var layout
         && !scan.Positions.Contains(scan.Table.RowVersion) && !LooksUpRows(layout, IndexOf(layout, scan.Access.Index), scan.Positions);
 
+    /// <summary>
+    /// True if the entries of an index are not enough for some columns. Only the row shows whether it is expired. The key of an entry has
+    /// no trailing zeros, so its decimals are read from the row.
+    /// </summary>
+    public static bool LooksUpRows(RowLayout layout, RowIndex? index, ImmutableArray<int> columns)
+    {
+        foreach (var column in index is null ? [] : columns)
+        {
+            if (column < layout.Types.Length && (!index!.Holds(column)
+                || (layout.Types[column].Storage == DatumType.Decimal && index.Spec.Columns.Contains(layout.Column(column).Name))))
+            {
+                return true;
+            }
+        }
+
+        return index is not null && layout.Expiry is not null;
+    }
+
+    /// <summary>Returns the secondary index that a plan reads, or null.</summary>
+    public static RowIndex? IndexOf(RowLayout layout, SqlIndex? index) =>
+        StoreCatalog.NameOf(index) is { } name ? layout.IndexOf(name) : null;
+
     /// <summary>Returns the spans in each partition; null if there are none, or if one is invalid.</summary>
     public List<PartitionScan>? Plan(IEnumerable<ScanRequest> scans)
     {
@@ -63,14 +85,6 @@ internal sealed class StoreFragments
         .. _read.Columns.Select(column =>
             column == _read.Table.RowHandle ? ColumnSource.Null : ColumnSource.Of(Layout, index, column, stored)),
     ];
-
-    private static RowIndex? IndexOf(RowLayout layout, SqlIndex? index) =>
-        StoreCatalog.NameOf(index) is { } name ? layout.IndexOf(name) : null;
-
-    // Only the row shows whether it is expired. The key of an entry has no trailing zeros, so its decimals are read from the row.
-    private static bool LooksUpRows(RowLayout layout, RowIndex? index, ImmutableArray<int> columns) => index is not null
-        && (layout.Expiry is not null || columns.Any(column => column < layout.Types.Length && (!index.Holds(column)
-            || (layout.Types[column].Storage == DatumType.Decimal && index.Spec.Columns.Contains(layout.Column(column).Name)))));
 
     private static Expression ConditionOf(ColumnCondition hint, ColumnRef column) => hint switch
     {

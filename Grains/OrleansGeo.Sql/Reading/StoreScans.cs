@@ -29,6 +29,13 @@ internal sealed class StoreScans
         };
     }
 
+    /// <summary>
+    /// Returns the stored form of a value; null if no stored value equals it. A double is compared with a real without a conversion. To
+    /// round it would move a bound, or make two keys one.
+    /// </summary>
+    public static Datum? Exactly(StoredType type, SqlValue value) =>
+        type.Sql.Kind == TypeKind.Real && !value.IsNull && (float)value.AsDouble != value.AsDouble ? null : type.TryStore(value);
+
     /// <summary>Returns the scans, each with the position of the only span that it serves, or null.</summary>
     public List<(int? Span, ScanRequest Scan)> All()
     {
@@ -52,10 +59,6 @@ internal sealed class StoreScans
     }
 
     private static Key KeyOf(ImmutableArray<Datum> values) => TableKeys.Row(long.MaxValue, long.MaxValue, values.AsSpan());
-
-    // A double is compared with a real without a conversion. To round it would move a bound, or make two keys one.
-    private static Datum? Exactly(StoredType type, SqlValue value) =>
-        type.Sql.Kind == TypeKind.Real && !value.IsNull && (float)value.AsDouble != value.AsDouble ? null : type.TryStore(value);
 
     private ImmutableArray<Datum> Folded(ImmutableArray<Datum> prefix) =>
         [.. prefix.Select((value, i) =>

@@ -21,9 +21,9 @@ internal interface IDivisibleRows : IResultRows
 }
 
 /// <summary>The rows for REST and C#.</summary>
-internal sealed class RequestRows((string Name, SqlType Type)[] columns, EvaluationContext context) : IResultRows
+internal sealed class RequestRows(ResultShape shape, EvaluationContext context) : IResultRows
 {
-    private readonly Func<SqlValue, Datum>[] _converters = Array.ConvertAll(columns, one => ResultValues.ConverterOf(one.Type, context));
+    private readonly Func<SqlValue, Datum>[] _converters = Array.ConvertAll(shape.Types, type => ResultValues.ConverterOf(type, context));
     private readonly ImmutableArray<ImmutableArray<Datum>>.Builder _rows = ImmutableArray.CreateBuilder<ImmutableArray<Datum>>();
 
     public int Count => _rows.Count;
@@ -34,27 +34,22 @@ internal sealed class RequestRows((string Name, SqlType Type)[] columns, Evaluat
         return MemoryBudget.BytesOf(row);
     }
 
-    public SqlResult ToResult() =>
-        new([.. columns.Select(static one => new SqlResultColumn(one.Name, one.Type.Name))], _rows.ToImmutable());
+    public SqlResult ToResult() => new(shape.ForRequests, _rows.ToImmutable());
 }
 
 /// <summary>The rows for a connection of PostgreSQL's protocol.</summary>
-internal sealed class ConnectionRows(
-    (string Name, SqlType Type)[] columns, ImmutableArray<bool> binaryColumns, bool returnsRows, EvaluationContext context) : IDivisibleRows
+internal sealed class ConnectionRows(ResultShape shape, ImmutableArray<bool> binaryColumns, bool returnsRows, EvaluationContext context)
+    : IDivisibleRows
 {
     private const int RowOverheadBytes = 32;
 
-    private readonly ImmutableArray<ImmutableArray<byte>>.Builder _rows = ImmutableArray.CreateBuilder<ImmutableArray<byte>>();
-
-    private readonly RowEncoder _encoder = binaryColumns.Length <= 1 || binaryColumns.Length == columns.Length
-        ? new(Array.ConvertAll(columns, static one => one.Type), binaryColumns, context)
+    private readonly ImmutableArray<ImmutableArray<byte>>.Builder _rows = ImmutableArray.CreateBuilder<ImmutableArray<byte>>(1);
+    private readonly RowEncoder _encoder = binaryColumns.Length <= 1 || binaryColumns.Length == shape.Types.Length
+        ? new(shape.Types, binaryColumns, context)
         : throw new SqlException(
-            SqlStates.ProtocolViolation, $"the statement has {columns.Length} columns, but {binaryColumns.Length} formats of results");
+            SqlStates.ProtocolViolation, $"the statement has {shape.Types.Length} columns, but {binaryColumns.Length} formats of results");
 
     public int Count { get; private set; }
-
-    public static SqlResultColumn ColumnOf(string name, SqlType type) =>
-        new(name, type.Name) { TypeOid = TypeNames.Oid(type), TypeModifier = WireTypes.ModifierOf(type) };
 
     /// <summary>Converts the result of a statement about the catalog or the session.</summary>
     public static SqlResult Of(SqlResult result, ImmutableArray<bool> binaryColumns)
@@ -67,7 +62,7 @@ internal sealed class ConnectionRows(
         var (texts, context) = (SqlType.Text.ToArray(), new EvaluationContext());
         SqlType[] types = [.. result.Columns.Select(column => column.Type == texts.Name ? texts : SqlType.Named(column.Type))];
         var rows = new ConnectionRows(
-            [.. result.Columns.Select((column, i) => (column.Name, types[i]))], binaryColumns, returnsRows: true, context);
+            new([.. result.Columns.Select((column, i) => (column.Name, types[i]))]), binaryColumns, returnsRows: true, context);
         foreach (var row in result.Rows)
         {
             rows.Add([.. row.Select((value, i) => StoredType.Declared(types[i]).ToSql(value, context))]);
@@ -85,10 +80,8 @@ internal sealed class ConnectionRows(
 
     public SqlResult TakePiece() => ToResult();
 
-    public SqlResult ToResult() => new([.. columns.Select(static one => ColumnOf(one.Name, one.Type))], [])
-    {
-        Encoded = returnsRows ? new(_rows.DrainToImmutable(), Copy: null) : null,
-    };
+    public SqlResult ToResult() =>
+        new(shape.ForConnections, []) { Encoded = returnsRows ? new(_rows.DrainToImmutable(), Copy: null) : null };
 }
 
 /// <summary>The data of a COPY TO STDOUT.</summary>

@@ -18,12 +18,12 @@ internal sealed class QueryAttempts(PartRun run)
     /// <summary>Returns the results.</summary>
     /// <exception cref="SqlException">A statement failed.</exception>
     /// <exception cref="StoreFailedException">Rows could not be read in time.</exception>
-    public async Task<GeoResult<SqlResults>> RunAsync() =>
+    public async ValueTask<GeoResult<SqlResults>> RunAsync() =>
         (run.Prepared.Plan.ReadsAtMostOnce ? await TryOneCallAsync() : null)
         ?? (run.Prepared.Bound is ReadBound.StrongRead && AreWide(run.Core, run.Prepared.Plan.Tables) ? await TryTransactionAsync() : null)
         ?? await ReadAsync(isOneCall: false);
 
-    private async Task<GeoResult<SqlResults>?> TryOneCallAsync()
+    private async ValueTask<GeoResult<SqlResults>?> TryOneCallAsync()
     {
         try
         {
@@ -49,7 +49,7 @@ internal sealed class QueryAttempts(PartRun run)
     }
 
     /// <summary>Makes one attempt at one timestamp. Unless it is one call, it never has to begin again.</summary>
-    public async Task<GeoResult<SqlResults>> ReadAsync(bool isOneCall)
+    public async ValueTask<GeoResult<SqlResults>> ReadAsync(bool isOneCall)
     {
         var snapshot = new Snapshot(run.Core, run.Rows, run.Scope, run.Prepared.Bound, run.Prepared.Plan.Tables)
         {

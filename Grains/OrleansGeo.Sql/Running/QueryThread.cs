@@ -9,16 +9,16 @@ namespace OrleansGeo.Sql;
 /// <param name="isLight">The query is so little work that the node's thread runs its pieces, until <see cref="LeaveNodeAsync"/>.</param>
 internal sealed class QueryThread(IGatewayHost host, bool isLight) : SynchronizationContext
 {
-    private readonly Queue<(SendOrPostCallback Callback, object? State)> _continuations = new();
+    private Queue<(SendOrPostCallback Callback, object? State)>? _continuations;
+    private SynchronizationContext? _outer;
     private Func<Task>? _call;
     private bool _staysOnNode = isLight;
 
     /// <summary>Runs a query to its end. Call it on the node's thread.</summary>
-    public async Task<T> RunAsync<T>(Func<Task<T>> query)
+    public async ValueTask<T> RunAsync<TState, T>(TState state, Func<TState, ValueTask<T>> query)
     {
-        Task<T> running = null!;
-        Post(_ => running = query(), null);
-        while ((_staysOnNode ? RunPiece() : await host.ScanBesideAsync(RunPiece)) is { } call)
+        var running = _staysOnNode ? Begin(state, query) : await BeginBesideAsync(state, query);
+        for (var call = _call; call is not null; call = _staysOnNode ? RunPiece() : await host.ScanBesideAsync(RunPiece))
         {
             await call();
         }
@@ -47,31 +47,80 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
         return answer.Task;
     }
 
+    /// <summary>Does the same. While the node's thread runs the query, work that ends at once does not end the piece.</summary>
+    public ValueTask<T> OnNodeAsync<TState, T>(TState state, Func<TState, ValueTask<T>> work)
+    {
+        if (!_staysOnNode)
+        {
+            return new(CallAsync(state, work));
+        }
+
+        SetSynchronizationContext(_outer);
+        try
+        {
+            var result = work(state);
+            return result.IsCompleted ? result : new(WaitAsync(result.AsTask()));
+        }
+        finally
+        {
+            SetSynchronizationContext(this);
+        }
+    }
+
     /// <summary>Continues beside the node's thread, because the query is more work than its plan has shown.</summary>
     public Task LeaveNodeAsync() => _staysOnNode ? OnNodeAsync(() => Task.FromResult(_staysOnNode = false)) : Task.CompletedTask;
 
-    public override void Post(SendOrPostCallback d, object? state) => _continuations.Enqueue((d, state));
+    public override void Post(SendOrPostCallback d, object? state) => (_continuations ??= new()).Enqueue((d, state));
 
     public override SynchronizationContext CreateCopy() => this;
+
+    private Task<T> CallAsync<TState, T>(TState state, Func<TState, ValueTask<T>> work) => OnNodeAsync(() => work(state).AsTask());
+
+    private Task<T> WaitAsync<T>(Task<T> running) => OnNodeAsync(() => running);
+
+    private Task<ValueTask<T>> BeginBesideAsync<TState, T>(TState state, Func<TState, ValueTask<T>> query) =>
+        host.ScanBesideAsync(() => Begin(state, query));
+
+    // Runs the first piece.
+    private ValueTask<T> Begin<TState, T>(TState state, Func<TState, ValueTask<T>> query)
+    {
+        _outer = Current;
+        SetSynchronizationContext(this);
+        try
+        {
+            var running = query(state);
+            RunContinuations();
+            return running;
+        }
+        finally
+        {
+            SetSynchronizationContext(_outer);
+        }
+    }
+
+    private void RunContinuations()
+    {
+        while (_continuations is not null && _continuations.TryDequeue(out var next))
+        {
+            next.Callback(next.State);
+        }
+    }
 
     // Returns what the query waits for; null if it has ended.
     private Func<Task>? RunPiece()
     {
-        var outer = Current;
+        _outer = Current;
         SetSynchronizationContext(this);
         try
         {
             _call = null;
-            while (_continuations.TryDequeue(out var next))
-            {
-                next.Callback(next.State);
-            }
+            RunContinuations();
 
             return _call;
         }
         finally
         {
-            SetSynchronizationContext(outer);
+            SetSynchronizationContext(_outer);
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using OrleansGeo.Sql.Execution;
 
 namespace OrleansGeo.Sql;
@@ -30,22 +31,20 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     /// <summary>Call it on the node's thread.</summary>
     /// <exception cref="SqlException">A statement failed.</exception>
     /// <exception cref="StoreFailedException">Rows could not be read in time, or a write was refused.</exception>
-    public Task<SqlResults> RunAsync() => _thread.RunAsync(async () =>
+    public ValueTask<SqlResults> RunAsync() => _thread.RunAsync(this, static self => self.CollectAllAsync());
+
+    /// <summary>Returns the reason why the statements must end, such as their deadline; or null. Call it on the node's thread.</summary>
+    public GeoError? Obstacle() =>
+        run.Scope.IsOver ? SqlErrors.OutOfTime : run.Memory.Set(_heldBytes + ResultBytes + (_transaction?.Bytes ?? 0));
+
+    IRowCursor IRowSource.Open(TableRead read)
     {
-        run.Taken.BeginAttempt();
-        _context.OwnRowVersion = _transaction is null ? null : () => _transaction.ShowRowVersion(_context.Random);
-        var results = ImmutableArray.CreateBuilder<SqlResult>(run.Prepared.Queries.Length);
-        foreach (var query in run.Prepared.Queries)
-        {
-            results.Add(await CollectAsync(query));
-        }
-
-        return new SqlResults(results.MoveToImmutable());
-    });
-
-    IRowCursor IRowSource.Open(TableRead read) => new StoreCursor(
-        PlantedBug.Is(WithoutPushdown) ? read with { Hints = [], Fragment = null } : read, IsOnlyRead, _thread,
-        _transaction?.ReadsOf(read) ?? reads, _context);
+        var calls = _transaction?.ReadsOf(read) ?? reads;
+        return KeyCursor.Fits(read, calls, IsOnlyRead)
+            ? new KeyCursor(read, _thread, calls, _context)
+            : new StoreCursor(
+                PlantedBug.Is(WithoutPushdown) ? read with { Hints = [], Fragment = null } : read, IsOnlyRead, _thread, calls, _context);
+    }
 
     async ValueTask IQueryHost.YieldAsync(long heldBytes)
     {
@@ -63,14 +62,24 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         return Obstacle() is { } error ? throw new StoreFailedException(error) : true;
     });
 
-    private GeoError? Obstacle() =>
-        run.Scope.IsOver ? SqlErrors.OutOfTime : run.Memory.Set(_heldBytes + ResultBytes + (_transaction?.Bytes ?? 0));
-
-    private async Task<SqlResult> CollectAsync(PreparedQuery query)
+    private async ValueTask<SqlResults> CollectAllAsync()
     {
-        var columns = query.Columns.Select(static column => (column.Name, column.Type)).ToArray();
-        if (run.Request.Whole.Sql.Connection is { ResultTypes: [_, ..] described }
-            && !described.SequenceEqual(columns.Select(static column => TypeNames.Oid(column.Type))))
+        run.Taken.BeginAttempt();
+        _context.OwnRowVersion = _transaction is null ? null : ShowRowVersion;
+        var results = new SqlResult[run.Prepared.Queries.Length];
+        for (var i = 0; i < results.Length; i++)
+        {
+            results[i] = await CollectAsync(run.Prepared.Queries[i], run.Prepared.Plan.Results[i]);
+        }
+
+        return new(ImmutableCollectionsMarshal.AsImmutableArray(results));
+    }
+
+    private uint ShowRowVersion() => _transaction!.ShowRowVersion(_context.Random);
+
+    private async ValueTask<SqlResult> CollectAsync(PreparedQuery query, ResultShape shape)
+    {
+        if (run.Request.Whole.Sql.Connection is { ResultTypes: [_, ..] described } && !shape.Has(described))
         {
             // Drivers know this text, and prepare the statement again.
             throw new SqlException(SqlStates.FeatureNotSupported, "cached plan must not change result type");
@@ -78,18 +87,17 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
         IResultRows rows = query is { Copy: { } copy, ReturnsRows: true } ? new CopyRows(copy, _context)
             : run.Request.Whole.Sql.Connection is { } connection
-                ? new ConnectionRows(columns, connection.BinaryColumns, query.ReturnsRows, _context)
-            : new RequestRows(columns, _context);
-        await foreach (var batch in query.RunAsync(this, new StoreSink(run, _thread, _transaction, Obstacle), this))
+                ? new ConnectionRows(shape, connection.BinaryColumns, query.ReturnsRows, _context)
+            : new RequestRows(shape, _context);
+        await foreach (var batch in query.RunAsync(this, new StoreSink(run, _thread, _transaction, this), this))
         {
-            foreach (var row in batch)
+            for (var i = 0; i < batch.Count; i++)
             {
-                var bytes = rows.Add(row);
+                var bytes = rows.Add(batch[i]);
                 (ResultBytes, _context.WorkBytes) = (ResultBytes + bytes, _context.WorkBytes + bytes);
-                if (ResultBytes > PieceBytes && run.Emit is { } emit && rows is IDivisibleRows divisible)
+                if (ResultBytes > PieceBytes && run.Emit is not null && rows is IDivisibleRows divisible)
                 {
-                    var piece = divisible.TakePiece();
-                    ResultBytes = await _thread.OnNodeAsync(() => emit(piece)) is { } error ? throw new StoreFailedException(error) : 0;
+                    await EmitAsync(divisible.TakePiece());
                 }
                 else if (ResultBytes > ResultBytesMax)
                 {
@@ -115,4 +123,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         var count = query.ChangedRows ?? (query.Command == "SELECT" ? rows.Count : null);
         return rows.ToResult() with { Command = query.Command, RowCount = count };
     }
+
+    private async Task EmitAsync(SqlResult piece) =>
+        ResultBytes = await _thread.OnNodeAsync(() => run.Emit!(piece)) is { } error ? throw new StoreFailedException(error) : 0;
 }

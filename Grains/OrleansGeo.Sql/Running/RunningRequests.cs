@@ -5,14 +5,16 @@ internal sealed class RunningRequests
 {
     private readonly SharedLimit _limit = SharedLimit.OfRequests();
 
-    /// <summary>Executes a request, or refuses it.</summary>
-    /// <param name="scope">Its state.</param>
+    /// <summary>Returns a handler that executes a request, or refuses it.</summary>
     /// <param name="execute">Executes it.</param>
-    /// <param name="isAdmitted">It continues an open transaction, for which the running requests may be waiting.</param>
-    public async Task<GeoResult<T>> RunAsync<T>(RequestState scope, Func<Task<GeoResult<T>>> execute, bool isAdmitted = false)
-        where T : class
+    /// <param name="isAdmitted">Tells if it continues an open transaction, for which the running requests may be waiting.</param>
+    public Func<RequestState, TRequest, Task<GeoResult<T>>> Limit<TRequest, T>(
+        Func<RequestState, TRequest, Task<GeoResult<T>>> execute, Func<TRequest, bool>? isAdmitted = null)
+        where T : class => async (scope, request) =>
     {
         using var share = _limit.Open(scope);
-        return share.Set(1) is { } refusal && !isAdmitted ? scope.Fail<T>(SqlErrors.WithState(refusal)) : await execute();
-    }
+        return share.Set(1) is { } refusal && isAdmitted?.Invoke(request) != true
+            ? scope.Fail<T>(SqlErrors.WithState(refusal))
+            : await execute(scope, request);
+    };
 }

@@ -11,7 +11,7 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
 {
     private readonly RequestRecords _records = new(core, rows);
 
-    public async Task<GeoResult<SqlResults>> RunAsync(PartRequest request)
+    public async ValueTask<GeoResult<SqlResults>> RunAsync(PartRequest request)
     {
         // The gateway would follow a change of the schema with the whole text, and so repeat the earlier parts.
         var scope = request.Scope;
@@ -40,7 +40,7 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
         ?? (!request.Part.IsReadOnly ? null
             : request.ErrorOf(new(SqlStates.ReadOnlyTransaction, $"a read-only transaction cannot {action}", request.Part.Offset)));
 
-    private async Task<GeoResult<SqlResults>> AttemptAsync(PartRequest request)
+    private async ValueTask<GeoResult<SqlResults>> AttemptAsync(PartRequest request)
     {
         PreparedPart part;
         try
@@ -58,7 +58,11 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
             return request.Scope.Fail<SqlResults>(failure.Error);
         }
 
-        core.SmallStatements.Note(request.Whole, part.IsLight && request.IsWholeText);
+        if (request.Whole.Sql.Connection is null)
+        {
+            core.SmallStatements.Note(request.Whole, part.IsLight && request.IsWholeText);
+        }
+
         if (RefusalOf(request, part.Plan) is { } refusal)
         {
             return request.Scope.Fail<SqlResults>(refusal);
@@ -72,8 +76,7 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
 
         try
         {
-            return await RunHereAsync(
-                request, part, mayLeave && !part.Plan.Tables.Any(static table => table.Spec.Locality is TableLocality.Regional));
+            return await RunHereAsync(request, part, mayLeave && !part.Plan.HasRegionalTable);
         }
         catch (RowsElsewhereException elsewhere)
         {
@@ -95,12 +98,12 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
         return core.Forwarder.RunAsync(
             request.Scope, home, request.Whole with { Sql = sql }, named.Name,
             [.. part.Plan.Tables.Select(static table => KeyValuePair.Create(new TableRef(table.Database, table.Spec.Name), table))],
-            isOpen => RunHereAsync(isOpen ? named : request, part, mayLeave: false),
+            isOpen => RunHereAsync(isOpen ? named : request, part, mayLeave: false).AsTask(),
             mayBeLarge: request.Part.Changes && !part.Plan.IsLight);
     }
 
     // An error is a result here, because the forwarder may still get an answer from the other node.
-    private async Task<GeoResult<SqlResults>> RunHereAsync(PartRequest request, PreparedPart part, bool mayLeave)
+    private async ValueTask<GeoResult<SqlResults>> RunHereAsync(PartRequest request, PreparedPart part, bool mayLeave)
     {
         using var memory = allMemory.Open(request.Scope);
         var run = new PartRun(core, rows, request, part, memory) { MayLeave = mayLeave };

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>Collects the answer to a batch. Pure.</summary>
@@ -6,8 +8,9 @@ internal sealed class BatchResults(SqlBatch batch)
     /// <summary>Stands for the position of a command where the end of the batch commits.</summary>
     public const int AtEnd = -1;
 
-    private readonly List<List<SqlResult>> _commands = [];
+    private readonly List<(int Command, SqlResult Result)> _results = new(1);
     private GeoError? _error;
+    private int _reached;
     private long _bytes;
 
     public bool HasFailed => _error is not null;
@@ -22,19 +25,17 @@ internal sealed class BatchResults(SqlBatch batch)
     public bool IsFull => _bytes > RequestRun.ResultBytesMax;
 
     /// <summary>Records that a command was reached, which may have no statements.</summary>
-    public void Reach(int command)
-    {
-        while (_commands.Count <= command)
-        {
-            _commands.Add([]);
-        }
-    }
+    public void Reach(int command) => _reached = Math.Max(_reached, command + 1);
 
+    /// <summary>Adds the next result. Results come in the order of their commands.</summary>
     public void Add(int command, SqlResult result)
     {
         Reach(command);
-        _commands[command].Add(result);
-        _bytes += result.Encoded?.Messages.Sum(static row => (long)row.Length) ?? 0;
+        _results.Add((command, result));
+        foreach (var row in result.Encoded?.Messages ?? [])
+        {
+            _bytes += row.Length;
+        }
     }
 
     /// <summary>Adds the outcomes of statements that were executed together.</summary>
@@ -44,9 +45,9 @@ internal sealed class BatchResults(SqlBatch batch)
     /// <param name="commitIn">The position of the command that commits after them, or <see cref="AtEnd"/>; null for none.</param>
     public void Add(SessionQuery[] queries, ImmutableArray<SqlResult> results, GeoError? error, int? commitIn)
     {
-        foreach (var (query, result) in queries.Zip(results))
+        for (var i = 0; i < Math.Min(queries.Length, results.Length); i++)
         {
-            Add(query.Command, result);
+            Add(queries[i].Command, results[i]);
         }
 
         if (error is null)
@@ -65,36 +66,60 @@ internal sealed class BatchResults(SqlBatch batch)
         else
         {
             // As in PostgreSQL, the last statement of a simple query is not reported as complete if its commit fails.
-            var last = Math.Max(0, _commands.FindLastIndex(static one => one.Count > 0));
+            var last = _results.Count == 0 ? 0 : _results[^1].Command;
+            _results.RemoveRange(Math.Max(0, _results.Count - 1), Math.Min(1, _results.Count));
             Fail(last, error);
-            _commands[last] = [.. _commands[last].SkipLast(1)];
         }
     }
 
     public void Fail(int command, GeoError error)
     {
-        Reach(command);
-        _commands.RemoveRange(command + 1, _commands.Count - command - 1);
+        _reached = command + 1;
         _error = SqlErrors.WithState(error);
     }
 
-    public SqlBatchAnswer ToAnswer(SessionState after)
+    /// <summary>Returns the answer, with the state of the session and the id of this node.</summary>
+    public SqlBatchAnswer ToAnswer(SessionState after, int node)
     {
-        var isQuiet = after[SessionSettings.MessageLevel] is "warning" or "error";
-        return new(
-            after.Session,
-            [.. _commands.Select(
-                results => new SqlResults([.. isQuiet ? results.Select(static one => one with { Notices = [] }) : results]))])
+        var (commands, first) = (new SqlResults[_reached], 0);
+        for (var command = 0; command < commands.Length; command++)
         {
-            Error = _error,
-            Copy = Copy,
-            Reported = ReportedBy(after),
+            var end = first;
+            while (end < _results.Count && _results[end].Command == command)
+            {
+                end++;
+            }
+
+            (commands[command], first) = (ResultsOf(CollectionsMarshal.AsSpan(_results)[first..end], after), end);
+        }
+
+        return new(after.Session, ImmutableCollectionsMarshal.AsImmutableArray(commands))
+        {
+            Error = _error, Copy = Copy, Node = node, Reported = ReportedBy(after),
         };
+    }
+
+    private static SqlResults ResultsOf(ReadOnlySpan<(int Command, SqlResult Result)> some, SessionState after)
+    {
+        var results = new SqlResult[some.Length];
+        for (var i = 0; i < results.Length; i++)
+        {
+            var isQuiet = !some[i].Result.Notices.IsEmpty && after[SessionSettings.MessageLevel] is "warning" or "error";
+            results[i] = isQuiet ? some[i].Result with { Notices = [] } : some[i].Result;
+        }
+
+        return new(ImmutableCollectionsMarshal.AsImmutableArray(results));
     }
 
     private ImmutableSortedDictionary<string, string> ReportedBy(SessionState after)
     {
-        var (before, reported) = (new SessionState(batch.Session), ImmutableSortedDictionary<string, string>.Empty);
+        var reported = ImmutableSortedDictionary<string, string>.Empty;
+        if (!batch.IsStart && after.HasSettingsOf(batch.Session))
+        {
+            return reported;
+        }
+
+        var before = new SessionState(batch.Session);
         var (earlier, now) = (before.Changed, after.Changed);
         foreach (var (name, key) in SessionSettings.Reported)
         {

@@ -13,12 +13,14 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private readonly SqlBatch _batch = request.Batch;
     private readonly SessionState _state = new(request.Batch.Session);
     private readonly BatchResults _results = new(request.Batch);
-    private readonly List<SessionQuery> _queued = [];
+    private readonly List<SessionQuery> _queued = new(1);
 
     private SessionTransaction Transaction => field ??= new(sql, scope, request, _state);
 
     public async Task<GeoResult<SqlBatchAnswer>> RunAsync()
     {
+        using var cancelable = sql.Batches.Add(scope);
+        scope.OmitsToken = true;
         if (_batch.IsStart && await RefusalOfStartAsync() is { } refusal)
         {
             return scope.Fail<SqlBatchAnswer>(SqlErrors.WithState(refusal));
@@ -41,7 +43,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
         // Only a failed statement leaves such rows. An error of their removal would replace the answer with the session.
         scope.RowsToRemove = null;
-        return scope.Ok(_results.ToAnswer(_state) with { Node = sql.Core.Host.Self.Id.Value });
+        return scope.Ok(_results.ToAnswer(_state, sql.Core.Host.Self.Id.Value));
     }
 
     private async Task<GeoError?> RefusalOfStartAsync()
@@ -63,7 +65,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         GeoError error;
         try
         {
-            var parsed = (await sql.Preparer.ParseAsync(command.Text, isPart: true))[0];
+            var parsed = (await sql.Scripts.ParseAsync(command.Text, isPart: true))[0];
             if (parsed.Statements.Length > 1 && !command.IsSimple)
             {
                 throw SqlErrors.SeveralStatements();
@@ -121,7 +123,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         var command = _batch.Commands[index];
         var (start, text) = parsed.Statements.Length == 1 ? (0, command.Text)
             : (statement.Offset, command.Text.Substring(statement.Offset, statement.Length));
-        var part = parsed.Statements.Length == 1 ? parsed : (await sql.Preparer.ParseAsync(text, isPart: true))[0];
+        var part = parsed.Statements.Length == 1 ? parsed : (await sql.Scripts.ParseAsync(text, isPart: true))[0];
         var query = new SessionQuery(index, start, TextOf(command, text), _state.IsReadOnly ? part with { IsReadOnly = true } : part);
         if (_results.IsFull)
         {
@@ -219,8 +221,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         var result = await Transaction.DefineAsync(defining, definition);
         if (definition.Changes)
         {
-            _state.Block = _state.Block with { HasDefined = true };
-            _state.Session = _state.Session with { CatalogIndex = sql.Core.View.Applied.Value };
+            _state.NoteDefinition(sql.Core.View.Applied.Value);
         }
 
         _results.Add(index, ConnectionRows.Of(result, command.BinaryColumns));
@@ -231,13 +232,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     {
         var hasWritten = _state.Block.HasWritten;
         var isCommitted = await RunQueuedAsync(commitIn: index, endsBlock: false);
-        if (isCommitted)
-        {
-            _state.ForgetTransaction();
-        }
-
-        _state.Block = isCommitted ? _state.Block with { HasDefined = _state.Block.HasDefined || hasWritten }
-            : _state.Block with { Savepoints = [] };
+        _state.NoteCommitBeforeDefinition(isCommitted, hasWritten);
         return isCommitted;
     }
 
@@ -277,7 +272,9 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             await sql.TableLocks.ReleaseAsync(locks);
         }
 
-        return _state.End(isCommitted);
+        var result = _state.ResultOfEnd(isCommitted);
+        _state.End(isCommitted);
+        return result;
     }
 
     private async Task EndBatchAsync()
@@ -289,7 +286,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         }
         else if ((_results.HasFailed || _batch.EndsWithError) && _state.Session.Block is { } block)
         {
-            _state.Block = block with { HasFailed = true };
+            _state.Fail();
 
             // Only a savepoint can continue a failed block. Otherwise its memory and its locks are released now.
             if (block.Savepoints.IsEmpty)

@@ -7,20 +7,9 @@ internal sealed class CancelableBatches(GatewayServices core)
 {
     private readonly Dictionary<long, SqlCancelTarget> _running = [];
 
-    /// <summary>Executes a request of a connection, which a cancel request can find until it ends.</summary>
-    public async Task<T> RunAsync<T>(RequestState scope, Func<Task<T>> execute)
-    {
-        var target = scope.Options.CancelTarget;
-        var isAdded = target is not null && _running.TryAdd(target.Key, target);
-        try
-        {
-            return await execute();
-        }
-        finally
-        {
-            _ = isAdded && _running.Remove(target!.Key);
-        }
-    }
+    /// <summary>Lets cancel requests find a request of a connection, until the result is disposed.</summary>
+    public Registration Add(RequestState scope) =>
+        new(this, scope.Options.CancelTarget is { } target && _running.TryAdd(target.Key, target) ? target.Key : null);
 
     /// <summary>Cancels a batch of this node, or passes the request to the node that it names.</summary>
     public async Task<GeoResult<SqlCancelAnswer>> CancelAsync(RequestState scope, CancelSql request)
@@ -41,5 +30,11 @@ internal sealed class CancelableBatches(GatewayServices core)
         IGeoStore peer = new PeerStore(core, scope, other.Id);
         var answer = await peer.CancelSqlAsync(request.Node, request.Key, new(scope.Remaining), CancellationToken.None);
         return answer.IsOk ? scope.Ok(answer.Value) : scope.Fail<SqlCancelAnswer>(answer.Error);
+    }
+
+    /// <summary>A request that can be cancelled.</summary>
+    internal readonly struct Registration(CancelableBatches batches, long? key) : IDisposable
+    {
+        public void Dispose() => _ = key is { } added && batches._running.Remove(added);
     }
 }

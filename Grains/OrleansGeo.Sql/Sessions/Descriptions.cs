@@ -32,7 +32,7 @@ internal sealed class Descriptions(SqlServices sql)
 
     private async Task<SqlDescription> BindAsync(RequestState scope, DescribeSql request)
     {
-        var part = (await sql.Preparer.ParseAsync(request.Text, isPart: true))[0];
+        var part = (await sql.Scripts.ParseWithLiteralsAsync(request.Text, isPart: true))[0];
         if (part.Statements is not [var statement])
         {
             return part.Statements.IsEmpty ? Of(new([], [])) : throw SqlErrors.SeveralStatements();

@@ -33,12 +33,12 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, ExecuteS
             locks = locks.Asked.Contains(table.Id) ? locks
                 : locks.Asked.Length < TablesMax ? locks with { Asked = locks.Asked.Add(table.Id) }
                 : throw new SqlException(SqlStates.LimitExceeded, $"a transaction can lock {TablesMax} tables", name.Offset);
-            state.Block = state.Block with { TableLocks = locks };
+            state.NoteTableLocks(locks);
             if (!locks.Held.Contains(table.Id))
             {
-                state.Block = await sql.TableLocks.TryTakeAsync(scope, table.Id, locks.Owner, waitMax)
-                    ? state.Block with { TableLocks = locks with { Held = locks.Held.Add(table.Id) } }
-                    : throw new SqlException(SqlStates.LockNotAvailable, $"could not obtain lock on relation \"{table.Spec.Name}\"");
+                state.NoteTableLocks(await sql.TableLocks.TryTakeAsync(scope, table.Id, locks.Owner, waitMax)
+                    ? locks with { Held = locks.Held.Add(table.Id) }
+                    : throw new SqlException(SqlStates.LockNotAvailable, $"could not obtain lock on relation \"{table.Spec.Name}\""));
             }
         }
 

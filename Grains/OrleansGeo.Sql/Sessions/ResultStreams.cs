@@ -54,6 +54,7 @@ internal sealed class ResultStreams(SqlServices sql)
     /// <summary>Returns the next piece of a result, or ends its query.</summary>
     public async Task<GeoResult<SqlResult>> FetchAsync(RequestState scope, FetchSqlRows request)
     {
+        using var cancelable = sql.Batches.Add(scope);
         if (_byId.GetValueOrDefault(new([.. request.Stream])) is not { Asked.Task.IsCompleted: false } stream
             || stream.Database != request.Database)
         {

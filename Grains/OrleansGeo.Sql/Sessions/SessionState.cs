@@ -9,18 +9,27 @@ internal sealed class SessionState(SqlSession session)
 {
     private const string DefinitionsStay = "changes of the schema are not transactional: they stay, and so do the writes before them";
 
-    public SqlSession Session { get; set; } = session;
+    private (object? Start, object? Set, object? Local, Settings All) _changed;
+
+    public SqlSession Session { get; private set; } = session;
 
     /// <summary>The block. Call <see cref="Enter"/> first.</summary>
-    public SqlBlock Block
-    {
-        get => Session.Block!;
-        set => Session = Session with { Block = value };
-    }
+    public SqlBlock Block { get => Session.Block!; private set => Session = Session with { Block = value }; }
 
     /// <summary>The settings that differ from their defaults.</summary>
-    public Settings Changed => Session.Settings.IsEmpty && Session.Block?.LocalSettings.IsEmpty != false ? Session.StartSettings
-        : Session.StartSettings.SetItems(Session.Settings).SetItems(Session.Block?.LocalSettings ?? SqlSession.NoSettings);
+    public Settings Changed
+    {
+        get
+        {
+            var (start, set, local) = (Session.StartSettings, Session.Settings, Session.Block?.LocalSettings ?? SqlSession.NoSettings);
+            if (_changed.Start != start || _changed.Set != set || _changed.Local != local)
+            {
+                _changed = (start, set, local, set.IsEmpty && local.IsEmpty ? start : start.SetItems(set).SetItems(local));
+            }
+
+            return _changed.All;
+        }
+    }
 
     public bool IsReadOnly => this[SessionSettings.ReadOnly] == "on";
 
@@ -31,6 +40,10 @@ internal sealed class SessionState(SqlSession session)
         SessionSettings.RoundTrips => $"{Session.RoundTrips}",
         _ => SessionSettings.Show(Changed, name),
     };
+
+    /// <summary>True only if every setting has the value that it has in another state.</summary>
+    public bool HasSettingsOf(SqlSession other) => Session.RoundTrips == other.RoundTrips && Session.Settings == other.Settings
+        && (Session.Block?.LocalSettings ?? SqlSession.NoSettings) == (other.Block?.LocalSettings ?? SqlSession.NoSettings);
 
     /// <summary>Returns a result of SHOW without rows.</summary>
     public static SqlResult ColumnsOf(SessionStatement.Show show)
@@ -51,7 +64,11 @@ internal sealed class SessionState(SqlSession session)
     /// <exception cref="SqlException">The block has failed, and the statement does not end it.</exception>
     public void Enter(SqlStatement statement, long nowUnixMs)
     {
-        Block = Session.Block ?? new(nowUnixMs, Session.Settings);
+        if (Session.Block is null)
+        {
+            Block = new(nowUnixMs, Session.Settings);
+        }
+
         if (Block.HasFailed
             && statement is not (SessionStatement.RollBackTo or TransactionStatement { Command: not TransactionCommand.Begin }))
         {
@@ -71,15 +88,57 @@ internal sealed class SessionState(SqlSession session)
         return Done(begin.Tag, wasExplicit ? "there is already a transaction in progress" : null);
     }
 
-    /// <summary>Ends the block, after its transaction has ended. Returns the result of the statement that has ended it.</summary>
-    public SqlResult End(bool isCommitted)
+    /// <summary>Returns the result of the statement that ends the block.</summary>
+    public SqlResult ResultOfEnd(bool isCommitted) => Done(
+        isCommitted ? "COMMIT" : "ROLLBACK",
+        !Block.IsExplicit ? "there is no transaction in progress" : !isCommitted && Block.HasDefined ? DefinitionsStay : null);
+
+    /// <summary>Ends the block, after its transaction has ended.</summary>
+    public void End(bool isCommitted) =>
+        Session = Session with { Block = null, Settings = isCommitted ? Session.Settings : Block.SettingsBefore };
+
+    /// <summary>Lets the block accept only statements that end it or return to a savepoint.</summary>
+    public void Fail() => Block = Block with { HasFailed = true };
+
+    /// <summary>Records the round trips of the batch so far, and whether statements of a block that continues have used rows.</summary>
+    public void NoteQueries(bool hasQueried, int roundTrips)
     {
-        var block = Block;
-        Session = Session with { Block = null, Settings = isCommitted ? Session.Settings : block.SettingsBefore };
-        return Done(
-            isCommitted ? "COMMIT" : "ROLLBACK",
-            !block.IsExplicit ? "there is no transaction in progress" : !isCommitted && block.HasDefined ? DefinitionsStay : null);
+        if (roundTrips != Session.RoundTrips || (hasQueried && !Block.HasQueried))
+        {
+            Session = Session with { RoundTrips = roundTrips, Block = Block with { HasQueried = Block.HasQueried || hasQueried } };
+        }
     }
+
+    /// <summary>Records a step of an open transaction, with its answer.</summary>
+    public void NoteStep(SqlBlockHandle transaction, SqlStepAnswer answer, bool hasWritten) => Block = Block with
+    {
+        Transaction = answer.IsOpen ? transaction : null,
+        Steps = answer.IsOpen ? Block.Steps + 1 : 0,
+        HasWritten = hasWritten,
+        HasOnlyRead = answer.HasOnlyRead,
+        RollBackTo = null,
+    };
+
+    /// <summary>Records that the open transaction was discarded.</summary>
+    public void NoteRollback() => Block = Block with { Transaction = null };
+
+    /// <summary>Records the locks of tables that the block has, or may have.</summary>
+    public void NoteTableLocks(SqlTableLocks locks) => Block = Block with { TableLocks = locks };
+
+    /// <summary>Records the outcome of the commit before a change of the schema. No savepoint can undo a commit that has failed.</summary>
+    public void NoteCommitBeforeDefinition(bool isCommitted, bool hadWritten)
+    {
+        if (isCommitted)
+        {
+            ForgetTransaction();
+        }
+
+        Block = isCommitted ? Block with { HasDefined = Block.HasDefined || hadWritten } : Block with { Savepoints = [] };
+    }
+
+    /// <summary>Records a change of the schema, with its position in the log of the catalog.</summary>
+    public void NoteDefinition(long catalogIndex) =>
+        Session = Session with { CatalogIndex = catalogIndex, Block = Block with { HasDefined = true } };
 
     /// <summary>Continues the block with a new transaction, because a change of the schema has committed the earlier one.</summary>
     public void ForgetTransaction() => Block = Block with

@@ -22,11 +22,13 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
     private readonly GatewayServices _core = sql.Core;
 
+    private TimeSpan? StatementTimeout => SessionSettings.DurationOf(state.Changed, SessionSettings.StatementTimeout);
+
     /// <summary>Executes statements in the block, and then perhaps commits it.</summary>
     /// <param name="queries">The statements.</param>
     /// <param name="commits">True to commit after them.</param>
     /// <param name="isLast">True if the batch ends with the commit, so that an error may still follow the rows of a result.</param>
-    public async Task<QueryOutcomes> RunAsync(SessionQuery[] queries, bool commits, bool isLast)
+    public async ValueTask<QueryOutcomes> RunAsync(SessionQuery[] queries, bool commits, bool isLast)
     {
         if (commits && state.Block.TableLocks is { Held.IsEmpty: false } locks
             && await sql.TableLocks.ConfirmAsync(scope, locks) is { } lost)
@@ -34,20 +36,26 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             return new([], lost);
         }
 
+        if (commits && queries.Length == 0 && TryDiscardLater())
+        {
+            state.NoteQueries(hasQueried: false, scope.RoundTrips);
+            return new([], null);
+        }
+
         var isWhole = commits && state.Block.Transaction is null;
-        var outcomes = await LimitedAsync(part =>
-            !isWhole ? StepAsync(part, queries, commits)
+        var part = isLast && StatementTimeout is null ? scope : BeginPart();
+        var outcomes = await (!isWhole ? StepAsync(part, queries, commits)
             : queries is [var only] ? RunAloneAsync(part, only, isLast)
             : RepeatAsync(part, queries));
-        state.Block = state.Block with { HasQueried = state.Block.HasQueried || queries.Length > 0 };
-        state.Session = state.Session with { RoundTrips = scope.RoundTrips };
+        scope.Join(part == scope ? [] : [part]);
+        state.NoteQueries(hasQueried: queries.Length > 0 && !isLast, scope.RoundTrips);
         return outcomes;
     }
 
     /// <summary>Ends the open transaction, if there is one. If its node does not answer, it is asked again in the background.</summary>
     public async Task RollBackAsync()
     {
-        if (state.Block.Transaction is { } handle)
+        if (!TryDiscardLater() && state.Block.Transaction is { } handle)
         {
             // The batch may have been cancelled, or have used all its time.
             var own =
@@ -55,19 +63,18 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             var discard = StepOf(handle, [], SqlStepEnd.Discard);
             if ((await SendAsync(own, new(handle.Node), discard, [])).IsOpen)
             {
-                sql.Discards.Repeat(new(handle.Node), discard);
+                sql.Discards.TryRepeat(new(handle.Node), discard);
             }
 
             scope.AddHops(own.Path);
-            state.Block = state.Block with { Transaction = null };
+            state.NoteRollback();
         }
     }
 
     /// <summary>Runs work as a request of its own, within the setting statement_timeout.</summary>
     public async Task<T> LimitedAsync<T>(Func<RequestState, Task<T>> work)
     {
-        var part = scope.Fork(SessionSettings.DurationOf(state.Changed, SessionSettings.StatementTimeout) ?? scope.Remaining);
-        part.RestartAge();
+        var part = BeginPart();
         try
         {
             return await work(part);
@@ -95,8 +102,28 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         }
     }
 
+    // All that such a transaction has read was valid at one timestamp, so its end needs no answer from another node.
+    private bool TryDiscardLater()
+    {
+        var isSent = state.Block is { Transaction: { } handle, HasOnlyRead: true } && handle.Node != _core.Host.Self.Id.Value
+            && sql.Discards.TryRepeat(new(handle.Node), StepOf(handle, [], SqlStepEnd.Discard));
+        if (isSent)
+        {
+            state.NoteRollback();
+        }
+
+        return isSent;
+    }
+
+    private RequestState BeginPart()
+    {
+        var part = scope.Fork(StatementTimeout ?? scope.Remaining);
+        part.RestartAge();
+        return part;
+    }
+
     // Only a query that has met a limit runs again as a stream, because that is neither forwarded nor repeated after a conflict.
-    private async Task<QueryOutcomes> RunAloneAsync(RequestState part, SessionQuery query, bool mayStream)
+    private async ValueTask<QueryOutcomes> RunAloneAsync(RequestState part, SessionQuery query, bool mayStream)
     {
         var alone = new PartRequest(part, new(request.Database, query.Sql, ReadBound.Strong), query.Part, RequestName.None);
         var done = await sql.Transactions.RunAsync(alone);
@@ -105,15 +132,14 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             return new(done.Value.Items, null);
         }
 
-        var timeout = SessionSettings.DurationOf(state.Changed, SessionSettings.StatementTimeout);
         return mayStream && !query.Writes && SqlErrors.State(done.Error) == SqlStates.LimitExceeded
-            && await sql.Streams.TryBeginAsync(alone, timeout) is { } first
+            && await sql.Streams.TryBeginAsync(alone, StatementTimeout) is { } first
             ? new(first.IsOk ? [first.Value] : [], first.Error)
             : new([], SqlErrors.InText(done.Error, query.Sql.Text, query.Part.Offset));
     }
 
     // The client has seen nothing of this transaction, so it need not see its conflicts.
-    private async Task<QueryOutcomes> RepeatAsync(RequestState part, SessionQuery[] queries)
+    private async ValueTask<QueryOutcomes> RepeatAsync(RequestState part, SessionQuery[] queries)
     {
         for (var round = 0; ; round++)
         {
@@ -130,24 +156,19 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         }
     }
 
-    private async Task<QueryOutcomes> StepAsync(RequestState part, SessionQuery[] queries, bool commits)
+    private async ValueTask<QueryOutcomes> StepAsync(RequestState part, SessionQuery[] queries, bool commits)
     {
         var writes = state.Block.HasWritten || Array.Exists(queries, static query => query.Writes);
         var end = !commits ? SqlStepEnd.None : writes ? SqlStepEnd.Commit : SqlStepEnd.Confirm;
         var (answer, handle) = state.Block.Transaction is { } open
             ? (await SendAsync(part, new(open.Node), StepOf(open, queries, end), queries), open)
             : await BeginAsync(part, queries, end);
-        state.Block = state.Block with
-        {
-            Transaction = answer.IsOpen ? handle : null,
-            Steps = answer.IsOpen ? state.Block.Steps + 1 : 0,
-            HasWritten = writes,
-            RollBackTo = null,
-        };
+        state.NoteStep(handle, answer, writes);
         return new(answer.Results, answer.Error);
     }
 
-    private async Task<(SqlStepAnswer Answer, SqlBlockHandle Handle)> BeginAsync(RequestState part, SessionQuery[] queries, SqlStepEnd end)
+    private async ValueTask<(SqlStepAnswer Answer, SqlBlockHandle Handle)> BeginAsync(
+        RequestState part, SessionQuery[] queries, SqlStepEnd end)
     {
         var handle = new SqlBlockHandle(_core.Host.Self.Id.Value, _core.RandomId());
         RequestHome home;
@@ -169,7 +190,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
         // The other node may still execute the step, but it cannot commit it. It ends the transaction with this message.
         _core.Router.Forget(home.Range, home.Node);
-        sql.Discards.Repeat(home.Node, StepOf(there, [], SqlStepEnd.Discard));
+        sql.Discards.TryRepeat(home.Node, StepOf(there, [], SqlStepEnd.Discard));
         handle = handle with { Id = _core.RandomId() };
         return (await sql.Blocks.StepAsync(part, StepOf(handle, queries, end), PartsOf(queries), mayLeave: false), handle);
     }
@@ -187,7 +208,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             CallerOpenMax = request.Batch.CallerOpenMax,
         });
 
-    private async Task<SqlStepAnswer> SendAsync(RequestState part, NodeId node, StepSqlBlock step, SessionQuery[] queries) =>
+    private async ValueTask<SqlStepAnswer> SendAsync(RequestState part, NodeId node, StepSqlBlock step, SessionQuery[] queries) =>
         node == _core.Host.Self.Id ? await sql.Blocks.StepAsync(part, step, PartsOf(queries), mayLeave: false)
         : AnswerOf(part, node, await AskAsync(part, node, step));
 

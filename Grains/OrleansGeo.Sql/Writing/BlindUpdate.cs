@@ -21,8 +21,7 @@ internal static class BlindUpdate
         && CanPatch(RowLayout.Of(StoreCatalog.InfoOf(update.Table)), update.Update.Columns) && !ShowsRowVersion(query.Plan);
 
     /// <summary>Returns a row that has only its key.</summary>
-    public static VersionedRow? Assume(RowLocations row) =>
-        RowMapper.ToRow(row.Table, row.Key, new(row.Name, HlcTimestamp.Zero, s_emptyRow));
+    public static FoundValue Assume(RowLocations row) => new(row.Name, HlcTimestamp.Zero, s_emptyRow);
 
     // A patch stores no stamp.
     private static bool ShowsRowVersion(PlanNode plan) =>

@@ -88,39 +88,27 @@ internal sealed class SqlTransaction : IStoreReads
         Locks is null ? this : new LockingReads(this, Locks, read.Locking, read.Spans.Count == 1);
 
     /// <summary>Locks rows that the statement has seen, if it takes locks. Returns for each whether it was not skipped.</summary>
-    public async Task<bool[]> LockAsync(TableInfo table, ImmutableArray<Datum>[] keys, RowLocking locking)
-    {
-        if (Locks is null)
-        {
-            return Array.ConvertAll(keys, static _ => true);
-        }
+    public Task<bool[]> LockAsync(TableInfo table, ImmutableArray<Datum>[] keys, RowLocking locking) =>
+        LockAsync(LocationsOf(table, keys), locking).AsTask();
 
-        var (isTaken, error) = await Locks.LockAsync(_scope, Array.ConvertAll(keys, key => LocationsOf(table, key)!), locking);
-        Check(error);
-        return isTaken;
+    /// <summary>Locks rows that the statement has seen, and returns the stored form of each, or null.</summary>
+    public async ValueTask<FoundValue?[]> FindToUpdateAsync(TableInfo table, ImmutableArray<Datum>[] keys)
+    {
+        var rows = LocationsOf(table, keys);
+        await LockAsync(rows, RowLocking.Wait);
+        return await FindAsync(table, rows);
     }
 
+    public bool FindsStoredRows(TableInfo table, RowIndex? index, bool isOnlyCall) => index is null;
+
+    public async ValueTask<FoundValue?> FindAsync(RowSearch search) =>
+        (await FindAsync(search.Table, [new RowLocations(search.Table, search.Values, search.Name)]))[0];
+
     public async Task<ImmutableArray<VersionedRow>> ReadAsync(
-        TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall) =>
-        [.. (await FindAsync(table, keys)).OfType<VersionedRow>()];
-
-    /// <summary>Returns the row of each key, or null.</summary>
-    public async Task<VersionedRow?[]> FindAsync(TableInfo table, IEnumerable<ImmutableArray<Datum>> keys)
+        TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
     {
-        NoteRead(table);
-        RowLocations?[] rows = [.. keys.Select(key => LocationsOf(table, key))];
-        if (IsBlind)
-        {
-            return Array.ConvertAll(rows, static row => row is null ? null : BlindUpdate.Assume(row));
-        }
-
-        RowLocations[] possible = [.. rows.OfType<RowLocations>()];
-        LeaveIfElsewhere(table, possible.SelectMany(static row => row.Places));
-        Check(Locks is { LocksWhileReading: true } ? await Locks.LockCandidatesAsync(_scope, possible) : null);
-        var (found, error) = await new TransactionRowLocator(_core, _reads).FindAsync(_scope, _state, possible);
-        Check(error);
-        return Array.ConvertAll(rows, row =>
-            row is not null && TransactionRowLocator.Seen(_state, row, found!) is { } seen ? RowMapper.ToRow(table, row.Key, seen) : null);
+        var found = await FindAsync(table, LocationsOf(table, keys.AsSpan()));
+        return [.. keys.Zip(found, (key, row) => row is null ? null : RowMapper.ToRow(table, key, row)).OfType<VersionedRow>()];
     }
 
     public async Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall)
@@ -130,8 +118,8 @@ internal sealed class SqlTransaction : IStoreReads
         // A key is cheaper to check at the commit than a span.
         if (scans.All(scan => scan is { Index: null, From: null, To: null } && scan.Prefix.Length == table.Spec.PrimaryKey.Length))
         {
-            var rows = await FindAsync(table, scans.Select(static scan => scan.Prefix));
-            return Array.ConvertAll(rows, static row => new ScanPage(row is null ? [] : [row], null));
+            var rows = await FindAsync(table, [.. scans.Select(scan => LocationsOf(table, scan.Prefix))]);
+            return [.. scans.Zip(rows, (scan, row) => new ScanPage(row is null ? [] : [RowMapper.ToRow(table, scan.Prefix, row)!], null))];
         }
 
         var planned = scans.Select(scan => Plan(table, scan)).ToArray();
@@ -149,18 +137,18 @@ internal sealed class SqlTransaction : IStoreReads
     }
 
     /// <summary>Applies writes to one table. If one is refused, the transaction must not be committed.</summary>
-    public async Task<bool> WriteAsync(StepWrite[] writes)
+    public async ValueTask<bool> WriteAsync(StepWrite[] writes)
     {
-        LeaveIfElsewhere(writes[0].Row.Table, writes.SelectMany(write =>
-            write.Write.Kind == WriteKind.Insert ? [write.NewPlace(_caller)] : write.Row.Places));
+        if (_mayLeave)
+        {
+            LeaveIfElsewhere(writes[0].Row.Table, PlacesOf(writes));
+        }
+
         var error = (Locks is null ? null : await Locks.LockRowsAsync(_scope, writes, _caller))
             ?? await new OpenWriter(_core, _reads, _rows.Reads).WriteAsync(_scope, _state, writes, _caller)
             ?? _state.Limits.Check(_state.Writes)
             ?? (Locks is null ? null : await Locks.LockEntriesAsync(_scope));
-        return error is null ? true
-            : error.Kind == GeoErrorKind.NotFound && HasAssumed ? throw WrongAssumption()
-            : throw new StoreFailedException(
-                SqlErrors.OfRefusal(error, writes.Where((_, i) => error.Field == $"writes[{i}]").FirstOrDefault()));
+        return error is null ? true : throw RefusalOf(error, writes);
     }
 
     /// <summary>Enforces the foreign keys for the writes of a statement. If that fails, its writes must not be committed.</summary>
@@ -201,6 +189,56 @@ internal sealed class SqlTransaction : IStoreReads
     private static RowLocations? LocationsOf(TableInfo table, ImmutableArray<Datum> key) =>
         (RowMapper.TryKey(table, key, out var name) ?? RowLayout.Of(table).Regions?.PartitionOf(key.AsSpan()).Error) is null
             ? new(table, key, name) : null;
+
+    private static RowLocations?[] LocationsOf(TableInfo table, ReadOnlySpan<ImmutableArray<Datum>> keys)
+    {
+        var rows = new RowLocations?[keys.Length];
+        for (var i = 0; i < rows.Length; i++)
+        {
+            rows[i] = LocationsOf(table, keys[i]);
+        }
+
+        return rows;
+    }
+
+    private async ValueTask<bool[]> LockAsync(RowLocations?[] rows, RowLocking locking)
+    {
+        if (Locks is null)
+        {
+            return Array.ConvertAll(rows, static _ => true);
+        }
+
+        var (isTaken, error) = await Locks.LockAsync(_scope, rows!, locking);
+        Check(error);
+        return isTaken;
+    }
+
+    private async ValueTask<FoundValue?[]> FindAsync(TableInfo table, RowLocations?[] rows)
+    {
+        NoteRead(table);
+        if (IsBlind)
+        {
+            return Array.ConvertAll(rows, static row => row is null ? null : BlindUpdate.Assume(row));
+        }
+
+        var possible = Array.IndexOf(rows, null) < 0 ? (RowLocations[])rows! : [.. rows.OfType<RowLocations>()];
+        if (_mayLeave)
+        {
+            LeaveIfElsewhere(table, possible.SelectMany(static row => row.Places));
+        }
+
+        Check(Locks is { LocksWhileReading: true } ? await Locks.LockCandidatesAsync(_scope, possible) : null);
+        var (seen, error) = await new TransactionRowLocator(_core, _reads).SeeAsync(_scope, _state, rows);
+        Check(error);
+        return seen;
+    }
+
+    private StoreFailedException RefusalOf(GeoError error, StepWrite[] writes) => error.Kind == GeoErrorKind.NotFound && HasAssumed
+        ? WrongAssumption()
+        : new(SqlErrors.OfRefusal(error, writes.Where((_, i) => error.Field == $"writes[{i}]").FirstOrDefault()));
+
+    private IEnumerable<Key> PlacesOf(StepWrite[] writes) =>
+        writes.SelectMany(write => write.Write.Kind == WriteKind.Insert ? [write.NewPlace(_caller)] : write.Row.Places);
 
     private void NoteRead(TableInfo table) => (ShowsResults ? _state.RandomKeys : null)?.NoteRead(table);
 

@@ -15,20 +15,12 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
     /// <summary>True while a read runs that locks the rows which it finds by a unique key, because the statement will need them.</summary>
     public bool LocksWhileReading { get; private set; }
 
-    /// <summary>Runs a read of a plan. Its purpose decides whether the commit checks it.</summary>
-    public async Task<T> ReadAsync<T>(RowLocking locking, bool isOneSpan, Func<Task<T>> read)
+    /// <summary>Begins a read of a plan, until the result is disposed. Its purpose decides whether the commit checks it.</summary>
+    public ReadScope BeginRead(RowLocking locking, bool isOneSpan)
     {
-        var statement = state.Statement!;
-        (statement.Purpose, LocksWhileReading) =
-            (locking == RowLocking.SkipLocked ? ReadPurpose.Queue : ReadPurpose.Query, locking == RowLocking.Wait && isOneSpan);
-        try
-        {
-            return await read();
-        }
-        finally
-        {
-            (statement.Purpose, LocksWhileReading) = (ReadPurpose.Write, false);
-        }
+        state.Statement!.Purpose = locking == RowLocking.SkipLocked ? ReadPurpose.Queue : ReadPurpose.Query;
+        LocksWhileReading = locking == RowLocking.Wait && isOneSpan;
+        return new(this, state.Statement);
     }
 
     /// <summary>Locks and reads keys in one call, before it is known whether their rows match.</summary>
@@ -40,11 +32,14 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
         LockCandidatesAsync(scope, Named(rows.Where(static row => row.Places.Length == 1).Select(static row => (row, row.Places[0]))));
 
     /// <summary>Locks rows that the statement has seen. Returns for each whether it was not skipped.</summary>
-    public async Task<(bool[] IsTaken, GeoError? Error)> LockAsync(RequestState scope, RowLocations[] rows, RowLocking locking)
+    public async ValueTask<(bool[] IsTaken, GeoError? Error)> LockAsync(RequestState scope, RowLocations[] rows, RowLocking locking)
     {
-        RowLocations[] unplaced = [.. rows.Where(static row => row.HasSeveralPlaces)];
-        var (found, unread) = unplaced.Length == 0 ? ([], null)
-            : await ReadAsync(RowLocking.SkipLocked, isOneSpan: false, () => _locator.FindAsync(scope, state, unplaced));
+        if (locking == RowLocking.Wait && rows is [{ Places: [var place] }] && Transaction.TryNeed(place))
+        {
+            return ([true], null);
+        }
+
+        var (found, unread) = await FindPlacesAsync(scope, Array.FindAll(rows, static row => row.HasSeveralPlaces));
         if (found is null)
         {
             return ([], unread);
@@ -60,7 +55,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
     }
 
     /// <summary>Locks the rows of writes before these are applied. A random key is taken as free instead.</summary>
-    public async Task<GeoError?> LockRowsAsync(RequestState scope, StepWrite[] writes, string caller)
+    public async ValueTask<GeoError?> LockRowsAsync(RequestState scope, StepWrite[] writes, string caller)
     {
         var inserts = new List<(RowLocations Row, Key Place)>();
         foreach (var insert in writes.Where(static write => write.Write.Kind == WriteKind.Insert && !write.IsNewEverywhere))
@@ -81,9 +76,15 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
     }
 
     /// <summary>Locks the other keys that the applied writes have read and changed: new unique values, and cascaded rows.</summary>
-    public async Task<GeoError?> LockEntriesAsync(RequestState scope)
+    public async ValueTask<GeoError?> LockEntriesAsync(RequestState scope)
     {
-        foreach (var (step, written) in state.Statement!.TakeWritten().Chunk(LockHolder.KeysPerCall).Index())
+        var all = state.Statement!.TakeWritten();
+        if (all is [] || (all is [var only] && holder.Has(only)))
+        {
+            return null;
+        }
+
+        foreach (var (step, written) in all.Chunk(LockHolder.KeysPerCall).Index())
         {
             // A replica of this node answers at once. Without a pause, all steps would be one piece of work.
             if (step > 0)
@@ -105,14 +106,40 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
     private static Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> Named(IEnumerable<(RowLocations Row, Key Place)> rows) =>
         rows.DistinctBy(static one => one.Place)
             .ToDictionary(static one => one.Place, static one => (one.Row.Table.Spec.Name, one.Row.Key));
+
+    private async ValueTask<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> FindPlacesAsync(RequestState scope, RowLocations[] rows)
+    {
+        using var read = BeginRead(RowLocking.SkipLocked, isOneSpan: false);
+        return rows.Length == 0 ? ([], null) : await _locator.FindAsync(scope, state, rows);
+    }
+
+    /// <summary>A running read of a plan.</summary>
+    internal readonly struct ReadScope(StatementLocks locks, StatementReads statement) : IDisposable
+    {
+        public void Dispose() => (statement.Purpose, locks.LocksWhileReading) = (ReadPurpose.Write, false);
+    }
 }
 
 /// <summary>The calls of one read of a plan, in a transaction that takes locks.</summary>
 internal sealed class LockingReads(IStoreReads reads, StatementLocks locks, RowLocking locking, bool isOneSpan) : IStoreReads
 {
-    public Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall) =>
-        locks.ReadAsync(locking, isOneSpan, () => reads.ReadAsync(table, keys, isOnlyCall));
+    public bool FindsStoredRows(TableInfo table, RowIndex? index, bool isOnlyCall) => reads.FindsStoredRows(table, index, isOnlyCall);
 
-    public Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall) =>
-        locks.ReadAsync(locking, isOneSpan, () => reads.ScanAsync(table, scans, isOnlyCall));
+    public async ValueTask<FoundValue?> FindAsync(RowSearch search)
+    {
+        using var read = locks.BeginRead(locking, isOneSpan);
+        return await reads.FindAsync(search);
+    }
+
+    public async Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
+    {
+        using var read = locks.BeginRead(locking, isOneSpan);
+        return await reads.ReadAsync(table, keys, isOnlyCall);
+    }
+
+    public async Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall)
+    {
+        using var read = locks.BeginRead(locking, isOneSpan);
+        return await reads.ScanAsync(table, scans, isOnlyCall);
+    }
 }

@@ -10,15 +10,15 @@ namespace OrleansGeo.Sql;
 /// <param name="run">The request.</param>
 /// <param name="thread">The thread of the statement.</param>
 /// <param name="transaction">Null for statements that change only sequences.</param>
-/// <param name="obstacle">Returns the reason why the statement must end, such as its deadline; or null.</param>
-internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction? transaction, Func<GeoError?> obstacle) : IRowSink
+/// <param name="statements">The execution to which the statement belongs.</param>
+internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction? transaction, RequestRun statements) : IRowSink
 {
     private const int StepRows = 128;
 
     // Each step may have to ask the other regions for its keys and unique values.
     private const int RegionalStepRows = 1_000;
 
-    private readonly StatementSequences _sequences = new(run, transaction);
+    private StatementSequences Sequences => field ??= new(run, transaction);
 
     public async ValueTask WriteAsync(IReadOnlyList<RowChange> changes)
     {
@@ -29,27 +29,15 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
             return;
         }
 
+        if (changes is [var only])
+        {
+            await WriteToTableAsync([(0, only)]);
+            return;
+        }
+
         foreach (var table in changes.Index().GroupBy(static change => StoreCatalog.InfoOf(change.Item.Table).Id))
         {
-            var described = table.First().Item.Table;
-            var stepRows = StoreCatalog.InfoOf(described).Spec.Locality is TableLocality.RegionalByRow ? RegionalStepRows : StepRows;
-            var writes = new TableWrites(described, run.Prepared.Plan.CallerRegion, isDivided: table.Skip(stepRows / 2).Any())
-            {
-                ShowsResults = transaction.ShowsResults,
-            };
-            foreach (var some in table.Chunk(stepRows))
-            {
-                var keys = some.Select(static change => change.Item).OfType<RowChange.Update>()
-                    .Select(static update => RowHandles.KeyOf(update.Row)).ToArray();
-                var stored = keys.Length == 0 && !writes.IsDivided ? []
-                    : await OnNodeAsync(() => FindToUpdateAsync(writes.Table, keys));
-                writes.Add(some, stored);
-            }
-
-            foreach (var step in writes.InOrder().Chunk(stepRows))
-            {
-                await OnNodeAsync(() => transaction.WriteAsync(step));
-            }
+            await WriteToTableAsync([.. table]);
         }
     }
 
@@ -63,22 +51,58 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         new TableWrites(table, run.Prepared.Plan.CallerRegion, isDivided: false).Check(row);
 
     public async ValueTask<long[]> NextValuesAsync(SqlTable table, int column, int count) =>
-        await OnNodeAsync(() => _sequences.NextAsync(StoreCatalog.InfoOf(table), column, count));
+        await OnNodeAsync(() => Sequences.NextAsync(StoreCatalog.InfoOf(table), column, count));
 
     public async ValueTask SetSequenceAsync(SqlTable table, int column, long? value, bool isCalled) =>
-        await OnNodeAsync(() => _sequences.SetAsync(StoreCatalog.InfoOf(table), column, value, isCalled));
+        await OnNodeAsync(() => Sequences.SetAsync(StoreCatalog.InfoOf(table), column, value, isCalled));
 
-    private async Task<VersionedRow?[]> FindToUpdateAsync(TableInfo table, ImmutableArray<Datum>[] keys)
+    private static ImmutableArray<Datum>[] UpdatedKeys(ReadOnlySpan<(int Index, RowChange Item)> changes)
     {
-        if (keys.Length == 0)
+        var keys = new List<ImmutableArray<Datum>>(changes.Length);
+        foreach (var (_, change) in changes)
         {
-            return [];
+            if (change is RowChange.Update update)
+            {
+                keys.Add(RowHandles.KeyOf(update.Row));
+            }
         }
 
-        await transaction!.LockAsync(table, keys, RowLocking.Wait);
-        return await transaction.FindAsync(table, keys);
+        return [.. keys];
     }
 
+    private async ValueTask WriteToTableAsync((int Index, RowChange Item)[] changes)
+    {
+        var described = changes[0].Item.Table;
+        var stepRows = StoreCatalog.InfoOf(described).Spec.Locality is TableLocality.RegionalByRow ? RegionalStepRows : StepRows;
+        var writes = new TableWrites(described, run.Prepared.Plan.CallerRegion, isDivided: changes.Length > stepRows / 2)
+        {
+            ShowsResults = transaction!.ShowsResults,
+        };
+        for (var first = 0; first < changes.Length; first += stepRows)
+        {
+            var some = changes.AsMemory(first, Math.Min(stepRows, changes.Length - first));
+            var keys = UpdatedKeys(some.Span);
+            var stored = keys.Length == 0 && !writes.IsDivided ? [] : await thread.OnNodeAsync(
+                (Sink: this, writes.Table, Keys: keys), static call => call.Sink.FindToUpdateAsync(call.Table, call.Keys));
+            writes.Add(some.Span, keys, stored);
+        }
+
+        var all = writes.InOrder();
+        for (var first = 0; first < all.Length; first += stepRows)
+        {
+            var step = all.Length <= stepRows ? all : all[first..Math.Min(first + stepRows, all.Length)];
+            await thread.OnNodeAsync((Sink: this, Step: step), static call => call.Sink.Unobstructed().WriteAsync(call.Step));
+        }
+    }
+
+    private async ValueTask<FoundValue?[]> FindToUpdateAsync(TableInfo table, ImmutableArray<Datum>[] keys)
+    {
+        var unobstructed = Unobstructed();
+        return keys.Length == 0 ? [] : await unobstructed.FindToUpdateAsync(table, keys);
+    }
+
+    private SqlTransaction Unobstructed() => statements.Obstacle() is { } error ? throw new StoreFailedException(error) : transaction!;
+
     private Task<T> OnNodeAsync<T>(Func<Task<T>> work) =>
-        thread.OnNodeAsync(() => obstacle() is { } error ? throw new StoreFailedException(error) : work());
+        thread.OnNodeAsync(() => statements.Obstacle() is { } error ? throw new StoreFailedException(error) : work());
 }

@@ -27,10 +27,11 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
 
     /// <summary>Adds changes.</summary>
     /// <param name="changes">The changes, with their positions in the statement.</param>
-    /// <param name="stored">The row of each update among them.</param>
-    public void Add(IEnumerable<(int Index, RowChange Item)> changes, IEnumerable<VersionedRow?> stored)
+    /// <param name="keys">The key of each update among them.</param>
+    /// <param name="stored">The row of each update.</param>
+    public void Add(ReadOnlySpan<(int Index, RowChange Item)> changes, ImmutableArray<Datum>[] keys, FoundValue?[] stored)
     {
-        var rows = new Queue<VersionedRow?>(stored);
+        var next = 0;
         foreach (var (position, change) in changes)
         {
             _position = position;
@@ -41,7 +42,7 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
                     _rows.Add(Map(WriteKind.Insert, Stored(insert.Values), namesRegion: true) with { RandomColumns = secret });
                     break;
                 case RowChange.Update update:
-                    Add(update, rows.Dequeue() ?? throw SqlTransaction.WrongAssumption());
+                    Add(update, _layout.AsStored(keys[next]), stored[next++] ?? throw SqlTransaction.WrongAssumption());
                     break;
                 default:
                     Remove(RowHandles.KeyOf(((RowChange.Delete)change).Row));
@@ -50,7 +51,7 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
         }
     }
 
-    public IEnumerable<StepWrite> InOrder() => _removals.Concat(_rows);
+    public StepWrite[] InOrder() => [.. _removals, .. _rows];
 
     /// <summary>Converts a <see cref="BlindUpdate"/>.</summary>
     public KeyWrite PatchOf(RowChange.Update update) => Map(new(
@@ -68,20 +69,21 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
         ? throw new StoreFailedException(SqlErrors.NullIn(Table, position))
         : _layout.Types[position].Store(value);
 
-    private void Add(RowChange.Update update, VersionedRow before)
+    private void Add(RowChange.Update update, ImmutableArray<Datum> key, FoundValue before)
     {
-        Datum[] row = [.. Table.Spec.Columns.Select(column => before.Row[column.Name])];
-        var changesUnique = false;
-        foreach (var (position, value) in update.Columns.Zip(update.Values))
+        var row = _layout.Decode(key.AsSpan(), before.Key, before.Value);
+        var (changesUnique, changesKey) = (false, false);
+        for (var i = 0; i < update.Columns.Length; i++)
         {
-            var after = Stored(position, value);
+            var (position, after) = (update.Columns[i], Stored(update.Columns[i], update.Values[i]));
+            changesKey |= _layout.KeyPositions.Contains(position);
             changesUnique |= isDivided && after != row[position] && IsUnique(position);
             row[position] = after;
         }
 
-        if (changesUnique || RowHandles.Of(_layout.KeyOf(row)) != update.Row)
+        if (changesUnique || (changesKey && RowHandles.Of(_layout.KeyOf(row)) != update.Row))
         {
-            Remove(before.Key);
+            Remove(key);
             _rows.Add(Map(WriteKind.Insert, row, namesRegion: true) with { Replaces = _removals[^1].Row.Name });
         }
         else

@@ -8,9 +8,10 @@ internal sealed class TakenValues
 {
     private const int KeptMax = 100_000;
 
-    private readonly Dictionary<(long Table, int Column), Sequence> _sequences = [];
     private int _attempt;
     private int _kept;
+
+    private Dictionary<(long Table, int Column), Sequence> Sequences => field ??= [];
 
     public void BeginAttempt() => _attempt++;
 
@@ -34,11 +35,11 @@ internal sealed class TakenValues
     }
 
     /// <summary>Keeps no more values of a sequence. The next attempt sets it again, and then it would give the same values twice.</summary>
-    public void Forget(TableInfo table, int column) => _sequences[(table.Id, column)] = new() { WasSet = true };
+    public void Forget(TableInfo table, int column) => Sequences[(table.Id, column)] = new() { WasSet = true };
 
     private Sequence Find(TableInfo table, int column)
     {
-        var sequence = _sequences.GetValueOrDefault((table.Id, column)) ?? (_sequences[(table.Id, column)] = new());
+        var sequence = Sequences.GetValueOrDefault((table.Id, column)) ?? (Sequences[(table.Id, column)] = new());
         (sequence.Used, sequence.Attempt) = (sequence.Attempt == _attempt ? sequence.Used : 0, _attempt);
         return sequence;
     }

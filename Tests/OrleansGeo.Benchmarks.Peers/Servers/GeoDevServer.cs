@@ -9,11 +9,14 @@ namespace OrleansGeo.Benchmarks.Peers.Servers;
 internal sealed class GeoDevServer : PeerServers
 {
     private readonly string _port = FreePorts.Next().ToString(CultureInfo.InvariantCulture);
+    private readonly string _sqlPort = FreePorts.Next().ToString(CultureInfo.InvariantCulture);
     private ServerProcess? _process;
 
     public override ImmutableArray<int> Processes => _process is null ? [] : [_process.Id];
 
     public override ImmutableArray<string> Silos => [$"http://127.0.0.1:{_port}"];
+
+    public override string SqlConnection => $"Host=127.0.0.1;Port={_sqlPort};Username=bench;Database={BenchCluster.Database}";
 
     public override ImmutableArray<string> AddressesOf(PeerInterface one) => Silos;
 
@@ -24,7 +27,7 @@ internal sealed class GeoDevServer : PeerServers
         _process = new("geo-silo dev", Path.Combine(folder, "dev.log"),
         [
             ServerProcess.Dotnet, "exec", Path.Combine(AppContext.BaseDirectory, "OrleansGeo.Silo.dll"), "dev",
-            "--data", Path.Combine(folder, "dev"), "--region", GeoServers.Region, "--http-port", _port, "--sql-port", "0",
+            "--data", Path.Combine(folder, "dev"), "--region", GeoServers.Region, "--http-port", _port, "--sql-port", _sqlPort,
             "--gateway-port", "0",
         ]);
         using var http = new HttpClient();

@@ -160,7 +160,7 @@ public sealed class BinaryFormatTests
     [InlineData("0003" + "00000002ffff" + "ffffffff" + "0000000101", true)]
     [InlineData("0003" + "00000002ffff" + "ffffffff" + "0000000174", true, true, false)]
     public void A_row_has_the_format_of_each_column(string hex, params bool[] binary) => Assert.Equal(hex, Convert.ToHexStringLower(
-        new RowEncoder([SqlType.SmallInt, SqlType.Text, SqlType.Boolean], binary, new())
+        new RowEncoder([SqlType.SmallInt, SqlType.Text, SqlType.Boolean], [.. binary], new())
             .Encode([SqlValue.Int64(-1), SqlValue.Null, SqlValue.True]).AsSpan()));
 
     private static byte[] Write(SqlType type, SqlValue value)

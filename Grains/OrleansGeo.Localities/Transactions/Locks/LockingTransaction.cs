@@ -84,11 +84,28 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         var taken = skipped.Count == 0 ? rows : rows.Where(row => !skipped.Contains(row.Key)).ToDictionary();
         _needed.UnionWith(isNeeded ? taken.Keys.Where(_asked.Contains) : []);
 
+        if (taken.Count == 1 && transaction.TryUseKept(taken.Keys.First()) is not null)
+        {
+            return (skipped, null);
+        }
+
         // This read shows no row. If it removed an expired one, the write that replaces this row would conflict.
         transaction.ExpiredInStep = transaction.Tables.HasExpiry ? [] : null;
         var (_, unread) = await reads.ReadAsync(scope, transaction, taken);
         transaction.ExpiredInStep = null;
         return (skipped, unread);
+    }
+
+    /// <summary>Marks a row as needed if it is already locked and read. Returns false if the caller must lock it.</summary>
+    public bool TryNeed(Key key)
+    {
+        var isLocked = !MustAskFor(key) && transaction.TryUseKept(key) is not null;
+        if (isLocked && _asked.Contains(key))
+        {
+            _needed.Add(key);
+        }
+
+        return isLocked;
     }
 
     /// <summary>Takes back the reads and writes of a statement after a conflict. Returns null if it can run again.</summary>

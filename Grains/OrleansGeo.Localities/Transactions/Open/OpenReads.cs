@@ -63,6 +63,20 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         }
     }
 
+    /// <summary>Does the same for one stored key. The table and the values of the key name the row in errors.</summary>
+    public async ValueTask<(FoundValue? Found, GeoError? Error)> ReadAsync(
+        RequestState scope, OpenTransaction transaction, Key place, string table, ImmutableArray<Datum> key)
+    {
+        if (transaction.TryUseKept(place) is { } kept)
+        {
+            return (kept, null);
+        }
+
+        var (found, error) =
+            await ReadAsync(scope, transaction, new Dictionary<Key, (string, ImmutableArray<Datum>)>(1) { [place] = (table, key) });
+        return (found?[place], error);
+    }
+
     /// <summary>
     /// Checks whether all reads are valid at a later timestamp, or also now. Returns null, or the error that ends the transaction.
     /// </summary>

@@ -214,6 +214,18 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
             ? new(key, row.Version, row.Value)
             : null;
 
+    /// <summary>Returns <see cref="Kept"/>, and notes the use of the row. Returns null if rows can expire.</summary>
+    public FoundValue? TryUseKept(Key key)
+    {
+        var kept = Tables.HasExpiry ? null : Kept(key);
+        if (kept is not null)
+        {
+            Statement?.NoteUsed(key);
+        }
+
+        return kept;
+    }
+
     /// <summary>Takes a key that is about to be written as free, if the transaction may do so and has not seen the key.</summary>
     public void AssumeAbsent(Key key, TableInfo table, ImmutableArray<Datum> row) =>
         HasAssumed |= MayAssume && AssumeRandom(key, table, row);

@@ -47,16 +47,12 @@ internal sealed class OutgoingCalls
         var micros = (long)timeout.TotalMicroseconds;
         var call = new PendingCall(++_lastCall, to) { HasFragment = operation.Unwrapped is RangeOperation.Scan { Fragment: not null } };
         _calls.Add(call.Id, call);
-        if (cancellation.CanBeCanceled)
-        {
-            call.CancelOn = this;
-            call.Cancellation = cancellation.UnsafeRegister(static (state, _) => ((PendingCall)state!).Cancel(), call);
-        }
-
         Begin(call, directlyFrom, range, operation, micros, parent);
         if (!call.Task.IsCompleted)
         {
             _timeouts.Add(call.Id, micros);
+            call.CancelOn = this;
+            call.Cancellation = cancellation.UnsafeRegister(static (state, _) => ((PendingCall)state!).Cancel(), call);
         }
 
         return call.Task;

@@ -85,6 +85,11 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
         try
         {
             var converted = scope.Resolver.Cast(value, type, CastContext.Assignment);
+            if (converted is Cast { Operand: Parameter } ofParameter)
+            {
+                scope.Statement.CheckBeforeRun(ofParameter);
+            }
+
             return converted is Cast { Operand: Constant } ? new Constant(scope.Statement.Evaluate(converted, offset), type) : converted;
         }
         catch (SqlException error)

@@ -1,0 +1,69 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Identifies the plans that hold for all values of their parameters. The statements are compared by reference.</summary>
+internal readonly record struct PlanKey(
+    ImmutableArray<SqlStatement> Statements, string Database, string CallerRegion, SqlType[] Types, bool IsOfConnection)
+{
+    public bool Equals(PlanKey other) =>
+        (Statements, Database, CallerRegion, IsOfConnection) == (other.Statements, other.Database, other.CallerRegion, other.IsOfConnection)
+        && Types.AsSpan().SequenceEqual(other.Types);
+
+    public override int GetHashCode() => HashCode.Combine(Statements, Database, CallerRegion);
+}
+
+/// <summary>The recent plans of a node. A plan holds while the tables that it names are unchanged. Used on the node's thread.</summary>
+internal sealed class KeptPlans
+{
+    /// <summary>Test builds only: a plan is used although one of its tables has changed.</summary>
+    public const string BugKeepsOldPlan = "sql.keeps-old-plan";
+
+    private readonly RecentItems<PlanKey, Entry> _entries = new(KeptScripts.GenerationChars);
+
+    /// <summary>Finds the plan that holds in a view. It is null for statements that must be planned for each request.</summary>
+    public bool TryGet(PlanKey key, SystemView view, out PartPlan? plan)
+    {
+        var holds = _entries.TryGet(key, out var entry) && entry.HoldsIn(view, key.Database);
+        plan = holds ? entry.Plan : null;
+        return holds;
+    }
+
+    /// <summary>Keeps the result of planning in a view.</summary>
+    public void Set(PlanKey key, SystemView view, PartPlan? plan, int textLength) =>
+        _entries.Set(key, new(plan, view), KeptScripts.WeightOf(textLength) + (plan?.Parts ?? 0));
+
+    private sealed class Entry(PartPlan? plan, SystemView planned)
+    {
+        private readonly ClusterVersion _version = planned.Version;
+
+        // The tables of the last view in which it has held. The reference is weak, so that rarely used plans keep no old catalogs.
+        private readonly WeakReference<object> _checked = new(planned.Tables);
+
+        public PartPlan? Plan => plan;
+
+        public bool HoldsIn(SystemView view, string database)
+        {
+            if (view.Version != _version)
+            {
+                return false;
+            }
+
+            if (_checked.TryGetTarget(out var tables) && ReferenceEquals(tables, view.Tables))
+            {
+                return true;
+            }
+
+            if (plan?.NamedTables is not { } named || !(AreUnchanged(named, view, database) || PlantedBug.Is(BugKeepsOldPlan)))
+            {
+                return false;
+            }
+
+            _checked.SetTarget(view.Tables);
+            return true;
+        }
+
+        private static bool AreUnchanged(IReadOnlyDictionary<string, TableInfo?> named, SystemView view, string database) =>
+            named.All(one => ReferenceEquals(view.FindTable(new(database, one.Key))?.Info, one.Value));
+    }
+}

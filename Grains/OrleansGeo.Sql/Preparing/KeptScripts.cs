@@ -1,0 +1,83 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Parses texts beside the node's thread, and keeps the recent results. Statements that differ only in their literals share one, as a
+/// <see cref="LiteralTemplate"/>. Used on the node's thread.
+/// </summary>
+internal sealed class KeptScripts(IGatewayHost host)
+{
+    /// <summary>The length of the longest text whose statements and plans are kept.</summary>
+    public const int CharsMax = 64 << 10;
+
+    /// <summary>The weight of a generation of scripts or plans, in characters of their texts.</summary>
+    public const int GenerationChars = 1 << 20;
+
+    // The node's thread splits these texts into tokens.
+    private const int TemplateCharsMax = 4 << 10;
+    private const int WeightMin = 1 << 10;
+
+    private readonly RecentItems<(string Text, bool IsPart), ImmutableArray<ScriptPart>> _scripts = new(GenerationChars);
+
+    // Null stands for a template that cannot replace its statements.
+    private readonly RecentItems<string, ScriptPart?> _templates = new(GenerationChars);
+
+    public static int WeightOf(int chars) => Math.Max(chars, WeightMin);
+
+    /// <summary>Returns the parts of a text, or of one that another node has cut from its own.</summary>
+    /// <exception cref="SqlException">The text has a mistake.</exception>
+    public ValueTask<ImmutableArray<ScriptPart>> ParseAsync(string text, bool isPart)
+    {
+        if (text.Length <= CharsMax && _scripts.TryGet((text, isPart), out var parts))
+        {
+            return new(parts);
+        }
+
+        return text.Length <= TemplateCharsMax && LiteralTemplate.Of(text) is { } template
+            ? ParseAsync(text, isPart, template)
+            : ParseWithLiteralsAsync(text, isPart);
+    }
+
+    /// <summary>Does the same, but never gives a part with <see cref="ScriptPart.Template"/>.</summary>
+    public async ValueTask<ImmutableArray<ScriptPart>> ParseWithLiteralsAsync(string text, bool isPart)
+    {
+        var isKept = text.Length <= CharsMax;
+        if (!isKept || !_scripts.TryGet((text, isPart), out var parts))
+        {
+            parts = await host.ScanBesideAsync(() => isPart ? Script.ParsePart(text) : Script.Parse(text));
+            if (isKept)
+            {
+                _scripts.Set((text, isPart), parts, WeightOf(text.Length));
+            }
+        }
+
+        return parts;
+    }
+
+    // A mistake is reported for the original text.
+    private static ScriptPart? TryParse(string template)
+    {
+        try
+        {
+            return Script.ParsePart(template) is [{ Statements: [QueryStatement { AsOfSystemTime: null }] } only] ? only : null;
+        }
+        catch (SqlException)
+        {
+            return null;
+        }
+    }
+
+    private async ValueTask<ImmutableArray<ScriptPart>> ParseAsync(string text, bool isPart, LiteralTemplate template)
+    {
+        var part = _templates.TryGet(template.Text, out var kept) ? kept : await AddAsync(template.Text);
+        return part is null ? await ParseWithLiteralsAsync(text, isPart) : [part with { Template = template }];
+    }
+
+    private async Task<ScriptPart?> AddAsync(string template)
+    {
+        var part = await host.ScanBesideAsync(() => TryParse(template));
+        _templates.Set(template, part, WeightOf(template.Length));
+        return part;
+    }
+}
