@@ -4,7 +4,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Executes statements that write or lock, again and again until they commit without a conflict, fail, or the deadline passes. The attempts
-/// keep the age of the request, so the oldest of several writers of a row goes first. An attempt locks its rows if the text asks for that,
+/// keep the age of the request, so the oldest of several writers of a row goes first. An attempt locks its rows if its plan asks for that,
 /// if a commit has met the locks of others, or if two attempts have lost. The locks then stay from one attempt to the next.
 /// <para>
 /// <b>Exactly once.</b> The commit of a named request also records its results, beside a key that follows from the name and the text
@@ -71,7 +71,8 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
 
         for (var round = 0; !run.Scope.IsOver; round++)
         {
-            var takesLocks = run.Prepared.Plan.LocksRows || round >= RoundsWithoutLocks || _holder.Count > 0;
+            var takesLocks = run.Prepared.Plan is { LocksRows: true } or { LocksFirst: true }
+                || round >= RoundsWithoutLocks || _holder.Count > 0;
             if (await AttemptAsync(takesLocks) is { } ended)
             {
                 return ended;
