@@ -21,6 +21,9 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <summary>Test builds only: the locks after a savepoint stay when the block returns to it.</summary>
     public const string BugKeepsLocksAfterSavepoint = "locks.outlast-savepoint";
 
+    /// <summary>Test builds only: a block that has only locked rows commits without a check of its locks.</summary>
+    public const string BugLocksCountAsReads = "locks.count-as-reads";
+
     private readonly SortedDictionary<int, (WriteMark Mark, int Locks)> _savepoints = [];
     private readonly LockHolder _holder = new(sql.Core, began);
     private ImmutableSortedDictionary<string, string> _settings = SqlSession.NoSettings;
@@ -48,7 +51,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <param name="scope">The state of the request.</param>
     /// <param name="step">The step.</param>
     /// <param name="refusal">The error of its first statement if it must not be executed; else null.</param>
-    public async Task<SqlStepAnswer> StepAsync(RequestState scope, BlockStep step, GeoError? refusal)
+    public async ValueTask<SqlStepAnswer> StepAsync(RequestState scope, BlockStep step, GeoError? refusal)
     {
         var (request, results, bytes) = (step.Request, ImmutableArray.CreateBuilder<SqlResult>(), 0L);
         (scope.Began, _holder.IsRepeatable) = (began, request.Step is { Number: 0, End: not SqlStepEnd.None });
@@ -83,7 +86,10 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
         if (error is not null || request.Step.End == SqlStepEnd.None)
         {
-            return new(results.DrainToImmutable(), error, IsOpen: request.Step.Number > 0 || !IsEmpty);
+            return new(results.DrainToImmutable(), error, IsOpen: request.Step.Number > 0 || !IsEmpty)
+            {
+                HasOnlyRead = State.Writes.Count == 0 && (_holder.Count == 0 || PlantedBug.Is(BugLocksCountAsReads)),
+            };
         }
 
         // A commit with an unknown outcome may still be on its way, so its random keys must stay secret.
@@ -108,12 +114,12 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             ReturnTo(saved);
         }
 
-        foreach (var released in _savepoints.Keys.Except(step.Savepoints).ToArray())
+        foreach (var released in _savepoints.Count == 0 ? [] : _savepoints.Keys.Except(step.Savepoints).ToArray())
         {
             _savepoints.Remove(released);
         }
 
-        foreach (var savepoint in step.Savepoints.Take(GeoLimits.SavepointsMax))
+        foreach (var savepoint in step.Savepoints.AsSpan(0, Math.Min(step.Savepoints.Length, GeoLimits.SavepointsMax)))
         {
             _savepoints.TryAdd(savepoint, (State.Mark, Locks.Transaction.Count));
         }
