@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using OrleansGeo.Api.Postgres.Messages;
 using OrleansGeo.Sql;
 
@@ -140,13 +141,13 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
             return null;
         }
 
-        var commands = ImmutableArray.CreateBuilder<SqlCommand>(_batch.Count);
-        foreach (var portal in _batch)
+        var commands = new SqlCommand[_batch.Count];
+        for (var index = 0; index < commands.Length; index++)
         {
-            commands.Add(portal.ToCommand());
+            commands[index] = _batch[index].ToCommand();
         }
 
-        var answer = await session.ExecuteAsync(commands.MoveToImmutable(), endsImplicitBlock);
+        var answer = await session.ExecuteAsync(ImmutableCollectionsMarshal.AsImmutableArray(commands), endsImplicitBlock);
         var completed = Math.Min(_batch.Count, answer.Commands.Length - (answer.Error is null && answer.Copy is null ? 0 : 1));
         for (var index = 0; index < completed; index++)
         {

@@ -29,7 +29,8 @@ internal static class SessionFunctions
     }
 
     private static SqlValue Setting(Invocation call) =>
-        call.Context.Settings(call[0].AsText) is var value && (value is not null || (call.Count == 2 && call[1].IsTrue))
+        call.Context.Session?.SettingOf(call[0].AsText) is var value
+        && (value is not null || (call.Count == 2 && call[1].IsTrue))
             ? SqlValue.Text(value)
             : throw new SqlException(
                 SqlStates.UndefinedObject, $"unrecognized configuration parameter \"{ValueLimits.Excerpt(call[0].AsText)}\"");

@@ -7,6 +7,15 @@ internal interface ITimeZones
     int? OffsetSeconds(string zone, long unixSeconds);
 }
 
+/// <summary>The parts of a session that few statements need. They are made only when a function asks for them.</summary>
+internal interface ISessionFacts
+{
+    ISystemCatalog Catalog { get; }
+
+    /// <summary>Returns the value of a setting for current_setting, or null if there is no such setting.</summary>
+    string? SettingOf(string name);
+}
+
 /// <summary>All that an expression can read besides its row. It belongs to one execution of one statement.</summary>
 internal sealed class EvaluationContext
 {
@@ -69,11 +78,10 @@ internal sealed class EvaluationContext
     /// <summary>The result of current_user, and the owner of all objects in the system tables.</summary>
     public string User { get; init; } = DefaultUser;
 
-    /// <summary>Returns the value of a setting for current_setting, or null if there is no such setting.</summary>
-    public Func<string, string?> Settings { get; init; } = static _ => null;
-
     /// <summary>Null where no statement runs, as in a check or at a replica.</summary>
-    public ISystemCatalog? Catalog { get; init; }
+    public ISessionFacts? Session { get; init; }
+
+    public ISystemCatalog? Catalog => Session?.Catalog;
 
     /// <summary>The limit of <see cref="WorkBytes"/> for one evaluation.</summary>
     public long EvaluationBytesMax { get; init; } = ValueLimits.StepsMax;

@@ -57,6 +57,15 @@ internal sealed class ParameterCasts(int given)
     /// <exception cref="SqlException">A text is not a value of its type, or a check fails.</exception>
     public void Apply(EvaluationContext context)
     {
+        context.Parameters = _casts.Count == 0 ? context.Parameters : WithCasts(context);
+        foreach (var check in _checks)
+        {
+            check([], context);
+        }
+    }
+
+    private SqlValue[] WithCasts(EvaluationContext context)
+    {
         var values = new SqlValue[given + _casts.Count];
         for (var i = 0; i < values.Length; i++)
         {
@@ -64,10 +73,6 @@ internal sealed class ParameterCasts(int given)
                 : Constant.OfParameter(_casts[i - given].Index, context).ReadAs(_casts[i - given].Type, context);
         }
 
-        context.Parameters = values;
-        foreach (var check in _checks)
-        {
-            check([], context);
-        }
+        return values;
     }
 }

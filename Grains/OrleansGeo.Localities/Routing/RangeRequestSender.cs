@@ -140,7 +140,7 @@ internal sealed class RangeRequestSender
         return _scope.Ended(end);
     }
 
-    private Task<CallResult> SendAsync(RangeDescriptor range, NodeId target)
+    private ValueTask<CallResult> SendAsync(RangeDescriptor range, NodeId target)
     {
         if (_attempts++ > 0)
         {
@@ -151,7 +151,7 @@ internal sealed class RangeRequestSender
         return _scope.Span is { } request ? CallFollowedAsync(range, target, request) : CallAsync(range, target);
     }
 
-    private async Task<CallResult> CallAsync(RangeDescriptor range, NodeId target)
+    private async ValueTask<CallResult> CallAsync(RangeDescriptor range, NodeId target)
     {
         using var timer = _scope.TimeCall(_operation, range.Id, target);
         try
@@ -166,7 +166,7 @@ internal sealed class RangeRequestSender
     }
 
     // The span is ambient only for this call: an async method restores the ambient span of its caller.
-    private async Task<CallResult> CallFollowedAsync(RangeDescriptor range, NodeId target, Activity request)
+    private async ValueTask<CallResult> CallFollowedAsync(RangeDescriptor range, NodeId target, Activity request)
     {
         var span = NodeTraces.Begin($"ask {NodeTraces.NameOf(_operation)}", ActivityKind.Client, request.Context, Host).About(range.Id);
         if (span is not null && _core.View.Nodes.TryGetValue(target, out var node))

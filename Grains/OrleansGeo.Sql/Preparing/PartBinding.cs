@@ -19,7 +19,7 @@ internal readonly record struct NodeFacts(
 }
 
 /// <summary>Binds the statements of a transaction to the tables and the parameters of one request. Pure.</summary>
-internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts node)
+internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts node) : ISessionFacts
 {
     /// <summary>The types of the parameters of the request, or of those that stand for its literals.</summary>
     public SqlType[] ParameterTypes { get; } =
@@ -29,7 +29,12 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
 
     public PlanKey Key => new(part.Statements, request.Database, node.CallerRegion, ParameterTypes, request.Sql.Connection is not null);
 
+    public ISystemCatalog Catalog => field ??= new CatalogSnapshot(node.View, request.Database, request.Sql.Rights);
+
     private string User => request.Sql.Connection?.User ?? EvaluationContext.DefaultUser;
+
+    public string? SettingOf(string name) =>
+        SessionSettings.InQuery(request.Sql.Connection?.Settings ?? SqlSession.NoSettings, User, name.ToLowerInvariant());
 
     /// <summary>Makes plans for this request alone.</summary>
     /// <exception cref="SqlException">A statement or a parameter is wrong.</exception>
@@ -164,7 +169,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             TimeZones = SystemTimeZones.Instance,
             ParameterCasts = new(types.Length),
             Deduction = deduction,
-            Catalog = new CatalogSnapshot(node.View, request.Database, request.Sql.Rights),
+            Session = this,
         };
         return new(part.Queries[0], CatalogAt(ReadBound.Strong), types, context, new() { Optimizes = false });
     }
@@ -188,16 +193,12 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             CopyData = request.Sql.Connection?.CopyData?.Bytes.AsMemory() ?? default,
             Database = request.Database,
             User = User,
-            Settings = SettingOf,
-            Catalog = new CatalogSnapshot(node.View, request.Database, request.Sql.Rights),
+            Session = this,
         };
         context.Parameters =
             part.Template?.ToArray(static one => one.Value) ?? StatementParameters.ValuesOf(request.Sql, ParameterTypes, context);
         return context;
     }
-
-    private string? SettingOf(string name) =>
-        SessionSettings.InQuery(request.Sql.Connection?.Settings ?? SqlSession.NoSettings, User, name.ToLowerInvariant());
 
     // The other bounds move up to the first timestamp of the indexes and of the names.
     private HlcTimestamp? OldestOf(ReadBound bound) => bound switch

@@ -14,8 +14,10 @@ internal sealed class TruncateAudit(GatewayServices core, Func<IRequestLog?> log
             var query = statement is ExplainStatement { Analyze: true } explain ? explain.Statement : statement as QueryStatement;
             if (query?.Query is TruncateSyntax truncate && log() is { } audit)
             {
-                TablesOf(database, truncate).ForEach(table =>
-                    audit.Changed(new("truncateTable", $"{database}/{table}", error?.Code ?? ChangeEntry.Ok, scope.Options.Source)));
+                foreach (var table in TablesOf(database, truncate))
+                {
+                    audit.Changed(new("truncateTable", $"{database}/{table}", error?.Code ?? ChangeEntry.Ok, scope.Options.Source));
+                }
             }
         }
     }

@@ -100,8 +100,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         switch (statement)
         {
             case SessionStatement.LockTable locking when await RunQueuedAsync():
-                var run = new LockTableRun(sql, _state, RequestOf(TextOf(_batch.Commands[index], "")));
-                _results.Add(index, await Transaction.LimitedAsync(part => run.RunAsync(part, locking)));
+                _results.Add(index, await LockTablesAsync(_batch.Commands[index], locking));
                 break;
             case SessionStatement session when await RunQueuedAsync():
                 _results.Add(index, ConnectionRows.Of(_state.Execute(session), _batch.Commands[index].BinaryColumns));
@@ -117,6 +116,9 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
                 break;
         }
     }
+
+    private Task<SqlResult> LockTablesAsync(SqlCommand command, SessionStatement.LockTable locking) =>
+        Transaction.LimitedAsync(part => new LockTableRun(sql, _state, RequestOf(TextOf(command, ""))).RunAsync(part, locking));
 
     private async ValueTask QueueAsync(int index, ScriptPart parsed, SqlStatement statement)
     {

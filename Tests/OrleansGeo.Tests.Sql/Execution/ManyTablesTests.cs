@@ -27,7 +27,7 @@ public sealed class ManyTablesTests
             Tables = SystemView.Empty.Tables.AddRange(Enumerable.Range(1, Tables).Select(TableOf).Select(static table =>
                 KeyValuePair.Create((table.Database, table.Spec.Name), new TableRecord(table, HlcTimestamp.Zero)))),
         };
-        var context = new EvaluationContext { Catalog = new CatalogSnapshot(view, "shop", SqlRights.All) };
+        var context = new EvaluationContext { Session = new SessionFacts(new CatalogSnapshot(view, "shop", SqlRights.All)) };
         var catalog = new StoreCatalog(view, "shop", HlcTimestamp.Max, "us-east1");
         var query = new PreparedQuery(SqlParser.Parse(sql).Single(), catalog, [], context, new());
 
@@ -46,5 +46,10 @@ public sealed class ManyTablesTests
         {
             IndexStates = [new(Tables + id, IndexPhase.Ready)],
         };
+    }
+
+    private sealed record SessionFacts(ISystemCatalog Catalog) : ISessionFacts
+    {
+        public string? SettingOf(string name) => null;
     }
 }

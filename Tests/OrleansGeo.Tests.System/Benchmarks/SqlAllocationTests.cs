@@ -34,17 +34,19 @@ public sealed class SqlAllocationTests
         var least = long.MaxValue;
         for (var round = 0; round < RoundsMax && least > PointSelectBytesMax; round++)
         {
-            var before = await ReadAllocatedAsync(node);
+            var (first, before) = (await ReadAllocatedAsync(node), await ReadAllocatedAsync(node));
             for (var i = 0; i < 4 * Rows; i++)
             {
                 select.Parameters[0].Value = 1 + (i % Rows);
                 Assert.Equal(select.Parameters[0].Value, await select.ExecuteScalarAsync(Cancellation));
             }
 
-            least = Math.Min(least, (await ReadAllocatedAsync(node) - before) / (4 * Rows));
+            var ofMetrics = before - first;
+            least = Math.Min(least, (await ReadAllocatedAsync(node) - before - ofMetrics) / (4 * Rows));
         }
 
-        Assert.InRange(least, 1, PointSelectBytesMax);
+        TestContext.Current.TestOutputHelper!.WriteLine($"{least} bytes");
+        Assert.InRange(least, 1_000, PointSelectBytesMax);
     }
 
     private static async Task<long> ReadAllocatedAsync(PeerServers node)
