@@ -111,7 +111,9 @@ public sealed class LostLockTests
     {
         Host.Cluster.Net.Delays = static message => message is RangeRequest { Operation: RangeOperation.UnlockRows } ? 300_000 : 0;
         var holder = _story.Begin(_story.Followers[0], ReadCommitted, "SELECT FROM items WHERE id = 1 FOR UPDATE");
-        Assert.Equal("", _story.Send(holder, $"{Update} AND n = 5; {Lock}"));
+
+        // In one exchange, the release would share its envelope with the next lock, and its late copy would count as a duplicate.
+        Assert.Equal(("", ""), (_story.Send(holder, $"{Update} AND n = 5"), _story.Send(holder, Lock)));
         Host.RunFor(500);
         Assert.True(_story.Send(_story.Connect(Leaseholder), $"{Lock} NOWAIT") == "55P03", "a late release has ended a later lock");
     }

@@ -65,14 +65,14 @@ public sealed class SqlRoundTripTests
     }
 
     [Fact]
-    [ShowsPlantedBug(OpenBlock.BugLocksCountAsReads, "Expected: \"40001\"")]
+    [ShowsPlantedBug(OpenBlock.BugLocksCountAsReads, "the lost lock was not noticed")]
     public void The_commit_of_a_block_that_has_only_locked_is_checked()
     {
         var far = _story.Begin(Europe, Serializable, "SELECT n FROM items WHERE id = 1 FOR UPDATE");
         _story.Host.Crash([new(far.Session.Block!.Transaction!.Node)]);
         _story.Host.RunFor(5_000);
 
-        Assert.Equal("40001", _story.Send(far, "COMMIT"));
+        Assert.True(_story.Send(far, "COMMIT") == "40001", "the lost lock was not noticed");
     }
 
     [Fact]
