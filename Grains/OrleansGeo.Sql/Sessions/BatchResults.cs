@@ -95,7 +95,10 @@ internal sealed class BatchResults(SqlBatch batch)
 
         return new(after.Session, ImmutableCollectionsMarshal.AsImmutableArray(commands))
         {
-            Error = _error, Copy = Copy, Node = node, Reported = ReportedBy(after),
+            Error = _error,
+            Copy = Copy,
+            Node = node,
+            Reported = ReportedBy(after),
         };
     }
 
