@@ -117,8 +117,8 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
     }
 
     /// <summary>
-    /// Skips all values up to a number, and returns whether there were any. The sequence never moves back. Its counter is replaced if it has
-    /// not changed, because two calls that both added the distance could exhaust it. Only one that keeps changing gets an addition.
+    /// Skips all values up to a number, and returns whether there were any. The sequence never moves back. Its counter is replaced if it
+    /// has not changed, because two calls that both added the distance could exhaust it. Only one that keeps changing gets an addition.
     /// </summary>
     public async Task<(bool WasMoved, GeoError? Error)> AdvanceAsync(RequestState scope, long past)
     {

@@ -1,9 +1,9 @@
 namespace OrleansGeo.Localities;
 
 /// <summary>
-/// Hands out the values of sequences on one node. One call asks for the values of all callers that are waiting. Unless the
-/// sequence has a cache, it takes no more than they need, from the <see cref="SequenceReservations"/> of the counter's leaseholder. So a
-/// value is above all that any node has handed out before the call.
+/// Hands out the values of sequences on one node. One call asks for the values of all callers that are waiting. Unless the sequence has a
+/// cache, it takes no more than they need, from the <see cref="SequenceReservations"/> of the counter's leaseholder. So a value is above
+/// all that any node has handed out before the call.
 /// </summary>
 internal sealed class Sequences(GatewayServices core)
 {

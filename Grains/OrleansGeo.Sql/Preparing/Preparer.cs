@@ -107,7 +107,8 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
             var binding = BindingOf(request);
             var isKnown = _plans.TryGet(binding.Key, binding.View, out var plan);
             var prepared = plan is null ? null : binding.TryUse(plan, onlyIfCheap: true);
-            if ((prepared ?? await BindBesideAsync(request, binding, isKnown, plan)) is { } bound)
+            var needsLiterals = isTemplate && isKnown && plan is null;
+            if (!needsLiterals && (prepared ?? await BindBesideAsync(request, binding, isKnown, plan)) is { } bound)
             {
                 return bound;
             }
