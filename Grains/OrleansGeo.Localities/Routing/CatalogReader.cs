@@ -126,13 +126,14 @@ internal sealed class CatalogReader(GatewayServices core)
         return error is null ? Use(scope, name, DroppedTables.Find(core.View, name)) : (null, error);
     }
 
-    private static (TableRecord? Table, GeoError? Error) Use(RequestState scope, TableRef name, TableRecord? table)
+    private (TableRecord? Table, GeoError? Error) Use(RequestState scope, TableRef name, TableRecord? table)
     {
         if (table is null)
         {
             return (null, NoTable(name));
         }
 
+        scope.NamesFrom ??= core.View.Tables;
         scope.AddTable(table.Info);
         return (table, null);
     }

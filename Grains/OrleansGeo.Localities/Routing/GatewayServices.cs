@@ -193,7 +193,7 @@ internal sealed class GatewayServices
 
     private async Task<bool> CatchUpAsync(RequestState scope)
     {
-        (scope.Tables, scope.ReliesOnSchema) = (null, false);
+        (scope.Tables, scope.ReliesOnSchema, scope.NamesFrom) = (null, false, null);
         for (var round = 0; !scope.IsOver; round++)
         {
             await BackOffAsync(scope, round);

@@ -30,6 +30,7 @@ internal sealed class RequestState
     private int _calls;
     private bool _hasCheckedNames;
     private bool _omitsToken;
+    private object? _namesFrom;
 
     // Hops for which the request has waited, but which its path does not have, because the length of a path is limited.
     private int _unlistedHops;
@@ -115,6 +116,9 @@ internal sealed class RequestState
         get => _whole._hasCheckedNames;
         set => _whole._hasCheckedNames = value;
     }
+
+    /// <summary>The tables of the view in which this attempt first looked up a name; null if it has not. All parts share it.</summary>
+    public object? NamesFrom { get => _whole._namesFrom; set => _whole._namesFrom = value; }
 
     /// <summary>The caller reads no session token, so the answers have none. All parts share it.</summary>
     public bool OmitsToken { get => _whole._omitsToken; set => _whole._omitsToken = value; }
