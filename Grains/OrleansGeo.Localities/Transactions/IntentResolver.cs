@@ -7,8 +7,12 @@ namespace OrleansGeo.Localities;
 /// depends on this class: any request that finds an intent does the same. If too many transactions are unfinished, clients wait for theirs.
 /// <para>
 /// Each step of a transaction waits for the answer to the previous one. Work for one range is sent together, whatever transactions it
-/// belongs to. Under low load everything is sent at once. Under high load, work that becomes due while requests to the range are in flight
-/// goes with the next request. A record that can be removed locks nothing. It goes with the next request, or after a delay.
+/// belongs to. Work that frees keys is sent at once, unless two requests to the range are in flight.
+/// </para>
+/// <para>
+/// The commit of a small transaction is announced to its leaseholders, which frees its keys. Its steps then go with the next intents that
+/// this node writes to each range, and cost no call and no log entry. Without such a write, they are sent after a delay. So is the removal
+/// of every record. See docs/adr/0049.
 /// </para>
 /// </summary>
 internal sealed class IntentResolver(GatewayServices core, TransactionRecovery recovery)
@@ -16,24 +20,26 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
     /// <summary>Test builds only: intents become visible before the record says that they may.</summary>
     public const string BugResolvesEarly = "transactions.resolves-early";
 
+    /// <summary>Test builds only: no commit is announced, as before <see cref="ClusterVersion.Third"/>.</summary>
+    public const string BugNeverAnnounces = "transactions.never-announces";
+
     private const int RunningMax = 1_024;
     private const int BackgroundMax = 4 * RunningMax;
     private const int BatchMax = 128;
-    private const int RemovableRecordsMax = 64;
-
+    
     // With one request in flight, new work would wait for its whole round trip, and the keys of that work would stay locked as long. With
     // many, nothing would ever be sent together.
     private const int InFlightMax = 2;
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_waitMax = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan s_removalDelay = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(20);
 
     // Sorted by range, so that requests are always sent in the same order.
     private readonly SortedDictionary<RangeId, IntentResolverQueue> _queues = [];
     private readonly List<IntentResolverQueue> _touched = [];
     private int _running;
     private bool _isSending;
-    private bool _isRemovalScheduled;
+    private bool _isTicking;
 
     public TransactionRecovery Recovery => recovery;
 
@@ -50,6 +56,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
         }
 
         due.Ended = _running > RunningMax ? new() : null;
+        due.IsAnnounced = TryAnnounce(attempt, at) && due.Ended is null;
         QueueOf(due.Tag.Anchor).Commit(due);
         Send();
         return due.Ended?.Task ?? Task.CompletedTask;
@@ -68,6 +75,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
 
         var due = Begin(attempt, at, RequestName.None);
         due.Ended = due.Spans is null ? null : new();
+        due.IsAnnounced = TryAnnounce(attempt, at) && _running <= RunningMax;
         ResolveAll(due);
         if (due.Ended is { } ended && Math.Min(scope.Remaining.Ticks / 2, s_waitMax.Ticks) is > 0 and var ticks)
         {
@@ -82,6 +90,48 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
         {
             _ = AbandonAsync(Begin(attempt, null, RequestName.None), attempt.IsIntentMissing ? attempt.StagedAt : null);
         }
+    }
+
+    /// <summary>Removes the work that waits for a write to a range; null if there is none. Pass it to <see cref="EndCarried"/>.</summary>
+    public FinishBatch? TakeWaiting(RangeId range) =>
+        core.View.Version >= ClusterVersion.Third && _queues.GetValueOrDefault(range) is { IsEmpty: false, IsUrgent: false } queue
+            ? queue.Take(BatchMax)
+            : null;
+
+    /// <summary>Handles the answer to work that a write has carried. Without an answer, the work is sent on its own.</summary>
+    public void EndCarried(FinishBatch batch, RangeOutcome.Finished? answer)
+    {
+        if (answer is null)
+        {
+            Requeue(batch);
+        }
+        else
+        {
+            HandleAnswer(batch, answer);
+        }
+
+        Send();
+    }
+
+    private bool TryAnnounce(TransactionAttempt attempt, HlcTimestamp at)
+    {
+        if (!attempt.MayBeAnnounced || core.View.Version < ClusterVersion.Third || PlantedBug.Is(BugNeverAnnounces))
+        {
+            return false;
+        }
+
+        foreach (var ranges in attempt.Ranges.GroupBy(core.LeaseholderHint))
+        {
+            if (!ranges.Key.IsSome)
+            {
+                return false;
+            }
+
+            var announcement = new RangeOperation.AnnounceCommit(attempt.Tag.Id, at, [.. ranges]);
+            _ = core.Host.CallAsync(ranges.Key, SystemKeys.RangeId, announcement, s_timeout, CancellationToken.None);
+        }
+
+        return true;
     }
 
     private UnfinishedTransaction Begin(TransactionAttempt attempt, HlcTimestamp? at, RequestName request)
@@ -157,6 +207,12 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
             _queues.Add(range, queue = new(range));
         }
 
+        if (!_isTicking)
+        {
+            _isTicking = true;
+            core.Host.StartShared(this, static resolver => resolver.TickAsync());
+        }
+
         _touched.Add(queue);
         return queue;
     }
@@ -175,7 +231,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
         for (var i = 0; i < _touched.Count; i++)
         {
             var queue = _touched[i];
-            if ((queue.IsUrgent || queue.RemovableRecords >= RemovableRecordsMax) && queue.InFlight < InFlightMax)
+            if (queue is { IsUrgent: true, InFlight: < InFlightMax })
             {
                 core.Host.StartShared(queue, SendAsync);
             }
@@ -210,7 +266,6 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
         while (queue.IsUrgent);
 
         queue.InFlight--;
-        DropIfEmpty(queue);
     }
 
     private void HandleAnswer(FinishBatch batch, RangeOutcome.Finished finished)
@@ -259,20 +314,21 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
         End(due);
         if (due is { HasFailed: false, Commit: not null })
         {
-            QueueOf(due.Tag.Anchor).RemoveRecord(due);
-            if (!_isRemovalScheduled)
-            {
-                _isRemovalScheduled = true;
-                core.Host.StartShared(this, static resolver => resolver.RemoveRecordsLaterAsync());
-            }
+            QueueOf(due.Tag.Anchor).RemoveRecord(new(due.Tag.Anchor, due.Tag.Id));
         }
     }
 
-    // The keys are no longer in one range: queue each for its current one.
+    // The keys may no longer be in one range: queue each for its current one. The work has waited already, and so is urgent now.
     private void Requeue(FinishBatch batch)
     {
+        foreach (var record in batch.RemovableRecords)
+        {
+            QueueOf(record.Anchor).RemoveRecord(record);
+        }
+
         foreach (var due in batch.Commits)
         {
+            due.IsAnnounced = false;
             if (IsLate(due))
             {
                 End(due);
@@ -285,6 +341,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
 
         foreach (var (of, key) in batch.Resolutions)
         {
+            of.IsAnnounced = false;
             if (IsLate(of))
             {
                 NoteResolved(of, false);
@@ -321,30 +378,26 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
         }
     }
 
-    private async Task RemoveRecordsLaterAsync()
+    // Runs only while there is work.
+    private async Task TickAsync()
     {
-        while (_queues.Count > 0)
+        do
         {
-            await Task.Delay(s_removalDelay, core.Host.Time);
+            await Task.Delay(s_tick, core.Host.Time);
             foreach (var queue in _queues.Values.ToArray())
             {
-                if (queue.RemovableRecords > 0 && queue.InFlight == 0)
+                queue.Tick();
+                _touched.Add(queue);
+                if (queue is { IsEmpty: true, InFlight: 0 })
                 {
-                    core.Host.StartShared(queue, SendAsync);
+                    _queues.Remove(queue.Range);
                 }
-
-                DropIfEmpty(queue);
             }
-        }
 
-        _isRemovalScheduled = false;
-    }
-
-    private void DropIfEmpty(IntentResolverQueue queue)
-    {
-        if (queue is { InFlight: 0, IsUrgent: false, RemovableRecords: 0 })
-        {
-            _queues.Remove(queue.Range);
+            Send();
         }
+        while (_queues.Count > 0);
+
+        _isTicking = false;
     }
 }

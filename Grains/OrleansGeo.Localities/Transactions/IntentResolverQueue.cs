@@ -19,6 +19,11 @@ internal sealed record UnfinishedTransaction(TransactionTag Tag, ImmutableArray<
     /// <summary>The commit timestamp of its intents; null when they have to be removed.</summary>
     public HlcTimestamp? Commit { get; set; }
 
+    /// <summary>
+    /// Its commit was announced, so its intents delay no request, and its work can wait for the next write to each range.
+    /// </summary>
+    public bool IsAnnounced { get; set; }
+
     /// <summary>The number of keys whose intents are not resolved yet.</summary>
     public int Open { get; set; }
 
@@ -30,38 +35,62 @@ internal sealed record UnfinishedTransaction(TransactionTag Tag, ImmutableArray<
 }
 
 /// <summary>
-/// The work that is due at one range, in the order in which it became due. It is sent in batches. While the maximum number of requests is
-/// in flight, further work collects here.
+/// The work that is due at one range, in the order in which it became due. It is sent in batches. Work collects here while the maximum
+/// number of requests is in flight, or while none of it is urgent.
 /// </summary>
 internal sealed class IntentResolverQueue(RangeId range)
 {
+    // The work of an announced transaction waits for one whole tick at least.
+    private const int AnnouncedTicks = 2;
+    private const int RemovalTicks = 10;
+    private const int RemovableRecordsMax = 64;
+
     private readonly List<UnfinishedTransaction> _commits = [];
     private readonly List<(UnfinishedTransaction Of, Key Key)> _resolutions = [];
     private readonly List<RecordPlace> _removableRecords = [];
+    private int _ticksLeft = RemovalTicks;
 
     public RangeId Range => range;
 
     /// <summary>The number of requests in flight.</summary>
     public int InFlight { get; set; }
 
-    /// <summary>There is work that keeps keys locked.</summary>
-    public bool IsUrgent => _commits.Count + _resolutions.Count > 0;
+    /// <summary>True if some work keeps keys locked, or has waited long enough.</summary>
+    public bool IsUrgent => _ticksLeft <= 0;
 
-    /// <summary>The number of records that the next request can remove.</summary>
-    public int RemovableRecords => _removableRecords.Count;
+    public bool IsEmpty => _commits.Count + _resolutions.Count + _removableRecords.Count == 0;
 
-    public void Commit(UnfinishedTransaction transaction) => _commits.Add(transaction);
+    public void Commit(UnfinishedTransaction transaction)
+    {
+        _commits.Add(transaction);
+        WaitAtMost(transaction.IsAnnounced ? AnnouncedTicks : 0);
+    }
 
-    public void Resolve(UnfinishedTransaction transaction, Key key) => _resolutions.Add((transaction, key));
+    public void Resolve(UnfinishedTransaction transaction, Key key)
+    {
+        _resolutions.Add((transaction, key));
+        WaitAtMost(transaction.IsAnnounced ? AnnouncedTicks : 0);
+    }
 
-    public void RemoveRecord(UnfinishedTransaction transaction) => _removableRecords.Add(new(transaction.Tag.Anchor, transaction.Tag.Id));
+    public void RemoveRecord(RecordPlace record)
+    {
+        _removableRecords.Add(record);
+        WaitAtMost(_removableRecords.Count < RemovableRecordsMax ? RemovalTicks : 0);
+    }
+
+    /// <summary>Counts the time that its work has waited.</summary>
+    public void Tick() => _ticksLeft -= IsEmpty || IsUrgent ? 0 : 1;
 
     /// <summary>Removes the work for one request from the queue.</summary>
     public FinishBatch Take(int max)
     {
         var commits = TakeFirst(_commits, max);
-        return new(commits, TakeFirst(_resolutions, max - commits.Length), TakeFirst(_removableRecords, max));
+        var batch = new FinishBatch(commits, TakeFirst(_resolutions, max - commits.Length), TakeFirst(_removableRecords, max));
+        _ticksLeft = IsEmpty ? RemovalTicks : _ticksLeft;
+        return batch;
     }
+
+    private void WaitAtMost(int ticks) => _ticksLeft = Math.Min(_ticksLeft, ticks);
 
     private static T[] TakeFirst<T>(List<T> from, int max)
     {

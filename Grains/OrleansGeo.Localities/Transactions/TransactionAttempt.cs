@@ -6,8 +6,11 @@ namespace OrleansGeo.Localities;
 /// One attempt of a transaction over several ranges: the state of its intents and its record, as far as its coordinator knows.
 /// </summary>
 internal sealed class TransactionAttempt(
-    GatewayServices core, RequestState scope, WritePlan plan, TransactionTag tag, RequestName request)
+    GatewayServices core, IntentResolver resolver, RequestState scope, WritePlan plan, TransactionTag tag, RequestName request)
 {
+    // A write that passes announced intents resolves them in its own entry, which must stay small.
+    private const int AnnouncedBytesMax = 32 << 10;
+
     private static readonly TimeSpan s_reportInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_reportTimeout = TimeSpan.FromSeconds(5);
 
@@ -16,6 +19,8 @@ internal sealed class TransactionAttempt(
     private readonly bool[] _created = new bool[plan.Keys.Length];
     private readonly bool[] _isWritten = new bool[plan.Keys.Length];
     private readonly List<FoundValue> _found = [];
+    private readonly List<RangeId> _ranges = [];
+    private readonly List<(KeyPart Part, FinishBatch Cleanup)> _carried = [];
     private ImmutableArray<Key>? _listed;
     private long _reportedAt = core.Host.Time.GetTimestamp();
 
@@ -57,6 +62,16 @@ internal sealed class TransactionAttempt(
     /// <summary>The error of a range that did not answer.</summary>
     public GeoError? Error { get; private set; }
 
+    /// <summary>The ranges that have written its intents.</summary>
+    public IReadOnlyList<RangeId> Ranges => _ranges;
+
+    /// <summary>
+    /// True if an announcement of its commit frees all its keys. It frees no shared lock and no intent that carries a request, and it does
+    /// not reach the replicas that serve a global range in other regions.
+    /// </summary>
+    public bool MayBeAnnounced { get; private set; } =
+        plan is { Requests: null, Bytes: <= AnnouncedBytesMax } && !plan.Writes.Any(static write => write.IsSharedLock);
+
     public IReadOnlyList<FoundValue> Found => _found;
 
     public IReadOnlyList<bool> Created => plan.AddedAnchors == 0 ? _created : _created[plan.AddedAnchors..];
@@ -79,6 +94,8 @@ internal sealed class TransactionAttempt(
         {
             var error = await KeysByRange.AskAsync(core, scope, plan.Keys, Ask, Note, wave);
             Error ??= error;
+            _carried.ForEach(carried => resolver.EndCarried(carried.Cleanup, answer: null));
+            _carried.Clear();
             if (_isWritten.AsSpan(wave?.Positions ?? Range.All).Contains(false))
             {
                 return false;
@@ -96,6 +113,7 @@ internal sealed class TransactionAttempt(
                 IsHeavy = part.IsHeavy,
                 IsSizeChecked = plan.IsSizeChecked,
                 Requests = plan.RequestsOf(part),
+                Cleanup = Carry(part)?.Operation(),
             };
         }
     }
@@ -107,6 +125,7 @@ internal sealed class TransactionAttempt(
     public void Add(TransactionAttempt locks, TransactionRecord? record)
     {
         _listed = Keys = [.. Keys, .. locks.Keys];
+        MayBeAnnounced = false;
         Latest = HlcTimestamp.Later(Latest, locks.Latest);
         StagedAt = record is { Status: TransactionStatus.Staging } ? record.Timestamp : StagedAt;
         IsIntentMissing |= locks.IsIntentMissing;
@@ -126,6 +145,31 @@ internal sealed class TransactionAttempt(
         if (end.Outcome is RangeOutcome.Written or RangeOutcome.Refused or RangeOutcome.Claimed or RangeOutcome.RequestMismatch)
         {
             RequestOutcome ??= end;
+        }
+    }
+
+    private FinishBatch? Carry(KeyPart part)
+    {
+        var cleanup = _large is null ? resolver.TakeWaiting(part.Range.Id) : null;
+        if (cleanup is not null)
+        {
+            _carried.Add((part, cleanup));
+        }
+
+        return cleanup;
+    }
+
+    private void EndCarried(KeyPart part, RangeOutcome.Finished? answer)
+    {
+        for (var i = 0; i < _carried.Count; i++)
+        {
+            if (ReferenceEquals(_carried[i].Part, part))
+            {
+                var cleanup = _carried[i].Cleanup;
+                _carried.RemoveAt(i);
+                resolver.EndCarried(cleanup, answer);
+                return;
+            }
         }
     }
 
@@ -153,6 +197,7 @@ internal sealed class TransactionAttempt(
 
     private void Note(KeyPart part, CallEnd end)
     {
+        EndCarried(part, (end.Outcome as RangeOutcome.IntentsWritten)?.Cleaned);
         if (end.Outcome is RangeOutcome.IntentsWritten written)
         {
             Note(part, written);
@@ -181,6 +226,8 @@ internal sealed class TransactionAttempt(
     private void Note(KeyPart part, RangeOutcome.IntentsWritten written)
     {
         Latest = HlcTimestamp.Later(Latest, written.Timestamp);
+        MayBeAnnounced &= _large is null && _spans is null && !part.Range.IsGlobal;
+        _ranges.Add(part.Range.Id);
         for (var i = 0; i < part.Positions.Count; i++)
         {
             _isWritten[part.Positions[i]] = true;

@@ -259,7 +259,7 @@ internal sealed class TransactionCoordinator(
     private TransactionAttempt Begin(WritePlan plan)
     {
         var tag = new TransactionTag(TransactionId.Draw(core.Host.Prng), plan.Keys[0], _priority, core.Host.Self.Id);
-        return new(core, scope, plan, tag, Request);
+        return new(core, resolver, scope, plan, tag, Request);
     }
 
     // The writes got a later timestamp than the reads, so lock the rows that were read.
@@ -267,7 +267,7 @@ internal sealed class TransactionCoordinator(
     {
         RequestState[] parts = [scope.Fork(), scope.Fork()];
         var asFound = WritePlan.LockUnchanged(body.ReadOnlyKeys.Select(key => before[key]));
-        var locks = new TransactionAttempt(core, parts[0], asFound, attempt.Tag, Request);
+        var locks = new TransactionAttempt(core, resolver, parts[0], asFound, attempt.Tag, Request);
         var stage = new RangeOperation.UpdateTransactionRecord(
             attempt.Tag, TransactionVerdict.StageLater, attempt.Latest, [.. attempt.Keys, .. locks.Keys], Request);
         var locking = parts[0].FinishAsync(locks.WriteIntentsAsync(attempt.Latest, mayMove: false, stages: false));

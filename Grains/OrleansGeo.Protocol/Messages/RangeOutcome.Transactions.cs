@@ -22,7 +22,12 @@ internal abstract partial record RangeOutcome
     [Encoded(17)]
     public sealed record IntentsWritten(
         HlcTimestamp Timestamp, ImmutableArray<KeyWritten> Keys, ImmutableArray<FoundValue> Checked, bool Staged, WanPath? QuorumPath)
-        : RangeOutcome;
+        : RangeOutcome
+    {
+        /// <summary>The answer to <see cref="RangeOperation.WriteIntents.Cleanup"/>; null if that was not done.</summary>
+        [Since(3)]
+        internal Finished? Cleaned { get; init; }
+    }
 
     /// <summary>The current transaction record; null when there is none.</summary>
     [Encoded(18)]

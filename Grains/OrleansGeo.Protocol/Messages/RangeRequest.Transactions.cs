@@ -84,7 +84,28 @@ internal abstract partial record RangeOperation
         /// them out. So they have a number of their own, instead of a version.
         /// </summary>
         internal ImmutableArray<RequestName> Requests { get; init; } = [];
+
+        /// <summary>
+        /// The cleanup after earlier transactions, to be done in the same log entry; or null. It is done only if the answer has
+        /// <see cref="RangeOutcome.IntentsWritten.Cleaned"/>.
+        /// </summary>
+        [Since(3)]
+        internal Finish? Cleanup { get; init; }
     }
+
+    /// <summary>
+    /// Tells the receiving node that a transaction is committed. Its replicas of the given ranges keep that in memory, and treat the
+    /// intents as versions. The message may be lost. From <see cref="ClusterVersion.Third"/>, like the next operation.
+    /// </summary>
+    [Encoded(210)]
+    public sealed record AnnounceCommit(TransactionId Id, HlcTimestamp At, ImmutableArray<RangeId> Ranges) : RangeOperation;
+
+    /// <summary>
+    /// Makes versions of the intents whose commits were announced, as many as fit into one log entry. Answered with
+    /// <see cref="RangeOutcome.IntentsResolved"/>.
+    /// </summary>
+    [Encoded(211)]
+    public sealed record ResolveAnnounced : RangeOperation;
 
     /// <summary>
     /// Reads the newest versions of keys, at the given timestamp or above it: high enough to see everything in the log of this range.

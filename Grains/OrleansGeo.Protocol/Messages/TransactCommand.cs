@@ -7,12 +7,19 @@ namespace OrleansGeo.Protocol;
 internal readonly record struct RecordChange(Key Anchor, TransactionId Id, TransactionRecord? Record);
 
 /// <summary>
-/// The changes that transactions make to a range in one log entry. They are applied in this order: new intents, resolved intents, records,
-/// requests. A resolution without a matching intent changes nothing. One object is reused for many entries.
+/// The changes that transactions make to a range in one log entry. They are applied in this order: early resolutions, new intents,
+/// resolutions, records, requests. A resolution without a matching intent changes nothing. One object is reused for many entries.
 /// </summary>
 internal sealed class TransactCommand
 {
     private const byte Version = 1;
+    private const byte WithEarlyResolutions = 2;
+
+    /// <summary>
+    /// Intents that become versions although their records may still be staged. Each leaves a <see cref="Intent.IsReceipt">receipt</see>.
+    /// From <see cref="ClusterVersion.Third"/>.
+    /// </summary>
+    public List<Resolution> EarlyResolutions { get; init; } = [];
 
     public List<Intent> Intents { get; init; } = [];
 
@@ -22,10 +29,13 @@ internal sealed class TransactCommand
 
     public List<RequestStamp> Requests { get; init; } = [];
 
-    public bool IsEmpty => Intents.Count + Resolutions.Count + Records.Count + Requests.Count == 0;
+    public IEnumerable<Resolution> AllResolutions => EarlyResolutions.Concat(Resolutions);
+
+    public bool IsEmpty => EarlyResolutions.Count + Intents.Count + Resolutions.Count + Records.Count + Requests.Count == 0;
 
     public TransactCommand Clear()
     {
+        EarlyResolutions.Clear();
         Intents.Clear();
         Resolutions.Clear();
         Records.Clear();
@@ -36,8 +46,13 @@ internal sealed class TransactCommand
     public byte[] Encode(CodecWriter into)
     {
         into.Clear();
-        into.WriteByte(Version);
+        into.WriteByte(EarlyResolutions.Count > 0 ? WithEarlyResolutions : Version);
         into.WriteByte((byte)CommandKind.Transact);
+        if (EarlyResolutions.Count > 0)
+        {
+            into.WriteList(EarlyResolutions, ProtocolCodec.Write);
+        }
+
         into.WriteList(Intents, static (w, intent) => intent.Write(w));
         into.WriteList(Resolutions, ProtocolCodec.Write);
         into.WriteList(Records, ProtocolCodec.Write);
@@ -50,8 +65,13 @@ internal sealed class TransactCommand
     {
         Clear();
         var reader = new CodecReader(payload);
-        reader.ReadVersion("a range command", Version);
+        var version = reader.ReadVersion("a range command", WithEarlyResolutions);
         reader.ReadByte();
+        if (version == WithEarlyResolutions)
+        {
+            reader.ReadList(EarlyResolutions, ProtocolCodec.ReadResolution);
+        }
+
         reader.ReadList(Intents, static (ref r) => Intent.Read(ref r));
         reader.ReadList(Resolutions, ProtocolCodec.ReadResolution);
         reader.ReadList(Records, ProtocolCodec.ReadRecordChange);

@@ -8,6 +8,9 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
     /// <summary>Test builds only: an intent leaves no record of the request that it carries.</summary>
     public const string BugDropsCarried = "transactions.drops-carried";
 
+    /// <summary>Test builds only: an intent that is resolved before its record is committed leaves no receipt.</summary>
+    public const string BugLeavesNoReceipt = "transactions.leaves-no-receipt";
+
     public void ApplyWrite(ReadOnlySpan<byte> command, GroupCommitBatch turn)
     {
         var reader = new CodecReader(command);
@@ -55,14 +58,22 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
     public void Apply(TransactCommand command, GroupCommitBatch turn)
     {
         var now = node.Clock.Mono();
+        foreach (var early in command.EarlyResolutions)
+        {
+            if (replica.Data.Intents.Find(early.Key, early.Id) is { IsSharedLock: false } intent)
+            {
+                ApplyResolution(early, turn);
+                if (!PlantedBug.Is(BugLeavesNoReceipt))
+                {
+                    PutIntent(intent.ToReceipt(), now, turn);
+                }
+            }
+        }
+
         foreach (var intent in command.Intents)
         {
             node.Clock.Raise(intent.Timestamp);
-            replica.Data.Intents.Put(intent, now);
-            IntentKey.Encode(turn.Key, intent);
-            turn.Buffer.Clear();
-            intent.Write(turn.Buffer);
-            turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
+            PutIntent(intent, now, turn);
         }
 
         foreach (var resolution in command.Resolutions)
@@ -90,6 +101,15 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
         {
             PutRecord(request, turn);
         }
+    }
+
+    private void PutIntent(Intent intent, MonoTime now, GroupCommitBatch turn)
+    {
+        replica.Data.Intents.Put(intent, now);
+        IntentKey.Encode(turn.Key, intent);
+        turn.Buffer.Clear();
+        intent.Write(turn.Buffer);
+        turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
     }
 
     private void PutRecord(in RequestStamp request, GroupCommitBatch turn)

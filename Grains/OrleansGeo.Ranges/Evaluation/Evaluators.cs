@@ -19,7 +19,7 @@ internal sealed class Evaluators
         Reads = new(view, lease, data, clock, Schema);
         Records = new(view, lease, data, clock, Schema, recorded);
         _writes = new(view, lease, data, clock, Schema, recorded, rows);
-        _intents = new(view, data, Schema, recorded, rows);
+        _intents = new(view, data, Schema, recorded, rows, Records);
     }
 
     public SchemaFence Schema { get; }

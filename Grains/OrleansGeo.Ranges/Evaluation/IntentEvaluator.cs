@@ -17,7 +17,7 @@ namespace OrleansGeo.Ranges;
 /// </para>
 /// </summary>
 internal sealed class IntentEvaluator(
-    IRangeView view, RangeData data, SchemaFence schema, RecordedRequests recorded, KeyWriteEvaluator rows)
+    IRangeView view, RangeData data, SchemaFence schema, RecordedRequests recorded, KeyWriteEvaluator rows, RecordEvaluator records)
 {
     /// <summary>Test builds only: a record is staged although the rows that the transaction has read may have changed.</summary>
     public const string BugStagesMoved = "transactions.stages-moved";
@@ -149,6 +149,8 @@ internal sealed class IntentEvaluator(
     private TransactCommand CommandOf(PendingIntentWrite pending)
     {
         var (operation, command) = (pending.Operation, data.Rows.ScratchCommand.Clear());
+        pending.Cleaned = pending.Cleanup is { } cleanup ? records.TryAddCleanup(command, cleanup) : null;
+        data.AddEarlyResolutions(command, operation.Writes);
         for (var i = 0; i < operation.Writes.Length; i++)
         {
             var write = operation.Writes[i];

@@ -23,7 +23,7 @@ internal sealed class KeyWriteEvaluator(IRangeView view, ILease lease, RangeData
         var bytesMax = isDivisible && view.Version >= ClusterVersion.TaggedFields && !PlantedBug.Is(BugReadsAll)
             ? data.Rows.Limits.StoredBytes
             : long.MaxValue;
-        var stored = new NewestRows(data.Rows, bytesMax, missing);
+        var stored = new NewestRows(data, bytesMax, missing);
         var found = ImmutableArray.CreateBuilder<FoundValue>(checks.Length);
         for (var i = 0; i < checks.Length; i++)
         {
@@ -111,7 +111,7 @@ internal sealed class KeyWriteEvaluator(IRangeView view, ILease lease, RangeData
     }
 
     // Reads the newest versions of keys. A key is mostly written right after it was checked, and then not read again.
-    private struct NewestRows(RowStorage rows, long bytesMax, FoundValue? known)
+    private struct NewestRows(RangeData data, long bytesMax, FoundValue? known)
     {
         private FoundValue? _last = known;
         private long _bytes;
@@ -136,7 +136,7 @@ internal sealed class KeyWriteEvaluator(IRangeView view, ILease lease, RangeData
             }
 
             _last = new(key, HlcTimestamp.Zero, null);
-            if (rows.Newest.TryGet(key, HlcTimestamp.Max, out var current))
+            if (data.TryGet(key, HlcTimestamp.Max, out var current))
             {
                 Newest = HlcTimestamp.Later(Newest, current.Timestamp);
                 _last = current.IsTombstone ? _last : new(key, current.Timestamp, current.Bytes);

@@ -34,6 +34,9 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
     /// </summary>
     public const string BugIntentsAreNews = "transactions.intents-are-news";
 
+    /// <summary>Test builds only: a refresh ignores every intent whose commit was announced.</summary>
+    public const string BugRefreshPassesAnnounced = "transactions.refresh-passes-announced";
+
     // The check of a key that has a few versions.
     private const int KeyWork = MvccReader.SeekWork + 4;
 
@@ -59,7 +62,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
 
         RangeOutcome outcome = data.IsTooOld(at) ? new RangeOutcome.TooOld(data.Threshold)
             : schema.OutdatedReader(caller, get) is { } outdated ? outdated
-            : new RangeOutcome.Found([data.Rows.Find(key, at)], at, true, view.NodeId);
+            : new RangeOutcome.Found([data.Find(key, at)], at, true, view.NodeId);
         data.Reads.Record(key, at);
         return new NextStep.Answer(outcome);
     }
@@ -183,7 +186,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         var at = get.AtLeast;
         foreach (var key in get.Keys)
         {
-            at = !data.Rows.TryGet(key, upTo, out var newest) ? at
+            at = !data.TryGet(key, upTo, out var newest) ? at
                 : HlcTimestamp.Later(at, newest.IsTombstone ? newest.Timestamp.Next : newest.Timestamp);
         }
 
@@ -217,7 +220,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
 
             if (workLeft > 0)
             {
-                values.Add(data.Rows.Find(key, at));
+                values.Add(data.Find(key, at));
                 workLeft -= LongLookup.WorkOf(values[^1]);
             }
         }
@@ -297,7 +300,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
     private FoundValue ReadForTransaction(Key key, HlcTimestamp at)
     {
         data.Reads.Record(key, at);
-        return data.Rows.Find(key, at);
+        return data.Find(key, at);
     }
 
     // The part of the range in which everything that was acknowledged lies below this node's clock. The commit of an intent may have been
@@ -339,7 +342,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         foreach (var key in refresh.Keys)
         {
             var intent = data.Intents.TryGet(key, out var any) && !any.IsSharedLock && any.Timestamp <= refresh.To ? any : null;
-            if (data.IsTooOld(refresh.To) || data.Rows.Find(key, refresh.To).Value is null || intent is { Value: null })
+            if (data.IsTooOld(refresh.To) || data.Find(key, refresh.To).Value is null || intent is { Value: null })
             {
                 return new(false, MayHoldLater: intent is not null) { Changed = key };
             }
@@ -355,9 +358,9 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
     {
         if (data.Intents.Count > 0 && refresh.Keys.Select(key => data.Intents.TryGet(key, out var intent) ? intent : null)
             .Concat(spans.SelectMany(data.Intents.In))
-            .FirstOrDefault(intent => intent is not null && intent.By.Id != refresh.By && intent.Timestamp <= upTo) is { } locked)
+            .FirstOrDefault(intent => intent is not null && MayChange(intent, refresh, upTo)) is { } locked)
         {
-            return new(false, MayHoldLater: true) { Changed = locked.Key };
+            return new(false, MayHoldLater: data.Intents.VersionOf(locked) is null) { Changed = locked.Key };
         }
 
         foreach (var span in refresh.Spans)
@@ -372,6 +375,11 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
 
         return new(true);
     }
+
+    private bool MayChange(Intent intent, RangeOperation.Refresh refresh, HlcTimestamp upTo) =>
+        data.Intents.VersionOf(intent) is { } version
+            ? version > refresh.From && version <= upTo && !PlantedBug.Is(BugRefreshPassesAnnounced)
+            : intent.By.Id != refresh.By && intent.Timestamp <= upTo;
 
     // If an intent is missing, that stays true: the search is recorded as a read at its timestamp, so an intent that comes later lies above
     // it.

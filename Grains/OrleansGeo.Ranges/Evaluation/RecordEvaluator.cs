@@ -38,12 +38,33 @@ internal sealed class RecordEvaluator(
             RangeOperation.UpdateTransactionRecord update => Evaluate(pending, update, []),
             RangeOperation.CommitSpans commit => Evaluate(pending, commit.ToUpdate(), commit.Spans),
             RangeOperation.ResolveIntents resolve => Evaluate(pending, resolve),
+            RangeOperation.ResolveAnnounced => ResolveAnnounced(pending),
             RangeOperation.ReportProgress report => EvaluateProgress(report.Transaction, isReport: true),
             RangeOperation.AskProgress ask => EvaluateProgress(ask.Transaction, isReport: false),
             RangeOperation.Finish finish => Evaluate(pending, finish),
             RangeOperation.RefuseRequest refuse => Evaluate(pending, refuse),
             var other => throw new UnreachableException($"{other.GetType().Name} decides nothing"),
         };
+
+    /// <summary>Adds a cleanup to an empty command. Returns null, and leaves the command empty, if it needs an entry of its own.</summary>
+    public RangeOutcome.Finished? TryAddCleanup(TransactCommand command, RangeOperation.Finish cleanup)
+    {
+        if (MayNeedParts || OutOfRange(cleanup) is not null)
+        {
+            return null;
+        }
+
+        var outcome = Add(command, cleanup, decided: null);
+        if (RecordSharedLocks(command) is not null)
+        {
+            command.Clear();
+            return null;
+        }
+
+        _recordsToRemove.AddRange(cleanup.Forgotten);
+        AddRecordRemovals(command);
+        return outcome;
+    }
 
     public void AddRecordRemovals(TransactCommand command)
     {
@@ -98,6 +119,26 @@ internal sealed class RecordEvaluator(
         var outcome = new RangeOutcome.IntentsResolved(view.Descriptor.Span, AreAnyLeft: keys.Count > command.Resolutions.Count);
         pending.Outcome = _ => outcome;
         return command.IsEmpty ? new NextStep.Answer(outcome) : ResolutionParts.Of(command, [], data);
+    }
+
+    private NextStep ResolveAnnounced(PendingDecision pending)
+    {
+        var (command, bytes, areAnyLeft) = (data.Rows.ScratchCommand.Clear(), 0L, false);
+        foreach (var intent in data.Intents.Committed())
+        {
+            areAnyLeft = command.EarlyResolutions.Count == ResolutionParts.PartKeys || bytes > data.Rows.Limits.TransactionPartBytes;
+            if (areAnyLeft)
+            {
+                break;
+            }
+
+            command.EarlyResolutions.Add(new(intent.Key, intent.By.Id, data.Intents.VersionOf(intent)));
+            bytes += intent.Value?.Length ?? 0;
+        }
+
+        var outcome = new RangeOutcome.IntentsResolved(view.Descriptor.Span, areAnyLeft);
+        pending.Outcome = _ => outcome;
+        return command.IsEmpty ? new NextStep.Answer(outcome) : new NextStep.Propose(command.Encode(data.Rows.Scratch));
     }
 
     private NextStep Evaluate(PendingDecision pending, RangeOperation.UpdateTransactionRecord update, ImmutableArray<KeySpan> spans)
@@ -223,8 +264,31 @@ internal sealed class RecordEvaluator(
         }
 
         var command = data.Rows.ScratchCommand.Clear();
-        var committedAt = ImmutableArray.CreateBuilder<HlcTimestamp?>(finish.Commits.Length);
         var decided = MayNeedParts ? new List<TransactionRecord>() : null;
+        var outcome = Add(command, finish, decided);
+        if (RecordSharedLocks(command) is { } bound)
+        {
+            return new NextStep.AwaitBound(pending.Operation, bound);
+        }
+
+        _recordsToRemove.AddRange(finish.Forgotten);
+        if (!command.IsEmpty || _recordsToRemove.Count >= ForgetMax)
+        {
+            AddRecordRemovals(command);
+        }
+
+        if (command.IsEmpty)
+        {
+            return new NextStep.Answer(outcome);
+        }
+
+        pending.Outcome = _ => outcome;
+        return decided is null ? new(command.Encode(data.Rows.Scratch)) : ResolutionParts.Of(command, decided, data);
+    }
+
+    private RangeOutcome.Finished Add(TransactCommand command, RangeOperation.Finish finish, List<TransactionRecord>? decided)
+    {
+        var committedAt = ImmutableArray.CreateBuilder<HlcTimestamp?>(finish.Commits.Length);
         foreach (var commit in finish.Commits)
         {
             var decision = DecisionOn(commit);
@@ -250,25 +314,7 @@ internal sealed class RecordEvaluator(
             }
         }
 
-        if (RecordSharedLocks(command) is { } bound)
-        {
-            return new NextStep.AwaitBound(pending.Operation, bound);
-        }
-
-        _recordsToRemove.AddRange(finish.Forgotten);
-        var outcome = new RangeOutcome.Finished(committedAt.MoveToImmutable(), view.Descriptor.Span);
-        if (!command.IsEmpty || _recordsToRemove.Count >= ForgetMax)
-        {
-            AddRecordRemovals(command);
-        }
-
-        if (command.IsEmpty)
-        {
-            return new NextStep.Answer(outcome);
-        }
-
-        pending.Outcome = _ => outcome;
-        return decided is null ? new(command.Encode(data.Rows.Scratch)) : ResolutionParts.Of(command, decided, data);
+        return new(committedAt.MoveToImmutable(), view.Descriptor.Span);
     }
 
     // A shared lock protects a key that the transaction has read. When the lock is released, record that read at the commit timestamp:
@@ -284,7 +330,8 @@ internal sealed class RecordEvaluator(
         var latest = HlcTimestamp.Zero;
         foreach (var (key, id, commit) in command.Resolutions)
         {
-            if (commit is { } at && data.Intents.Find(key, id) is { IsSharedLock: true } && !PlantedBug.Is(BugLetsGoUnread))
+            if (commit is { } at && data.Intents.Find(key, id) is { IsSharedLock: true, IsReceipt: false }
+                && !PlantedBug.Is(BugLetsGoUnread))
             {
                 data.Reads.Record(key, at);
                 latest = HlcTimestamp.Later(latest, at);

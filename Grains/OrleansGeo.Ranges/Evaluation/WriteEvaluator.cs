@@ -68,7 +68,14 @@ internal sealed class WriteEvaluator(
 
         return rows.MustWaitForClock(pending.Timestamp)
             ? new NextStep.AwaitBound(write, pending.Timestamp)
-            : new NextStep.Propose(CommandOf(pending));
+            : ProposalOf(pending);
+    }
+
+    private NextStep.Propose ProposalOf(PendingWrite pending)
+    {
+        var before = data.Rows.ScratchCommand.Clear();
+        data.AddEarlyResolutions(before, pending.Writes);
+        return before.IsEmpty ? new(CommandOf(pending)) : new(before.Encode(data.Rows.Scratch)) { Further = [CommandOf(pending)] };
     }
 
     // A gateway that planned several writes for a request orders them itself. So their positions are not those of the request.
@@ -112,7 +119,7 @@ internal sealed class WriteEvaluator(
         }
 
         var key = write.Writes[0].Key;
-        if (write.Expiry is not { } expiry || !expiry.IsExpired(data.Rows.Find(key, HlcTimestamp.Max), at))
+        if (write.Expiry is not { } expiry || !expiry.IsExpired(data.Find(key, HlcTimestamp.Max), at))
         {
             return true;
         }

@@ -244,7 +244,7 @@ internal sealed class GlobalReadReplica(Node node, RangeReplica replica)
         Remember(key, at);
         at = HlcTimestamp.Later(at, node.Rows.NewestTimestamp(key));
         Invariant.Holds(at < undecided || PlantedBug.Is(BugReadsPastLog));
-        return new RangeOutcome.Found([node.Rows.Find(key, at)], at, true, replica.Core.Leader);
+        return new RangeOutcome.Found([replica.Data.Find(key, at)], at, true, replica.Core.Leader);
     }
 
     private RangeOutcome? ReadBelow(RangeOperation operation, GlobalReadLease grant)

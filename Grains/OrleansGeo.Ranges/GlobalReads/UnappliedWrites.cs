@@ -157,10 +157,10 @@ internal readonly record struct TouchedKeys((Key Key, HlcTimestamp Timestamp)[] 
         return new(
             [
                 .. intents.Select(static intent => (intent.Key, intent.Timestamp)),
-                .. command.Resolutions.Select(static resolution => (resolution.Key, HlcTimestamp.Max)),
+                .. command.AllResolutions.Select(static resolution => (resolution.Key, HlcTimestamp.Max)),
             ],
             null,
-            intents.Select(static intent => intent.Timestamp).Concat(command.Resolutions.Select(static one => one.Commit ?? default))
+            intents.Select(static intent => intent.Timestamp).Concat(command.AllResolutions.Select(static one => one.Commit ?? default))
                 .Aggregate(HlcTimestamp.Zero, HlcTimestamp.Later));
     }
 }

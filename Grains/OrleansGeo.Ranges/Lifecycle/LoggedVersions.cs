@@ -43,6 +43,11 @@ internal sealed class LoggedVersions(LogIndex behind)
         else if (kind == CommandKind.Transact)
         {
             _command.Decode(entry.Payload.Span);
+            foreach (var resolution in _command.EarlyResolutions)
+            {
+                Resolve(resolution, entry.Index);
+            }
+
             foreach (var intent in _command.Intents)
             {
                 _open[intent.Key] = (intent, entry.Index);

@@ -163,7 +163,7 @@ internal sealed class ReplicaRecovery(Node node, RangeReplica replica)
             {
                 command.Decode(entry.Payload.Span);
                 written.UnionWith(command.Intents.Select(static intent => (intent.Key, intent.Timestamp)));
-                written.UnionWith(command.Resolutions.Where(static one => one.Commit is not null)
+                written.UnionWith(command.AllResolutions.Where(static one => one.Commit is not null)
                     .Select(static one => (one.Key, one.Commit!.Value)));
             }
         }

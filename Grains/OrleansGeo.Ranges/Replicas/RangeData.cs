@@ -12,6 +12,12 @@ internal sealed class RangeData(RowStorage rows)
     /// <summary>Test builds only: reads ignore intents.</summary>
     public const string BugReadsIgnoreIntents = "transactions.reads-ignore-intents";
 
+    /// <summary>Test builds only: a write passes an intent whose commit was announced, and does not resolve it.</summary>
+    public const string BugReplacesAnnounced = "transactions.replaces-announced";
+
+    /// <summary>Test builds only: a read that looks only at storage passes intents whose commits were announced.</summary>
+    public const string BugAllPassAnnounced = "transactions.all-pass-announced";
+
     public RowStorage Rows => rows;
 
     public IStorageEngine Storage => rows.Storage;
@@ -39,6 +45,36 @@ internal sealed class RangeData(RowStorage rows)
     /// </summary>
     public HlcTimestamp BelowIntents(HlcTimestamp resolved) => HlcTimestamp.Earlier(resolved, Intents.Earliest.Previous);
 
+    /// <summary>Gets the newest version of a key at or below a timestamp. An intent whose commit was announced counts as one.</summary>
+    public bool TryGet(Key key, HlcTimestamp at, out MvccValue value)
+    {
+        if (Intents.TryGet(key, out var intent) && Intents.VersionOf(intent) is { } version && version <= at)
+        {
+            value = new(version, intent.Value is null, intent.Value ?? []);
+            return true;
+        }
+
+        return rows.Newest.TryGet(key, at, out value);
+    }
+
+    /// <summary>The row that <see cref="TryGet"/> finds; without a value if there is none.</summary>
+    public FoundValue Find(Key key, HlcTimestamp at) => TryGet(key, at, out var value) && !value.IsTombstone
+        ? new(key, value.Timestamp, value.Bytes)
+        : new(key, HlcTimestamp.Zero, null);
+
+    /// <summary>Adds the resolutions that must precede writes, because they have passed intents whose commits were announced.</summary>
+    public void AddEarlyResolutions(TransactCommand command, ImmutableArray<KeyWrite> writes)
+    {
+        foreach (var write in writes)
+        {
+            if (Intents.TryGet(write.Key, out var intent) && Intents.VersionOf(intent) is { } version
+                && !PlantedBug.Is(BugReplacesAnnounced))
+            {
+                command.EarlyResolutions.Add(new(write.Key, intent.By.Id, version));
+            }
+        }
+    }
+
     // The intent that a read must wait for, if it may be answered at a timestamp or below. A search for intents waits for none: its caller
     // may be about to decide them. A refresh does not wait either: its transaction may have intents itself, for which the transaction of
     // this intent waits.
@@ -62,9 +98,13 @@ internal sealed class RangeData(RowStorage rows)
             }
         }
 
+        // A read of several keys may continue beside the node's thread, where it sees only storage.
+        var seesAnnounced = operation is RangeOperation.TransactionalGet or RangeOperation.Get { Keys.Length: 1 }
+            || PlantedBug.Is(BugAllPassAnnounced);
         foreach (var key in ReadOperations.KeysOf(operation))
         {
-            if (Intents.TryGet(key, out var intent) && intent.Timestamp <= highest)
+            if (Intents.TryGet(key, out var intent) && intent.Timestamp <= highest
+                && !(seesAnnounced && Intents.VersionOf(intent) is not null))
             {
                 return intent;
             }

@@ -46,7 +46,7 @@ internal sealed class RangeReplica
         Sequencer = new(host, Lease, Data, Requests);
         Proposals = new(node, this);
         AppliedWaiters = new(node, this);
-        Transactions = new(node, this);
+        (Transactions, Announced) = (new(node, this), new(node, this));
         RecordCleanup = new(node, this);
         GlobalReads = new(node, this);
         Changes = new(node, this);
@@ -103,6 +103,8 @@ internal sealed class RangeReplica
     public AppliedWaiters AppliedWaiters { get; }
 
     public TransactionWatcher Transactions { get; }
+
+    public AnnouncedCommits Announced { get; }
 
     public RecordCleanup RecordCleanup { get; }
 

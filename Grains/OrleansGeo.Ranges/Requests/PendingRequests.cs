@@ -97,6 +97,9 @@ internal abstract class PendingChange : LatchedRequest
     /// <summary>The checks that must hold when the writes are evaluated.</summary>
     public abstract ImmutableArray<KeyCheck> Checks { get; }
 
+    /// <summary>True if its evaluation takes intents whose commits were announced as versions. Otherwise it must wait for them.</summary>
+    public virtual bool SeesAnnounced => true;
+
     /// <summary>The keys that must all be free at the same time before the request can run.</summary>
     public LockNeed[] LockNeeds() =>
     [
@@ -115,6 +118,8 @@ internal sealed class PendingWrite(Caller caller, RangeOperation.Write write) : 
     public RangeOperation.Write Write { get; private set; } = write;
 
     public override ImmutableArray<KeyCheck> Checks => Write.Checks;
+
+    public override bool SeesAnnounced => Write.Run is null || PlantedBug.Is(RangeData.BugAllPassAnnounced);
 
     // Hash the whole request: other callers may use the same request id for something else, and a caller that knows the table better may
     // send the same request in another form.

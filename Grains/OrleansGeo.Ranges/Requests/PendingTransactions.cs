@@ -23,7 +23,14 @@ internal sealed class PendingIntentWrite(Caller caller, RangeOperation.WriteInte
 
     public bool Staged { get; set; }
 
-    public RangeOutcome.IntentsWritten Outcome(WanPath? path) => new(Timestamp, Result.Written(), Result.Checked, Staged, path);
+    /// <summary>The cleanup that its entry is to include; null for none.</summary>
+    public RangeOperation.Finish? Cleanup { get; set; } = operation.Cleanup;
+
+    /// <summary>The result of that cleanup, if the proposed entry includes it.</summary>
+    public RangeOutcome.Finished? Cleaned { get; set; }
+
+    public RangeOutcome.IntentsWritten Outcome(WanPath? path) =>
+        new(Timestamp, Result.Written(), Result.Checked, Staged, path) { Cleaned = Cleaned };
 }
 
 /// <summary>An update of transaction records, or of intents, from its arrival until it is decided.</summary>

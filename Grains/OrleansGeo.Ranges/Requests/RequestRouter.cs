@@ -68,7 +68,7 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
                 replica.Locks.Check(caller, check);
                 break;
             case RangeOperation.UpdateTransactionRecord or RangeOperation.Finish or RangeOperation.RefuseRequest
-                or RangeOperation.CommitSpans or RangeOperation.ResolveIntents
+                or RangeOperation.CommitSpans or RangeOperation.ResolveIntents or RangeOperation.ResolveAnnounced
                 or RangeOperation.ReportProgress or RangeOperation.AskProgress:
                 _writes.Decide(caller, operation);
                 break;
@@ -208,7 +208,11 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
         }
     }
 
-    void IRequestRunner.Watch(TransactionTag transaction, bool mustEnd) => replica.Transactions.Watch(transaction, mustEnd);
+    void IRequestRunner.Watch(TransactionTag transaction, bool mustEnd)
+    {
+        replica.Announced.NoteAwaited(transaction.Id);
+        replica.Transactions.Watch(transaction, mustEnd);
+    }
 
     void IRequestRunner.AbortIfBlocked(TransactionTag transaction) => replica.Transactions.AbortIfBlocked(transaction);
 
@@ -236,6 +240,7 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
                 sequencer.Finish(request, IfLeased(refuse.Refusal));
                 break;
             case NextStep.AwaitLock wait:
+                replica.Announced.DetachCleanup(request);
                 sequencer.AwaitLock((PendingChange)request, wait.Key);
                 break;
             case NextStep.AwaitIntent wait:

@@ -68,6 +68,11 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
             pending.Latch.Add(RecordLatch(operation.Transaction), LatchAccess.Write);
         }
 
+        foreach (var update in operation.Cleanup?.Commits ?? [])
+        {
+            LatchFor(pending, update);
+        }
+
         Admit(pending);
     }
 
@@ -214,7 +219,7 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
         }
     }
 
-    private void LatchFor(PendingDecision pending, RangeOperation.UpdateTransactionRecord update)
+    private void LatchFor(LatchedRequest pending, RangeOperation.UpdateTransactionRecord update)
     {
         pending.Latch.Add(RecordLatch(update.Transaction), LatchAccess.Write);
         if (update.Request.IsSome)

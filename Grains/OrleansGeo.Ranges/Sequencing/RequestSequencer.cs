@@ -116,7 +116,7 @@ internal sealed class RequestSequencer
         {
             // A transaction that already has the key has sent its request again, and waits behind no other request. Nor does one with
             // row locks, because the requests before it may be waiting for these.
-            if (_data.Intents.Against(write.Key, self, write.IsSharedLock) is not null
+            if (IntentAgainst(request, write.Key, write.IsSharedLock) is not null
                 || (_locks.IsBehind(write.Key, request.Position, write.IsSharedLock) && request.Caller.LockOwner == default
                     && (self is not { } id || _data.Intents.Find(write.Key, id) is null)))
             {
@@ -126,7 +126,7 @@ internal sealed class RequestSequencer
 
         foreach (var check in request.Checks)
         {
-            if (_data.Intents.TryGet(check.Key, out var intent) && intent.By.Id != self)
+            if (IntentAgainst(request, check.Key, isShared: true) is not null)
             {
                 return check.Key;
             }
@@ -203,7 +203,7 @@ internal sealed class RequestSequencer
     /// <inheritdoc cref="KeptPositions.NoteRefused"/>
     public void NoteRefused(PendingIntentWrite request) => _kept.NoteRefused(request);
 
-    /// <summary>Notes that an intent was resolved. The requests that wait for it continue at <see cref="WakeUnlocked"/>.</summary>
+    /// <summary>Notes that an intent was decided. The requests that wait for it continue at <see cref="WakeUnlocked"/>.</summary>
     public void NoteResolved(Intent intent, HlcTimestamp? commit)
     {
         if (commit is { } at)
@@ -331,10 +331,15 @@ internal sealed class RequestSequencer
         }
     }
 
+    private Intent? IntentAgainst(PendingChange request, Key key, bool isShared) =>
+        _data.Intents.Against(key, (request as PendingIntentWrite)?.Operation.Transaction.Id, isShared) is { } intent
+        && !(request.SeesAnnounced && _data.Intents.VersionOf(intent) is not null)
+            ? intent
+            : null;
+
     private void WatchLockOwner(PendingChange request, Key key, bool isShared)
     {
-        if (request.BlockedOn is not null
-            && _data.Intents.Against(key, (request as PendingIntentWrite)?.Operation.Transaction.Id, isShared) is { } intent)
+        if (request.BlockedOn is not null && IntentAgainst(request, key, isShared) is { } intent)
         {
             var now = _host.Clock.Mono();
             var isOld = now.MicrosSince(_data.Intents.Since(intent.By.Id, now)) > WoundWait.AfterMs * 1_000;

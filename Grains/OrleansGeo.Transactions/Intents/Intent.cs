@@ -20,6 +20,13 @@ internal sealed record Intent(Key Key, TransactionTag By, HlcTimestamp Timestamp
     private const byte WriteVersion = 1;
     private const byte SharedLockVersion = 2;
     private const byte RequestVersion = 3;
+    private const byte ReceiptVersion = 4;
+
+    /// <summary>
+    /// True for the rest of an intent that became a version before the record of its transaction said so. A recovery finds it in place of
+    /// the intent. It is stored and resolved like a shared lock, but it keeps no request off the key.
+    /// </summary>
+    public bool IsReceipt { get; init => field = value && IsSharedLock; }
 
     /// <summary>
     /// A request that the transaction executes for another sender, and whose record belongs beside this key. The record is written together
@@ -27,10 +34,19 @@ internal sealed record Intent(Key Key, TransactionTag By, HlcTimestamp Timestamp
     /// </summary>
     public RequestName Request { get; init => field = value.IsSome && !IsSharedLock ? value : RequestName.None; } = RequestName.None;
 
+    /// <summary>Returns the receipt of this intent.</summary>
+    public Intent ToReceipt() => new(Key, By, Timestamp, null, IsSharedLock: true) { IsReceipt = true };
+
     /// <summary>Appends the stored form, including the key.</summary>
     public void Write(CodecWriter writer)
     {
-        writer.WriteByte(IsSharedLock ? SharedLockVersion : Request.IsSome ? RequestVersion : WriteVersion);
+        writer.WriteByte(this switch
+        {
+            { IsReceipt: true } => ReceiptVersion,
+            { IsSharedLock: true } => SharedLockVersion,
+            { Request.IsSome: true } => RequestVersion,
+            _ => WriteVersion,
+        });
         writer.WriteKey(Key);
         By.Write(writer);
         writer.WriteTimestamp(Timestamp);
@@ -45,11 +61,12 @@ internal sealed record Intent(Key Key, TransactionTag By, HlcTimestamp Timestamp
     /// <exception cref="CodecException">The version is unknown or the bytes are not an intent's.</exception>
     public static Intent Read(ref CodecReader reader)
     {
-        var version = reader.ReadVersion("an intent", RequestVersion);
+        var version = reader.ReadVersion("an intent", ReceiptVersion);
         return new(
             reader.ReadKey(), TransactionTag.Read(ref reader), reader.ReadTimestamp(), reader.ReadOptionalBytes(),
-            version == SharedLockVersion)
+            version is SharedLockVersion or ReceiptVersion)
         {
+            IsReceipt = version == ReceiptVersion,
             Request = version == RequestVersion ? RequestName.Read(ref reader) : RequestName.None,
         };
     }

@@ -5,12 +5,15 @@ namespace OrleansGeo.Transactions;
 
 /// <summary>
 /// The intents and shared locks of one range. Every replica keeps them in memory in addition to storage, because each read and write checks
-/// them, and usually finds none. A key has either one intent or any number of shared locks.
+/// them, and usually finds none. A key has either one intent or any number of shared locks, and any number of receipts.
 /// </summary>
 internal sealed class IntentTable
 {
     /// <summary>Test builds only: shared locks do not stop the writes of other transactions.</summary>
     public const string BugHoldsNothing = "transactions.holds-nothing";
+
+    /// <summary>Test builds only: an intent counts as a version although the request that it carries has no record yet.</summary>
+    public const string BugPassesCarried = "transactions.passes-carried";
 
     private readonly Dictionary<Key, Intent> _byKey = [];
     private readonly SortedSet<Key> _keys = [];
@@ -24,7 +27,7 @@ internal sealed class IntentTable
     /// <summary>The number of intents and shared locks.</summary>
     public int Count => _byKey.Count + Holds;
 
-    /// <summary>The number of shared locks.</summary>
+    /// <summary>The number of shared locks and receipts.</summary>
     public int Holds { get; private set; }
 
     /// <summary>The size of all keys and values in bytes.</summary>
@@ -97,9 +100,36 @@ internal sealed class IntentTable
         }
 
         return !isShared && Holds > 0 && _sharedLocks.TryGetValue(key, out var others) && !PlantedBug.Is(BugHoldsNothing)
-            ? others.Find(shared => shared.By.Id != self)
+            ? others.Find(shared => shared.By.Id != self && !shared.IsReceipt)
             : null;
     }
+
+    /// <summary>Notes in memory that a transaction is committed. Returns false if it has nothing here, or if that was known.</summary>
+    public bool TryNoteCommitted(TransactionId id, HlcTimestamp at)
+    {
+        if (!_byTransaction.TryGetValue(id, out var keys) || keys.CommittedAt is not null)
+        {
+            return false;
+        }
+
+        keys.CommittedAt = at;
+        return true;
+    }
+
+    /// <summary>True if a transaction is known to be committed.</summary>
+    public bool IsCommitted(TransactionId id) => _byTransaction.GetValueOrDefault(id)?.CommittedAt is not null;
+
+    /// <summary>
+    /// The timestamp of the version for which an intent stands, if its transaction is known to be committed; else null. An intent that
+    /// carries a request stands for none: it must keep other attempts of that request off until their record is written.
+    /// </summary>
+    public HlcTimestamp? VersionOf(Intent intent) => intent.IsSharedLock || (intent.Request.IsSome && !PlantedBug.Is(BugPassesCarried))
+        ? null
+        : _byTransaction[intent.By.Id].CommittedAt;
+
+    /// <summary>The intents that stand for versions, the earliest transactions first.</summary>
+    public IEnumerable<Intent> Committed() => _byTime.Select(static time => time.Id).Where(IsCommitted).Distinct()
+        .SelectMany(id => Of(id).Select(key => Find(key, id)!)).Where(intent => VersionOf(intent) is not null);
 
     /// <summary>Removes a transaction's intent or shared lock from a key; false if it has none there.</summary>
     public bool TryRemove(Key key, TransactionId id, [NotNullWhen(true)] out Intent? intent)

@@ -19,6 +19,9 @@ internal sealed class TransactionKeys(MonoTime since) : IReadOnlyCollection<Key>
 
     public long Bytes { get; set; }
 
+    /// <summary>The commit timestamp that the coordinator has announced; null if none is known.</summary>
+    public HlcTimestamp? CommittedAt { get; set; }
+
     public int Count { get; private set; }
 
     public void Add(Key key)

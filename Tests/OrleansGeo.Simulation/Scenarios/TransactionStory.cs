@@ -173,8 +173,8 @@ internal sealed class TransactionStory
     /// </summary>
     public void LockNear(int coordinator)
     {
-        Lose(passing => passing.Operation is RangeOperation.UpdateTransactionRecord or RangeOperation.Finish
-            && passing.From.Value == coordinator);
+        Lose(passing => passing.From.Value == coordinator
+            && passing.Operation is RangeOperation.UpdateTransactionRecord or RangeOperation.Finish or RangeOperation.AnnounceCommit);
         if (!Transact(coordinator, AddOne("k", Near, Far)).IsOk)
         {
             throw new SimFailureException("the row could not be locked");
@@ -191,7 +191,8 @@ internal sealed class TransactionStory
     {
         var (far, range) = (Host.LeaseholderOf(Far), Host.RangeOf(Far).Id);
         var coordinator = ScenarioHost.NodesOf("europe-west1").First(node => node != far);
-        Lose(passing => passing.From == coordinator && passing.Range != range && passing.Operation is RangeOperation.Finish);
+        Lose(passing => passing.From == coordinator && passing.Range != range
+            && passing.Operation is RangeOperation.Finish or RangeOperation.AnnounceCommit);
 
         // Every message carries the clock of its sender. During a transaction, only requests of the coordinator reach the nodes of Near.
         var (isQuiet, home) = (false, ScenarioHost.NodesOf(ScenarioHost.Home));

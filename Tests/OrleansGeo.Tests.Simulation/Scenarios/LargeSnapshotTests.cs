@@ -159,15 +159,20 @@ public sealed class LargeSnapshotTests
         Write(1);
         _host.RunFor(1_000);
         var key = MvccKey.Decode(FirstVersion()).Key;
-        var rows = _host.NodeOf(_away).Rows;
-        var before = rows.Find(key, HlcTimestamp.Max);
-        Assert.Equal(before.Version, rows.Find(key, HlcTimestamp.Max).Version);
+        Assert.Equal(NewestOn(_away), NewestOn(_away));
 
         var cut = _host.Cluster.Network.Partition(Hosting.WanSide.Nodes(_away), Hosting.CutDirection.Both);
         Write(Versions);
         _host.Cluster.Network.Heal(cut);
         RunUntil(() => IsInstalled);
-        Assert.Equal(_host.NodeOf(_leader).Rows.Find(key, HlcTimestamp.Max).Version, rows.Find(key, HlcTimestamp.Max).Version);
+        Assert.Equal(NewestOn(_leader), NewestOn(_away));
+
+        // The second read of a row keeps it in memory.
+        HlcTimestamp NewestOn(NodeId node)
+        {
+            Assert.True(_host.NodeOf(node).Rows.Newest.TryGet(key, HlcTimestamp.Max, out var newest));
+            return newest.Timestamp;
+        }
 
         byte[] FirstVersion()
         {

@@ -235,7 +235,7 @@ public sealed class TransactionStoryTests
             return isIts && !looked;
         });
         story.Lose(static passing => passing.From.Value == Coordinator
-            && passing.Operation is RangeOperation.UpdateTransactionRecord or RangeOperation.Finish);
+            && passing.Operation is RangeOperation.UpdateTransactionRecord or RangeOperation.Finish or RangeOperation.AnnounceCommit);
         var pending = story.Begin(
             Coordinator, TransactionStory.AddOne("k", TransactionStory.Far, TransactionStory.Wide, TransactionStory.Near), null, 40_000);
         story.Host.RunFor(300);
@@ -342,7 +342,7 @@ public sealed class TransactionStoryTests
         // The anchor row is in the right half, so the record and the intents of the transaction belong there too.
         var near = _story.Host.RangeOf(TransactionStory.Near).Id;
         _story.Lose(static passing => passing.From.Value == Coordinator
-            && passing.Operation is RangeOperation.UpdateTransactionRecord or RangeOperation.Finish);
+            && passing.Operation is RangeOperation.UpdateTransactionRecord or RangeOperation.Finish or RangeOperation.AnnounceCommit);
         var request = TransactionStory.AddOne("k", TransactionStory.Tables);
         var made = _story.Transact(Coordinator, request, "once");
         Assert.True(made.IsOk, made.Error?.ToString());

@@ -53,6 +53,14 @@ public sealed class TransactCommandTests
     }
 
     [Fact]
+    public void Early_resolutions_come_first_in_a_command_of_version_2()
+    {
+        var command = new TransactCommand { EarlyResolutions = [new(new([0x63]), s_tag.Id, new(9))] };
+        Assert.Equal(
+            "02" + "05" + "01" + ("0163" + IdHex + "01" + "0000000000000009") + "00000000", Convert.ToHexString(command.Encode(new())));
+    }
+
+    [Fact]
     public void An_invalid_command_is_rejected()
     {
         var bytes = Any(new(4)).Encode(new());
@@ -83,6 +91,7 @@ public sealed class TransactCommandTests
 
     private static TransactCommand Any(Prng prng) => new()
     {
+        EarlyResolutions = Many<Resolution>(prng),
         Intents = Many<Intent>(prng),
         Resolutions = Many<Resolution>(prng),
         Records = [.. Enumerable.Range(0, prng.Below(3)).Select(_ => new RecordChange(
@@ -95,5 +104,5 @@ public sealed class TransactCommandTests
 
     private static string Text(TransactCommand command) => string.Concat(
         AnyValue.Describe(command.Intents), AnyValue.Describe(command.Resolutions), AnyValue.Describe(command.Records),
-        AnyValue.Describe(command.Requests));
+        AnyValue.Describe(command.Requests), AnyValue.Describe(command.EarlyResolutions));
 }

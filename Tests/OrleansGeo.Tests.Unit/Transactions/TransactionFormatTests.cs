@@ -32,6 +32,7 @@ public sealed class TransactionFormatTests
         AssertHex("01" + "0162" + TagHex + "0000000000000007" + "00", new Intent(new([0x62]), s_tag, new(7), null).Write);
         AssertHex(
             "02" + "0162" + TagHex + "0000000000000007" + "00", new Intent(new([0x62]), s_tag, new(7), null, IsSharedLock: true).Write);
+        AssertHex("04" + "0162" + TagHex + "0000000000000007" + "00", new Intent(new([0x62]), s_tag, new(7), [8]).ToReceipt().Write);
         ImmutableArray<Key> keys = [new([0x61]), new([0x62])];
         AssertHex(
             "01" + TagHex + "01" + "0000000000000009" + "02" + "0161" + "0162" + "0107" + "0108" + "12",

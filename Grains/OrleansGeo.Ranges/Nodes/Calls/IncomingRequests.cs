@@ -75,6 +75,11 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
             RowLocks.Receive(operation);
             Reply(caller, new RangeOutcome.ConditionChecked(true));
         }
+        else if (operation is RangeOperation.AnnounceCommit commit)
+        {
+            AnnouncedCommits.Receive(node, commit);
+            Reply(caller, new RangeOutcome.ConditionChecked(true));
+        }
         else if (operation is RangeOperation.FindLockOwners owners)
         {
             Reply(caller, node.Gateway?.FindLockOwners(owners) ?? new RangeOutcome.NoReplica());

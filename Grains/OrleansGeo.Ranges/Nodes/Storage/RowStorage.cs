@@ -36,12 +36,6 @@ internal sealed class RowStorage
         Deleted.Apply(batch);
     }
 
-    /// <summary>The row of a key at a timestamp; without a value if there is none.</summary>
-    public FoundValue Find(Key key, HlcTimestamp at) =>
-        Newest.TryGet(key, at, out var value) && !value.IsTombstone
-            ? new(key, value.Timestamp, value.Bytes)
-            : new(key, HlcTimestamp.Zero, null);
-
     /// <inheritdoc cref="MvccReader.TryGet"/>
     public bool TryGet(Key key, HlcTimestamp at, out MvccValue value) => Mvcc.TryGet(Storage, key, at, out value);
 

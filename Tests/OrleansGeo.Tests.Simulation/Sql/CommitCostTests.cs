@@ -1,0 +1,103 @@
+using OrleansGeo.Hosting;
+using OrleansGeo.Localities;
+using OrleansGeo.Simulation.Cluster;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Seeds;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+
+namespace OrleansGeo.Tests.Simulation.Sql;
+
+/// <summary>Counts what the commits of TPC-B cost. Each writes four ranges, and all write the row of one branch.</summary>
+public sealed class CommitCostTests
+{
+    private static readonly TableRef[] s_tables =
+        [.. "accounts tellers branches history".Split(' ').Select(static name => new TableRef(SqlHost.Database, name))];
+
+    private readonly LockStory _story = new();
+    private readonly Prng _prng = new(1);
+
+    private ScenarioHost Host => _story.Host;
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(8)]
+    public void A_transaction_costs_one_log_entry_and_one_grain_call_in_each_range(int clients)
+    {
+        const int Transactions = 40;
+        CreateTables("ZONE");
+
+        // Only calls between nodes pass the network, so one node gets all leases, and another all connections.
+        foreach (var range in s_tables.Select(table => Host.RangeOf(table).Id.Value).ToArray())
+        {
+            Ok(Host.Ask(1, store => store.TransferLeaderAsync(range, Host.NodeOf(new(1)).Self.Name, SqlHost.Patient, default)));
+        }
+
+        Run(clients, clients, static _ => 2);
+        Host.RunFor(500);
+        var (entries, calls) = (CountEntries(), 0);
+        Host.Cluster.Net.Loses = (_, message) =>
+        {
+            var kind = message is RangeRequest request ? RequestKinds.Of(request.Operation, ClusterVersion.Third) : RequestKind.Other;
+            calls += kind == RequestKind.Other ? 0 : 1;
+            return false;
+        };
+
+        Run(clients, Transactions, static _ => 2);
+
+        Assert.Equal((4 * Transactions, 4 * Transactions), (CountEntries() - entries, calls));
+        AssertTotals(clients + Transactions);
+    }
+
+    [Fact]
+    [ShowsPlantedBug(IntentResolver.BugNeverAnnounces, "Range: (12 - 16)")]
+    public void A_hot_row_commits_once_in_each_round_of_consensus()
+    {
+        const int Transactions = 40;
+        CreateTables("REGION");
+
+        var ms = Run(clients: 4, Transactions, static client => 1 + (client % 3));
+
+        Assert.InRange(Transactions * 1_000 / ms, 12, 16);
+        AssertTotals(Transactions);
+    }
+
+    private void CreateTables(string goal)
+    {
+        Ok(Host.Query(1, string.Concat(s_tables.Select(table =>
+            $"CREATE TABLE {table.Table} (id int{(table.Table == "history" ? "" : " PRIMARY KEY")}, v int) SURVIVE {goal} FAILURE;"))));
+        Host.RunFor(5_000);
+        Ok(Host.Query(1, """
+            INSERT INTO accounts SELECT generate_series(1, 100), 0; INSERT INTO tellers SELECT generate_series(1, 10), 0;
+            INSERT INTO branches VALUES (1, 0)
+            """));
+    }
+
+    private int CountEntries() => (int)s_tables.Sum(table => Host.LogEndOf(table).Value);
+
+    private void AssertTotals(int transactions) =>
+        Assert.All(s_tables, table => Assert.Equal($"{transactions}", Host.Query(3, $"SELECT sum(v) FROM {table.Table}").Text()));
+
+    // Returns the time in milliseconds.
+    private double Run(int clients, int transactions, Func<int, int> nodeOf) => Host.Measure(() => _story.Finish(_story.Start(() =>
+        Task.WhenAll(Enumerable.Range(0, clients).Select(client => RunAsync(_story.Connect(nodeOf(client)), transactions / clients)))))).Ms;
+
+    private async Task<bool> RunAsync(SimSqlConnection connection, int transactions)
+    {
+        for (var i = 0; i < transactions; i++)
+        {
+            var account = _prng.Between(1, 100);
+            string[] statements =
+            [
+                "BEGIN", $"UPDATE accounts SET v = v + 1 WHERE id = {account}", $"SELECT v FROM accounts WHERE id = {account}",
+                $"UPDATE tellers SET v = v + 1 WHERE id = {_prng.Between(1, 10)}", "UPDATE branches SET v = v + 1 WHERE id = 1",
+                $"INSERT INTO history VALUES ({account}, 1)", "END",
+            ];
+            foreach (var statement in statements)
+            {
+                Assert.Null((await connection.QueryAsync(statement)).Error);
+            }
+        }
+
+        return true;
+    }
+}
