@@ -3,11 +3,13 @@ using OrleansGeo.Ranges;
 namespace OrleansGeo.Hosting;
 
 /// <summary>
-/// Encodes the calls between nodes. A call is an envelope with requests to one range, and its answer is one with their replies. An answer
-/// without a message says that no request was executed. A failed call leaves that open.
+/// Encodes the calls between nodes. A call is an envelope with requests to ranges of a node, and its answer is one with their replies. An
+/// answer without a message says that no request was executed. A failed call leaves that open.
 /// </summary>
 internal static class PeerEnvelopes
 {
+    private const int BytesOfMessage = 320;
+
     public static byte[] Encode(Node from, NodeId to, IReadOnlyList<NodeMessage> messages, Incarnation toIncarnation = default)
     {
         var envelope = new Envelope
@@ -25,6 +27,8 @@ internal static class PeerEnvelopes
             envelope.AddHop();
         }
 
-        return EnvelopeCodec.Standard.Encode(envelope);
+        var writer = new CodecWriter(BytesOfMessage * Math.Max(1, messages.Count));
+        EnvelopeCodec.Standard.Write(writer, envelope);
+        return writer.ToArray();
     }
 }

@@ -5,7 +5,7 @@ namespace OrleansGeo.Hosting;
 
 /// <summary>
 /// Sends the requests of a node through a carrier, to the <see cref="PeerAnswers"/> of the node with the replica. The writes of one turn
-/// to one replica share a call, except runs. Used on the node's scheduler.
+/// to one replica share a call, except runs. So do the intents of one turn for all ranges of a node. Used on the node's scheduler.
 /// </summary>
 internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits limits) : IRequestTransport
 {
@@ -13,7 +13,7 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
     public const string BugNoAnswerIsNotSent = "requests.no-answer-is-not-sent";
 
     private readonly Dictionary<NodeId, InFlightLimit> _limits = [];
-    private Dictionary<(NodeId, RangeId), SharedCall> _unsent = [];
+    private Dictionary<(NodeId To, RangeId? Range), SharedCall> _unsent = [];
 
     // A change enters its range in the same way from every node.
     public bool SendsOwn(RangeOperation operation) =>
@@ -28,18 +28,19 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
         }
 
         var kind = RequestKinds.Of(request.Operation, node.System.Version);
-        answer = kind == RequestKind.Write && request.Operation.Unwrapped is RangeOperation.Write { Run: null }
-            ? Share(record, request, call)
+        answer = kind != RequestKind.Other && !SharedCall.WritesOf(request.Operation).IsEmpty
+            ? Share(record, kind, request, call)
             : TryCall(record, request.Range, kind, [request], call, out var carried) ? ReadAsync(to, request.CallId, carried)
             : null;
         return answer is not null;
     }
 
-    private Task<CallResult> Share(NodeRecord to, RangeRequest write, Task call)
+    private Task<CallResult> Share(NodeRecord to, RequestKind kind, RangeRequest write, Task call)
     {
-        if (!_unsent.TryGetValue((to.Id, write.Range), out var shared))
+        var key = (to.Id, kind == RequestKind.Write ? write.Range : default(RangeId?));
+        if (!_unsent.TryGetValue(key, out var shared))
         {
-            _unsent.Add((to.Id, write.Range), shared = new(to, write.Range));
+            _unsent.Add(key, shared = new(to, write.Range, kind));
             if (_unsent.Count == 1)
             {
                 _ = SendAfterTurnAsync();
@@ -49,7 +50,7 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
         var result = shared.Add(write, call);
         if (shared.IsFull)
         {
-            _unsent.Remove((to.Id, write.Range));
+            _unsent.Remove(key);
             _ = SendAsync(shared);
         }
 
@@ -71,7 +72,7 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
     private async Task SendAsync(SharedCall shared)
     {
         var to = shared.To.Id;
-        if (!TryCall(shared.To, shared.Range, RequestKind.Write, shared.Requests, shared.WhenAbandonedAsync(), out var carried))
+        if (!TryCall(shared.To, shared.Range, shared.Kind, shared.Requests, shared.WhenAbandonedAsync(), out var carried))
         {
             shared.CompleteAll(NotSent(to));
             return;

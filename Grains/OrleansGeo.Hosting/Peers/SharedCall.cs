@@ -1,11 +1,14 @@
 namespace OrleansGeo.Hosting;
 
-/// <summary>The writes of one turn to one replica, which travel in one call.</summary>
-internal sealed class SharedCall(NodeRecord to, RangeId range)
+/// <summary>Writes of one turn to one node, which travel in one call to the grain of a range.</summary>
+internal sealed class SharedCall(NodeRecord to, RangeId range, RequestKind kind)
 {
     // A call is sent and decoded in one piece. Only its last write may take it above this size.
     private const int BytesMax = 256 << 10;
     private const int WriteOverheadBytes = 128;
+
+    // The parts of a large transaction would hold the thread of the receiver, and they wait for each other there.
+    private const int IntentsMax = 32;
 
     private readonly List<NodeMessage> _requests = [];
     private readonly List<Task> _callers = [];
@@ -16,9 +19,19 @@ internal sealed class SharedCall(NodeRecord to, RangeId range)
 
     public RangeId Range => range;
 
+    public RequestKind Kind => kind;
+
     public IReadOnlyList<NodeMessage> Requests => _requests;
 
     public bool IsFull => _bytes >= BytesMax;
+
+    /// <summary>Returns the rows of an operation that may share a call; none for other operations.</summary>
+    public static ImmutableArray<KeyWrite> WritesOf(RangeOperation operation) => operation.Unwrapped switch
+    {
+        RangeOperation.Write { Run: null } write => write.Writes,
+        RangeOperation.WriteIntents { Writes.Length: <= IntentsMax, IsHeavy: false } intents => intents.Writes,
+        _ => [],
+    };
 
     /// <summary>Adds a write, and returns its result. That never completes if the reply arrives as a message of its own.</summary>
     /// <param name="request">The write.</param>
@@ -30,7 +43,7 @@ internal sealed class SharedCall(NodeRecord to, RangeId range)
         _callers.Add(caller);
         _results.Add(request.CallId, result);
         _bytes += WriteOverheadBytes;
-        foreach (var write in ((RangeOperation.Write)request.Operation.Unwrapped).Writes)
+        foreach (var write in WritesOf(request.Operation))
         {
             _bytes += write.Bytes;
         }
