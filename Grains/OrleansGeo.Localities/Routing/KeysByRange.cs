@@ -99,9 +99,9 @@ internal static class KeysByRange
             for (var i = 0; i < calls.Length; i++)
             {
                 var (fork, route) = (scopes[i % scopes.Length] ??= scope.Fork(), keys[parts[i].Positions[0]]);
-                calls[i] = fork.FinishAsync(i < scopes.Length
+                calls[i] = i < scopes.Length
                     ? core.AskAsync(fork, route, ask(parts[i]))
-                    : AskAfterAsync(calls, i - scopes.Length, core, fork, route, ask(parts[i])));
+                    : AskAfterAsync(calls, i - scopes.Length, core, fork, route, ask(parts[i]));
             }
 
             for (var i = 0; i < calls.Length; i++)

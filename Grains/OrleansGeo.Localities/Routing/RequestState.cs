@@ -318,10 +318,11 @@ internal sealed class RequestState
     /// <summary>Measures a call to a replica until the result is disposed.</summary>
     public CallTimer TimeCall(RangeOperation operation, RangeId range, NodeId node) => new(_whole, operation, range, node);
 
-    /// <summary>Records how a call to a range has ended, and returns that.</summary>
+    /// <summary>Records how and when a call to a range has ended, and returns its end.</summary>
     public CallEnd Ended(CallEnd end)
     {
         _whole._lastError = end.Error ?? _whole._lastError;
+        Finish();
         return end;
     }
 

@@ -55,7 +55,7 @@ internal static class SpansByRange
             for (var i = 0; i < calls.Length; i++)
             {
                 scopes[i] = scope.Fork();
-                calls[i] = scopes[i].FinishAsync(core.AskAsync(scopes[i], parts[i].Start, ask(parts[i])));
+                calls[i] = core.AskAsync(scopes[i], parts[i].Start, ask(parts[i]));
             }
 
             for (var i = 0; i < calls.Length; i++)

@@ -120,15 +120,19 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
             return false;
         }
 
-        foreach (var ranges in attempt.Ranges.GroupBy(core.LeaseholderHint))
+        var nodes = attempt.Ranges.ConvertAll(core.LeaseholderHint);
+        if (nodes.Contains(NodeId.None))
         {
-            if (!ranges.Key.IsSome)
-            {
-                return false;
-            }
+            return false;
+        }
 
-            var announcement = new RangeOperation.AnnounceCommit(attempt.Tag.Id, at, [.. ranges]);
-            _ = core.Host.CallAsync(ranges.Key, SystemKeys.RangeId, announcement, s_timeout, CancellationToken.None);
+        var announcement = new RangeOperation.AnnounceCommit(attempt.Tag.Id, at, [.. attempt.Ranges]);
+        for (var i = 0; i < nodes.Count; i++)
+        {
+            if (nodes.IndexOf(nodes[i]) == i)
+            {
+                _ = core.Host.CallAsync(nodes[i], SystemKeys.RangeId, announcement, s_timeout, CancellationToken.None);
+            }
         }
 
         return true;

@@ -19,7 +19,6 @@ internal sealed class TransactionAttempt(
     private readonly bool[] _created = new bool[plan.Keys.Length];
     private readonly bool[] _isWritten = new bool[plan.Keys.Length];
     private readonly List<FoundValue> _found = [];
-    private readonly List<RangeId> _ranges = [];
     private readonly List<(KeyPart Part, FinishBatch Cleanup)> _carried = [];
     private ImmutableArray<Key>? _listed;
     private long _reportedAt = core.Host.Time.GetTimestamp();
@@ -63,7 +62,7 @@ internal sealed class TransactionAttempt(
     public GeoError? Error { get; private set; }
 
     /// <summary>The ranges that have written its intents.</summary>
-    public IReadOnlyList<RangeId> Ranges => _ranges;
+    public List<RangeId> Ranges { get; } = [];
 
     /// <summary>
     /// True if an announcement of its commit frees all its keys. It frees no shared lock and no intent that carries a request, and it does
@@ -227,7 +226,7 @@ internal sealed class TransactionAttempt(
     {
         Latest = HlcTimestamp.Later(Latest, written.Timestamp);
         MayBeAnnounced &= _large is null && _spans is null && !part.Range.IsGlobal;
-        _ranges.Add(part.Range.Id);
+        Ranges.Add(part.Range.Id);
         for (var i = 0; i < part.Positions.Count; i++)
         {
             _isWritten[part.Positions[i]] = true;

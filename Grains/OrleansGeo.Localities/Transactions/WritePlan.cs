@@ -91,11 +91,20 @@ internal sealed class WritePlan
         PlantedBug.Is(KeyCheck.BugNoRefresh) ? [] : [.. found.Select(row => KeyCheck.AsFound(row.Key, row.Version))]);
 
     /// <summary>Returns the checks of the keys that one range writes.</summary>
-    public ImmutableArray<KeyCheck> ChecksOf(KeyPart part) => [.. PositionsOf(part).Select(position => Checks[position])];
+    public ImmutableArray<KeyCheck> ChecksOf(KeyPart part)
+    {
+        var checks = ImmutableArray.CreateBuilder<KeyCheck>(Math.Min(part.Positions.Count, Checks.Length));
+        foreach (var position in PositionsOf(part))
+        {
+            checks.Add(Checks[position]);
+        }
+
+        return checks.DrainToImmutable();
+    }
 
     /// <summary>Returns the request of each key that one range writes; none if the plan carries none.</summary>
     public ImmutableArray<RequestName> RequestsOf(KeyPart part) =>
-        Requests is null ? [] : [.. part.Positions.Select(position => Requests.GetValueOrDefault(Keys[position], RequestName.None))];
+        Requests is null ? [] : [.. part.Positions.Select(RequestAt)];
 
     /// <summary>Returns the first check that the rows do not meet, among those on rows that were read; null when all hold.</summary>
     public RangeOutcome.Refused? FirstFailed(IReadOnlyDictionary<Key, FoundValue> found)
@@ -122,6 +131,8 @@ internal sealed class WritePlan
             ? PositionsOf(part).ElementAt(refused.Position)
             : Math.Max(0, part.Positions[refused.Position] - AddedAnchors),
     };
+
+    private RequestName RequestAt(int position) => Requests!.GetValueOrDefault(Keys[position], RequestName.None);
 
     private IEnumerable<int> PositionsOf(KeyPart part)
     {

@@ -94,7 +94,7 @@ internal abstract partial record RangeOperation
     }
 
     /// <summary>
-    /// Tells the receiving node that a transaction is committed. Its replicas of the given ranges keep that in memory, and treat the
+    /// Tells the receiving node that a transaction is committed. Its leaders of the given ranges keep that in memory, and treat the
     /// intents as versions. The message may be lost. From <see cref="ClusterVersion.Third"/>, like the next operation.
     /// </summary>
     [Encoded(210)]

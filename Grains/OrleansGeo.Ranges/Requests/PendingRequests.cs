@@ -172,6 +172,8 @@ internal sealed record ReadStart(HlcTimestamp At, ImmutableArray<KeySpan> Spans,
 
     /// <summary>The generation of the range at that time.</summary>
     public long Generation { get; init; }
+
+    public bool Reads(Key key) => Spans.Any(span => span.Contains(key));
 }
 
 /// <summary>A request that proposes a command and writes no rows.</summary>

@@ -24,7 +24,7 @@ internal sealed class AnnouncedCommits(Node node, RangeReplica replica)
     {
         foreach (var range in commit.Ranges)
         {
-            if (node.Replicas.TryGetValue(range, out var replica) && !replica.Stopped)
+            if (node.Replicas.TryGetValue(range, out var replica) && replica is { Stopped: false, HasLeadership: true })
             {
                 node.Enter(replica, commit, static (replica, commit) => replica.Announced.Note(commit.Id, commit.At));
             }

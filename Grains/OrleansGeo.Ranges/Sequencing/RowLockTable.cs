@@ -33,10 +33,12 @@ internal sealed class RowLockTable
 
     /// <summary>Returns the locks that other transactions have on some keys.</summary>
     public ImmutableArray<RowLock> Against(IEnumerable<Key> keys, TransactionId self) =>
-    [
-        .. keys.Select(key => _locks.TryGetValue(key, out var entry) && entry.Holder.Owner.Id != self
-            ? new RowLock(key, entry.Holder.Owner) { Serial = entry.Serial } : null).OfType<RowLock>(),
-    ];
+        [.. keys.Select(key => Against(key, self)).OfType<RowLock>()];
+
+    /// <summary>Returns the lock that another transaction has on a key; null if there is none.</summary>
+    public RowLock? Against(Key key, TransactionId self) => _locks.TryGetValue(key, out var entry) && entry.Holder.Owner.Id != self
+        ? new RowLock(key, entry.Holder.Owner) { Serial = entry.Serial }
+        : null;
 
     /// <summary>Locks keys in their order. It stops at the first that another transaction has locked, and joins its queue.</summary>
     /// <returns>The transaction. It has all keys unless it <see cref="Holder.WaitsFor"/> one.</returns>

@@ -49,12 +49,24 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
     public long Drops { get; private set; }
 
     /// <summary>The answer to writes of keys that other transactions have locked; null if there are none. Shared locks only read.</summary>
-    public RangeOutcome.RowsLocked? Against(in Caller caller, ImmutableArray<KeyWrite> writes) =>
-        _table.Count > 0 && caller.LockOwner != RangeOperation.Holding.AnyOwner && !PlantedBug.Is(BugWritesPass)
-        && _table.Against(writes.Where(static write => !write.IsSharedLock).Select(static write => write.Key), caller.LockOwner)
-            is { IsEmpty: false } locks
-            ? new([.. locks.Take(ReportedMax)])
-            : null;
+    public RangeOutcome.RowsLocked? Against(in Caller caller, ImmutableArray<KeyWrite> writes)
+    {
+        if (_table.Count == 0 || caller.LockOwner == RangeOperation.Holding.AnyOwner || PlantedBug.Is(BugWritesPass))
+        {
+            return null;
+        }
+
+        List<RowLock>? locks = null;
+        foreach (var write in writes)
+        {
+            if (!write.IsSharedLock && locks?.Count is not ReportedMax && _table.Against(write.Key, caller.LockOwner) is { } other)
+            {
+                (locks ??= []).Add(other);
+            }
+        }
+
+        return locks is null ? null : new([.. locks]);
+    }
 
     /// <summary>True if the owner now has all keys. Otherwise the request is answered, or enters its range again later.</summary>
     public bool TryLock(RangeId range, Caller caller, RangeOperation.LockRows request)
@@ -159,7 +171,7 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
 
     private void Adopt(RangeOperation.AdoptLocks adopted)
     {
-        foreach (var one in adopted.Locks.Where(one => _table.Against([one.Key], one.Owner.Id).IsEmpty && HasRoom(one.Owner, [one.Key])))
+        foreach (var one in adopted.Locks.Where(one => _table.Against(one.Key, one.Owner.Id) is null && HasRoom(one.Owner, [one.Key])))
         {
             _table.Lock(one.Owner, [one.Key], one.Serial);
             if (one.Grant is { } since && adopted.Until is { } until)

@@ -73,7 +73,7 @@ internal sealed class WaitingReads
         foreach (var start in All.Select(static read => read.Start!))
         {
             // One intent of a transaction is enough, however many it has here.
-            if (committedAt > start.Latest && intent.Timestamp <= start.At && start.Spans.Any(span => span.Contains(intent.Key)))
+            if (committedAt > start.Latest && intent.Timestamp <= start.At && start.Reads(intent.Key))
             {
                 start.Latest = committedAt;
             }

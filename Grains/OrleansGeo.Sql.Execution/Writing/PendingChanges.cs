@@ -10,10 +10,10 @@ internal sealed class PendingChanges(long bytesMax)
     private const int ChangeBytes = 56;
     private const int LockedAtOnceMax = 128;
 
-    private readonly List<RowChange> _changes = [];
-    private readonly Dictionary<string, TableChanges> _tables = [];
-    private readonly List<(SqlTable Table, SqlValue Row)> _locked = [];
-    private readonly List<SqlTable> _restarted = [];
+    private readonly List<RowChange> _changes = new(1);
+    private readonly List<TableChanges> _tables = new(1);
+    private List<(SqlTable Table, SqlValue Row)>? _locked;
+    private ImmutableArray<SqlTable> _restarted = [];
 
     /// <summary>The estimated memory.</summary>
     public long Bytes { get; private set; }
@@ -43,21 +43,21 @@ internal sealed class PendingChanges(long bytesMax)
     public void Lock(SqlTable table, SqlValue row)
     {
         Reserve(MemoryBudget.BytesOf([row]));
-        _locked.Add((table, row));
+        (_locked ??= []).Add((table, row));
     }
 
-    public void RestartSequences(SqlTable table) => _restarted.Add(table);
+    public void RestartSequences(SqlTable table) => _restarted = _restarted.Add(table);
 
     /// <summary>Tells if the stored row with this handle is updated or deleted.</summary>
-    public bool IsChanged(SqlTable table, SqlValue row) => Of(table).Handles.Contains([row]);
+    public bool IsChanged(SqlTable table, SqlValue row) => Of(table).HasHandle(row);
 
     /// <summary>Returns the inserted and the updated rows of a table. The list grows with later changes.</summary>
     public IReadOnlyList<SqlValue[]> NewRowsOf(SqlTable table) => Of(table).NewRows;
 
     public async ValueTask ApplyAsync(IRowSink sink)
     {
-        var locked = _locked.Count == 0 ? [] : _locked.GroupBy(static one => one.Table.Name);
-        foreach (var rows in locked.SelectMany(static table => table.Chunk(LockedAtOnceMax)))
+        var locked = _locked?.GroupBy(static one => one.Table.Name).SelectMany(static table => table.Chunk(LockedAtOnceMax));
+        foreach (var rows in locked ?? [])
         {
             await sink.LockAsync(rows[0].Table, Array.ConvertAll(rows, static one => one.Row), RowLocking.Wait);
         }
@@ -96,13 +96,46 @@ internal sealed class PendingChanges(long bytesMax)
     // Returns the bytes of the entry.
     private long Mark(SqlTable table, SqlValue row)
     {
-        SqlValue[] entry = [row];
-        Of(table).Handles.Add(entry);
-        return (KeyComparer.EntryBytes / 2) + MemoryBudget.BytesOf(entry);
+        Of(table).AddHandle(row);
+        return (KeyComparer.EntryBytes / 2) + MemoryBudget.BytesOf([row]);
     }
 
-    private TableChanges Of(SqlTable table) =>
-        _tables.GetValueOrDefault(table.Name) ?? (_tables[table.Name] = new(new(new KeyComparer([SqlType.Bytea])), []));
+    private TableChanges Of(SqlTable table)
+    {
+        foreach (var known in _tables)
+        {
+            if (known.Name == table.Name)
+            {
+                return known;
+            }
+        }
 
-    private sealed record TableChanges(HashSet<SqlValue[]> Handles, Batch NewRows);
+        _tables.Add(new(table.Name));
+        return _tables[^1];
+    }
+
+    // Most statements change one row, which needs no set.
+    private sealed class TableChanges(string name)
+    {
+        private SqlValue? _first;
+        private HashSet<SqlValue[]>? _others;
+
+        public string Name => name;
+
+        public Batch NewRows => field ??= [];
+
+        public bool HasHandle(SqlValue row) => _first == row || _others?.Contains([row]) == true;
+
+        public void AddHandle(SqlValue row)
+        {
+            if (_first is null)
+            {
+                _first = row;
+            }
+            else
+            {
+                (_others ??= new(new KeyComparer([SqlType.Bytea]))).Add([row]);
+            }
+        }
+    }
 }

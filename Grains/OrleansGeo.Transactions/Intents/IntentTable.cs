@@ -88,7 +88,7 @@ internal sealed class IntentTable
     /// <summary>The intent or shared lock of a transaction on a key; null if it has neither.</summary>
     public Intent? Find(Key key, TransactionId id) =>
         _byKey.TryGetValue(key, out var intent) && intent.By.Id == id ? intent
-        : _sharedLocks.TryGetValue(key, out var locks) ? locks.Find(shared => shared.By.Id == id)
+        : _sharedLocks.TryGetValue(key, out var locks) ? Among(locks, id)
         : null;
 
     /// <summary>The lock that keeps a transaction, or a write outside one, from writing or sharing a key; null if there is none.</summary>
@@ -100,7 +100,7 @@ internal sealed class IntentTable
         }
 
         return !isShared && Holds > 0 && _sharedLocks.TryGetValue(key, out var others) && !PlantedBug.Is(BugHoldsNothing)
-            ? others.Find(shared => shared.By.Id != self && !shared.IsReceipt)
+            ? FirstOfOthers(others, self)
             : null;
     }
 
@@ -231,6 +231,11 @@ internal sealed class IntentTable
     }
 
     private static long SizeOf(Intent intent) => intent.Key.Length + (intent.Value?.Length ?? 0);
+
+    private static Intent? Among(List<Intent> locks, TransactionId id) => locks.Find(shared => shared.By.Id == id);
+
+    private static Intent? FirstOfOthers(List<Intent> locks, TransactionId? self) =>
+        locks.Find(shared => shared.By.Id != self && !shared.IsReceipt);
 
     private void CountAtTime(Intent intent, int change)
     {

@@ -44,7 +44,7 @@ internal enum LatchState
 internal sealed class LatchRequest
 {
     private readonly List<LatchSpot> _points = [];
-    private readonly List<LatchSpan> _spans = [];
+    private List<LatchSpan>? _spans;
 
     /// <summary>An object with which the caller finds its work again when the request is granted.</summary>
     public object? Tag { get; set; }
@@ -70,17 +70,18 @@ internal sealed class LatchRequest
 
     internal ReadOnlySpan<LatchSpan> Spans => System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_spans);
 
-    internal bool HasSpans => _spans.Count > 0 || IsWholeRange;
+    internal bool HasSpans => _spans is not null || IsWholeRange;
 
     internal long Sequence { get; set; }
 
     // The number of earlier points and requests for which this request waits.
     internal int Waits { get; set; }
 
-    // Requests that wait for this one because of a span of either request. Blockers are those for which this one waits.
-    internal List<LatchRequest> Dependents { get; } = [];
+    // Requests that wait for this one because of a span of either request. Blockers are those for which this one waits. Most
+    // requests have neither.
+    internal List<LatchRequest>? Dependents { get; set; }
 
-    internal List<LatchRequest> Blockers { get; } = [];
+    internal List<LatchRequest>? Blockers { get; set; }
 
     internal LatchRequest? Previous { get; set; }
 
@@ -105,7 +106,7 @@ internal sealed class LatchRequest
 
         if (!span.IsEmpty)
         {
-            _spans.Add(new(span, access));
+            (_spans ??= []).Add(new(span, access));
         }
 
         return this;

@@ -115,13 +115,13 @@ internal sealed class LatchTable(int waitingMax)
             }
         }
 
-        for (var i = request.Dependents.Count - 1; i >= 0; i--)
+        for (var i = (request.Dependents?.Count ?? 0) - 1; i >= 0; i--)
         {
-            var dependent = request.Dependents[i];
+            var dependent = request.Dependents![i];
             if (!request.ConflictsThroughSpans(dependent))
             {
                 request.Dependents.RemoveAt(i);
-                dependent.Blockers.Remove(request);
+                dependent.Blockers!.Remove(request);
                 DecrementWaits(dependent, granted);
             }
         }
@@ -190,8 +190,8 @@ internal sealed class LatchTable(int waitingMax)
         if (request.ConflictsThroughSpans(earlier))
         {
             request.Waits++;
-            request.Blockers.Add(earlier);
-            earlier.Dependents.Add(request);
+            (request.Blockers ??= []).Add(earlier);
+            (earlier.Dependents ??= []).Add(request);
         }
     }
 
@@ -240,19 +240,18 @@ internal sealed class LatchTable(int waitingMax)
             }
         }
 
-        foreach (var dependent in request.Dependents)
+        foreach (var dependent in CollectionsMarshal.AsSpan(request.Dependents))
         {
-            dependent.Blockers.Remove(request);
+            dependent.Blockers!.Remove(request);
             DecrementWaits(dependent, granted);
         }
 
-        foreach (var blocker in request.Blockers)
+        foreach (var blocker in CollectionsMarshal.AsSpan(request.Blockers))
         {
-            blocker.Dependents.Remove(request);
+            blocker.Dependents!.Remove(request);
         }
 
-        request.Dependents.Clear();
-        request.Blockers.Clear();
+        (request.Dependents, request.Blockers) = (null, null);
     }
 
     private void Unlink(LatchRequest request)
