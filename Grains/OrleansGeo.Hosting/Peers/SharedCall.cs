@@ -48,6 +48,12 @@ internal sealed class SharedCall(NodeRecord to, RangeId range, RequestKind kind)
             _bytes += write.Bytes;
         }
 
+        if (request.Operation.Unwrapped is RangeOperation.WriteIntents intents)
+        {
+            _bytes += BytesOf(intents.Stage?.Keys ?? []) + ((intents.Cleanup?.Count ?? 0) * WriteOverheadBytes)
+                + (intents.Cleanup?.Commits.Sum(static commit => BytesOf(commit.Keys)) ?? 0);
+        }
+
         return result.Task;
     }
 
@@ -63,4 +69,6 @@ internal sealed class SharedCall(NodeRecord to, RangeId range, RequestKind kind)
             waiting.TrySetResult(result);
         }
     }
+
+    private static long BytesOf(ImmutableArray<Key> keys) => keys.Sum(static key => (long)key.Length);
 }

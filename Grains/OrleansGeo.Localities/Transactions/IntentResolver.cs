@@ -23,9 +23,17 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
     /// <summary>Test builds only: no commit is announced, as before <see cref="ClusterVersion.Third"/>.</summary>
     public const string BugNeverAnnounces = "transactions.never-announces";
 
+    /// <summary>
+    /// Test builds only: work that a write carries is sent again only when the transaction of that write has all answers.
+    /// </summary>
+    public const string BugWaitsForCarrier = "transactions.waits-for-carrier";
+
     private const int RunningMax = 1_024;
     private const int BackgroundMax = 4 * RunningMax;
     private const int BatchMax = 128;
+
+    // The answer to a write is read only after those of its transaction's earlier parts, which may wait for the work that it carries.
+    private const int CarriedTicksMax = 10;
     
     // With one request in flight, new work would wait for its whole round trip, and the keys of that work would stay locked as long. With
     // many, nothing would ever be sent together.
@@ -37,6 +45,8 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
     // Sorted by range, so that requests are always sent in the same order.
     private readonly SortedDictionary<RangeId, IntentResolverQueue> _queues = [];
     private readonly List<IntentResolverQueue> _touched = [];
+    private readonly Queue<(FinishBatch Batch, long DueTick)> _carried = new();
+    private long _ticks;
     private int _running;
     private bool _isSending;
     private bool _isTicking;
@@ -93,14 +103,27 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
     }
 
     /// <summary>Removes the work that waits for a write to a range; null if there is none. Pass it to <see cref="EndCarried"/>.</summary>
-    public FinishBatch? TakeWaiting(RangeId range) =>
-        core.View.Version >= ClusterVersion.Third && _queues.GetValueOrDefault(range) is { IsEmpty: false, IsUrgent: false } queue
-            ? queue.Take(BatchMax)
-            : null;
+    public FinishBatch? TakeWaiting(RangeId range)
+    {
+        if (core.View.Version < ClusterVersion.Third || _queues.GetValueOrDefault(range) is not { IsEmpty: false, IsUrgent: false } queue)
+        {
+            return null;
+        }
+
+        var batch = queue.Take(BatchMax);
+        _carried.Enqueue((batch, _ticks + CarriedTicksMax));
+        return batch;
+    }
 
     /// <summary>Handles the answer to work that a write has carried. Without an answer, the work is sent on its own.</summary>
     public void EndCarried(FinishBatch batch, RangeOutcome.Finished? answer)
     {
+        if (batch.HasEnded)
+        {
+            return;
+        }
+
+        batch.HasEnded = true;
         if (answer is null)
         {
             Requeue(batch);
@@ -388,6 +411,17 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
         do
         {
             await Task.Delay(s_tick, core.Host.Time);
+            _ticks++;
+            while (_carried.TryPeek(out var oldest) && (oldest.Batch.HasEnded || oldest.DueTick <= _ticks))
+            {
+                if (!PlantedBug.Is(BugWaitsForCarrier))
+                {
+                    EndCarried(oldest.Batch, answer: null);
+                }
+
+                _carried.Dequeue();
+            }
+
             foreach (var queue in _queues.Values.ToArray())
             {
                 queue.Tick();
@@ -400,7 +434,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
 
             Send();
         }
-        while (_queues.Count > 0);
+        while (_queues.Count + _carried.Count > 0);
 
         _isTicking = false;
     }

@@ -107,6 +107,9 @@ internal sealed class IntentResolverQueue(RangeId range)
 internal sealed record FinishBatch(
     UnfinishedTransaction[] Commits, (UnfinishedTransaction Of, Key Key)[] Resolutions, RecordPlace[] RemovableRecords)
 {
+    /// <summary>A write has carried it, and its answer was handled or is no longer awaited.</summary>
+    public bool HasEnded { get; set; }
+
     public Key Route => Commits.Length > 0 ? Commits[0].Tag.Anchor
         : Resolutions.Length > 0 ? Resolutions[0].Key
         : RemovableRecords[0].Anchor;

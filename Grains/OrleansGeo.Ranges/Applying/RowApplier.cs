@@ -11,6 +11,9 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
     /// <summary>Test builds only: an intent that is resolved before its record is committed leaves no receipt.</summary>
     public const string BugLeavesNoReceipt = "transactions.leaves-no-receipt";
 
+    /// <summary>Test builds only: an entry that is applied again writes its intents beside their receipts.</summary>
+    public const string BugReplaysBesideReceipt = "transactions.replays-beside-receipt";
+
     public void ApplyWrite(ReadOnlySpan<byte> command, GroupCommitBatch turn)
     {
         var reader = new CodecReader(command);
@@ -73,7 +76,12 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
         foreach (var intent in command.Intents)
         {
             node.Clock.Raise(intent.Timestamp);
-            PutIntent(intent, now, turn);
+
+            // After a restart an entry may be applied again, when storage already has the version of its intent.
+            if (replica.Data.Intents.Find(intent.Key, intent.By.Id) is not { IsReceipt: true } || PlantedBug.Is(BugReplaysBesideReceipt))
+            {
+                PutIntent(intent, now, turn);
+            }
         }
 
         foreach (var resolution in command.Resolutions)

@@ -11,6 +11,7 @@ internal sealed class LoggedVersions(LogIndex behind)
 {
     private readonly SortedDictionary<(Key Key, HlcTimestamp At), byte[]?> _versions = [];
     private readonly SortedDictionary<Key, (Intent Intent, LogIndex WrittenAt)> _open = [];
+    private readonly HashSet<(Key Key, TransactionId Id)> _receipts = [];
     private readonly TransactCommand _command = new();
     private readonly CodecWriter _buffer = new();
 
@@ -46,6 +47,7 @@ internal sealed class LoggedVersions(LogIndex behind)
             foreach (var resolution in _command.EarlyResolutions)
             {
                 Resolve(resolution, entry.Index);
+                _receipts.Add((resolution.Key, resolution.Id));
             }
 
             foreach (var intent in _command.Intents)
@@ -62,6 +64,11 @@ internal sealed class LoggedVersions(LogIndex behind)
 
     private void Resolve(Resolution resolution, LogIndex index)
     {
+        if (_receipts.Contains((resolution.Key, resolution.Id)))
+        {
+            return;
+        }
+
         var isKnown = _open.TryGetValue(resolution.Key, out var open) && open.Intent.By.Id == resolution.Id;
         if (isKnown)
         {

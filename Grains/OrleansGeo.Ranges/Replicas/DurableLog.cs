@@ -9,10 +9,10 @@ namespace OrleansGeo.Ranges;
 /// An entry is stored completely or not at all. So after a crash the stored applied index may be too low, if the entries after it can be
 /// applied again, in order, with the same result. That holds for writes: each puts the same versions and the same record again. It also
 /// holds for the commands of transactions: intents and records are put and removed by name, and an intent is resolved only if it is there.
-/// If the entries that are applied again wrote the intent, they first write it again. If it was written before them, it is gone, its
-/// version is in storage, and no other intent was on its key meanwhile. So a run of such entries may be ahead of the stored index. Every
-/// other entry stores the applied index in its own batch, and nothing before it is ever applied again. This matters most for the removal of
-/// versions and request records, which must not come back.
+/// If the entries that are applied again wrote the intent, they first write it again, unless its receipt is there. If it was written before
+/// them, it is gone, its version is in storage, and no other intent was on its key meanwhile. So a run of such entries may be ahead of the
+/// stored index. Every other entry stores the applied index in its own batch, and nothing before it is ever applied again. This matters
+/// most for the removal of versions and request records, which must not come back.
 /// </para>
 /// </summary>
 internal sealed class DurableLog

@@ -115,11 +115,15 @@ internal abstract class PendingChange : LatchedRequest
 /// <summary>A write from its arrival until it is decided.</summary>
 internal sealed class PendingWrite(Caller caller, RangeOperation.Write write) : PendingChange(caller, write.Writes)
 {
+    private const int SmallBytesMax = 64 << 10;
+
     public RangeOperation.Write Write { get; private set; } = write;
 
     public override ImmutableArray<KeyCheck> Checks => Write.Checks;
 
-    public override bool SeesAnnounced => Write.Run is null || PlantedBug.Is(RangeData.BugAllPassAnnounced);
+    // A run reads only storage. A large entry must not follow that of the resolutions, because only the first can be refused for its size.
+    public override bool SeesAnnounced => PlantedBug.Is(RangeData.BugAllPassAnnounced)
+        || (Write.Run is null && Writes.Sum(static write => (long)write.Bytes) <= SmallBytesMax);
 
     // Hash the whole request: other callers may use the same request id for something else, and a caller that knows the table better may
     // send the same request in another form.

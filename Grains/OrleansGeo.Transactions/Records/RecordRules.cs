@@ -20,8 +20,9 @@ internal readonly record struct RecordDecision(TransactionRecord? Record, bool I
 /// intent at or below S. Aborted is written if there is no record, and then no staging can follow; or over a staged record, by a recovery
 /// that found an intent missing. A recovery that looks for an intent at S and finds none records a read of that key at S. It does so under
 /// the latch of the key, and within the bound that a new leaseholder respects. An intent that arrives later is then above S, so the
-/// condition above can never become true. No intent of a staged attempt is removed: intents are resolved only after the decision. So an
-/// attempt that is committed without a final record can only be recovered as committed.
+/// condition above can never become true. No intent of a staged attempt disappears: one that is resolved before the decision leaves a
+/// <see cref="Intent.IsReceipt">receipt</see>, which counts as the intent. So an attempt that is committed without a final record can only
+/// be recovered as committed.
 /// </para>
 /// <para>
 /// The same holds for a <see cref="CountedSpan"/>. The attempt writes no other keys there, so all its intents exist if their number is
@@ -29,7 +30,7 @@ internal readonly record struct RecordDecision(TransactionRecord? Record, bool I
 /// </para>
 /// <para>
 /// <b>What does a missing record mean?</b> Nothing, because records expire. A coordinator that commits has written every intent, and no
-/// intent is removed before the attempt is decided. So if a commit finds neither a record nor the intent on the anchor, the attempt was
+/// intent disappears before the attempt is decided. So if a commit finds neither a record nor the intent on the anchor, the attempt was
 /// aborted, however long ago. The same is true for a staging at a later timestamp.
 /// </para>
 /// <para>

@@ -46,6 +46,29 @@ public sealed class AnnouncedCommitTests
     }
 
     [Fact]
+    [ShowsPlantedBug(RowApplier.BugReplaysBesideReceipt, "An item with the same key has already been added")]
+    public void A_replica_applies_intents_again_after_it_has_stored_their_receipts()
+    {
+        _story.Lose(static passing => passing.Operation is RangeOperation.Finish);
+        var request = AddOne("k", Near);
+        var puts = Enumerable.Range(0, 40).Select(static i => new TransactionWrite(Far.Table, PutOf($"a{i}", 1)));
+        Ok(_story.Transact(Coordinator, request with { Writes = [.. request.Writes, .. puts] }));
+        Host.RunFor(PromptMs);
+        Assert.Equal(1, ScanFar());
+
+        // The sync of this write makes the receipts durable, but not the index up to which the log is applied.
+        Ok(_story.Put(1, Far, "k", 7));
+        Host.Crash(ScenarioHost.NodesOf("europe-west1"));
+        Host.Restart(ScenarioHost.NodesOf("europe-west1"));
+        _story.LoseNothing();
+
+        Host.RunUntil(() => _story.IntentsLeft() == 0, 20_000, "intents were left behind");
+        Host.RunFor(3_000);
+        Assert.Equal([1, 0, 7], _story.Values(1).Values);
+        Assert.Equal(1, ScanFar());
+    }
+
+    [Fact]
     public void Reads_of_keys_see_an_announced_commit_without_a_log_entry()
     {
         var at = CommitWithoutCleanup();
@@ -139,6 +162,21 @@ public sealed class AnnouncedCommitTests
 
         Host.RunUntil(() => _story.IntentsLeft() == 0, 900, "the coordinator has lost the cleanup");
         Assert.Equal([1, 0, 1], _story.Values(1).Values);
+    }
+
+    [Fact]
+    [ShowsPlantedBug(IntentResolver.BugWaitsForCarrier, "the cleanup has waited for its carrier")]
+    public void A_transaction_does_not_wait_for_a_cleanup_that_its_other_part_has_not_delivered()
+    {
+        // The first part waits for the intent in Far. The second carries the commit of the record, and is refused.
+        _story.Lose(static passing => passing.Operation is RangeOperation.AnnounceCommit);
+        Ok(_story.Transact(Coordinator, AddOne("k", Near, Far)));
+        var second = AddOne("k", Far) with { Conditions = [Is(Near, "x", -1)] };
+
+        var (answer, ms) = Host.Measure(() => _story.Transact(Coordinator, second with { Writes = [.. second.Writes, Add(Near, "x")] }));
+
+        Assert.True(ms < 1_000, "the cleanup has waited for its carrier");
+        Assert.Equal(GeoErrorKind.PreconditionFailed, answer.Error?.Kind);
     }
 
     private static RangeOperation.WriteIntents DeleteOf(RangeCalls range) =>

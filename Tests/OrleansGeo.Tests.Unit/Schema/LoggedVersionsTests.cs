@@ -44,6 +44,16 @@ public sealed class LoggedVersionsTests
         Assert.Equal([(1, 20, "missing")], Found());
     }
 
+    [Fact]
+    public void The_removal_of_a_receipt_is_no_write()
+    {
+        var resolution = new Resolution(new([1]), s_tag.Id, new(20));
+        Add(new TransactCommand { EarlyResolutions = [resolution], Intents = [IntentOf(2, 10, 8)] }.Encode(new()));
+        Add(new TransactCommand { EarlyResolutions = [resolution with { Key = new([2]) }] }.Encode(new()));
+        Transact(resolution, resolution with { Key = new([2]) });
+        Assert.Equal([(2, 20, "8")], Found());
+    }
+
     private static Intent IntentOf(byte key, ulong at, byte value) => new(new([key]), s_tag, new(at), [value]);
 
     private void Write(ulong at, byte key, byte[]? value)
