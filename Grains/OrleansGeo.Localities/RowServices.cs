@@ -12,7 +12,7 @@ internal sealed class RowServices
         Reads = new(core, Catalog, FixedReads, TransactionReads);
         Scans = new(core, Catalog, FixedReads, new(core, Reads, FixedReads, TransactionReads));
         Fragments = new(core, FixedReads, Scans.Timestamps);
-        (Removal, Idempotency) = (new(core, TransactionReads, Resolver, new(core, TransactionReads, Reads)), new(core.Host.Time));
+        (Removal, Idempotency) = (new(core, TransactionReads, Resolver, Reads), new(core.Host.Time));
         AddReads(core, handlers);
         AddWrites(core, handlers);
     }
@@ -58,7 +58,7 @@ internal sealed class RowServices
     private void AddWrites(GatewayServices core, RequestHandlers handlers)
     {
         var idempotency = Idempotency;
-        var byRow = new RegionalByRowRequests(core, TransactionReads, Resolver, Reads);
+        var byRow = new PlannedRequests(core, TransactionReads, Resolver, Reads);
         Reads.Regional.Rehoming = new(core, byRow, Reads.Regional);
         var lookup = new IdempotencyLookup(core, byRow);
         var writes = new RowWrites(core, Catalog, idempotency, byRow, new(core, byRow, Reads.Regional, Reads.Regional.Rehoming), lookup);

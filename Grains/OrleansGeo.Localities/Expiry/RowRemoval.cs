@@ -1,12 +1,10 @@
-using System.Runtime.InteropServices;
-
 namespace OrleansGeo.Localities;
 
 /// <summary>
 /// Deletes stored rows that satisfy a condition, together with their index entries. It reads the rows, tests them, and deletes each only if
 /// it still has the version that was read. The rows of one transaction are in one partition, so no key leaves its region.
 /// </summary>
-internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, IntentResolver resolver, PlannedReferences references)
+internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, IntentResolver resolver, RowReads rowReads)
 {
     /// <summary>Test builds only: a row is deleted although it has changed since it was tested.</summary>
     public const string BugRemovesChanged = "expiry.removes-changed";
@@ -142,45 +140,28 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
         return (removed, GatewayServices.Deadline("the rows to remove kept changing until the deadline"));
     }
 
-    private Task<(bool IsDone, ForeignKeyFault? Fault)> ExtendAsync(
-        RequestState scope, RegionalByRowPlan plan, TableInfo table, FoundValue[] rows) =>
-        references.ExtendAsync(
-            scope,
-            plan,
-            Array.ConvertAll(
-                rows, row => new RowLocations(table, RowMapper.KeyOf(row.Key), RowLayout.Of(table).Regions?.NameOf(row.Key) ?? row.Key)),
-            rows.ToDictionary(static row => row.Key),
-            rows.Length > 1 ? s_severalParents : null);
-
     // It deletes fewer rows, without an error, if a row has changed.
     private async Task<(int Deleted, GeoError? Error)> DeleteAsync(RequestState scope, TableInfo table, FoundValue[] rows)
     {
-        var plan = new RegionalByRowPlan();
-        foreach (var row in rows)
-        {
-            plan.Writes.Add(new(WriteKind.Delete, row.Key, default, Precondition.None));
-            plan.Entries.Add(0, (table, RowMapper.KeyOf(row.Key)), row.Key, row.Value, null, null);
-            if (!PlantedBug.Is(BugRemovesChanged))
-            {
-                plan.Checks.Add(KeyCheck.AsFound(row.Key, row.Version));
-            }
-        }
-
-        Key[] incomplete = [.. plan.Entries.Incomplete.Places.Select(static one => one.Place).Distinct().Order()];
-        var (entries, at, unread) = incomplete.Length == 0
+        var transaction = new GuardedTransaction(table.Database, rows.Length > 1 ? s_severalParents : TransactionLimits.OfStatements);
+        Array.ForEach(rows, row => transaction.Guard(row.Key, table, RowMapper.KeyOf(row.Key), row));
+        var planner = new WritePlanner(transaction.State, []);
+        planner.RemoveRows(rows.Select(row => (table, row)), isHidden: false);
+        NeededEntry[] needed = [.. planner.NeededEntries()];
+        var (entries, at, unread) = needed.Length == 0
             ? ([], HlcTimestamp.Zero, null)
-            : await reads.ReadAsync(scope, incomplete, core.Host.Clock, false);
+            : await reads.ReadAsync(scope, [.. needed.Select(static entry => entry.Key).Distinct().Order()], core.Host.Clock, false);
         if (entries is null)
         {
             return (0, unread);
         }
 
         // Only a new entry can be refused.
-        var refusal = plan.Entries.Settle(entries, plan.Checks);
+        var refusal = transaction.ApplyEntries(planner, needed, entries);
         Invariant.Holds(refusal is null);
-        plan.Writes.AddRange(plan.Entries.Writes.Keys.Select(KeyWrite.Nothing));
-        var isTooLarge = LogEntryLimit.IsExceeded(CollectionsMarshal.AsSpan(plan.Writes));
-        if (!isTooLarge && RowLayout.Of(table).References.IsParent && await ExtendAsync(scope, plan, table, rows) is (false, var fault))
+        var isTooLarge = LogEntryLimit.IsExceeded(transaction.State.Writes.Bytes);
+        if (!isTooLarge && RowLayout.Of(table).References.IsParent
+            && await transaction.EnforceAsync(core, reads, rowReads, scope) is (false, var fault))
         {
             isTooLarge = fault?.Error.Kind == GeoErrorKind.TooLarge && rows.Length > 1;
             if (!isTooLarge)
@@ -197,7 +178,10 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
             return (first.Deleted + deleted, error);
         }
 
-        var body = new RegionalByRowBody(reads, plan, null, entries, at, core.Host.ClosedTargetMs / 2) { IsStrict = false };
+        var checks = PlantedBug.Is(BugRemovesChanged) ? [] : transaction.Checks;
+        var body = await core.RunAsync(
+            transaction.State.Writes.Count > GeoLimits.TransactionStepsMax,
+            () => new GuardedBody(core, reads, new([.. transaction.Writes], [.. checks]), entries, at, transaction.State));
         var made = await new TransactionCoordinator(core, resolver, reads, scope, body, RowWrites.Unnamed(core), false).RunAsync();
         return (made.IsOk ? rows.Length : 0, body.HasConflict ? null : made.Error);
     }

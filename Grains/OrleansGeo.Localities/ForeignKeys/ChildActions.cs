@@ -38,7 +38,7 @@ internal sealed class ChildActions(ForeignKey key, string caller)
 
     private bool IsFollowed(LostParent parent) => parent.Next is not null && key.Spec.OnUpdate == ForeignKeyAction.Cascade;
 
-    private GeoError? Remove(FoundChild child) => Map(_removals, child, WriteKind.Delete, child.Key, [], []);
+    private GeoError? Remove(FoundChild child) => Map(_removals, child, WriteKind.Delete, []);
 
     private GeoError? Change(FoundChild child, bool isUnique)
     {
@@ -56,7 +56,8 @@ internal sealed class ChildActions(ForeignKey key, string caller)
 
         if (!isUnique || !IsFollowed(child.Parent))
         {
-            return Map(_rows, child, WriteKind.Merge, child.Key, row, key.Columns);
+            var values = key.Columns.Select(position => KeyValuePair.Create(_layout.Column(position).Name, row[position]));
+            return Map(_rows, child, WriteKind.Merge, [.. values]);
         }
 
         if (_layout.Regions is { IsComputed: true, IsInKey: true } rule)
@@ -64,21 +65,23 @@ internal sealed class ChildActions(ForeignKey key, string caller)
             row[rule.Position] = Datum.FromString(rule.Compute(row)!);
         }
 
-        int[] positions = _layout.Regions is { IsComputed: false, IsInKey: false } regions
-            ? [.. _layout.ValuePositions, regions.Position]
-            : _layout.ValuePositions;
-        return Remove(child) ?? Map(_rows, child, WriteKind.Insert, _layout.KeyOf(row), row, positions);
+        StepWrite insert = null!;
+        var error = Remove(child) ?? StepWrite.TryMapRow(_layout, WriteKind.Insert, row, namesRegion: true, out insert);
+        if (error is null)
+        {
+            _rows.Add(insert with { Cause = child.Parent.Cause, Replaces = _removals[^1].Row.Name });
+        }
+
+        return error;
     }
 
-    private GeoError? Map(
-        List<StepWrite> writes, FoundChild child, WriteKind kind, ImmutableArray<Datum> rowKey, Datum[] row, int[] positions)
+    private GeoError? Map(List<StepWrite> writes, FoundChild child, WriteKind kind, ImmutableArray<KeyValuePair<string, Datum>> values)
     {
-        var values = positions.Select(position => KeyValuePair.Create(_layout.Column(position).Name, row[position]));
-        var given = new RowWrite(kind, rowKey, [.. values], Precondition.None) { HasCheckedValues = true };
+        var given = new RowWrite(kind, child.Key, values, Precondition.None) { HasCheckedValues = true };
         var error = StepWrite.TryMap(key.Child, given, id: [], caller, out var write);
         if (error is null)
         {
-            writes.Add(write with { Cause = child.Parent.Cause, Replaces = kind == WriteKind.Insert ? _removals[^1].Row.Name : null });
+            writes.Add(write with { Cause = child.Parent.Cause });
         }
 
         return error;

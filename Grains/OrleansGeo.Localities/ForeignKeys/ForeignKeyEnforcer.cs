@@ -24,7 +24,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
         var (before, isMade) = (transaction.Writes, false);
         try
         {
-            var error = await _writer.WriteAsync(scope, transaction, writes, caller);
+            var error = (await _writer.WriteAsync(scope, transaction, writes, caller))?.Error;
             if (error is null && await EnforceAsync(scope, transaction, caller) is { } fault)
             {
                 error = fault.Cause is { } cause ? TransactionRefusals.Write(cause, fault.Whole) : fault.Error;
@@ -147,11 +147,10 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
                 await Task.Yield();
             }
 
-            if ((await _writer.WriteAsync(scope, transaction, writes, caller)
-                ?? transaction.Limits.Check(transaction.Writes)) is { } refused)
+            var fault = await _writer.WriteAsync(scope, transaction, writes, caller);
+            if ((fault?.Error ?? transaction.Limits.Check(transaction.Writes)) is { } refused)
             {
-                var write = writes.Where((_, i) => refused.Field == $"writes[{i}]").FirstOrDefault() ?? writes[0];
-                return ForeignKeyFault.Of(key, refused, write.Cause!.Value);
+                return ForeignKeyFault.Of(key, refused, (fault?.WriteIn(writes) ?? writes[0]).Cause!.Value);
             }
         }
 

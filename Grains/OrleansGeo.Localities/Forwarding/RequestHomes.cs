@@ -24,7 +24,7 @@ internal sealed class RequestHomes(GatewayServices core)
     /// <summary>Global tables are read in every region, so reading them does not keep a transaction here.</summary>
     public RequestHome? OfTransaction(TransactionRequest request, IReadOnlyDictionary<string, TableInfo> tables)
     {
-        if (request.Reads.IsEmpty && request.Conditions.IsEmpty && !RegionalByRowRequest.IsFor(request, tables))
+        if (request.Reads.IsEmpty && request.Conditions.IsEmpty && !PlannedRequest.IsFor(request, tables))
         {
             return null;
         }

@@ -6,14 +6,12 @@ namespace OrleansGeo.Localities;
 /// <param name="Row">The row.</param>
 /// <param name="OldEntry">The entry that belongs to the row before the write, whether it exists or not; null for none.</param>
 /// <param name="NewEntry">The entry that belongs to the row after the write; null for none.</param>
-/// <param name="IsPartitionLocal">No row in another partition can have the same values.</param>
 internal readonly record struct IncompleteEntryChange(
-    int Position, RowIndex Index, (TableInfo Table, ImmutableArray<Datum> Key) Row,
-    IndexEntry? OldEntry, IndexEntry? NewEntry, bool IsPartitionLocal)
+    int Position, RowIndex Index, (TableInfo Table, ImmutableArray<Datum> Key) Row, IndexEntry? OldEntry, IndexEntry? NewEntry)
 {
     /// <summary>The keys under which another row with the same values would have its entry.</summary>
     public ImmutableArray<Key> ConflictingKeys => NewEntry is not { } newEntry ? []
-        : newEntry.IsSole && !IsPartitionLocal && RowLayout.Of(Row.Table).Regions is { } regions
+        : newEntry.IsSole && !Index.IsUniqueInPartition && RowLayout.Of(Row.Table).Regions is { } regions
             ? regions.InAll(regions.NameOf(newEntry.Key))
         : [newEntry.Key];
 
@@ -43,14 +41,13 @@ internal sealed class IncompleteIndexEntries
     public void Add(in IncompleteEntryChange entry) => _all.Add(entry);
 
     /// <summary>
-    /// Adds the writes and checks of the entries, once their keys were read. Returns null, or a refusal, for example because another row
-    /// has the same values.
+    /// Adds the writes of the entries, once their keys were read. Returns null, or a refusal, for example because another row has the same
+    /// values. The writes are valid while all <see cref="Places"/> are unchanged.
     /// </summary>
     /// <param name="found">What is stored under these keys.</param>
     /// <param name="writes">Receives the writes.</param>
-    /// <param name="checks">Receives the checks under which the writes are valid.</param>
     public (RangeOutcome.Refused Refusal, TableInfo Table)? Settle(
-        IReadOnlyDictionary<Key, FoundValue> found, IDictionary<Key, EntryWrite> writes, ICollection<KeyCheck> checks)
+        IReadOnlyDictionary<Key, FoundValue> found, IDictionary<Key, EntryWrite> writes)
     {
         var released = new HashSet<Key>();
         foreach (var one in _all.Where(one => one.OldEntry is { } oldEntry && one.NewEntry?.Key != oldEntry.Key))
@@ -83,14 +80,6 @@ internal sealed class IncompleteIndexEntries
             {
                 var version = blocker?.Version ?? HlcTimestamp.Zero;
                 return (new(one.Position, RefusalReason.NotUnique, version) { Index = one.Index.State.Id }, one.Row.Table);
-            }
-        }
-
-        foreach (var place in Places.Select(static one => one.Place).Distinct())
-        {
-            if (found.TryGetValue(place, out var there))
-            {
-                checks.Add(KeyCheck.AsFound(place, there.Value is null ? HlcTimestamp.Zero : there.Version));
             }
         }
 

@@ -29,7 +29,7 @@ internal sealed class IndexChanges
     public const string BugUniqueNearby = "indexes.unique-nearby";
 
     private readonly SortedDictionary<Key, EntryWrite> _writes = [];
-    private readonly List<(Key Name, UniquenessCheck Check, bool IsPartitionLocal)> _uniquenessChecks = [];
+    private readonly List<(Key Name, UniquenessCheck Check)> _uniquenessChecks = [];
     private readonly HashSet<Key> _removedNames = [];
     private readonly HashSet<Key> _addedNames = [];
     private long _addedBytes;
@@ -53,9 +53,8 @@ internal sealed class IndexChanges
     /// Adds the changes of entries in incomplete indexes. Returns null, or a refusal, for example because another row has the same values.
     /// </summary>
     /// <param name="found">What is stored under their keys.</param>
-    /// <param name="checks">Receives the checks under which the changes are valid.</param>
-    public (RangeOutcome.Refused Refusal, TableInfo Table)? Settle(
-        IReadOnlyDictionary<Key, FoundValue> found, ICollection<KeyCheck> checks) => Incomplete.Settle(found, _writes, checks);
+    public (RangeOutcome.Refused Refusal, TableInfo Table)? Settle(IReadOnlyDictionary<Key, FoundValue> found) =>
+        Incomplete.Settle(found, _writes);
 
     /// <summary>Adds the change of a row under one stored key.</summary>
     /// <param name="position">The position of the write that changes the row.</param>
@@ -63,9 +62,7 @@ internal sealed class IndexChanges
     /// <param name="place">The stored key.</param>
     /// <param name="before">The encoded row before the write; null for none.</param>
     /// <param name="after">The encoded row after the write; null for none.</param>
-    /// <param name="write">The write as the user sent it; null when that is not known.</param>
-    public void Add(
-        int position, (TableInfo Table, ImmutableArray<Datum> Key) row, Key place, byte[]? before, byte[]? after, RowWrite? write)
+    public void Add(int position, (TableInfo Table, ImmutableArray<Datum> Key) row, Key place, byte[]? before, byte[]? after)
     {
         var layout = RowLayout.Of(row.Table);
         if (layout.Indexes.IsEmpty || IsTooLarge)
@@ -83,7 +80,7 @@ internal sealed class IndexChanges
             var isReady = index.State.Phase == IndexPhase.Ready;
             if (!isReady && index.Spec.Unique)
             {
-                Incomplete.Add(new(position, index, row, oldEntry, newEntry, IsPartitionLocal(index, write)));
+                Incomplete.Add(new(position, index, row, oldEntry, newEntry));
                 continue;
             }
 
@@ -98,7 +95,7 @@ internal sealed class IndexChanges
 
             if (newEntry is { } entry)
             {
-                AddEntry(layout, row, entry, new(entry.Key, position, index, row.Table, row.Key, true), oldEntry?.Key == entry.Key, write);
+                AddEntry(layout, row, entry, new(entry.Key, position, index, row.Table, row.Key, true), oldEntry?.Key == entry.Key);
             }
         }
     }
@@ -106,7 +103,7 @@ internal sealed class IndexChanges
     /// <summary>Returns the entries that must not exist. Call this after all changes were added.</summary>
     public IEnumerable<UniquenessCheck> UniquenessChecks()
     {
-        foreach (var (name, check, isPartitionLocal) in _uniquenessChecks)
+        foreach (var (name, check) in _uniquenessChecks)
         {
             // Another row of this request gives the value up. It was unique, so no third row can have it.
             if (_removedNames.Contains(name))
@@ -116,7 +113,7 @@ internal sealed class IndexChanges
 
             yield return check;
             var regions = RowLayout.Of(check.Table).Regions;
-            if (isPartitionLocal || regions is null || PlantedBug.Is(BugUniqueNearby))
+            if (check.Index.IsUniqueInPartition || regions is null || PlantedBug.Is(BugUniqueNearby))
             {
                 continue;
             }
@@ -140,8 +137,7 @@ internal sealed class IndexChanges
     }
 
     private void AddEntry(
-        RowLayout layout, (TableInfo Table, ImmutableArray<Datum> Key) row,
-        IndexEntry entry, UniquenessCheck check, bool isUnchanged, RowWrite? write)
+        RowLayout layout, (TableInfo Table, ImmutableArray<Datum> Key) row, IndexEntry entry, UniquenessCheck check, bool isUnchanged)
     {
         Refusal ??= entry.CheckSize(check.Position, check.Index.State.Id);
         _addedBytes += entry.Value.Length - (_writes.GetValueOrDefault(entry.Key).Value?.Length ?? 0);
@@ -157,11 +153,8 @@ internal sealed class IndexChanges
             Refusal ??= new(check.Position, RefusalReason.NotUnique, HlcTimestamp.Zero) { Index = check.Index.State.Id };
         }
 
-        _uniquenessChecks.Add((name, check, IsPartitionLocal(check.Index, write)));
+        _uniquenessChecks.Add((name, check));
     }
-
-    private static bool IsPartitionLocal(RowIndex index, RowWrite? write) =>
-        index.IsUniqueInPartition || (write is not null && index.IsGeneratedBy(write));
 
     private static Key NameOf(RowLayout layout, Key entry) => layout.Regions?.NameOf(entry) ?? entry;
 }

@@ -5,12 +5,12 @@ namespace OrleansGeo.Localities;
 
 /// <summary>
 /// Writes rows. Each row is one write to one range; <see cref="RangeRequestSender"/> explains why it is executed exactly once. If index
-/// entries change with the row, the write is a small transaction, which <see cref="RegionalByRowRequests"/> executes. The request id is
+/// entries change with the row, the write is a small transaction, which <see cref="PlannedRequests"/> executes. The request id is
 /// derived from the idempotency key, the database and the position in a batch, so it is the same on every node. Without an idempotency key
 /// the id is random, and serves only the retries of this node.
 /// </summary>
 internal sealed class RowWrites(
-    GatewayServices core, CatalogReader catalog, IdempotencyTable idempotency, RegionalByRowRequests regionalByRow, RegionalWrites regional,
+    GatewayServices core, CatalogReader catalog, IdempotencyTable idempotency, PlannedRequests planned, RegionalWrites regional,
     IdempotencyLookup lookup)
 {
     /// <summary>The body hash of a request without an idempotency key.</summary>
@@ -143,8 +143,8 @@ internal sealed class RowWrites(
         var layout = RowLayout.Of(table);
         if (layout.IsReadBefore(write))
         {
-            var request = RegionalByRowRequest.Of(table, write, key, mapped);
-            return (await regionalByRow.RunAsync(scope, request, mayRepeat ? name : null)).ToResult(scope, table, key);
+            var request = PlannedRequest.Of(write, StepWrite.Of(table, key, mapped));
+            return (await planned.RunAsync(scope, request, mayRepeat ? name : null)).ToResult(scope, table, key);
         }
 
         var operation = new RangeOperation.Write([mapped], name.Id, name.BodyHash, name.RetainMs, mayRepeat) { Expiry = layout.Expiry };
@@ -156,12 +156,12 @@ internal sealed class RowWrites(
 
         // An earlier attempt wrote to several ranges, because it also changed entries of an index that the table had then.
         scope.HasOpenWrite |= end.IsOpen;
-        var several = RegionalByRowRequest.Of(table, write, key, mapped);
-        var answer = await regionalByRow.AnswerFromOutcomeAsync(scope, several, end) ?? await regionalByRow.RunAsync(scope, several, name);
+        var several = PlannedRequest.Of(write, StepWrite.Of(table, key, mapped));
+        var answer = await planned.AnswerFromOutcomeAsync(scope, several, end) ?? await planned.RunAsync(scope, several, name);
         return answer.ToResult(scope, table, key);
     }
 
-    private async Task<RegionalByRowAnswer?> FindOutcomeAsync(
+    private async Task<PlannedAnswer?> FindOutcomeAsync(
         RequestState scope, TableInfo table, RowWrite write, RequestName name, bool isRepeated)
     {
         var earlier = await core.RunAsync(

@@ -6,7 +6,7 @@ namespace OrleansGeo.Localities;
 /// <param name="Request">The request, mapped to the table as it was then.</param>
 /// <param name="Anchor">The key beside which the record of the request would be.</param>
 /// <param name="FenceVersion">Nodes with a schema version below this one may still record the request there; zero when none does.</param>
-internal sealed record EarlierRequest(RegionalByRowRequest Request, Key Anchor, int FenceVersion)
+internal sealed record EarlierRequest(PlannedRequest Request, Key Anchor, int FenceVersion)
 {
     /// <summary>Maps a write of one row, once for each other key beside which its record may be. Mostly there is none.</summary>
     /// <param name="table">Its table.</param>
@@ -45,23 +45,36 @@ internal sealed record EarlierRequest(RegionalByRowRequest Request, Key Anchor, 
         return earlier.Count == 0 ? [] :
         [
             .. earlier.Select(then => With(tables, then)).Append(oldest).Select(all => Map(request, all, requestId, region))
-                .OfType<RegionalByRowRequest>().Select(mapped => new EarlierRequest(mapped, mapped.AnchorIn(region), 0))
+                .OfType<PlannedRequest>().Select(mapped => new EarlierRequest(mapped, mapped.AnchorIn(region), 0))
                 .DistinctBy(static one => one.Anchor),
         ];
+    }
+
+    /// <summary>Maps a write with an idempotency key as every node does. Returns null if it is not valid.</summary>
+    public static StepWrite? MapNamed(TableInfo table, RowWrite write, ReadOnlySpan<byte> requestId, string? region)
+    {
+        if (table.Spec.Locality is TableLocality.RegionalByRow)
+        {
+            return SingleRegionFastPath.TryPlan(table, write, requestId, (string.Empty, region), isNamed: true, out var first) is null
+                ? StepWrite.Of(table, first.Write)
+                : null;
+        }
+
+        return StepWrite.TryMap(table, write, requestId, region, out var mapped) is null ? mapped : null;
     }
 
     // A transaction may use a table under several names.
     private static Dictionary<string, TableInfo> With(Dictionary<string, TableInfo> tables, TableInfo then) =>
         tables.ToDictionary(static one => one.Key, one => one.Value.Id == then.Id ? then : one.Value, StringComparer.Ordinal);
 
-    private static RegionalByRowRequest? Map(
+    private static PlannedRequest? Map(
         TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte> requestId, string? region) =>
-        RegionalByRowRequest.TryMap(
+        PlannedRequest.TryMap(
             GeneratedDefaults.WithExamples(request, tables, HlcTimestamp.Zero), tables, requestId.AsSpan(), region, out var mapped) is null
             ? mapped : null;
 
     // A request that was not valid for the table as it was then cannot have been executed then.
-    private static List<EarlierRequest> Of(TableInfo table, string? region, Func<TableInfo, RegionalByRowRequest?> map)
+    private static List<EarlierRequest> Of(TableInfo table, string? region, Func<TableInfo, PlannedRequest?> map)
     {
         var all = new List<EarlierRequest>();
         if (table.Earlier.IsEmpty)
@@ -87,19 +100,10 @@ internal sealed record EarlierRequest(RegionalByRowRequest Request, Key Anchor, 
         return all;
     }
 
-    private static RegionalByRowRequest? Map(TableInfo table, RowWrite write, ReadOnlySpan<byte> requestId, string? region)
+    private static PlannedRequest? Map(TableInfo table, RowWrite write, ReadOnlySpan<byte> requestId, string? region)
     {
         write = RowLayout.Of(table).Defaults.WithExamples(write, HlcTimestamp.Zero);
-        if (table.Spec.Locality is TableLocality.RegionalByRow)
-        {
-            return SingleRegionFastPath.TryPlan(table, write, requestId, (string.Empty, region), isNamed: true, out var first) is null
-                ? RegionalByRowRequest.Of(table, write, first.Write)
-                : null;
-        }
-
-        return RowMapper.TryMap(table, write, requestId, out var key, out var mapped) is null
-            ? RegionalByRowRequest.Of(table, write, key, mapped)
-            : null;
+        return MapNamed(table, write, requestId, region) is { } mapped ? PlannedRequest.Of(write, mapped) : null;
     }
 }
 
@@ -118,7 +122,7 @@ internal sealed record EarlierRequest(RegionalByRowRequest Request, Key Anchor, 
 /// the request's outcome, or as an attempt that has locked the anchor. The lookup waits for such an attempt.
 /// </para>
 /// </summary>
-internal sealed class IdempotencyLookup(GatewayServices core, RegionalByRowRequests regionalByRow)
+internal sealed class IdempotencyLookup(GatewayServices core, PlannedRequests planned)
 {
     /// <summary>
     /// Returns the answer to a request that was executed or refused before its table was changed. Null when it was not, and never will be.
@@ -126,7 +130,7 @@ internal sealed class IdempotencyLookup(GatewayServices core, RegionalByRowReque
     /// <param name="scope">The state of the request.</param>
     /// <param name="requests">The request, once for each key beside which its record may be.</param>
     /// <param name="name">The request's id and body hash.</param>
-    public async Task<RegionalByRowAnswer?> FindOutcomeAsync(RequestState scope, IReadOnlyList<EarlierRequest> requests, RequestName name)
+    public async Task<PlannedAnswer?> FindOutcomeAsync(RequestState scope, IReadOnlyList<EarlierRequest> requests, RequestName name)
     {
         foreach (var earlier in requests)
         {
@@ -144,7 +148,7 @@ internal sealed class IdempotencyLookup(GatewayServices core, RegionalByRowReque
         GatewayServices core, RequestState scope, Key anchor, int fenceVersion, RequestName name) =>
         await FenceAsync(core, scope, anchor, fenceVersion) ?? await core.AskAsync(scope, anchor, FindRecord(anchor, name));
 
-    private async Task<RegionalByRowAnswer?> FindOutcomeAsync(RequestState scope, EarlierRequest earlier, RequestName name)
+    private async Task<PlannedAnswer?> FindOutcomeAsync(RequestState scope, EarlierRequest earlier, RequestName name)
     {
         for (var round = 0; !scope.IsOver; round++)
         {
@@ -154,7 +158,7 @@ internal sealed class IdempotencyLookup(GatewayServices core, RegionalByRowReque
                 return null;
             }
 
-            if (await regionalByRow.AnswerFromOutcomeAsync(scope, earlier.Request, end) is { } known)
+            if (await planned.AnswerFromOutcomeAsync(scope, earlier.Request, end) is { } known)
             {
                 return known;
             }

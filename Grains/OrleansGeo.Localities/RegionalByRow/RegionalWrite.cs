@@ -36,15 +36,11 @@ internal sealed record RegionalWrite(ImmutableArray<Datum> Key, KeyWrite Write, 
 
         if (FormerRegionRule.MayBreak(table, write))
         {
-            // The gateway repeats the request with each newer catalog, until its deadline.
-            return GatewayServices.Outdated with
-            {
-                Detail = $"not every range of {table.Spec.Name} knows yet that its regions are no longer computed; nothing was done",
-            };
+            return RuleInUse(table);
         }
 
-        var (home, error) = regions.FollowsFromKey ? regions.PartitionOf(key.AsSpan()) : HomeOf(layout, write, key, keyWrite);
-        if ((error ?? CheckGiven(regions, write, key, home) ?? CheckOpen(regions, write, home)) is { } refused)
+        var (home, error) = HomeOf(layout, key, keyWrite, Given(regions, layout, write));
+        if ((error ?? CheckGiven(regions, write, key, home) ?? CheckOpen(regions, write.Kind, home)) is { } refused)
         {
             return refused;
         }
@@ -59,6 +55,21 @@ internal sealed record RegionalWrite(ImmutableArray<Datum> Key, KeyWrite Write, 
         };
         return null;
     }
+
+    /// <summary>Does the same for a whole row that is mapped already. Without a region, a put leaves the row where it is.</summary>
+    public static GeoError? TryPlace(RowLayout layout, ImmutableArray<Datum> key, KeyWrite write, Datum region, out RegionalWrite mapped)
+    {
+        var (home, error) = HomeOf(layout, key, write, region);
+        mapped = new(key, write, home) { IsFixed = layout.Regions!.FollowsFromKey };
+        return FormerRegionRule.IsInUse(layout.Table) ? RuleInUse(layout.Table) : error ?? CheckOpen(layout.Regions, write.Kind, home);
+    }
+
+    /// <summary>
+    /// Returns the partition of a region. If it has none that accepts new rows, returns that of the primary region, or else any that does.
+    /// </summary>
+    public static TablePartition FallbackOf(TableInfo table, string? region) =>
+        (region is null ? null : table.OpenIn(region)) ?? table.OpenIn(table.HomeRegion)
+        ?? table.Partitions.First(partition => partition.TakesRows && table.OpenIn(partition.Region) == partition);
 
     /// <summary>
     /// Adds the region to an insert that leaves it out although it is part of the key. A null region in a whole row counts as not given,
@@ -85,17 +96,26 @@ internal sealed record RegionalWrite(ImmutableArray<Datum> Key, KeyWrite Write, 
         bool IsOpen(KeyValuePair<string, Datum> value) => value.Value.IsNull && value.Key == layout.Regions!.Name;
     }
 
-    private static (TablePartition? Home, GeoError? Error) HomeOf(
-        RowLayout layout, RowWrite write, ImmutableArray<Datum> key, KeyWrite mapped)
+    // The gateway repeats the request with each newer catalog, until its deadline.
+    private static GeoError RuleInUse(TableInfo table) => GatewayServices.Outdated with
+    {
+        Detail = $"not every range of {table.Spec.Name} knows yet that its regions are no longer computed; nothing was done",
+    };
+
+    private static (TablePartition? Home, GeoError? Error) HomeOf(RowLayout layout, ImmutableArray<Datum> key, KeyWrite write, Datum given)
     {
         var regions = layout.Regions!;
+        if (regions.FollowsFromKey)
+        {
+            return regions.PartitionOf(key.AsSpan());
+        }
+
         var isWhole = write.Kind is WriteKind.Put or WriteKind.Insert;
         if (regions.IsComputed)
         {
-            return isWhole ? regions.PartitionIn(regions.Compute(layout.Decode(key.AsSpan(), mapped.Value.Span))!) : (null, null);
+            return isWhole ? regions.PartitionIn(regions.Compute(layout.Decode(key.AsSpan(), write.Value.Span))!) : (null, null);
         }
 
-        var given = Given(regions, layout, write);
         var region = given.IsNull && write.Kind == WriteKind.Insert ? layout.Column(regions.Position).Default ?? given : given;
         return region.IsNull ? (null, null) : regions.PartitionIn(region.AsString());
     }
@@ -114,9 +134,9 @@ internal sealed record RegionalWrite(ImmutableArray<Datum> Key, KeyWrite Write, 
     }
 
     // Rows that are already in a partition that accepts no new rows can still be written.
-    private static GeoError? CheckOpen(RowRegions regions, RowWrite write, TablePartition? home) =>
-        home is not { TakesRows: false } || write.Kind is WriteKind.Delete or WriteKind.Increment
-            || (write.Kind == WriteKind.Merge && regions.FollowsFromKey) ? null : regions.Closed(home.Region);
+    private static GeoError? CheckOpen(RowRegions regions, WriteKind kind, TablePartition? home) =>
+        home is not { TakesRows: false } || kind is WriteKind.Delete or WriteKind.Increment
+            || (kind == WriteKind.Merge && regions.FollowsFromKey) ? null : regions.Closed(home.Region);
 
     private static Datum Given(RowRegions regions, RowLayout layout, RowWrite write)
     {

@@ -8,7 +8,7 @@ namespace OrleansGeo.Localities;
 /// <b>If the region is known or likely</b> (it follows from the key, the write names it, or it is the caller's own), the write is one
 /// operation on one range, on condition that the row is there. So a row in its writer's region costs the same as in any other table. If the
 /// row is not there, replicas in this region know where it was a moment ago, which is mostly where it still is.
-/// <see cref="RegionalByRowRequests"/> executes the rest: new rows whose key might exist in another region, moves, and requests whose
+/// <see cref="PlannedRequests"/> executes the rest: new rows whose key might exist in another region, moves, and requests whose
 /// records are stored elsewhere.
 /// </para>
 /// <para>
@@ -20,7 +20,7 @@ namespace OrleansGeo.Localities;
 /// another super region, unless the write brings the row there in any case. So the outcome of such an attempt stays unknown.
 /// </para>
 /// </summary>
-internal sealed class RegionalWrites(GatewayServices core, RegionalByRowRequests regionalByRow, RegionalReads reads, Rehoming rehoming)
+internal sealed class RegionalWrites(GatewayServices core, PlannedRequests planned, RegionalReads reads, Rehoming rehoming)
 {
     /// <summary>Test builds only: a range records the refusal of a write whose row is in another super region.</summary>
     public const string BugRecordsForeignKey = "domicile.records-foreign-key";
@@ -54,7 +54,7 @@ internal sealed class RegionalWrites(GatewayServices core, RegionalByRowRequests
             var operation = Operation(table, there, name, isNamed, mustBeThere: !isOnlyPlace, isGuard: isNamed || hidesKey);
             var end = await core.AskAsync(scope, there.Key, operation);
             if (isNamed && end.Outcome is RangeOutcome.Written { Replayed: true } or RangeOutcome.Claimed
-                && await regionalByRow.AnswerFromOutcomeAsync(scope, RegionalByRowRequest.Of(table, write, mapped), end) is { } earlier)
+                && await planned.AnswerFromOutcomeAsync(scope, AsPlanned(table, write, mapped), end) is { } earlier)
             {
                 return earlier.ToResult(scope, table, mapped.Key);
             }
@@ -81,7 +81,7 @@ internal sealed class RegionalWrites(GatewayServices core, RegionalByRowRequests
             }
         }
 
-        var answer = await regionalByRow.RunAsync(scope, RegionalByRowRequest.Of(table, write, mapped), isNamed ? name : null);
+        var answer = await planned.RunAsync(scope, AsPlanned(table, write, mapped), isNamed ? name : null);
         if (answer.Written is [{ Before: var before, Row: { Value: not null } row }] && before > HlcTimestamp.Zero)
         {
             rehoming.Note(table, mapped.Key, row with { Version = answer.Result!.CommitTimestamp }, before);
@@ -89,6 +89,9 @@ internal sealed class RegionalWrites(GatewayServices core, RegionalByRowRequests
 
         return answer.ToResult(scope, table, mapped.Key);
     }
+
+    private static PlannedRequest AsPlanned(TableInfo table, RowWrite write, RegionalWrite mapped) =>
+        PlannedRequest.Of(write, StepWrite.Of(table, mapped));
 
     // The row is not where it was expected. Replicas in this region know where it was a moment ago; this hint needs no wide-area hop.
     private async Task<GeoResult<WriteResult>?> WriteWhereSeenAsync(RequestState scope, RegionalWrite write, RowLocations row, Key notThere)

@@ -47,6 +47,24 @@ internal sealed class RehomedVersions(GatewayServices core, RowReads rows)
         return (isMoved ? precondition with { IfMatch = precondition.IfMatch.Add(here.Version) } : precondition, null);
     }
 
+    /// <summary>Does the same for the preconditions of some writes, given their stored rows.</summary>
+    public async ValueTask<(StepWrite[] Writes, GeoError? Error)> ExtendAsync(
+        RequestState scope, StepWrite[] writes, IReadOnlyDictionary<Key, FoundValue> found)
+    {
+        var (extended, error) = (writes.ToArray(), default(GeoError));
+        for (var i = 0; i < writes.Length && error is null; i++)
+        {
+            var (row, write, _) = writes[i];
+            if (Concerns(row.Table, write.Precondition))
+            {
+                (var precondition, error) = await ExtendAsync(scope, row, row.FoundIn(found), write.Precondition);
+                extended[i] = writes[i] with { Write = write with { Precondition = precondition } };
+            }
+        }
+
+        return (extended, error);
+    }
+
     private static RequestName NameOf(Key row, HlcTimestamp version)
     {
         var text = new CodecWriter();

@@ -8,7 +8,7 @@ namespace OrleansGeo.Localities;
 /// ago stays away for a while, so that two regions that use it equally do not pass it back and forth. No row leaves its super
 /// region in this way.
 /// </summary>
-internal sealed class Rehoming(GatewayServices core, RegionalByRowRequests regionalByRow, RegionalReads reads)
+internal sealed class Rehoming(GatewayServices core, PlannedRequests planned, RegionalReads reads)
 {
     private const int MovingMax = 8;
     private const long StayAwayMs = 30_000;
@@ -58,7 +58,7 @@ internal sealed class Rehoming(GatewayServices core, RegionalByRowRequests regio
                 WriteKind.Merge, key, [new(regions.Name, Datum.FromString(here.Region))], Precondition.Exists);
             if (RegionalWrite.TryMap(table, move, core.RandomId().AsSpan(), here, out var mapped) is null)
             {
-                await regionalByRow.RunAsync(scope, RegionalByRowRequest.Of(table, move, mapped), RequestName.None, from);
+                await planned.RunAsync(scope, PlannedRequest.Of(move, StepWrite.Of(table, mapped)), RequestName.None, from);
             }
         }
         finally

@@ -16,4 +16,9 @@ internal readonly record struct RequestOrigin(string Home, Key? Anchor)
     /// from the key: the same request may have written them from another region, or before its record expired.
     /// </summary>
     public static bool AreGeneratedValuesNew(bool isNamed) => !isNamed || PlantedBug.Is(BugGeneratedIsNew);
+
+    /// <summary>Returns a write with its <see cref="StepWrite.RandomColumns"/>, if these save a question to other regions.</summary>
+    public StepWrite Complete(StepWrite write, RowWrite given) => GeneratesNewValues && write.Regional is not null
+        ? write with { RandomColumns = [.. RowLayout.Of(write.Row.Table).RandomColumnsOf(given)] }
+        : write;
 }

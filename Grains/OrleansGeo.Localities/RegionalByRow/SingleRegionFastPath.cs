@@ -26,10 +26,10 @@ internal readonly record struct SingleRegionFastPath(RegionalWrite Write, TableP
         // same place, whatever was changed since.
         var primary = isNamed
             ? table.Partitions.First(partition => partition.Id == table.Id)
-            : RegionalByRowRequest.FallbackOf(table, null);
+            : RegionalWrite.FallbackOf(table, null);
         var told = region.Client is { } client ? table.PartitionIn(client) : null;
         var near = table.PartitionIn(region.Node);
-        var fallback = RegionalByRowRequest.FallbackOf(table, told?.Region ?? (isNamed ? primary : near)?.Region);
+        var fallback = RegionalWrite.FallbackOf(table, told?.Region ?? (isNamed ? primary : near)?.Region);
         if (RegionalWrite.TryMap(table, write, requestId, fallback, out var mapped) is { } invalid)
         {
             return invalid;

@@ -71,45 +71,11 @@ internal sealed class TransactionRowLocator(GatewayServices core, OpenReads read
     {
         foreach (var place in row.Places)
         {
-            var seen = transaction.Seen(found.GetValueOrDefault(place) ?? new(place, HlcTimestamp.Zero, null));
-            if (seen.Value is not null)
+            var own = transaction.Writes.Find(place);
+            var seen = own is not null ? new(place, HlcTimestamp.Zero, own.Value) : found.GetValueOrDefault(place);
+            if (seen?.Value is not null)
             {
                 return seen;
-            }
-        }
-
-        return null;
-    }
-
-    /// <summary>
-    /// Applies writes in order to the rows that the transaction sees. Returns null, or the error of a refused write; then none is applied.
-    /// </summary>
-    /// <param name="transaction">The transaction.</param>
-    /// <param name="writes">The writes; a row may be written again.</param>
-    /// <param name="found">The rows as they are stored.</param>
-    /// <param name="caller">The region of new rows that name none.</param>
-    public static GeoError? Apply(
-        OpenTransaction transaction, IReadOnlyList<StepWrite> writes, IReadOnlyDictionary<Key, FoundValue> found, string caller)
-    {
-        var before = transaction.Writes;
-        for (var i = 0; i < writes.Count; i++)
-        {
-            var (row, write, regional) = writes[i];
-            var here = Seen(transaction, row, found);
-            var place = here?.Key ?? RegionalByRowRequest.PlaceOf(row, regional, here, null, caller);
-            var one = writes[i] with { Write = write with { Key = place } };
-            var after = OpenWrites.Apply(transaction, [one], found, out var refusal);
-            if (refusal is not null)
-            {
-                transaction.Writes = before;
-                return refusal.Field is null ? refusal : refusal with { Field = $"writes[{i}]" };
-            }
-
-            transaction.Writes = after;
-            var left = after.Find(place)!;
-            if (left.Value is { } value && RegionalByRowRequest.PlaceOf(row, regional, here, value, caller) is var home && home != place)
-            {
-                transaction.Writes = after.With(place, left with { Value = null }).With(home, left);
             }
         }
 

@@ -8,7 +8,7 @@ namespace OrleansGeo.Localities;
 /// reason for each row.
 /// </para>
 /// </summary>
-internal sealed class GroupedWrites(GatewayServices core, RegionalByRowRequests regionalByRow, IdempotencyTable idempotency)
+internal sealed class GroupedWrites(GatewayServices core, PlannedRequests planned, IdempotencyTable idempotency)
 {
     // A group with a row that is refused is halved, unless it is smaller than this.
     private const int HalvedRowsMin = 16;
@@ -47,7 +47,7 @@ internal sealed class GroupedWrites(GatewayServices core, RegionalByRowRequests 
         // A single write finds the outcome of a repeated one with one read.
         GroupedRow[] rows =
             [.. group.Rows.Where(row => !idempotency.Remembers(row.Id) && idempotency.Begin(row.Id, row.Name.BodyHash) is null)];
-        RegionalByRowAnswer? answer = null;
+        PlannedAnswer? answer = null;
         try
         {
             answer = rows.Length == 0 ? null : await TryAsync(scope, group with { Rows = rows });
@@ -70,10 +70,10 @@ internal sealed class GroupedWrites(GatewayServices core, RegionalByRowRequests 
         };
     }
 
-    private async Task<RegionalByRowAnswer?> TryAsync(RequestState scope, RowGroup group)
+    private async Task<PlannedAnswer?> TryAsync(RequestState scope, RowGroup group)
     {
         var (request, names) = await core.Host.RunBesideAsync(group.ToTransaction);
         scope.RestartAge();
-        return await regionalByRow.TryTogetherAsync(scope, request, names);
+        return await planned.TryTogetherAsync(scope, request, names);
     }
 }

@@ -5,13 +5,10 @@ namespace OrleansGeo.Localities;
 /// <summary>A write of a batch, mapped and named as when it is executed alone.</summary>
 /// <param name="Position">Its position in the batch.</param>
 /// <param name="Write">The write as the user sent it.</param>
-/// <param name="Key">The key of its row, with defaults filled in.</param>
-/// <param name="Mapped">The write on the encoded key.</param>
-/// <param name="Regional">The write with its region; null unless the table is regional by row.</param>
+/// <param name="Mapped">The mapped write.</param>
 /// <param name="Name">Its request id and body hash.</param>
 /// <param name="Anchor">The key beside which its record is stored.</param>
-internal sealed record GroupedRow(
-    int Position, RowWrite Write, ImmutableArray<Datum> Key, KeyWrite Mapped, RegionalWrite? Regional, RequestName Name, Key Anchor)
+internal sealed record GroupedRow(int Position, RowWrite Write, StepWrite Mapped, RequestName Name, Key Anchor)
 {
     /// <summary>Its request id, as <see cref="IdempotencyTable"/> takes it.</summary>
     public Key Id { get; } = new([.. Name.Id]);
@@ -41,7 +38,7 @@ internal sealed record RowGroup(TableInfo Table, GroupedRow[] Rows)
     public static List<RowGroup> Of(TableInfo table, Requests.ImportRows batch, int[] positions, string idempotencyKey, string? region)
     {
         var rows = positions.Select(position => Map(table, batch, position, idempotencyKey, region)).OfType<GroupedRow>()
-            .GroupBy(static row => row.Mapped.Key).Where(static same => same.Count() == 1).Select(static same => same.First())
+            .GroupBy(static row => row.Mapped.Row.Name).Where(static same => same.Count() == 1).Select(static same => same.First())
             .Where(row => SortedBatch.IsPlain(row.Write) && EarlierRequest.Of(table, row.Write, row.Name.Id, region).Count == 0);
         rows = RefersToItself(table) ? rows.OrderBy(PartitionOf) : rows.OrderBy(static row => row.Anchor);
         var (groups, group, bytes) = (new List<RowGroup>(), new List<GroupedRow>(), 0);
@@ -54,7 +51,7 @@ internal sealed record RowGroup(TableInfo Table, GroupedRow[] Rows)
             }
 
             group.Add(row);
-            bytes += row.Mapped.Bytes;
+            bytes += row.Mapped.Write.Bytes;
         }
 
         groups.Add(new(table, [.. group]));
@@ -62,11 +59,10 @@ internal sealed record RowGroup(TableInfo Table, GroupedRow[] Rows)
     }
 
     /// <summary>Returns its writes as one transaction, and their names by their anchors.</summary>
-    public (RegionalByRowRequest Request, Dictionary<Key, RequestName> Names) ToTransaction() => (
+    public (PlannedRequest Request, Dictionary<Key, RequestName> Names) ToTransaction() => (
         new(
             new(TransactionIsolation.Serializable, [], [], [.. Rows.Select(row => new TransactionWrite(Table.Spec.Name, row.Write))]),
-            new([], [], [.. Rows.Select(static row => row.Mapped)], [.. Rows.Select(static row => row.Key)]),
-            ImmutableDictionary<string, TableInfo>.Empty.Add(Table.Spec.Name, Table), [.. Rows.Select(static row => row.Regional)]),
+            ImmutableDictionary<string, TableInfo>.Empty.Add(Table.Spec.Name, Table), [], [], [.. Rows.Select(static row => row.Mapped)]),
         Rows.ToDictionary(static row => row.Anchor, static row => row.Name));
 
     private static bool RefersToItself(TableInfo table) => table.Spec.ForeignKeys.Any(key => key.Link!.Parent == table.Id);
@@ -77,17 +73,8 @@ internal sealed record RowGroup(TableInfo Table, GroupedRow[] Rows)
     {
         var write = batch.Writes[position];
         var name = RowWrites.NameOf(batch.Table, table, write, idempotencyKey, position);
-        if (table.Spec.Locality is not TableLocality.RegionalByRow)
-        {
-            return RowMapper.TryMap(table, write, name.Id.AsSpan(), out var key, out var mapped) is null
-                ? new(position, write, key, mapped, null, name, mapped.Key)
-                : null;
-        }
-
-        return SingleRegionFastPath.TryPlan(table, write, name.Id.AsSpan(), (string.Empty, region), isNamed: true, out var first) is null
-            ? new(
-                position, write, first.Write.Key, first.Write.Write, first.Write, name,
-                RegionalByRowRequest.Of(table, write, first.Write).AnchorIn(region))
+        return EarlierRequest.MapNamed(table, write, name.Id.AsSpan(), region) is { } mapped
+            ? new(position, write, mapped, name, PlannedRequest.Of(write, mapped).AnchorIn(region))
             : null;
     }
 }

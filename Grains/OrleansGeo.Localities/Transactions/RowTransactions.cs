@@ -5,7 +5,7 @@ namespace OrleansGeo.Localities;
 /// <summary>Executes transactions as users send them. Maps names to tables, values to bytes, and idempotency keys to request ids.</summary>
 internal sealed class RowTransactions(
     GatewayServices core, CatalogReader catalog, IdempotencyTable idempotency, TransactionReads transactionReads, IntentResolver resolver,
-    RegionalByRowRequests regionalByRow, IdempotencyLookup lookup)
+    PlannedRequests planned, IdempotencyLookup lookup)
 {
     // Executes a valid transaction on this node. The name is null unless another node may execute the transaction too.
     private delegate Task<GeoResult<TransactionResult>> Attempt(RequestName? name);
@@ -90,12 +90,12 @@ internal sealed class RowTransactions(
     private (Attempt? Attempt, GeoError? Invalid) Map(
         RequestState scope, TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte> id, bool isNamed)
     {
-        if (RegionalByRowRequest.IsFor(request, tables))
+        if (PlannedRequest.IsFor(request, tables))
         {
             var region = scope.Region ?? (isNamed ? null : core.Host.Self.Region);
-            return RegionalByRowRequest.TryMap(request, tables, id.AsSpan(), region, out var rows) is { } refused
+            return PlannedRequest.TryMap(request, tables, id.AsSpan(), region, out var rows) is { } refused
                 ? (null, refused)
-                : (async name => Answer(scope, await regionalByRow.RunAsync(scope, rows, name)), null);
+                : (async name => Answer(scope, await planned.RunAsync(scope, rows, name)), null);
         }
 
         if (TransactionMapper.TryMap(request, tables, id.AsSpan(), out var mapped) is { } invalid)
@@ -124,7 +124,7 @@ internal sealed class RowTransactions(
             ? Answer(scope, known) : scope.Fail<TransactionResult>(invalid);
     }
 
-    private static GeoResult<TransactionResult> Answer(RequestState scope, RegionalByRowAnswer answer) => answer.Error is { } error
+    private static GeoResult<TransactionResult> Answer(RequestState scope, PlannedAnswer answer) => answer.Error is { } error
         ? scope.Fail<TransactionResult>(error)
         : scope.Ok(answer.Result!, "strong", answer.Result!.CommitTimestamp);
 

@@ -177,23 +177,6 @@ internal sealed class RowIndex
         return false;
     }
 
-    /// <summary>True when a write generates a random UUID in the index for its row. No other row has that value.</summary>
-    public bool IsGeneratedBy(RowWrite write)
-    {
-        foreach (var position in _columns)
-        {
-            var column = _layout.Column(position);
-            var inKey = Array.IndexOf(_layout.KeyPositions, position);
-            if (column.HasRandomUuid && write.Kind is WriteKind.Put or WriteKind.Insert
-                && (inKey >= 0 ? write.Key[inKey].IsNull : write.Values.All(value => _layout.PositionOf(value.Key) != position)))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
     /// <summary>
     /// Returns the bytes that all entries with these first values share, in the partition whose keys identify rows. The error is null when
     /// the values are valid.

@@ -308,6 +308,20 @@ internal sealed class RowLayout
         return false;
     }
 
+    /// <summary>Returns the positions of the columns to which a valid write gives a random UUID. No other row has these values.</summary>
+    public IEnumerable<int> RandomColumnsOf(RowWrite write)
+    {
+        for (var position = 0; position < Types.Length && write.Kind is WriteKind.Put or WriteKind.Insert; position++)
+        {
+            var inKey = Array.IndexOf(KeyPositions, position);
+            if (Column(position).HasRandomUuid
+                && (inKey >= 0 ? write.Key[inKey].IsNull : write.Values.All(value => PositionOf(value.Key) != position)))
+            {
+                yield return position;
+            }
+        }
+    }
+
     /// <summary>
     /// True when the gateway has to read a row before it writes it. Besides <see cref="DependsOnStoredRow"/>, this holds in a global table
     /// if the row may be expired: the write may be refused for that only after the row is removed in every region.

@@ -63,9 +63,42 @@ internal static class RowMapper
         }
 
         mapped = new(write.Kind, rowKey, bytes, write.Precondition);
-        return error ?? (bytes.Length > GeoLimits.RowBytesMax
-            ? new(GeoErrorKind.TooLarge, "row-too-large", $"the row has {bytes.Length} bytes; the limit is {GeoLimits.RowBytesMax}")
-            : null);
+        return error ?? CheckSize(bytes);
+    }
+
+    /// <summary>Does the same for a put or insert of a whole row. It has no use for names and defaults.</summary>
+    /// <param name="layout">The table.</param>
+    /// <param name="kind">A put or an insert.</param>
+    /// <param name="row">The columns by position. They are values of their declared types, and are changed to their stored forms.</param>
+    /// <param name="key">The row's key.</param>
+    /// <param name="mapped">The write for the range.</param>
+    public static GeoError? TryMapRow(RowLayout layout, WriteKind kind, Datum[] row, out ImmutableArray<Datum> key, out KeyWrite mapped)
+    {
+        var spelled = layout.KeyOf(row);
+        (key, mapped) = (layout.AsStored(spelled), null!);
+        if (TryKey(layout.Table, key, out var rowKey) is { } badKey)
+        {
+            return badKey;
+        }
+
+        foreach (var position in layout.ValuePositions)
+        {
+            if (CheckValue(layout, position, row[position], layout.Column(position).Name) is { } badColumn)
+            {
+                return badColumn;
+            }
+
+            row[position] = layout.Types[position].InForm(DatumWidening.To(layout.Column(position).Type, row[position]));
+        }
+
+        for (var i = 0; i < key.Length; i++)
+        {
+            row[layout.KeyPositions[i]] = key[i];
+        }
+
+        var error = TryEncode(layout, spelled, row, out var bytes);
+        mapped = new(kind, rowKey, bytes, Precondition.None);
+        return error ?? CheckSize(bytes);
     }
 
     /// <summary>Returns the error for a null in a column that accepts none.</summary>
@@ -167,6 +200,20 @@ internal static class RowMapper
         return new(hash[..16], bigEndian: true);
     }
 
+    private static GeoError? CheckSize(byte[] row) => row.Length > GeoLimits.RowBytesMax
+        ? new(GeoErrorKind.TooLarge, "row-too-large", $"the row has {row.Length} bytes; the limit is {GeoLimits.RowBytesMax}")
+        : null;
+
+    private static GeoError? CheckValue(RowLayout layout, int position, Datum value, string name)
+    {
+        if (value.IsNull ? !layout.AcceptsNull(position) : !layout.Accepts(position, value.Type))
+        {
+            return value.IsNull ? NullError(layout.Table, name) : WrongType(layout.Column(position), value);
+        }
+
+        return layout.CheckDeclared(position, value, name);
+    }
+
     private static GeoError? CheckKeyValues(TableInfo table, ImmutableArray<Datum> key, bool lengthFits)
     {
         if (!lengthFits)
@@ -254,12 +301,7 @@ internal static class RowMapper
                 return new(GeoErrorKind.Unprocessable, "key-mismatch", $"the key column {name} differs from the row's key", name);
             }
 
-            if (value.IsNull ? !layout.AcceptsNull(position) : !layout.Accepts(position, value.Type))
-            {
-                return value.IsNull ? NullError(layout.Table, name) : WrongType(column, value);
-            }
-
-            if ((layout.CheckDeclared(position, value, name) ?? CheckNew(layout, write, position, value)) is { } refused)
+            if ((CheckValue(layout, position, value, name) ?? CheckNew(layout, write, position, value)) is { } refused)
             {
                 return refused;
             }
@@ -308,6 +350,12 @@ internal static class RowMapper
             }
         }
 
+        return TryEncode(layout, write.Key, values, out bytes);
+    }
+
+    private static GeoError? TryEncode(RowLayout layout, ImmutableArray<Datum> spelledKey, Datum[] values, out byte[] bytes)
+    {
+        bytes = [];
         if (!layout.Constraints.IsEmpty && layout.Constraints.FitRow(values) is { } violation)
         {
             return violation.ToError(layout.Table);
@@ -322,7 +370,7 @@ internal static class RowMapper
         }
 
         var keepsKey = layout.SpelledKeyPositions.Length > 0 && !layout.Table.HasOlderReaders;
-        bytes = RowCodec.Encode(keepsKey ? WithSpelledKey(layout, write.Key, stored) : stored);
+        bytes = RowCodec.Encode(keepsKey ? WithSpelledKey(layout, spelledKey, stored) : stored);
         return null;
     }
 

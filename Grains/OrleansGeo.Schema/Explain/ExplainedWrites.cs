@@ -3,7 +3,7 @@ using OrleansGeo.Placement;
 namespace OrleansGeo.Schema.Explain;
 
 /// <summary>
-/// Plans writes and transactions. <see cref="RowWrites"/>, <see cref="RegionalWrites"/>, <see cref="RegionalByRowRequests"/> and
+/// Plans writes and transactions. <see cref="RowWrites"/>, <see cref="RegionalWrites"/>, <see cref="PlannedRequests"/> and
 /// <see cref="TransactionCoordinator"/> explain which ranges are asked, and in which order. The same code as there makes the decisions, on
 /// rows as nearby replicas know them.
 /// </summary>
@@ -54,7 +54,7 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
         {
             return RowMapper.TryMap(table, write, s_id, out var key, out var mapped) is { } invalid ? Planned.Refused(invalid)
                 : RowLayout.Of(table).IsReadBefore(write)
-                    ? await PlaceAsync(scope, ranges, RegionalByRowRequest.Of(table, write, key, mapped), isNamed, age)
+                    ? await PlaceAsync(scope, ranges, PlannedRequest.Of(write, StepWrite.Of(table, key, mapped)), isNamed, age)
                 : new(ranges.Write([mapped.Key]));
         }
 
@@ -85,7 +85,7 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
             return new(RequestWork.Then(missed, ranges.Write([elsewhere])));
         }
 
-        var rest = Place(scope, ranges, RegionalByRowRequest.Of(table, write, first.Write), found, isNamed);
+        var rest = Place(scope, ranges, PlannedRequest.Of(write, StepWrite.Of(table, first.Write)), found, isNamed);
         return rest with { Work = RequestWork.Then(missed, rest.Work!) };
     }
 
@@ -93,10 +93,10 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
         RequestState scope, ExplainedRanges ranges, TransactionRequest request, Dictionary<string, TableInfo> tables, bool isNamed,
         ReadBound.Bounded age)
     {
-        if (RegionalByRowRequest.IsFor(request, tables))
+        if (PlannedRequest.IsFor(request, tables))
         {
             var region = scope.Region ?? (isNamed ? null : core.Host.Self.Region);
-            return RegionalByRowRequest.TryMap(request, tables, s_id, region, out var rows) is { } refused
+            return PlannedRequest.TryMap(request, tables, s_id, region, out var rows) is { } refused
                 ? Planned.Refused(refused)
                 : await PlaceAsync(scope, ranges, rows, isNamed, age);
         }
@@ -111,18 +111,19 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
     }
 
     private async Task<Planned> PlaceAsync(
-        RequestState scope, ExplainedRanges ranges, RegionalByRowRequest request, bool isNamed, ReadBound.Bounded? age) =>
+        RequestState scope, ExplainedRanges ranges, PlannedRequest request, bool isNamed, ReadBound.Bounded? age) =>
         Place(scope, ranges, request, await known.FindAsync(scope, [.. request.Rows.SelectMany(static row => row.Places)], age), isNamed);
 
     private Planned Place(
-        RequestState scope, ExplainedRanges ranges, RegionalByRowRequest request, Dictionary<Key, FoundValue> found, bool isNamed)
+        RequestState scope, ExplainedRanges ranges, PlannedRequest request, Dictionary<Key, FoundValue> found, bool isNamed)
     {
         var near = core.Host.Self.Region;
         var origin = request.OriginOf(near, scope.Region, isNamed);
         var sought = request.Rows.Where(row => row.HasSeveralPlaces && !request.IsNew(row, origin));
         Key[] likely = [.. sought.Select(row => row.FoundIn(found)?.Key ?? row.In(near)).OfType<Key>()];
+        var plan = new RequestPlan(request, found, origin);
         var others = request.KeysToRead(found.Where(row => likely.Contains(row.Key)).ToDictionary(), origin, isFirst: true)
-            .Union(request.EntriesToRead(found, origin, isFirst: true)).ToImmutableArray();
+            .Union(plan.EntriesToRead(isFirst: true)).ToImmutableArray();
         var work = ranges.Read(likely);
         if (!others.IsEmpty)
         {
@@ -130,7 +131,6 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
             work = RequestWork.Then(work, ReadRows(ranges, keys, request.IsRead && request.IsStrict));
         }
 
-        var plan = request.Decide(found, origin);
         if (plan.Refusal is { } refusal)
         {
             // With an idempotency key, a refusal is recorded, which costs a write.
@@ -147,10 +147,7 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
         }
 
         var latest = others.IsEmpty ? [.. likely] : others;
-        var body = new RegionalByRowBody(reads, plan, origin.Anchor, found, HlcTimestamp.Zero, 0)
-        {
-            IsStrict = request.IsStrict,
-        };
+        var body = new GuardedBody(core, reads, plan.ToCommit(origin.Anchor), found, HlcTimestamp.Zero) { IsStrict = request.IsStrict };
         return new(RequestWork.Then(work, Coordinate(ranges, body, isFresh: !body.IsStrict && body.ReadOnlyKeys.All(latest.Contains))));
     }
 

@@ -93,7 +93,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         table.Spec.Locality is TableLocality.RegionalByRow { As: { } rule }
             ? new ColumnDefault.Computed(TablePrinter.RuleOf(rule, table.Spec))
             : new ColumnDefault.Fixed(SqlValue.Text(
-                column.Default is { IsNull: false } usual ? usual.AsString() : RegionalByRowRequest.FallbackOf(table, caller).Region));
+                column.Default is { IsNull: false } usual ? usual.AsString() : RegionalWrite.FallbackOf(table, caller).Region));
 
     private static IEnumerable<SqlIndex> ConflictKeysOf(TableInfo table) => table.Spec.Indexes
         .Where((index, position) => index.Unique && table.IndexStates[position].Phase == IndexPhase.Ready)

@@ -144,11 +144,10 @@ internal sealed class SqlTransaction : IStoreReads
             LeaveIfElsewhere(writes[0].Row.Table, PlacesOf(writes));
         }
 
-        var error = (Locks is null ? null : await Locks.LockRowsAsync(_scope, writes, _caller))
-            ?? await new OpenWriter(_core, _reads, _rows.Reads).WriteAsync(_scope, _state, writes, _caller)
-            ?? _state.Limits.Check(_state.Writes)
-            ?? (Locks is null ? null : await Locks.LockEntriesAsync(_scope));
-        return error is null ? true : throw RefusalOf(error, writes);
+        var error = Locks is null ? null : await Locks.LockRowsAsync(_scope, writes, _caller);
+        var fault = error is null ? await new OpenWriter(_core, _reads, _rows.Reads).WriteAsync(_scope, _state, writes, _caller) : null;
+        error ??= fault?.Error ?? _state.Limits.Check(_state.Writes) ?? (Locks is null ? null : await Locks.LockEntriesAsync(_scope));
+        return error is null ? true : throw RefusalOf(error, fault?.WriteIn(writes));
     }
 
     /// <summary>Enforces the foreign keys for the writes of a statement. If that fails, its writes must not be committed.</summary>
@@ -233,9 +232,9 @@ internal sealed class SqlTransaction : IStoreReads
         return seen;
     }
 
-    private StoreFailedException RefusalOf(GeoError error, StepWrite[] writes) => error.Kind == GeoErrorKind.NotFound && HasAssumed
+    private StoreFailedException RefusalOf(GeoError error, StepWrite? write) => error.Kind == GeoErrorKind.NotFound && HasAssumed
         ? WrongAssumption()
-        : new(SqlErrors.OfRefusal(error, writes.Where((_, i) => error.Field == $"writes[{i}]").FirstOrDefault()));
+        : new(SqlErrors.OfRefusal(error, write));
 
     private IEnumerable<Key> PlacesOf(StepWrite[] writes) =>
         writes.SelectMany(write => write.Write.Kind == WriteKind.Insert ? [write.NewPlace(_caller)] : write.Row.Places);

@@ -97,20 +97,14 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
 
     private void Remove(ImmutableArray<Datum> key) => _removals.Add(Map(new(WriteKind.Delete, key, [], Precondition.None)));
 
-    // Without its region a row stays where it is, also in a region that accepts no new rows.
-    private StepWrite Map(WriteKind kind, Datum[] row, bool namesRegion)
-    {
-        IEnumerable<int> positions = namesRegion && _layout.Regions is { IsComputed: false, IsInKey: false } regions
-            ? [.. _layout.ValuePositions, regions.Position]
-            : _layout.ValuePositions;
-        return Map(new(
-            kind, _layout.KeyOf(row), [.. positions.Select(position => KeyValuePair.Create(_layout.Column(position).Name, row[position]))],
-            Precondition.None));
-    }
+    private StepWrite Map(WriteKind kind, Datum[] row, bool namesRegion) =>
+        Accept(StepWrite.TryMapRow(_layout, kind, row, namesRegion, out var write), write);
 
-    private StepWrite Map(RowWrite given)
+    private StepWrite Map(RowWrite given) =>
+        Accept(StepWrite.TryMap(Table, given with { HasCheckedValues = true }, id: [], caller, out var write), write);
+
+    private StepWrite Accept(GeoError? error, StepWrite write)
     {
-        var error = StepWrite.TryMap(Table, given with { HasCheckedValues = true }, id: [], caller, out var write);
         if (error is null && (_bytes += write.Write.Value.Length) > TransactionLimits.OfStatements.BytesMax)
         {
             error = TransactionRefusals.TooLarge(_bytes, TransactionLimits.OfStatements.BytesMax);

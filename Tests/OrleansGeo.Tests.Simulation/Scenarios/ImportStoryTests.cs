@@ -195,11 +195,12 @@ public sealed class ImportStoryTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    [ShowsPlantedBug(IndexBackfill.BugOverwrites, "Expected: 0", false)]
-    [ShowsPlantedBug(IncompleteIndexEntries.BugSkipsAbsent, "Expected: 0", true)]
-    public void Late_run_of_an_index_leaves_out_rows_that_have_changed(bool isUnique)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    [ShowsPlantedBug(IndexBackfill.BugOverwrites, "Expected: 0", false, false)]
+    [ShowsPlantedBug(IncompleteIndexEntries.BugSkipsAbsent, "Expected: 0", true, false)]
+    public void Late_run_of_an_index_leaves_out_rows_that_have_changed(bool isUnique, bool isOpen)
     {
         var worker = _host.Nodes.First(node => _host.NodeOf(node).LocalReplica(SystemKeys.RangeId) is { HasLease: true });
         Create();
@@ -211,7 +212,21 @@ public sealed class ImportStoryTests
         var adding = Begin(new IndexWork.Add(s_byValue with { Unique = isUnique }));
         _host.RunUntil(() => lost > 0, 20_000, "the index is not filled by runs");
         Ok(_host.Write(1, s_table, KeyOf(3), "changed"));
-        Ok(_host.Ask(1, store => store.WriteRowAsync(s_table, Put(5) with { Kind = WriteKind.Delete, Values = [] }, s_patient, default)));
+        var deletion = Put(5) with { Kind = WriteKind.Delete, Values = [] };
+        if (isOpen)
+        {
+            var id = Ok(_host.Ask(1, store => store.BeginTransactionAsync(s_table.Database, new(), s_patient, default))).Id;
+            TransactionStep[] steps = [new TransactionStep.Write([new(s_table.Table, deletion)]), new TransactionStep.Commit()];
+            foreach (var step in steps)
+            {
+                Ok(_host.Ask(1, store => store.StepTransactionAsync(s_table.Database, id, step, s_patient, default)));
+            }
+        }
+        else
+        {
+            Ok(_host.Ask(1, store => store.WriteRowAsync(s_table, deletion, s_patient, default)));
+        }
+
         _host.Cluster.Net.Loses = null;
         Await(adding);
         var verified = Work(new IndexWork.Verify(s_byValue.Name));

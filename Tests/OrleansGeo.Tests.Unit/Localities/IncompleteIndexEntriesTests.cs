@@ -56,16 +56,16 @@ public sealed class IncompleteIndexEntriesTests
     // Only row a has an entry, for value 5.
     private static (IReadOnlyDictionary<Key, EntryWrite> Writes, RangeOutcome.Refused? Refused) Change(string id, long before, long after)
     {
-        var (changes, there, checks) = (new IndexChanges(), Entry("a", 5), new List<KeyCheck>());
-        changes.Add(0, (s_table, [Datum.FromString(id)]), Place(id), Value(before), Value(after), null);
+        var (changes, there) = (new IndexChanges(), Entry("a", 5));
+        changes.Add(0, (s_table, [Datum.FromString(id)]), Place(id), Value(before), Value(after));
         var found = new Dictionary<Key, FoundValue> { [there.Key] = new(there.Key, new(3), there.Value) };
         foreach (var (place, _) in changes.Incomplete.Places)
         {
             found.TryAdd(place, new(place, HlcTimestamp.Zero, null));
         }
 
-        var refused = changes.Settle(found, checks)?.Refusal;
-        Assert.True(refused is not null || checks.Exists(check => check.Key == there.Key));
+        var refused = changes.Settle(found)?.Refusal;
+        Assert.True(refused is not null || changes.Incomplete.Places.Any(one => one.Place == there.Key));
         return (changes.Writes, refused);
     }
 

@@ -72,21 +72,21 @@ public sealed class PartitionTests
     {
         var request = new TransactionRequest(TransactionIsolation.Serializable, [], [], [new("t", Write(WriteKind.Merge, null))]);
         var tables = new Dictionary<string, TableInfo> { ["t"] = s_table };
-        Assert.Null(RegionalByRowRequest.TryMap(request, tables, new byte[16], null, out var placed));
+        Assert.Null(PlannedRequest.TryMap(request, tables, new byte[16], null, out var placed));
         Assert.Equal(code, placed.ErrorOf(new(position, reason, HlcTimestamp.Zero) { IsRecorded = true }).Code);
     }
 
     [Fact]
     public void A_new_row_requires_all_partitions_to_be_empty()
     {
-        var insert = Decide(Write(WriteKind.Insert, "west"), null);
+        var insert = Decide(Write(WriteKind.Insert, "west"), null).ToCommit(null);
         Assert.Equal([Place("west")], insert.Writes.Select(write => write.Key));
         Assert.Equal(["east", "europe", "west"], Regions(insert.Checks, Precondition.Absent));
 
         var here = new FoundValue(Place("east"), new(9), s_value);
-        var stays = Decide(Write(WriteKind.Put, null), here);
+        var stays = Decide(Write(WriteKind.Put, null), here).ToCommit(null);
         Assert.Equal([here.Key], stays.Writes.Select(write => write.Key));
-        var moves = Decide(Write(WriteKind.Merge, "west"), here);
+        var moves = Decide(Write(WriteKind.Merge, "west"), here).ToCommit(null);
         Assert.Equal([(WriteKind.Put, Place("west")), (WriteKind.Delete, here.Key)], moves.Writes.Select(write => (write.Kind, write.Key)));
         Assert.Equal(["west"], Regions(moves.Checks, Precondition.Absent));
         Assert.Contains(moves.Checks, check => check.Key == here.Key && check.Precondition.IfMatch.Contains(here.Version));
@@ -143,11 +143,11 @@ public sealed class PartitionTests
     private static RowWrite Write(WriteKind kind, string? region) => new(
         kind, [Datum.FromString("k")], region is null ? [] : [new("region", Datum.FromString(region))], Precondition.None);
 
-    private static RegionalByRowPlan Decide(RowWrite write, FoundValue? here)
+    private static RequestPlan Decide(RowWrite write, FoundValue? here)
     {
         Assert.Null(RegionalWrite.TryMap(s_table, write, new byte[16], s_table.Partitions[0], out var mapped));
         var found = here is null ? [] : new Dictionary<Key, FoundValue> { [here.Key] = here };
-        return RegionalByRowRequest.Of(s_table, write, mapped).Decide(found, new("europe", null));
+        return new(PlannedRequest.Of(write, StepWrite.Of(s_table, mapped)), found, new("europe", null));
     }
 
     private static IEnumerable<string> Regions(IEnumerable<KeyCheck> checks, Precondition condition) =>

@@ -12,6 +12,9 @@ internal sealed record ReadRow(string Table, ImmutableArray<Datum> Key, HlcTimes
     /// <summary>The key was not read. The commit writes it, and fails if it has a row.</summary>
     public bool IsAssumed { get; init; }
 
+    /// <summary>The key was read before the transaction, and is never refreshed; see <see cref="GuardedTransaction"/>.</summary>
+    public bool IsGuard { get; init; }
+
     /// <summary>The stored row, if the transaction keeps it.</summary>
     public byte[]? Value { get; init; }
 }
@@ -399,7 +402,8 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>Returns all reads, to check them at a later timestamp.</summary>
     public ReadSet AllReads() => new(
         [
-            .. _rows.Where(row => !row.Value.IsAssumed && (!_locked.Contains(row.Key) || _released.Contains(row.Key)))
+            .. _rows.Where(row => row.Value is { IsAssumed: false, IsGuard: false }
+                && (!_locked.Contains(row.Key) || _released.Contains(row.Key)))
                 .Select(static row => row.Key).Order(),
         ],
         ScannedSpans.Cover(Spans.All, Limits.RefreshedSpansMax),
@@ -447,15 +451,18 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
 
     private static long BytesOf(KeySpan span) => HeapSize.EntryBytes + HeapSize.Of(span.Start) + HeapSize.Of(span.End);
 
-    // Null for the deletion of a key that had no row. An assumed key is always written, because only its write checks it.
-    private KeyWrite? WriteOf(Key key, WrittenRow row) => (row, Rows.GetValueOrDefault(key)) switch
+    /// <summary>
+    /// Returns the write of the commit; null for the deletion of a key that had no row. An assumed key is always written, because only its
+    /// write checks it. So is an index entry, which <see cref="IncompleteIndexEntries"/> also deletes where it is absent.
+    /// </summary>
+    public KeyWrite? WriteOf(Key key, WrittenRow row) => (row, Rows.GetValueOrDefault(key)) switch
     {
         ({ Value: { } value, IsEntry: false }, _) when Stamp is { } stamp =>
             new(WriteKind.Put, key, RowStamp.Add(value, stamp), Precondition.None),
         ({ Value: { } value }, _) => new(WriteKind.Put, key, value, Precondition.None),
         (_, { IsAssumed: true }) when !PlantedBug.Is(BugTrustsAssumed) => KeyWrite.Nothing(key),
-        (_, { } read) when read.Version == HlcTimestamp.Zero => null,
         ({ IsEntry: true }, _) => KeyWrite.Nothing(key),
+        (_, { } read) when read.Version == HlcTimestamp.Zero => null,
         (_, null) => null,
         _ => new(WriteKind.Delete, key, default, Precondition.None),
     };

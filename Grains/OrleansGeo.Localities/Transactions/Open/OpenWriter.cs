@@ -1,29 +1,22 @@
 namespace OrleansGeo.Localities;
 
-/// <summary>Adds the writes of one step to an open transaction, with their index entries, after it has read what they depend on.</summary>
+/// <summary>Reads what the writes of one step of an open transaction depend on, and lets a <see cref="WritePlanner"/> apply them.</summary>
 internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads rowReads)
 {
-    private readonly TransactionRowLocator _locator = new(core, reads);
-    private readonly RehomedVersions _rehomed = new(core, rowReads);
-    private readonly OpenEntries _entries = new(reads);
-
-    /// <summary>Applies all writes, or none and returns the error.</summary>
+    /// <summary>Applies all writes, or none and returns the fault.</summary>
     /// <param name="scope">The state of the step's request.</param>
     /// <param name="transaction">The transaction.</param>
     /// <param name="writes">The writes, in order; a row may be written again.</param>
     /// <param name="caller">The region of new rows that name none.</param>
-    public async Task<GeoError?> WriteAsync(RequestState scope, OpenTransaction transaction, StepWrite[] writes, string caller)
+    public async Task<WriteFault?> WriteAsync(RequestState scope, OpenTransaction transaction, StepWrite[] writes, string caller)
     {
         var (before, isMade) = (transaction.Writes, false);
         try
         {
-            OpenWrites.AssumeNewRows(transaction, writes, caller);
-            var isByRow = Array.Exists(writes, static one => one.Regional is not null);
-            var error = await ApplyWithoutExpiredAsync(scope, transaction, () => isByRow
-                ? ApplyInRegionsAsync(scope, transaction, writes, caller)
-                : ApplyAsync(scope, transaction, writes));
-            isMade = error is null;
-            return error;
+            AssumeNewRows(transaction, writes, caller);
+            var fault = await ApplyWithoutExpiredAsync(scope, transaction, () => ApplyAsync(scope, transaction, writes, caller));
+            isMade = fault is null;
+            return fault;
         }
         finally
         {
@@ -38,64 +31,110 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         var rows = places.Distinct().ToDictionary(static key => key, key => (table.Spec.Name, RowMapper.KeyOf(key)));
         try
         {
-            return await ApplyWithoutExpiredAsync(scope, transaction, async () => (await reads.ReadAsync(scope, transaction, rows)).Error);
+            return (await ApplyWithoutExpiredAsync(scope, transaction, ReadAsync))?.Error;
         }
         finally
         {
             transaction.ExpiredInStep = null;
         }
+
+        async Task<WriteFault?> ReadAsync() => (await reads.ReadAsync(scope, transaction, rows)).Error is { } error ? new(error) : null;
     }
 
     // A transaction runs one step at a time, so another thread may work on it while the step waits.
-    private static bool AreCostly(StepWrite[] writes) =>
-        writes.Length > 1 && Array.Exists(writes, static one => RowLayout.Of(one.Row.Table).Constraints.IsResultCostly(one.Write));
+    private static bool AreCostly(StepWrite[] writes) => writes.Length > 1 && Array.Exists(writes, static one => one.IsCostly);
+
+    // Takes the places of inserted rows as free, if the transaction may do so. Other writes need the stored row.
+    private static void AssumeNewRows(OpenTransaction transaction, StepWrite[] writes, string caller)
+    {
+        if (!transaction.MayAssume)
+        {
+            return;
+        }
+
+        var needed = writes.Where(static one => one.Write.Kind != WriteKind.Insert).Select(static one => one.Row.Name).ToHashSet();
+        foreach (var insert in writes.Where(one => !needed.Contains(one.Row.Name) && !one.IsNewEverywhere))
+        {
+            transaction.AssumeAbsent(insert.NewPlace(caller), insert.Row.Table, insert.Row.Key);
+        }
+    }
+
+    // The preconditions and results of a write are known at once, not at the commit, and a row can be deleted only if it is known to exist.
+    // A row in a span that was scanned is also read on its own, so that the commit checks that it is unchanged when it writes it.
+    private static Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> ToRead(OpenTransaction transaction, StepWrite[] writes)
+    {
+        var rows = new Dictionary<Key, (string Table, ImmutableArray<Datum> Key)>();
+        foreach (var ((table, key, _), write, _) in writes)
+        {
+            var isBlind = write.Kind == WriteKind.Put && write.Precondition == Precondition.None && table.Spec.Indexes.IsEmpty
+                && table.Spec.Expiry is null && RowLayout.Of(table).References.IsEmpty && !transaction.Spans.Contains(write.Key);
+            var isKnown = transaction.Writes.ContainsKey(write.Key) && transaction.Rows.ContainsKey(write.Key);
+            if (!isBlind && !isKnown)
+            {
+                rows[write.Key] = (table.Spec.Name, key);
+            }
+        }
+
+        return rows;
+    }
 
     // If the writes meet expired rows, the transaction deletes these rows and their index entries first, and applies the writes again.
-    private async Task<GeoError?> ApplyWithoutExpiredAsync(RequestState scope, OpenTransaction transaction, Func<Task<GeoError?>> apply)
+    private async Task<WriteFault?> ApplyWithoutExpiredAsync(RequestState scope, OpenTransaction transaction, Func<Task<WriteFault?>> apply)
     {
         var met = transaction.ExpiredInStep = transaction.Tables.HasExpiry ? [] : null;
         while (true)
         {
             var before = transaction.Writes;
-            var error = await apply();
-            var expired = met?.Where(row => !before.ContainsKey(row.Key)).ToDictionary();
-            if (expired is not { Count: > 0 } || error is { Kind: GeoErrorKind.Conflict or >= GeoErrorKind.Overloaded })
+            var fault = await apply();
+            var expired = met?.Values.Where(row => !before.ContainsKey(row.Key)).ToArray();
+            if (expired is not { Length: > 0 } || fault is { Error.Kind: GeoErrorKind.Conflict or >= GeoErrorKind.Overloaded })
             {
-                return error;
+                return fault;
             }
 
-            transaction.Writes = expired.Keys.Order().Aggregate(before, (writes, key) => writes.With(
-                key, new(transaction.Tables.ExpiringTableOf(key)!, RowMapper.KeyOf(key), null, writes.NextOrder) { IsExpired = true }));
-            if (await _entries.RemoveEntriesAsync(scope, transaction, before, expired) is { } unread)
+            transaction.Writes = before;
+            var removal = new WritePlanner(transaction, []);
+            removal.RemoveRows(expired.Select(row => (transaction.Tables.ExpiringTableOf(row.Key)!, row)), isHidden: true);
+            if (await OpenEntries.WriteAsync(reads, scope, transaction, removal) is { } unread)
             {
                 return unread;
             }
         }
     }
 
-    private async Task<GeoError?> ApplyAsync(RequestState scope, OpenTransaction transaction, StepWrite[] writes)
+    private async Task<WriteFault?> ApplyAsync(RequestState scope, OpenTransaction transaction, StepWrite[] writes, string caller)
     {
-        var (found, unread) = await reads.ReadAsync(scope, transaction, OpenWrites.ToRead(transaction, writes));
-        if (found is null)
+        var isByRow = Array.Exists(writes, static one => one.Regional is not null);
+        var (found, error) = await (isByRow
+            ? FindInRegionsAsync(scope, transaction, writes)
+            : reads.ReadAsync(scope, transaction, ToRead(transaction, writes)));
+        if (found is not null && isByRow)
         {
-            return unread;
+            (writes, error) = await new RehomedVersions(core, rowReads).ExtendAsync(scope, writes, found);
         }
 
-        var before = transaction.Writes;
-        (transaction.Writes, var refusal) =
-            await core.RunAsync(AreCostly(writes), () => (OpenWrites.Apply(transaction, writes, found, out var error), error));
-        return refusal ?? await CompleteAsync(scope, transaction, before, found, writes);
+        if (error is not null)
+        {
+            return new(error);
+        }
+
+        var planner = new WritePlanner(transaction, writes);
+        if (await core.RunAsync(AreCostly(writes), () => planner.ApplyRows(found!, caller)) is { } refused)
+        {
+            return refused;
+        }
+
+        if (transaction.Limits.Check(transaction.Writes) is { } exceeded)
+        {
+            return new(exceeded);
+        }
+
+        return await OpenEntries.WriteAsync(reads, scope, transaction, planner);
     }
 
-    private async Task<GeoError?> ApplyInRegionsAsync(RequestState scope, OpenTransaction transaction, StepWrite[] writes, string caller)
+    private Task<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> FindInRegionsAsync(
+        RequestState scope, OpenTransaction transaction, StepWrite[] writes)
     {
-        var (found, unread) = await _locator.FindAsync(
-            scope, transaction, [.. writes.Where(static write => !write.IsNewEverywhere).Select(static write => write.Row)]);
-        if (found is null)
-        {
-            return unread;
-        }
-
         foreach (var row in writes.Where(static write => write.IsNewEverywhere).Select(static write => write.Row))
         {
             foreach (var place in row.Places)
@@ -104,32 +143,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
             }
         }
 
-        var extended = new StepWrite[writes.Length];
-        foreach (var (i, write) in writes.Index())
-        {
-            (var precondition, unread) = await _rehomed.ExtendAsync(scope, write.Row, write.Row.FoundIn(found), write.Write.Precondition);
-            if (unread is not null)
-            {
-                return unread;
-            }
-
-            extended[i] = write with { Write = write.Write with { Precondition = precondition } };
-        }
-
-        var before = transaction.Writes;
-        return await core.RunAsync(AreCostly(writes), () => TransactionRowLocator.Apply(transaction, extended, found, caller))
-            ?? await CompleteAsync(scope, transaction, before, found, writes);
-    }
-
-    private Task<GeoError?> CompleteAsync(
-        RequestState scope, OpenTransaction transaction, WriteBuffer before, Dictionary<Key, FoundValue> found, StepWrite[] writes)
-    {
-        UncheckedWrite.Note(transaction, before, found, writes);
-        foreach (var place in transaction.Statement is null ? [] : writes.SelectMany(static write => write.Row.Places))
-        {
-            transaction.Statement!.NoteWritten(place);
-        }
-
-        return _entries.AddEntriesAsync(scope, transaction, before, found, writes);
+        return new TransactionRowLocator(core, reads).FindAsync(
+            scope, transaction, [.. writes.Where(static write => !write.IsNewEverywhere).Select(static write => write.Row)]);
     }
 }

@@ -1,6 +1,6 @@
 namespace OrleansGeo.Localities;
 
-/// <summary>One write in a step of an open transaction. Pure.</summary>
+/// <summary>One write, as a <see cref="WritePlanner"/> takes it. Pure.</summary>
 /// <param name="Row">The row, with the defaults of its key filled in.</param>
 /// <param name="Write">The write, on the row's key without a partition.</param>
 /// <param name="Regional">The write with its region; null unless the table is regional by row.</param>
@@ -23,26 +23,94 @@ internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite
         && (RowLayout.Of(Row.Table).KeyPositions.Any(RandomColumns.Contains)
             || (Regional.HasGeneratedKey && PlantedBug.Is(RandomKeys.BugTrustsShown)));
 
+    /// <summary>True for a put or insert that is allowed if there is no row.</summary>
+    public bool NeedsNoRow =>
+        Write is { Kind: WriteKind.Put or WriteKind.Insert, Precondition: { IfExists: false, IfMatch.IsEmpty: true } };
+
+    /// <summary>True if the checks of the resulting row can take milliseconds.</summary>
+    public bool IsCostly => RowLayout.Of(Row.Table).Constraints.IsResultCostly(Write);
+
+    /// <summary>Returns a write to a table that is not regional by row.</summary>
+    public static StepWrite Of(TableInfo table, ImmutableArray<Datum> key, KeyWrite write) => new(new(table, key, write.Key), write, null);
+
+    /// <summary>Returns a write to a table that is regional by row.</summary>
+    public static StepWrite Of(TableInfo table, RegionalWrite write) => new(new(table, write.Key, write.Write.Key), write.Write, write);
+
     /// <summary>Maps a write. Returns null, or the error that prevents it.</summary>
     /// <param name="table">The table.</param>
     /// <param name="given">The write as the user sent it.</param>
     /// <param name="id">The id from which generated values are derived.</param>
-    /// <param name="caller">The region of new rows that name none.</param>
+    /// <param name="caller">The region of new rows that name none; null for the primary region.</param>
     /// <param name="write">The mapped write.</param>
-    public static GeoError? TryMap(TableInfo table, RowWrite given, ReadOnlySpan<byte> id, string caller, out StepWrite write)
+    public static GeoError? TryMap(TableInfo table, RowWrite given, ReadOnlySpan<byte> id, string? caller, out StepWrite write)
     {
         if (table.Spec.Locality is not TableLocality.RegionalByRow)
         {
             var invalid = RowMapper.TryMap(table, given, id, out var key, out var mapped);
-            write = invalid is null ? new(new(table, key, mapped.Key), mapped, null) : null!;
+            write = invalid is null ? Of(table, key, mapped) : null!;
             return invalid;
         }
 
-        var refused = RegionalWrite.TryMap(table, given, id, RegionalByRowRequest.FallbackOf(table, caller), out var regional);
-        write = refused is null ? new(new(table, regional.Key, regional.Write.Key), regional.Write, regional) : null!;
+        var refused = RegionalWrite.TryMap(table, given, id, RegionalWrite.FallbackOf(table, caller), out var regional);
+        write = refused is null ? Of(table, regional) : null!;
         return refused;
     }
 
+    /// <summary>Does the same for a put or insert of a whole row, as <see cref="RowMapper.TryMapRow"/> takes it.</summary>
+    /// <param name="layout">The table.</param>
+    /// <param name="kind">A put or an insert.</param>
+    /// <param name="row">The columns by position. They may be changed.</param>
+    /// <param name="namesRegion">If false, the row stays where it is, also in a region that accepts no new rows.</param>
+    /// <param name="write">The mapped write.</param>
+    public static GeoError? TryMapRow(RowLayout layout, WriteKind kind, Datum[] row, bool namesRegion, out StepWrite write)
+    {
+        var region = Datum.Null;
+        if (layout.Regions is { IsInKey: false } regions)
+        {
+            region = namesRegion && !regions.IsComputed ? row[regions.Position] : region;
+            row[regions.Position] = region;
+        }
+
+        var error = RowMapper.TryMapRow(layout, kind, row, out var key, out var mapped);
+        if (error is not null || layout.Regions is null)
+        {
+            write = error is null ? Of(layout.Table, key, mapped) : null!;
+            return error;
+        }
+
+        error = RegionalWrite.TryPlace(layout, key, mapped, region, out var regional);
+        write = error is null ? Of(layout.Table, regional) : null!;
+        return error;
+    }
+
+    /// <summary>True if an index has one of the <see cref="RandomColumns"/>.</summary>
+    public bool HasRandomValueIn(RowIndex index) =>
+        !RandomColumns.IsEmpty && index.Spec.ColumnNames().Any(column => RandomColumns.Contains(Row.Table.IndexOf(column)));
+
     /// <summary>Returns the stored key of the row if the write creates it.</summary>
-    public Key NewPlace(string caller) => RegionalByRowRequest.PlaceOf(Row, Regional, here: null, after: null, caller);
+    /// <param name="caller">The region of new rows that name none.</param>
+    public Key NewPlace(string caller)
+    {
+        if (!Row.HasSeveralPlaces)
+        {
+            return Row.Places[0];
+        }
+
+        var layout = RowLayout.Of(Row.Table);
+        var usual = layout.Column(layout.Regions!.Position).Default?.AsString();
+        var fallback = RegionalWrite.FallbackOf(Row.Table, usual is not null && Row.Table.OpenIn(usual) is not null ? usual : caller);
+        return Row.In(Regional?.Home?.Region) ?? Row.In(fallback.Region) ?? Row.Places[0];
+    }
+
+    /// <summary>Returns the stored key in the region that the write names, or that its result computes; null without one.</summary>
+    public Key? RegionPlace(byte[] result)
+    {
+        if (!Row.HasSeveralPlaces)
+        {
+            return null;
+        }
+
+        var layout = RowLayout.Of(Row.Table);
+        return Row.In(Regional?.Home?.Region ?? layout.Regions!.Compute(layout.Decode(Row.Key.AsSpan(), result)));
+    }
 }

@@ -169,8 +169,7 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
 
             // A failed attempt has less to do next time, or nothing. So it gives up its priority: ranges need not keep a row free for it.
             scope.RestartAge();
-            var plan = PlanOf(index, rows, entries, found);
-            var body = new RegionalByRowBody(reads, plan, null, found, readAt, core.Host.ClosedTargetMs / 2) { IsStrict = false };
+            var body = new GuardedBody(core, reads, PlanOf(index, rows, entries, found), found, readAt);
             var made = await new TransactionCoordinator(core, resolver, reads, scope, body, RowWrites.Unnamed(core), false).RunAsync();
             if (made.IsOk)
             {
@@ -212,25 +211,25 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
         index.IsUniqueInPartition && index.EntryOf(now[read.Key]) is var entry
         && now.GetValueOrDefault(entry.Key)?.Value is { } stored && stored.AsSpan().SequenceEqual(entry.Value);
 
-    private static RegionalByRowPlan PlanOf(
+    private static WritePlan PlanOf(
         RowIndex index, List<FoundValue> rows, List<IndexEntry> entries, IReadOnlyDictionary<Key, FoundValue> found)
     {
-        var plan = new RegionalByRowPlan();
+        var (writes, checks) = (new List<KeyWrite>(), new List<KeyCheck>());
         for (var i = 0; i < rows.Count; i++)
         {
-            plan.Writes.Add(new(WriteKind.Put, entries[i].Key, entries[i].Value, Precondition.None));
+            writes.Add(new(WriteKind.Put, entries[i].Key, entries[i].Value, Precondition.None));
             if (!PlantedBug.Is(BugOverwrites))
             {
-                plan.Checks.Add(new(rows[i].Key, Precondition.VersionIs(rows[i].Version), null, false));
+                checks.Add(new(rows[i].Key, Precondition.VersionIs(rows[i].Version), null, false));
             }
 
             foreach (var place in entries[i].IsSole ? index.PlacesOf(entries[i]) : [])
             {
-                plan.Checks.Add(KeyCheck.AsFound(place, found[place].Value is null ? HlcTimestamp.Zero : found[place].Version));
+                checks.Add(KeyCheck.AsFound(place, found[place].Value is null ? HlcTimestamp.Zero : found[place].Version));
             }
         }
 
-        return plan;
+        return new([.. writes], [.. checks]);
     }
 
     // Everything was read at one timestamp. So if two rows were found with the same values, they have them at the same time.

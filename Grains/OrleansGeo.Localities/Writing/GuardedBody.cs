@@ -1,10 +1,10 @@
 namespace OrleansGeo.Localities;
 
 /// <summary>
-/// A regional-by-row request with its plan, as the coordinator writes it. The ranges only check that the rows on which the plan depends
-/// have not changed. If a check fails, the request is not refused: its rows are read again and a new plan is made.
+/// The commit of writes that were planned from earlier reads. The ranges only check that the rows on which the plan depends have not
+/// changed. If a check fails, the request is not refused: its rows are read again and a new plan is made.
 /// </summary>
-internal sealed class RegionalByRowBody : ITransactionBody
+internal sealed class GuardedBody : ITransactionBody
 {
     private readonly TransactionReads _transactionReads;
     private readonly IReadOnlyDictionary<Key, FoundValue> _found;
@@ -14,25 +14,25 @@ internal sealed class RegionalByRowBody : ITransactionBody
     private bool _wasCalled;
 
     /// <summary>Makes a body.</summary>
+    /// <param name="core">The gateway.</param>
     /// <param name="transactionReads">Reads rows again.</param>
     /// <param name="plan">The writes and checks.</param>
-    /// <param name="anchor">The key beside which the record of the request is stored; null when it needs none.</param>
-    /// <param name="found">Rows that were read at one timestamp.</param>
+    /// <param name="found">Rows that were read at one timestamp. While that is recent, they are not read again.</param>
     /// <param name="foundAt">That timestamp.</param>
-    /// <param name="freshMs">How long these rows may be used without reading them again.</param>
-    public RegionalByRowBody(
-        TransactionReads transactionReads, RegionalByRowPlan plan, Key? anchor, IReadOnlyDictionary<Key, FoundValue> found,
-        HlcTimestamp foundAt, long freshMs)
+    /// <param name="enforced">The transaction with the spans and parents that foreign keys have read; null for none.</param>
+    public GuardedBody(
+        GatewayServices core, TransactionReads transactionReads, WritePlan plan, IReadOnlyDictionary<Key, FoundValue> found,
+        HlcTimestamp foundAt, OpenTransaction? enforced = null)
     {
-        (_transactionReads, _found, _foundAt, _freshMs) = (transactionReads, found, foundAt, freshMs);
-        Plan = new(Anchored(plan, anchor), [.. plan.Checks]) { Requests = plan.Requests };
-        ReadOnlyKeys = [.. plan.Checks.Select(check => check.Key).Except(Plan.Keys)];
-        (Spans, _scannedAt, Parents) = (plan.Spans, plan.ScannedAt, plan.Parents);
+        (_transactionReads, Plan, _found, _foundAt, _freshMs) = (transactionReads, plan, found, foundAt, core.Host.ClosedTargetMs / 2);
+        ReadOnlyKeys = [.. plan.Checks.Select(static check => check.Key).Except(plan.Keys)];
+        (Spans, _scannedAt) = (enforced?.SpansToCommit() ?? [], enforced?.ReadAt ?? HlcTimestamp.Zero);
+        Parents = enforced?.Parents.Besides(plan.Keys);
     }
 
     public WritePlan Plan { get; }
 
-    public required bool IsStrict { get; init; }
+    public bool IsStrict { get; init; }
 
     public HlcTimestamp ExpiresAt { get; init; } = HlcTimestamp.Max;
 
@@ -104,17 +104,5 @@ internal sealed class RegionalByRowBody : ITransactionBody
 
         var refresh = await _transactionReads.RefreshAsync(scope, new([], Spans, null), _scannedAt, read.At, isNewest: false);
         return read with { Refused = refresh.Holds || refresh.Error is not null ? null : OpenBody.Changed, Error = refresh.Error };
-    }
-
-    // The anchor is the first key. If the request writes no row there, it writes that the key has no row.
-    private static ImmutableArray<KeyWrite> Anchored(RegionalByRowPlan plan, Key? anchor)
-    {
-        if (anchor is not { } first)
-        {
-            return [.. plan.Writes];
-        }
-
-        var there = plan.Writes.Find(write => write.Key == first) ?? KeyWrite.Nothing(first);
-        return [there, .. plan.Writes.Where(write => write.Key != first)];
     }
 }

@@ -2,12 +2,12 @@ namespace OrleansGeo.Localities;
 
 // Rows that expire. A request that writes first removes the expired rows that it meets, with their index entries, and then begins again. So
 // its plan depends only on rows that are alive, and a key or a unique value is still stored only once.
-internal sealed partial class RegionalByRowRequests
+internal sealed partial class PlannedRequests
 {
-    private readonly RowRemoval _removal = new(core, transactionReads, resolver, new(core, transactionReads, rows));
+    private readonly RowRemoval _removal = new(core, transactionReads, resolver, rows);
 
     private static Dictionary<Key, FoundValue> WithoutExpired(
-        RequestState? strong, RegionalByRowRequest request, Dictionary<Key, FoundValue> found, HlcTimestamp at)
+        RequestState? strong, PlannedRequest request, Dictionary<Key, FoundValue> found, HlcTimestamp at)
     {
         if (request.Tables.All(static table => table.Spec.Expiry is null))
         {

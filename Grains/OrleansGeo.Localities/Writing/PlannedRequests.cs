@@ -1,14 +1,21 @@
-using System.Runtime.InteropServices;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Localities;
 
-/// <summary>The answer to a request over rows that may be in any region.</summary>
+/// <summary>A row after a write.</summary>
+/// <param name="Row">The row with its stored key; without a value when it was deleted.</param>
+/// <param name="Before">The version before the write; zero when there was no row.</param>
+internal readonly record struct RowAfterWrite(FoundValue Row, HlcTimestamp Before)
+{
+    /// <summary>The write created the row.</summary>
+    public bool Created => Before == HlcTimestamp.Zero;
+}
+
+/// <summary>The answer to a <see cref="PlannedRequest"/>.</summary>
 /// <param name="Result">The result; null when the request failed.</param>
 /// <param name="Written">The row after each write, in the request's order; null when the request failed.</param>
 /// <param name="Error">The error; null when the request was executed.</param>
-internal readonly record struct RegionalByRowAnswer(
-    TransactionResult? Result, IReadOnlyList<RowAfterWrite>? Written, GeoError? Error)
+internal readonly record struct PlannedAnswer(TransactionResult? Result, IReadOnlyList<RowAfterWrite>? Written, GeoError? Error)
 {
     /// <summary>Converts the answer to a request with a single write.</summary>
     public GeoResult<WriteResult> ToResult(RequestState scope, TableInfo table, ImmutableArray<Datum> key)
@@ -26,8 +33,8 @@ internal readonly record struct RegionalByRowAnswer(
 }
 
 /// <summary>
-/// Executes requests over rows that may be in any region. It reads the rows, decides what to write, and writes on condition that what the
-/// decision depends on has not changed.
+/// Executes a <see cref="PlannedRequest"/>. It reads the rows, makes a <see cref="RequestPlan"/>, and commits on condition that what the
+/// plan depends on has not changed.
 /// <para>
 /// <b>A key is in one region.</b> A row is created or moved in one transaction, which requires that the key has no row in any other
 /// partition. So a reader that finds a row in any partition has found the row. Only a reader that finds none has to know that all
@@ -36,17 +43,15 @@ internal readonly record struct RegionalByRowAnswer(
 /// <para>
 /// <b>Exactly once.</b> The record of a request with an idempotency key is stored beside the row's key in <i>one</i> region. That region
 /// follows from the request and the home region that the client names, never from where the row is or which node was called
-/// (<see cref="RegionalByRowRequest.AnchorIn"/>). So a move of the row does not leave the record behind, every attempt finds it, and the
+/// (<see cref="PlannedRequest.AnchorIn"/>). So a move of the row does not leave the record behind, every attempt finds it, and the
 /// argument of <see cref="TransactionCoordinator"/> holds here too.
 /// </para>
 /// </summary>
-internal sealed partial class RegionalByRowRequests(
+internal sealed partial class PlannedRequests(
     GatewayServices core, TransactionReads transactionReads, IntentResolver resolver, RowReads rows)
 {
     /// <summary>Test builds only: the record of a request is stored where its row is, and is lost when the row moves.</summary>
     public const string BugAnchorFollowsRow = "partitions.anchor-follows-row";
-
-    private readonly PlannedReferences _references = new(core, transactionReads, rows);
 
     /// <summary>Executes a request.</summary>
     /// <param name="scope">The state of the request.</param>
@@ -56,8 +61,8 @@ internal sealed partial class RegionalByRowRequests(
     /// If the request rehomes a row, its stored key. Each attempt is then named after the version that it moves: see
     /// <see cref="RehomedVersions"/>.
     /// </param>
-    public async Task<RegionalByRowAnswer> RunAsync(
-        RequestState scope, RegionalByRowRequest request, RequestName? name, Key? rehomed = null)
+    public async Task<PlannedAnswer> RunAsync(
+        RequestState scope, PlannedRequest request, RequestName? name, Key? rehomed = null)
     {
         RelyOnSchema(scope, request);
         var round = 0;
@@ -84,14 +89,14 @@ internal sealed partial class RegionalByRowRequests(
     /// <param name="scope">The state of the request.</param>
     /// <param name="request">The writes.</param>
     /// <param name="names">The name of each write, by its anchor.</param>
-    public Task<RegionalByRowAnswer?> TryTogetherAsync(
-        RequestState scope, RegionalByRowRequest request, IReadOnlyDictionary<Key, RequestName> names)
+    public Task<PlannedAnswer?> TryTogetherAsync(
+        RequestState scope, PlannedRequest request, IReadOnlyDictionary<Key, RequestName> names)
     {
         RelyOnSchema(scope, request);
         return AttemptAsync(scope, request, null, null, isFirst: true, names);
     }
 
-    private static void RelyOnSchema(RequestState scope, RegionalByRowRequest request)
+    private static void RelyOnSchema(RequestState scope, PlannedRequest request)
     {
         scope.ReliesOnSchema = true;
         foreach (var table in request.Tables)
@@ -100,28 +105,26 @@ internal sealed partial class RegionalByRowRequests(
         }
     }
 
-    private async ValueTask<T> PlanAsync<T>(RegionalByRowRequest request, Func<T> plan) =>
-        request.IsLarge ? await core.Host.RunBesideAsync(plan) : plan();
+    private ValueTask<RequestPlan> PlanAsync(PlannedRequest request, Dictionary<Key, FoundValue> found, RequestOrigin origin) =>
+        core.RunAsync(request.IsLarge, () => new RequestPlan(request, found, origin));
 
     /// <summary>Returns the answer to a request that was executed before.</summary>
-    private Task<RegionalByRowAnswer> ReplayAsync(RequestState scope, RegionalByRowRequest request, HlcTimestamp at) =>
+    private Task<PlannedAnswer> ReplayAsync(RequestState scope, PlannedRequest request, HlcTimestamp at) =>
         ReplayAsync(scope, request, at, [.. request.Rows.SelectMany(row => row.Places)]);
 
-    private async Task<RegionalByRowAnswer> ReplayAsync(RequestState scope, RegionalByRowRequest request, HlcTimestamp at, Key[] places)
+    private async Task<PlannedAnswer> ReplayAsync(RequestState scope, PlannedRequest request, HlcTimestamp at, Key[] places)
     {
         var rowsAt = await scope.InParallelAsync([at, at.Previous], (part, moment) => ReadAtAsync(part, request, places, moment));
         var (after, before) = (rowsAt[0], rowsAt[1]);
         return after is null || before is null
             ? new(null, null, TransactionRefusals.CommittedWithoutResult(at))
-            : new(
-                request.Result(at, WithoutExpired(null, request, after, at), WithoutExpired(null, request, before, at)),
-                request.WrittenIn(after, WithoutExpired(null, request, before, at)),
-                null);
+            : request.AnswerAt(
+                at, WithoutExpired(null, request, before, at), WithoutExpired(null, request, after, at), row => row.FoundIn(after));
     }
 
     // Null when it is not known where every row was. A row that was found does not have to be looked for in a region that is lost.
     private async Task<Dictionary<Key, FoundValue>?> ReadAtAsync(
-        RequestState scope, RegionalByRowRequest request, Key[] places, HlcTimestamp at)
+        RequestState scope, PlannedRequest request, Key[] places, HlcTimestamp at)
     {
         // The tables may have changed since, so do not check their schema versions. Any replica that has resolved the timestamp can answer,
         // so one in this region is enough.
@@ -149,12 +152,12 @@ internal sealed partial class RegionalByRowRequests(
     }
 
     // Null when the request has to be tried again.
-    private async Task<RegionalByRowAnswer?> AttemptAsync(
-        RequestState scope, RegionalByRowRequest request, RequestName? name, Key? rehomed, bool isFirst,
+    private async Task<PlannedAnswer?> AttemptAsync(
+        RequestState scope, PlannedRequest request, RequestName? name, Key? rehomed, bool isFirst,
         IReadOnlyDictionary<Key, RequestName>? carried = null)
     {
         var origin = request.OriginOf(core.Host.Self.Region, scope.Region, isNamed: name is not null || carried is not null);
-        var (found, latest, at, error) = await FindAsync(scope, request, origin, isFirst);
+        var (found, latest, at, error, plan) = await FindAsync(scope, request, origin, isFirst);
         if (found is null)
         {
             return error is null ? null : new(null, null, error);
@@ -179,23 +182,20 @@ internal sealed partial class RegionalByRowRequests(
             return new(null, null, error ?? RowReads.NoRow(request.Tables.First()));
         }
 
-        var hasReferences = PlannedReferences.AreTouchedBy(request);
-        var plan = await PlanAsync(request, () => request.Decide(found, origin, isContended: !isFirst && !hasReferences));
+        plan = plan?.Request == request ? plan : await PlanAsync(request, found, origin);
         if (plan.Refusal is { Reason: RefusalReason.NotUnique })
         {
             var (now, unread) = await ReadTogetherAsync(scope, found, at);
-            if (now is null || await PlanAsync(request, () => request.Decide(now, origin)) is not { Refusal: not null } again)
+            plan = now is null ? null : await PlanAsync(request, now, origin);
+            if (plan?.Refusal is null)
             {
                 return unread is null ? null : new(null, null, unread);
             }
-
-            plan = again;
         }
 
-        var isTooLarge = plan.Entries.IsTooLarge || LogEntryLimit.IsExceeded(CollectionsMarshal.AsSpan(plan.Writes));
-        var refusal = plan.Refusal ?? (isTooLarge ? LogEntryLimit.Refusal(core.View.Version) : null);
-        if (refusal is null && hasReferences
-            && await _references.ExtendAsync(scope, plan, [.. request.Writes.Select(static one => one.Row)], found) is (false, var fault))
+        var refusal = plan.Refusal is { Reason: RefusalReason.EntryTooLarge } ? LogEntryLimit.Refusal(core.View.Version) : plan.Refusal;
+        if (refusal is null && request.TouchesReferences
+            && await plan.Transaction.EnforceAsync(core, transactionReads, rows, scope) is (false, var fault))
         {
             if (fault?.Cause is null)
             {
@@ -215,59 +215,76 @@ internal sealed partial class RegionalByRowRequests(
         if (isOnlyRead)
         {
             scope.AddTimestamp(at);
-            return new(request.Result(plan, at), [], null);
+            return await core.RunAsync(request.IsLarge, () => plan.AnswerAt(at));
         }
 
-        return carried is not null && !Domicile.IsOne(core, plan.Carry(carried)) ? null
-            : await WriteAsync(scope, request, name, plan, origin, new(found, latest, at, null));
+        return await CommitAsync(scope, plan, name, origin.Anchor, new(found, latest, at, null), isContended: !isFirst, carried);
     }
 
-    private async Task<RegionalByRowAnswer?> WriteAsync(
-        RequestState scope, RegionalByRowRequest request, RequestName? name, RegionalByRowPlan plan, RequestOrigin origin, FoundRows found)
+    // If others have changed the rows before an earlier attempt could write them, they may do so again. So the ranges then decide whatever
+    // they can, and the result is read afterwards.
+    private async Task<PlannedAnswer?> CommitAsync(
+        RequestState scope, RequestPlan plan, RequestName? name, Key? anchor, FoundRows found, bool isContended,
+        IReadOnlyDictionary<Key, RequestName>? carried)
     {
-        var anchor = origin.Anchor is not null && PlantedBug.Is(BugAnchorFollowsRow) ? plan.Writes[0].Key : origin.Anchor;
-        var body = new RegionalByRowBody(transactionReads, plan, anchor, found.Latest, found.At, core.Host.ClosedTargetMs / 2)
+        var (request, state) = (plan.Request, plan.Transaction.State);
+        var forRanges = isContended && !request.TouchesReferences ? plan.FindRowsForRanges() : null;
+        var expiresAt = scope.Tables is { HasExpiry: true } ? FirstExpiry(scope.Tables, found.All!) : HlcTimestamp.Max;
+        anchor = PlantedBug.Is(BugAnchorFollowsRow) ? null : anchor;
+        var body = await core.RunAsync(state.Writes.Count > GeoLimits.TransactionStepsMax, () =>
+            new GuardedBody(core, transactionReads, plan.ToCommit(anchor, forRanges, carried), found.Latest, found.At, state)
+            {
+                IsStrict = request.IsStrict,
+                ExpiresAt = expiresAt,
+            });
+        if (carried is not null && !Domicile.IsOne(core, body.Plan.Keys))
         {
-            IsStrict = request.IsStrict,
-            ExpiresAt = scope.Tables is { HasExpiry: true } ? FirstExpiry(scope.Tables, found.All!) : HlcTimestamp.Max,
-        };
+            return null;
+        }
+
         var made = await new TransactionCoordinator(
             core, resolver, transactionReads, scope, body, name ?? RowWrites.Unnamed(core), name is not null).RunAsync();
-        return body.CommittedAt is { } earlier ? await ReplayAsync(scope, request, earlier)
-            : made.IsOk && plan.MustReadResult ? await ReplayAsync(scope, request, made.Value.CommitTimestamp, [.. plan.StoredKeys])
-            : made.IsOk ? new(request.Result(plan, made.Value.CommitTimestamp), plan.Written, null)
-            : body.FinalRefusal is { } recorded ? new(null, null, request.ErrorOf(recorded))
-            : body.HasConflict ? null
-            : new(null, null, made.Error);
+        if (body.CommittedAt is { } earlier)
+        {
+            return await ReplayAsync(scope, request, earlier);
+        }
+
+        if (!made.IsOk)
+        {
+            var error = body.FinalRefusal is { } recorded ? request.ErrorOf(recorded) : made.Error;
+            return body.HasConflict ? null : new(null, null, error);
+        }
+
+        var at = made.Value.CommitTimestamp;
+        return forRanges is { Count: > 0 }
+            ? await ReplayAsync(scope, request, at, [.. plan.StoredKeys])
+            : await core.RunAsync(request.IsLarge, () => plan.AnswerAt(at));
     }
 
-    private async ValueTask<(RegionalByRowRequest Request, GeoError? Error)> AcceptMovesAsync(
-        RequestState scope, RegionalByRowRequest request, Dictionary<Key, FoundValue> found)
+    private async ValueTask<(PlannedRequest Request, GeoError? Error)> AcceptMovesAsync(
+        RequestState scope, PlannedRequest request, Dictionary<Key, FoundValue> found)
     {
-        if (!request.Preconditions.Any(static one => RehomedVersions.Concerns(one.Row.Table, one.Precondition)))
+        if (!request.Writes.Any(static one => RehomedVersions.Concerns(one.Step.Row.Table, one.Step.Write.Precondition))
+            && !request.Conditions.Any(static one => RehomedVersions.Concerns(one.Row.Table, one.Check.Precondition)))
         {
             return (request, null);
         }
 
-        var (versions, extended) = (new RehomedVersions(core, rows), new List<Precondition>());
-        foreach (var (row, given) in request.Preconditions)
+        var (versions, conditions) = (new RehomedVersions(core, rows), request.Conditions.ToArray());
+        var (writes, error) = await versions.ExtendAsync(scope, [.. request.Writes.Select(static one => one.Step)], found);
+        for (var i = 0; i < conditions.Length && error is null; i++)
         {
-            var (precondition, error) = await versions.ExtendAsync(scope, row, row.FoundIn(found), given);
-            if (error is not null)
-            {
-                return (request, error);
-            }
-
-            extended.Add(precondition);
+            var (row, check) = conditions[i];
+            (var precondition, error) = await versions.ExtendAsync(scope, row, row.FoundIn(found), check.Precondition);
+            conditions[i] = (row, check with { Precondition = precondition });
         }
 
-        return (request.With(extended), null);
+        return (request.With(conditions, writes), error);
     }
 
     // Reads the likely places first, and the other places only for rows that were not there. The rows of the last read are valid at one
     // moment. Rows of earlier reads have to be checked again, unless the request writes them.
-    private async Task<FoundRows> FindAsync(
-        RequestState scope, RegionalByRowRequest request, RequestOrigin origin, bool isFirst)
+    private async Task<FoundRows> FindAsync(RequestState scope, PlannedRequest request, RequestOrigin origin, bool isFirst)
     {
         var isStrict = request.IsRead && request.IsStrict && isFirst;
 
@@ -289,40 +306,37 @@ internal sealed partial class RegionalByRowRequests(
             (found, readAt, from) = (there, at, HlcTimestamp.Later(core.Host.Clock, at.Next));
         }
 
-        var latest = found;
-
         // A request that only reads needs one timestamp for everything. A request that writes gets one when it writes.
-        var keys = await PlanAsync<Key[]>(request, () => request.KeysToRead(found, origin, isFirst) is var others
-            && request.IsRead && !others.IsEmpty
-            ? [.. request.Rows.SelectMany(row => row.Places)]
-            : [.. others.Union(request.EntriesToRead(found, origin, isFirst))]);
-        while (keys.Length > 0)
+        var (latest, others) = (found, await core.RunAsync(request.IsLarge, () => request.KeysToRead(found, origin, isFirst)));
+        others = request.IsRead && !others.IsEmpty ? [.. request.Rows.SelectMany(static row => row.Places)] : others;
+        for (; ; others = [])
         {
+            // The index entries of a row may be known only once the row was read.
+            var plan = request.HasUniqueIndexes ? await PlanAsync(request, found, origin) : null;
+            Key[] keys = [.. others.Union(plan?.EntriesToRead(isFirst) ?? [])];
+            if (keys.Length == 0)
+            {
+                return new(found, latest, readAt, null, plan);
+            }
+
             (var rest, readAt, var unread) = await transactionReads.ReadAsync(scope, keys, from, isStrict);
             if (rest is null)
             {
                 return new(null, [], readAt, unread);
             }
 
-            latest = rest;
-            found = new(found);
+            (latest, found, from) = (rest, new(found), HlcTimestamp.Later(core.Host.Clock, readAt.Next));
             foreach (var (key, row) in rest)
             {
                 found[key] = row;
             }
-
-            // The index entries of a row may be known only once the row was read.
-            from = HlcTimestamp.Later(core.Host.Clock, readAt.Next);
-            keys = [.. await PlanAsync(request, () => request.EntriesToRead(found, origin, isFirst))];
         }
-
-        return new(found, latest, readAt, null);
     }
 
     // With an idempotency key, an earlier attempt may have been executed. So a refusal counts only once it is recorded beside the anchor,
     // where every attempt finds it.
-    private async Task<RegionalByRowAnswer?> RefuseAsync(
-        RequestState scope, RegionalByRowRequest request, RequestName name, RangeOutcome.Refused refusal, Key anchor)
+    private async Task<PlannedAnswer?> RefuseAsync(
+        RequestState scope, PlannedRequest request, RequestName name, RangeOutcome.Refused refusal, Key anchor)
     {
         var others = request.AnchorsInAllRegions.Remove(anchor);
         if (!others.IsEmpty)
@@ -340,8 +354,8 @@ internal sealed partial class RegionalByRowRequests(
     }
 
     // Asks all anchors at once. The answer is null when the request has to be tried again.
-    private async Task<(bool IsRecorded, RegionalByRowAnswer? Answer)> FindOutcomeAsync(
-        RequestState scope, RegionalByRowRequest request, RequestName name, ImmutableArray<Key> anchors)
+    private async Task<(bool IsRecorded, PlannedAnswer? Answer)> FindOutcomeAsync(
+        RequestState scope, PlannedRequest request, RequestName name, ImmutableArray<Key> anchors)
     {
         var ends = await scope.InParallelAsync(
             anchors, (part, anchor) => core.AskAsync(part, anchor, IdempotencyLookup.FindRecord(anchor, name)));
@@ -352,7 +366,7 @@ internal sealed partial class RegionalByRowRequests(
     /// <summary>
     /// Returns the answer to a request from the outcome that a range has recorded for it; null when the request has to be tried again.
     /// </summary>
-    public async Task<RegionalByRowAnswer?> AnswerFromOutcomeAsync(RequestState scope, RegionalByRowRequest request, CallEnd end)
+    public async Task<PlannedAnswer?> AnswerFromOutcomeAsync(RequestState scope, PlannedRequest request, CallEnd end)
     {
         switch (end.Outcome)
         {
@@ -377,6 +391,8 @@ internal sealed partial class RegionalByRowRequests(
     /// <param name="Latest">The rows of the last read.</param>
     /// <param name="At">The timestamp of the last read.</param>
     /// <param name="Error">The reason why the rows could not be read.</param>
+    /// <param name="Plan">The plan from these rows, if one was needed to name the index entries.</param>
     private readonly record struct FoundRows(
-        Dictionary<Key, FoundValue>? All, Dictionary<Key, FoundValue> Latest, HlcTimestamp At, GeoError? Error);
+        Dictionary<Key, FoundValue>? All, Dictionary<Key, FoundValue> Latest, HlcTimestamp At, GeoError? Error,
+        RequestPlan? Plan = null);
 }
