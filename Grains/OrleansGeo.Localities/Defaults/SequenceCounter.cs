@@ -42,6 +42,9 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
     /// <summary>The least number of values that a node takes at once.</summary>
     public int Block => Math.Min(Sequence.Cache ?? (table.Spec.Locality is TableLocality.RegionalByRow ? RegionalBlock : 1), BlockMax);
 
+    /// <summary>True if a node takes its next block before it needs it, because the counter is far from most regions of the rows.</summary>
+    public bool IsTakenAhead => Block > 1 && table.Spec.Locality is TableLocality.RegionalByRow;
+
     /// <summary>The greatest value of the column's type.</summary>
     public long Max { get; } = MaxOf(RowLayout.Of(table).Types[position].Sql);
 

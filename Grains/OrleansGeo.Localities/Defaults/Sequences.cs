@@ -3,7 +3,8 @@ namespace OrleansGeo.Localities;
 /// <summary>
 /// Hands out the values of sequences on one node. One call asks for the values of all callers that are waiting. Unless the sequence has a
 /// cache, it takes no more than they need, from the <see cref="SequenceReservations"/> of the counter's leaseholder. So a value is above
-/// all that any node has handed out before the call.
+/// all that any node has handed out before the call. For a table that is regional by row, the next block of the cache is taken in the
+/// background when half of a block is left.
 /// </summary>
 internal sealed class Sequences(GatewayServices core)
 {
@@ -28,9 +29,20 @@ internal sealed class Sequences(GatewayServices core)
     {
         var counter = new SequenceCounter(core, table, position);
         var supply = SupplyOf(counter);
-        if (count == 0 || (!supply.IsBusy && supply.Values.Count >= count))
+        if (count == 0)
         {
-            return (supply.Take(count), null);
+            return ([], null);
+        }
+
+        if ((!supply.IsBusy || supply is { IsTakingAhead: true, Waiting: [] }) && supply.Values.Count >= count)
+        {
+            var values = supply.Take(count);
+            if (supply.RunsLow)
+            {
+                StartServing(supply);
+            }
+
+            return (values, null);
         }
 
         return await WaitAsync(supply, new(scope, counter, count));
@@ -85,12 +97,7 @@ internal sealed class Sequences(GatewayServices core)
     {
         var scope = caller.Scope;
         supply.Waiting.Add(caller);
-        if (!supply.IsBusy)
-        {
-            supply.IsBusy = true;
-            core.Host.StartShared(supply, ServeAsync);
-        }
-
+        StartServing(supply);
         try
         {
             var time = TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(scope.Remaining.TotalMilliseconds)));
@@ -123,11 +130,26 @@ internal sealed class Sequences(GatewayServices core)
         return _supplies[counter.Key] = new(counter, version);
     }
 
+    private void StartServing(Supply supply)
+    {
+        if (!supply.IsBusy)
+        {
+            supply.IsBusy = true;
+            core.Host.StartShared(supply, ServeAsync);
+        }
+    }
+
     private async Task ServeAsync(Supply supply)
     {
         GeoError? error = null;
-        while (supply.Waiting.Count > 0)
+        while (supply.Waiting.Count > 0 || (error is null && supply.RunsLow && _supplies.GetValueOrDefault(supply.Counter.Key) == supply))
         {
+            if (supply.Waiting.Count == 0)
+            {
+                error = await TakeAheadAsync(supply);
+                continue;
+            }
+
             Caller[] callers = [.. supply.Waiting];
             supply.Waiting.Clear();
             var counter = callers.MaxBy(static caller => caller.Counter.Table.SchemaVersion)!.Counter;
@@ -149,6 +171,16 @@ internal sealed class Sequences(GatewayServices core)
         {
             await RenewAsync(supply);
         }
+    }
+
+    private async Task<GeoError?> TakeAheadAsync(Supply supply)
+    {
+        var scope = core.Host.NewRequest(s_peerTimeout);
+        scope.AddTable(supply.Counter.Table);
+        supply.IsTakingAhead = true;
+        var error = await RefillAsync(scope, supply, supply.Counter, supply.Counter.Block, mustStayHere: false);
+        supply.IsTakingAhead = false;
+        return error;
     }
 
     private async Task RenewAsync(Supply supply)
@@ -178,6 +210,7 @@ internal sealed class Sequences(GatewayServices core)
             supply.Values.Enqueue(value);
         }
 
+        supply.HasReachedEnd = error is null && !counter.Holds(next + ((decimal)count * counter.Sequence.Increment));
         return error?.Kind == GeoErrorKind.OutcomeUnknown ? s_late : error;
     }
 
@@ -236,6 +269,13 @@ internal sealed class Sequences(GatewayServices core)
         public bool IsBusy { get; set; }
 
         public bool IsRenewing { get; set; }
+
+        /// <summary>True while it is busy with a block for which no caller has asked. Its values can be handed out meanwhile.</summary>
+        public bool IsTakingAhead { get; set; }
+
+        public bool HasReachedEnd { get; set; }
+
+        public bool RunsLow => counter.IsTakenAhead && !HasReachedEnd && 2 * Values.Count < counter.Block;
 
         public long[] Take(int count) => [.. Enumerable.Range(0, count).Select(_ => Values.Dequeue())];
     }
