@@ -18,11 +18,13 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
     private const int ScansAtOnce = 128;
     private const int PageRows = 1_000;
 
-    /// <summary>Returns the children, or at least so many of them.</summary>
+    /// <summary>Returns the children, or at least so many of them. With a region, it returns only those that are there.</summary>
     public async Task<(List<FoundChild> Children, GeoError? Error)> FindAsync(
-        RequestState scope, OpenTransaction transaction, ForeignKey key, LostParent[] parents, int countMax, bool needsWholeRows)
+        RequestState scope, OpenTransaction transaction, ForeignKey key, LostParent[] parents, int countMax, bool needsWholeRows,
+        string? region = null)
     {
-        var search = await core.RunAsync(parents.Length > ScansAtOnce, () => new Search(key, parents, transaction.ReadAt, needsWholeRows));
+        var search = await core.RunAsync(
+            parents.Length > ScansAtOnce, () => new Search(key, parents, transaction.ReadAt, needsWholeRows, region));
         var children = new List<FoundChild>();
         foreach (var (step, prefixes) in search.Prefixes.Chunk(ScansAtOnce).Index())
         {
@@ -44,6 +46,33 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
         return (children, transaction.ReadAt < search.ReadableFrom
             ? OpenTransactionErrors.Conflict($"an index of {key.Child.Spec.Name} is newer than the transaction")
             : null);
+    }
+
+    /// <summary>Makes the postponed searches of a cascade, all at once. Returns true if they show that there are no children.</summary>
+    public async Task<(bool AreNone, GeoError? Error)> ScanOtherRegionsAsync(
+        RequestState scope, OpenTransaction transaction, NearCascade cascade)
+    {
+        var scans = new List<(Search Search, ScanPageBuilder Page, KeySpan Span)>();
+        foreach (var (key, parents) in cascade.Postponed)
+        {
+            foreach (var region in key.Child.Partitions.Select(static one => one.Region).Distinct().Where(one => one != cascade.Region))
+            {
+                var search = new Search(key, parents, transaction.ReadAt, needsWholeRows: false, region);
+                foreach (var prefix in search.Prefixes)
+                {
+                    if (TryPlan(scope, search, search.Of(prefix), out var page, out var span) is not null)
+                    {
+                        return (false, null);
+                    }
+
+                    scans.Add((search, page, span));
+                }
+            }
+        }
+
+        var (left, error) = await ScanAsync(scope, transaction, scans.ConvertAll(static one => (one.Page, one.Span)));
+        return (error is null && Array.TrueForAll(left, static rest => rest is not { IsEmpty: false })
+            && !scans.Exists(static one => one.Search.ChildrenIn(one.Page).Any()), error);
     }
 
     private async Task<(bool IsDone, GeoError? Error)> TryTogetherAsync(
@@ -131,7 +160,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
         // Null unless the last value of each prefix may be padded. The scans are then spans, which can overlap.
         private readonly HashSet<Key>? _found;
 
-        public Search(ForeignKey key, LostParent[] parents, HlcTimestamp? readAt, bool needsWholeRows)
+        public Search(ForeignKey key, LostParent[] parents, HlcTimestamp? readAt, bool needsWholeRows, string? region)
         {
             (Key, _layout) = (key, RowLayout.Of(key.Child));
             var (index, prefix) = _layout.Indexes.Where(one => one.State.Phase == IndexPhase.Ready && !(readAt < one.State.ReadableFrom))
@@ -156,6 +185,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
             {
                 Index = index?.Spec.Name,
                 Columns = needsWholeRows ? [] : key.Spec.Columns,
+                Region = region,
             };
 
             int[] PrefixOf(IEnumerable<int> positions) =>

@@ -52,6 +52,32 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
             return null;
         }
 
+        if (NearCascade.TryBegin(core.View, transaction.Writes, core.Host.Self.Region) is { } near)
+        {
+            var before = transaction.Mark;
+            var fault = await RunAsync(scope, transaction, caller, isStatement, near);
+            if (fault is { Cause: null })
+            {
+                return fault;
+            }
+
+            var (isComplete, error) = near.IsAbandoned || PlantedBug.Is(NearCascade.BugSkipsOtherRegions)
+                ? (!near.IsAbandoned, null)
+                : await _children.ScanOtherRegionsAsync(scope, transaction, near);
+            if (isComplete || error is { Kind: not GeoErrorKind.TooLarge })
+            {
+                return error is null ? fault : new(error);
+            }
+
+            transaction.ReturnTo(before);
+        }
+
+        return await RunAsync(scope, transaction, caller, isStatement, near: null);
+    }
+
+    private async Task<ForeignKeyFault?> RunAsync(
+        RequestState scope, OpenTransaction transaction, string caller, bool isStatement, NearCascade? near)
+    {
         var written = await TakeEffectsAsync(transaction, writes => RowEffect.Of(writes, isStatement));
         var (effects, losses) = (written.ToList(), new List<(ForeignKey Key, LostParent[] Parents)>());
         var (moved, order) = (new MovedChildren(effects, effects.Count), new ActionOrder(transaction, written));
@@ -76,7 +102,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
             {
                 key.AddTo(scope);
                 losses.Add((key, parents));
-                if (await ActAsync(scope, transaction, (key, parents), moved, order, caller) is { } refused)
+                if (await ActAsync(scope, transaction, (key, parents), moved, order, caller, near) is { } refused)
                 {
                     return refused;
                 }
@@ -112,7 +138,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
     // All children are found before the first is changed, because one parent may have taken the values of another.
     private async Task<ForeignKeyFault?> ActAsync(
         RequestState scope, OpenTransaction transaction, (ForeignKey Key, LostParent[] Parents) loss, MovedChildren moved,
-        ActionOrder order, string caller)
+        ActionOrder order, string caller, NearCascade? near)
     {
         var (key, lost) = loss;
         var parents = Array.FindAll(lost, parent => parent.ActionOf(key) is ForeignKeyAction.Cascade or ForeignKeyAction.SetNull);
@@ -121,10 +147,11 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
             return null;
         }
 
-        var actions = new ChildActions(key, caller);
+        var (actions, rowsMax) = (new ChildActions(key, caller), near is null ? transaction.Limits.RowsMax : NearCascade.RowsMax);
         var (children, error) = await _children.FindAsync(
-            scope, transaction, key, parents, transaction.Limits.RowsMax + 1, actions.NeedsWholeRows(parents));
-        if ((error ?? (children.Count > transaction.Limits.RowsMax ? TooManyRows(transaction) : null)) is { } unread)
+            scope, transaction, key, parents, rowsMax + 1, actions.NeedsWholeRows(parents), near?.Postpone(key, parents));
+        near?.IsAbandoned |= children.Count > rowsMax;
+        if ((error ?? (children.Count > rowsMax || near is { IsAbandoned: true } ? TooManyRows(transaction) : null)) is { } unread)
         {
             return ForeignKeyFault.Of(key, unread, parents[0].Cause);
         }

@@ -21,6 +21,7 @@ internal sealed class SqlTransaction : IStoreReads
     private readonly OpenTransaction _state;
     private readonly string _caller;
     private readonly ImmutableArray<TableInfo> _truncated;
+    private readonly bool _mayFollowCascade;
     private bool _mayLeave;
 
     /// <summary>Begins an attempt.</summary>
@@ -35,6 +36,7 @@ internal sealed class SqlTransaction : IStoreReads
     public SqlTransaction(PartRun run, OpenTransaction state)
     {
         (_core, _rows, _scope, _caller, _mayLeave) = (run.Core, run.Rows, run.Scope, run.Prepared.Plan.CallerRegion, run.MayLeave);
+        _mayFollowCascade = run.MayLeave && !run.Prepared.Plan.UsesSequences;
         IsBlind = state.MayAssume && run.Prepared.Plan.IsBlindUpdate;
         (_reads, _state, _truncated) = (new(_core, _rows.TransactionReads), state, run.Prepared.Plan.Truncated);
 
@@ -153,6 +155,13 @@ internal sealed class SqlTransaction : IStoreReads
     /// <summary>Enforces the foreign keys for the writes of a statement. If that fails, its writes must not be committed.</summary>
     public async Task<bool> EndStatementAsync()
     {
+        // Only now is it known where the deleted rows are. Each level of their cascade would cost round trips from here.
+        if (_mayFollowCascade && Locks is null && NearCascade.IsCausedBy(_core.View, _state.Writes)
+            && _core.Homes.OfKeys(_state.Writes.Select(static write => write.Key)) is { } home)
+        {
+            throw new RowsElsewhereException(home);
+        }
+
         var fault = await new ForeignKeyEnforcer(_core, _rows.TransactionReads, _rows.Reads)
             .EnforceAsync(_scope, _state, _caller, isStatement: true);
         var error = fault?.Whole ?? (Locks is null ? null : await Locks.LockEntriesAsync(_scope));

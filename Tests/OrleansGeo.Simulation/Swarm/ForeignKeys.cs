@@ -25,12 +25,15 @@ internal sealed class ForeignKeys : SwarmFeature
 
     private string _referenced = "id";
 
+    // Only then do deletions cascade through several tables that are regional by row, which chance alone would rarely give.
+    private bool _cascadesByRow;
+
     public override IEnumerable<string> Events => [Inserted, Refused, Added];
 
     public override async Task SetUpAsync()
     {
         await MustAsync((store, options) => store.CreateDatabaseAsync(new(Database, Run.Regions[0], [.. Run.Regions]), options, default));
-        _referenced = Pick(["id", "u"]);
+        (_referenced, _cascadesByRow) = (Pick(["id", "u"]), Prng.Chance(0.25));
         TableSpec[] specs =
         [
             SpecOf("parents") with { Indexes = [new("byU", ["u"], Unique: true)] },
@@ -59,13 +62,13 @@ internal sealed class ForeignKeys : SwarmFeature
 
     public override Task CheckAsync() => AuditAsync(hasSecondKey: false);
 
-    private ForeignKeyAction Action() => Pick(Enum.GetValues<ForeignKeyAction>());
+    private ForeignKeyAction Action() => _cascadesByRow ? ForeignKeyAction.Cascade : Pick(Enum.GetValues<ForeignKeyAction>());
 
     private TableSpec SpecOf(string name) => new(
         name,
         [new("id", DatumType.Int64), new("u", DatumType.Int64), new("up", DatumType.Int64), new("region", DatumType.String)],
         ["id"],
-        Pick<TableLocality>(
+        _cascadesByRow ? new TableLocality.RegionalByRow("region") : Pick<TableLocality>(
             [new TableLocality.Regional(Pick(Run.Regions)), new TableLocality.Global(), new TableLocality.RegionalByRow("region")]))
     {
         Indexes = Prng.Chance(0.7) ? [new("byUp", ["up"])] : [],
