@@ -52,7 +52,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
     public async Task<(bool AreNone, GeoError? Error)> ScanOtherRegionsAsync(
         RequestState scope, OpenTransaction transaction, NearCascade cascade)
     {
-        var scans = new List<(Search Search, ScanPageBuilder Page, KeySpan Span)>();
+        var pages = new List<(Search Search, ScanPageBuilder Page, KeySpan Span)>();
         foreach (var (key, parents) in cascade.Postponed)
         {
             foreach (var region in key.Child.Partitions.Select(static one => one.Region).Distinct().Where(one => one != cascade.Region))
@@ -65,14 +65,14 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
                         return (false, null);
                     }
 
-                    scans.Add((search, page, span));
+                    pages.Add((search, page, span));
                 }
             }
         }
 
-        var (left, error) = await ScanAsync(scope, transaction, scans.ConvertAll(static one => (one.Page, one.Span)));
+        var (left, error) = await ScanAsync(scope, transaction, pages.ConvertAll(static one => (one.Page, one.Span)));
         return (error is null && Array.TrueForAll(left, static rest => rest is not { IsEmpty: false })
-            && !scans.Exists(static one => one.Search.ChildrenIn(one.Page).Any()), error);
+            && !pages.Exists(static one => one.Search.ChildrenIn(one.Page).Any()), error);
     }
 
     private async Task<(bool IsDone, GeoError? Error)> TryTogetherAsync(
