@@ -17,8 +17,8 @@ internal sealed record QueryOptions
     /// <summary>Whether reads carry fragments. Tests turn it off to get a second opinion.</summary>
     public bool PushesDown { get; init; } = true;
 
-    /// <summary>Tells if the replicas of a scan have all its columns, so that they can evaluate a fragment.</summary>
-    public Func<ScanNode, bool> TakesFragments { get; init; } = static _ => true;
+    /// <summary>Tells if the replicas of a scan can evaluate a fragment. It also learns if the statement writes or locks rows.</summary>
+    public Func<ScanNode, bool, bool> TakesFragments { get; init; } = static (_, _) => true;
 
     /// <summary>Returns a line that EXPLAIN adds to the read of a table, such as its regions, or null.</summary>
     public Func<ScanNode, string?>? DescribeScan { get; init; }
@@ -56,10 +56,8 @@ internal sealed class PreparedQuery
         ReadsDefinitions = bound.ReadsDefinitions
             || (nodes.Exists(node => node is SystemScanNode)
                 && Plan.Descendants().Any(node => node is SystemScanNode { Table.ShowsDefinitions: true }));
-
-        // A transaction that writes reads its rows without fragments.
-        _pushed = options is { Optimizes: true, PushesDown: true } && written.Count == 0 && !bound.LocksRows
-            ? Pushdown.Find(Plan, options.TakesFragments)
+        _pushed = options is { Optimizes: true, PushesDown: true }
+            ? Pushdown.Find(Plan, scan => options.TakesFragments(scan, written.Count > 0 || bound.LocksRows))
             : null;
         _compiled = new(Plan, _pushed, options.Limits);
     }

@@ -96,7 +96,8 @@ internal sealed class FragmentRun<TRow>
     /// <summary>An estimate of the memory of the groups and top rows.</summary>
     public long Bytes { get; private set; }
 
-    public int GroupCount => _groups.Count;
+    /// <summary>True if the filter has dropped the last row, so that the result does not depend on it.</summary>
+    public bool IsFilteredOut { get; private set; }
 
     /// <summary>The top rows, in the order in which they came.</summary>
     public IEnumerable<TRow> TopRows =>
@@ -107,13 +108,14 @@ internal sealed class FragmentRun<TRow>
     public RowDecision Evaluate()
     {
         _rowNumber++;
+        IsFilteredOut = false;
         _context.WorkBytes += _rowWorkBytes;
         RowDecision decision;
         try
         {
-            decision = _failures >= FailuresMax ? RowDecision.Return
-                : _filter?.Invoke([], _context).IsTrue == false ? RowDecision.Drop
-                : _hasEndedGroups || !TryReadKey() ? RowDecision.Return
+            IsFilteredOut = _failures < FailuresMax && _filter?.Invoke([], _context).IsTrue == false;
+            decision = IsFilteredOut ? RowDecision.Drop
+                : _failures >= FailuresMax || _hasEndedGroups || !TryReadKey() ? RowDecision.Return
                 : _grouping is not null ? Aggregate()
                 : _top is null ? RowDecision.Return
                 : _top.Count < _topRows || (_top.TryPeek(out _, out var last) && SortSlot.Compare(_order, _key, last.Key) < 0)

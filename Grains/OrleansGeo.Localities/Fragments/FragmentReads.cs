@@ -25,12 +25,7 @@ internal sealed class FragmentReads(GatewayServices core, FixedTimestampReads fi
     /// <param name="bound">The consistency.</param>
     public async Task<GeoError?> BeginAsync(RequestState scope, FragmentScan scan, ScanPageBuilder page, KeySpan span, ReadBound bound)
     {
-        foreach (var partition in scan.Partitions)
-        {
-            partition.Divide(core.Router.TryCover(core.View, partition.Hull, out var ranges)
-                ? ranges.Select(static range => range.Span)
-                : [partition.Hull]);
-        }
+        Divide(scan);
 
         // The ranges of one partition are near to each other, so it costs little to ask them for the timestamp first.
         var parts = scan.Partitions.Sum(static partition => partition.Parts.Count);
@@ -43,6 +38,17 @@ internal sealed class FragmentReads(GatewayServices core, FixedTimestampReads fi
 
         (scan.Pin, var error, _) = await timestamps.ChooseAsync(scope, page, span, bound, withRows: false);
         return error ?? await ContinueAsync(scope, scan);
+    }
+
+    /// <summary>Divides the partitions of a new scan by the ranges that this node knows.</summary>
+    public void Divide(FragmentScan scan)
+    {
+        foreach (var partition in scan.Partitions)
+        {
+            partition.Divide(core.Router.TryCover(core.View, partition.Hull, out var ranges)
+                ? ranges.Select(static range => range.Span)
+                : [partition.Hull]);
+        }
     }
 
     /// <summary>Makes the next calls. Returns null, or the error that ends the scan.</summary>

@@ -1,9 +1,9 @@
 namespace OrleansGeo.Localities;
 
 /// <summary>
-/// The state of a scan of many spans with a fragment, at one timestamp. <see cref="FragmentReads"/> fills it on the node's thread, and its
-/// reader empties it on any thread; they take turns. The rows come in the order of their keys, whatever the ranges and partitions and
-/// however the answers were cut. So a sum of floats does not depend on them. Pure.
+/// The state of a scan of many spans with a fragment, at one timestamp. <see cref="FragmentReads"/> or <see cref="OpenFragments"/> fills
+/// it on the node's thread, and its reader empties it on any thread; they take turns. The rows come in the order of their keys, whatever
+/// the ranges and partitions and however the answers were cut. So a sum of floats does not depend on them. Pure.
 /// </summary>
 /// <param name="table">The table.</param>
 /// <param name="partitions">The spans in each partition that may have rows.</param>
@@ -24,7 +24,7 @@ internal sealed class FragmentScan(TableInfo table, IReadOnlyList<PartitionScan>
 
     public bool ReadsAll => rowsWanted is null;
 
-    /// <summary>The timestamp, once it is chosen.</summary>
+    /// <summary>The timestamp, once it is chosen. A transaction has its own instead.</summary>
     public FixedReadTimestamp Pin { get; set; }
 
     /// <summary>True when all rows and groups were taken.</summary>

@@ -21,22 +21,25 @@ internal sealed class ScanPart(PartitionScan partition, KeySpan span)
     public RangeOperation.Scan OperationOf(HlcTimestamp? at, int rowsMax) => partition.OperationOf(Rest!.Value, at, rowsMax);
 
     /// <summary>Takes the answer to the last result of <see cref="OperationOf"/>.</summary>
-    public void Accept(RangeOperation.Scan asked, RangeOutcome.Scanned answer)
+    public void Accept(RangeOperation.Scan asked, RangeOutcome.Scanned answer) => Accept(asked, answer.Rows, answer.Resume, answer.Result);
+
+    /// <summary>Takes the parts of such an answer.</summary>
+    public void Accept(RangeOperation.Scan asked, ImmutableArray<FoundValue> rows, KeySpan? resume, FragmentResult? result)
     {
-        foreach (var row in answer.Rows)
+        foreach (var row in rows)
         {
             Rows.Enqueue(row);
         }
 
-        if (answer.Result?.Groups is { } groups)
+        if (result?.Groups is { } groups)
         {
             Groups.Enqueue(groups);
         }
 
         var rest = asked.Descending
-            ? Rest!.Value with { End = answer.Resume?.End ?? asked.Span.Start }
-            : Rest!.Value with { Start = answer.Resume?.Start ?? asked.Span.End };
-        (Rest, _lastRows) = (partition.Overlaps(rest) ? rest : null, answer.Rows.Length);
+            ? Rest!.Value with { End = resume?.End ?? asked.Span.Start }
+            : Rest!.Value with { Start = resume?.Start ?? asked.Span.End };
+        (Rest, _lastRows) = (partition.Overlaps(rest) ? rest : null, rows.Length);
     }
 }
 

@@ -17,65 +17,52 @@ internal sealed class UniqueReads(GatewayServices core)
             return null;
         }
 
-        var end = await GetAsync(scope, page.PlacesOf(span).Single().Start);
-        if (end.Outcome is not RangeOutcome.Found { Values: [var entry] } read)
+        var (entry, row, readAt, error) =
+            await FindAsync(scope, page.Index!, page.PlacesOf(span).Single().Start, found => page.ToLookUp([found]).Count > 0);
+        if (entry is null)
         {
-            return Failure(scope, end);
+            return error is null ? null : scope.Fail<ScanPage>(error);
         }
 
-        var rows = new Dictionary<Key, FoundValue>();
-        ImmutableArray<FoundValue> entries = entry.Value is null ? [] : [entry];
-        foreach (var key in page.ToLookUp(entries).Keys)
-        {
-            end = await GetAsync(scope, key);
-            if (end.Outcome is not RangeOutcome.Found { Values: [var row] } found)
-            {
-                return Failure(scope, end);
-            }
-
-            if (!page.HasEntry(row, entry.Key) && !PlantedBug.Is(BugTrustsEntry))
-            {
-                return null;
-            }
-
-            (read, rows[key]) = (found, row);
-        }
-
-        page.Take(entries, null, span, rows);
-        scope.AddTimestamp(read.ReadAt);
-        return scope.Ok(page.End(null, read.ReadAt), "strong", read.ReadAt);
+        page.Take(entry.Value is null ? [] : [entry], null, span, new[] { row }.OfType<FoundValue>().ToDictionary(static one => one.Key));
+        return scope.Ok(page.End(null, readAt), "strong", readAt);
     }
 
     /// <summary>
-    /// Returns the stored row that has an entry, in a table with one partition whose rows do not expire. It has no value if there is no
-    /// such entry. Row and error are both null if the row has lost the value; the caller must then read at one timestamp.
+    /// Reads an entry and its row, in a table whose rows do not expire. The entry has no value if there is none. Entry and error are both
+    /// null if the row has lost the value; the caller must then read at one timestamp.
     /// </summary>
-    public async ValueTask<(FoundValue? Row, HlcTimestamp ReadAt, GeoError? Error)> FindAsync(RequestState scope, RowIndex index, Key entry)
+    /// <param name="scope">The request.</param>
+    /// <param name="index">The unique index.</param>
+    /// <param name="key">The stored key of the entry.</param>
+    /// <param name="needsRow">Tells if the row of an entry is needed; null if it always is.</param>
+    public async ValueTask<(FoundValue? Entry, FoundValue? Row, HlcTimestamp ReadAt, GeoError? Error)> FindAsync(
+        RequestState scope, RowIndex index, Key key, Func<FoundValue, bool>? needsRow = null)
     {
-        var end = await GetAsync(scope, entry);
-        if (end.Outcome is RangeOutcome.Found { Values: [{ Value: { } held }] })
+        var end = await GetAsync(scope, key);
+        var entry = (end.Outcome as RangeOutcome.Found)?.Values[0];
+        var readsRow = entry?.Value is not null && needsRow?.Invoke(entry) != false;
+        if (readsRow)
         {
-            end = await GetAsync(scope, index.RowOf(entry, index.Decode(entry, held)));
-            if (end.Outcome is RangeOutcome.Found { Values: [var row] } && !HasEntry(index, row, entry))
-            {
-                return default;
-            }
+            end = await GetAsync(scope, index.RowOf(key, index.Decode(key, entry!.Value)));
         }
 
-        if (end.Outcome is not RangeOutcome.Found found)
+        if (end.Outcome is not RangeOutcome.Found { Values: [var last] } found)
         {
-            return (null, default, end.Error ?? CatalogReader.Unexpected(end.Outcome));
+            return (null, null, default, end.Error ?? CatalogReader.Unexpected(end.Outcome));
+        }
+
+        if (readsRow && !HasEntry(index, last, key) && !PlantedBug.Is(BugTrustsEntry))
+        {
+            return default;
         }
 
         scope.AddTimestamp(found.ReadAt);
-        return (found.Values[0], found.ReadAt, null);
+        return (entry, readsRow ? last : null, found.ReadAt, null);
     }
 
-    private static bool HasEntry(RowIndex index, FoundValue row, Key entry) =>
-        (row.Value is not null && index.EntryOf(row).Key == entry) || PlantedBug.Is(BugTrustsEntry);
-
-    private static GeoResult<ScanPage> Failure(RequestState scope, CallEnd end) =>
-        scope.Fail<ScanPage>(end.Error ?? CatalogReader.Unexpected(end.Outcome));
+    /// <summary>True if a row that was read for an entry still has that entry.</summary>
+    public static bool HasEntry(RowIndex index, FoundValue row, Key entry) => row.Value is not null && index.EntryOf(row).Key == entry;
 
     private Task<CallEnd> GetAsync(RequestState scope, Key key) => core.AskAsync(scope, key, new RangeOperation.Get([key], null));
 }

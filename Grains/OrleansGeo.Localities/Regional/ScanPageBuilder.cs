@@ -76,6 +76,9 @@ internal sealed class ScanPageBuilder
     /// <summary>The table.</summary>
     public TableInfo Table => _table;
 
+    /// <summary>The secondary index, or null.</summary>
+    public RowIndex? Index => _index;
+
     /// <summary>The partitions that are read in parallel; empty unless the table is regional by row.</summary>
     public ImmutableArray<TablePartition> Partitions { get; }
 
@@ -207,9 +210,6 @@ internal sealed class ScanPageBuilder
 
         return rows;
     }
-
-    /// <summary>True if a row that was read for an entry of the index still has that entry.</summary>
-    public bool HasEntry(FoundValue row, Key entry) => row.Value is not null && _index!.EntryOf(row).Key == entry;
 
     /// <summary>
     /// Shortens the answer of a range, so that a strong scan of a global table has about one batch of expired rows to remove before it

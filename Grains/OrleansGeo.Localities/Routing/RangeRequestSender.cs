@@ -373,7 +373,9 @@ internal sealed class RangeRequestSender
         }
 
         // A replica aggregates for half of this time, and each further call may cross the wide-area network.
-        var workMicros = _operation is RangeOperation.Scan { Fragment.Reduces: true } ? 2_000_000 : 500_000;
+        var reduces = _operation is RangeOperation.Scan { Fragment.Reduces: true }
+            or RangeOperation.TransactionalScan { Fragment.Reduces: true };
+        var workMicros = reduces ? 2_000_000 : 500_000;
         var attempt = TimeSpan.FromMicroseconds(workMicros + (3 * rtt)) * (1 << Math.Min(_timeouts, 4));
         var remaining = _scope.Remaining;
         return attempt < remaining && !_isOnce ? attempt : remaining;

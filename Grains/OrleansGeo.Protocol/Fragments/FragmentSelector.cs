@@ -24,6 +24,7 @@ internal sealed class FragmentSelector : IRowSelector
     private bool _isCompiled;
     private int _skipped;
     private HlcTimestamp _lastExpired;
+    private ExpiringRow? _firstToExpire;
 
     /// <summary>Prepares a scan at a timestamp. It ends when its groups or top rows have <paramref name="bytesMax"/>.</summary>
     public FragmentSelector(ScanFragment fragment, HlcTimestamp at, long bytesMax)
@@ -49,7 +50,7 @@ internal sealed class FragmentSelector : IRowSelector
     {
         _columns.Load(prefix[1..], value, isEscaped: true);
         work *= _weight;
-        var decision = _conditions?.Holds() == false || IsExpired(version) ? RowDecision.Drop : Evaluate(ref work);
+        var decision = _conditions?.Holds() == false ? RowDecision.Drop : EvaluateIfAlive(prefix, version, ref work);
         if (decision != RowDecision.Drop && _fragment.Projects)
         {
             value = _columns.Project(_projected);
@@ -68,13 +69,27 @@ internal sealed class FragmentSelector : IRowSelector
     /// <param name="scan">The scan of the part of the span that is in this range.</param>
     /// <param name="asked">The span of the request.</param>
     public FragmentResult ResultOf(RowScan scan, KeySpan asked) =>
-        new(_run?.EncodeGroups(), _skipped, HlcTimestamp.Later(scan.UnchangedSince, _lastExpired), scan.Whole == asked);
+        new(_run?.EncodeGroups(), _skipped, HlcTimestamp.Later(scan.UnchangedSince, _lastExpired), scan.Whole == asked)
+        {
+            FirstToExpire = _firstToExpire,
+        };
 
-    private bool IsExpired(HlcTimestamp version)
+    private RowDecision EvaluateIfAlive(ReadOnlySpan<byte> prefix, HlcTimestamp version, ref long work)
     {
         var expiresAt = _expiry?.ExpiresAt(_columns.Read(_fragment.Columns.Length), version) ?? HlcTimestamp.Max;
-        _lastExpired = expiresAt <= _at ? HlcTimestamp.Later(_lastExpired, expiresAt) : _lastExpired;
-        return expiresAt <= _at;
+        if (expiresAt <= _at)
+        {
+            _lastExpired = HlcTimestamp.Later(_lastExpired, expiresAt);
+            return RowDecision.Drop;
+        }
+
+        var decision = Evaluate(ref work);
+        if (expiresAt < (_firstToExpire?.At ?? HlcTimestamp.Max) && _run?.IsFilteredOut != true)
+        {
+            _firstToExpire = new(MvccKey.DecodeKey(prefix), expiresAt);
+        }
+
+        return decision;
     }
 
     private RowDecision Evaluate(ref long work)

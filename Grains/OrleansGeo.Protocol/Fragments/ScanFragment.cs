@@ -90,4 +90,13 @@ internal sealed record ScanFragment(ImmutableArray<ColumnSource> Columns)
 /// <param name="UnchangedSince">The answer is the same at every timestamp from this one up to that of the scan.</param>
 /// <param name="HasWholeSpan">The range holds all of the span of the request.</param>
 [Encoded]
-internal sealed record FragmentResult(byte[]? Groups, int Skipped, HlcTimestamp UnchangedSince, bool HasWholeSpan);
+internal sealed record FragmentResult(byte[]? Groups, int Skipped, HlcTimestamp UnchangedSince, bool HasWholeSpan)
+{
+    /// <summary>The first row to expire of those that have passed the filter; null if none of them expires.</summary>
+    [Since(3)]
+    internal ExpiringRow? FirstToExpire { get; init; }
+}
+
+/// <summary>The stored key of a row, and the time at which it expires.</summary>
+[Encoded]
+internal sealed record ExpiringRow(Key Key, HlcTimestamp At);

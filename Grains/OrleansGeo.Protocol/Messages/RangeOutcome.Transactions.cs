@@ -68,6 +68,10 @@ internal abstract partial record RangeOutcome
         /// <summary>In the answer to <see cref="RangeOperation.LockRows"/>, the grant of the locks.</summary>
         [Since(3)]
         internal LockGrant? Grant { get; init; }
+
+        /// <summary>The rest of the answer to a scan with a <see cref="RangeOperation.TransactionalScan.Fragment"/>.</summary>
+        [Since(3)]
+        internal FragmentResult? Result { get; init; }
     }
 
     /// <summary>Another attempt is executing the same request.</summary>

@@ -125,7 +125,15 @@ internal abstract partial record RangeOperation
     /// </summary>
     [Encoded(20)]
     public sealed record TransactionalScan(
-        KeySpan Span, HlcTimestamp AtLeast, HlcTimestamp UpTo, bool Descending, int RowsMax, int BytesMax) : RangeOperation;
+        KeySpan Span, HlcTimestamp AtLeast, HlcTimestamp UpTo, bool Descending, int RowsMax, int BytesMax) : RangeOperation
+    {
+        /// <summary>
+        /// Chooses or aggregates the rows; null for all rows. With it, the range reads at the highest timestamp that the caller may have
+        /// to see, and the result tells since when the answer has been the same.
+        /// </summary>
+        [Since(3)]
+        internal ScanFragment? Fragment { get; init; }
+    }
 
     /// <summary>
     /// Checks whether what was read at one timestamp is unchanged at a later one. If so, it can no longer change up to there.

@@ -92,7 +92,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         var at = operation switch
         {
             RangeOperation.TransactionalGet get => TimeOf(get, HlcTimestamp.Earlier(get.UpTo, latest)),
-            RangeOperation.TransactionalScan scan => TimeOf(scan, HlcTimestamp.Earlier(scan.UpTo, latest)),
+            RangeOperation.TransactionalScan { Fragment: null } scan => TimeOf(scan, HlcTimestamp.Earlier(scan.UpTo, latest)),
             _ => highest,
         };
         if (at > lease.Bound)
@@ -106,8 +106,9 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
             : schema.OutdatedReader(pending.Caller, operation) ?? Read(operation, at, isStrong, true);
 
         // The read need not see what was written while it waited, neither now nor when its transaction reads here again.
-        return new NextStep.Answer(outcome is RangeOutcome.TransactionalRows read && pending.Start is { } start
-            ? read with { Held = start.Settled, Clock = latest }
+        var isOfTransaction = outcome is RangeOutcome.TransactionalRows or { Rest: LongTransactionalScan };
+        return new NextStep.Answer(isOfTransaction && pending.Start is { } start
+            ? LongTransactionalScan.AnswerOf(outcome, start.Settled, latest)
             : outcome);
     }
 
@@ -126,6 +127,10 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
                 {
                     Clock = clock.Now(),
                 };
+            case RangeOperation.TransactionalScan { Fragment: { } fragment } scan:
+                return Refuse(PlainScanOf(scan)) ?? LongTransactionalScan.AnswerOf(
+                    Scan(PlainScanOf(scan) with { Fragment = fragment }, at, strong, record),
+                    SettledAround(scan.Span.Intersect(view.Descriptor.Span).Start), clock.Now());
             case RangeOperation.TransactionalScan scan:
                 return ReadForTransaction(scan, at);
             case RangeOperation.Refresh refresh:

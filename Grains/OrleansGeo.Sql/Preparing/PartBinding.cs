@@ -48,7 +48,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         var bound = SystemTimeClause.BoundOf(part.Queries, request.Bound, ParameterTypes, context);
         bound = past?.Bound ?? bound;
         past ??= OldestOf(bound) is { } oldest ? new(bound, oldest) : null;
-        var plan = new PartPlan(part, CatalogAt(bound, past), ParameterTypes, context, node.View.Version);
+        var plan = new PartPlan(part, CatalogAt(bound, past), ParameterTypes, context, node.View.Version, node.IsInBlock);
         var prepared = Prepared(plan, context, bound);
         past?.Check(plan, node.View, request.Database);
         return prepared;
@@ -69,7 +69,8 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         PartPlan plan;
         try
         {
-            plan = new(part, CatalogAt(ReadBound.Strong), ParameterTypes, context, node.View.Version);
+            // The plan serves in and outside of blocks. A block that cannot send its fragments ignores them.
+            plan = new(part, CatalogAt(ReadBound.Strong), ParameterTypes, context, node.View.Version, isInBlock: false);
         }
         catch (SqlException)
         {

@@ -9,13 +9,16 @@ internal sealed class PartPlan
 {
     /// <summary>Binds and plans.</summary>
     /// <exception cref="SqlException">A statement is wrong.</exception>
-    public PartPlan(ScriptPart part, StoreCatalog catalog, SqlType[] parameterTypes, EvaluationContext context, ClusterVersion version)
+    public PartPlan(
+        ScriptPart part, StoreCatalog catalog, SqlType[] parameterTypes, EvaluationContext context, ClusterVersion version, bool isInBlock)
     {
+        var isTransaction = isInBlock || part.FirstWritten is not null;
         var options = new QueryOptions
         {
             DescribeScan = scan => ScanRegions.Describe(scan, context),
-            PushesDown = part.FirstWritten is null && version >= ClusterVersion.TaggedFields,
-            TakesFragments = static scan => PastDefinitions.DroppedIn(scan) is null && StoreFragments.AreTakenBy(scan),
+            PushesDown = version >= ClusterVersion.TaggedFields,
+            TakesFragments = (scan, writesOrLocks) => PastDefinitions.DroppedIn(scan) is null && StoreFragments.AreTakenBy(scan)
+                && (!(isTransaction || writesOrLocks) || StoreFragments.AreSentInTransaction(scan, version)),
         };
         Queries = [.. part.Queries.Select(statement => new PreparedQuery(statement, catalog, parameterTypes, context, options))];
         (Casts, CallerRegion) = (context.ParameterCasts, catalog.CallerRegion);

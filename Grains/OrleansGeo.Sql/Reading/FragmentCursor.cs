@@ -35,8 +35,8 @@ internal sealed class FragmentCursor
     {
         // A fragment has one limit for all spans, not one for each. And only a page moves its timestamp for the rows of an index.
         var plan = new StoreFragments(read);
-        if ((read is { LimitHint: not null, Fragment: null } && scans.Count > 1) || (isOnlyCall && plan.NeedsRows)
-            || plan.Plan(scans) is not { } partitions)
+        if ((read is { LimitHint: not null, Fragment: null } && scans.Count > 1)
+            || (plan.NeedsRows && (isOnlyCall || reads is not IIndexedRowReads)) || plan.Plan(scans) is not { } partitions)
         {
             return null;
         }
@@ -82,7 +82,7 @@ internal sealed class FragmentCursor
         var index = _plan.Index!;
         var keys = entries.ConvertAll(entry => index.RowOf(entry.Row.Key, index.Decode(entry.Row.Key, entry.Row.Value)));
         Key[] sorted = [.. keys.Distinct().Order()];
-        var found = await _thread.OnNodeAsync(() => _reads.LookUpAsync(_scan, sorted));
+        var found = await _thread.OnNodeAsync(() => ((IIndexedRowReads)_reads).LookUpAsync(_scan, sorted));
         var bytes = found.Values.Sum(static row => (long)(row.Value?.Length ?? 0));
         var lookupsMax = _scan.ReadsAll ? BatchRows : Math.Min(4 * _lookups, BatchRows);
         _lookups = (int)Math.Clamp(keys.Count * BatchBytes / (bytes + 1), 1, lookupsMax);

@@ -14,7 +14,11 @@ internal interface IFragmentReads
 
     /// <summary>Makes the next calls of a scan.</summary>
     Task ContinueAsync(FragmentScan scan);
+}
 
+/// <summary>Reads that can also scan an index with a fragment if its entries are not enough.</summary>
+internal interface IIndexedRowReads : IFragmentReads
+{
     /// <summary>Reads stored keys at the timestamp of a scan.</summary>
     Task<Dictionary<Key, FoundValue>> LookUpAsync(FragmentScan scan, Key[] keys);
 }

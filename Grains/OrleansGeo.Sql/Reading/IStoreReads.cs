@@ -4,7 +4,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>The search for the row with a key or a unique value.</summary>
 /// <param name="Table">The table.</param>
-/// <param name="Index">The unique index; null for the primary key.</param>
+/// <param name="Index">The unique index, of a table with one partition whose rows do not expire; null for the primary key.</param>
 /// <param name="Values">The value of each of its columns.</param>
 /// <param name="Name">Their key, without a partition.</param>
 internal readonly record struct RowSearch(TableInfo Table, RowIndex? Index, ImmutableArray<Datum> Values, Key Name);
@@ -12,8 +12,8 @@ internal readonly record struct RowSearch(TableInfo Table, RowIndex? Index, Immu
 /// <summary>Reads the rows of one request, so that all of them are valid at one timestamp. Runs on the node's thread.</summary>
 internal interface IStoreReads
 {
-    /// <summary>True if <see cref="FindAsync"/> can read from a table, by its key or by a unique index.</summary>
-    bool FindsStoredRows(TableInfo table, RowIndex? index, bool isOnlyCall);
+    /// <summary>True if <see cref="FindAsync"/> can read from a table.</summary>
+    bool FindsStoredRows(TableInfo table, bool isOnlyCall);
 
     /// <summary>Returns the stored form of a row. It is null or has no value if there is no such row.</summary>
     /// <exception cref="StoreFailedException">The row could not be read.</exception>

@@ -1,28 +1,35 @@
-using System.Runtime.InteropServices;
 using OrleansGeo.Sql.Execution;
 
 namespace OrleansGeo.Sql;
 
 /// <summary>Reads the row with one key or unique value in its stored form, and decodes only the columns that the statement needs.</summary>
-internal sealed class KeyCursor(TableRead read, QueryThread thread, IStoreReads reads, EvaluationContext context) : IRowCursor
+internal sealed class KeyCursor(TableRead read, RowIndex? index, QueryThread thread, IStoreReads reads, EvaluationContext context)
+    : IRowCursor
 {
     private readonly RowLayout _layout = RowLayout.Of(StoreCatalog.InfoOf(read.Table));
     private bool _hasEnded;
 
-    /// <summary>True if this cursor can execute a read. An index that has all columns is scanned instead, which reads no row.</summary>
-    public static bool Fits(TableRead read, IStoreReads reads, bool isOnlyCall)
+    /// <summary>Returns null if this cursor cannot execute a read.</summary>
+    public static KeyCursor? TryOpen(TableRead read, bool isOnlyCall, QueryThread thread, IStoreReads reads, EvaluationContext context)
     {
         var length = read.Index is null ? read.Table.PrimaryKey.Length : read.Index.IsUnique ? read.Index.Columns.Length : 0;
         if (length == 0 || read.Spans is not [{ Prefix: var values }] || values.Length != length
             || values.Any(static one => one.IsNull))
         {
-            return false;
+            return null;
         }
 
         var layout = RowLayout.Of(StoreCatalog.InfoOf(read.Table));
+        if (!StoreCursor.IsReadByKeys(layout.Table) || !reads.FindsStoredRows(layout.Table, isOnlyCall))
+        {
+            return null;
+        }
+
+        // An index that has all columns is scanned instead, which reads no row.
         var index = StoreFragments.IndexOf(layout, read.Index);
-        return StoreCursor.IsReadByKeys(layout.Table) && reads.FindsStoredRows(layout.Table, index, isOnlyCall)
-            && (read.Index is null || StoreFragments.LooksUpRows(layout, index, read.Columns));
+        return read.Index is null || (layout is { Regions: null, Expiry: null } && StoreFragments.LooksUpRows(layout, index, read.Columns))
+            ? new(read, index, thread, reads, context)
+            : null;
     }
 
     public async ValueTask<IReadOnlyList<SqlValue[]>?> NextAsync()
@@ -55,18 +62,11 @@ internal sealed class KeyCursor(TableRead read, QueryThread thread, IStoreReads 
     // Null if no row can have these values.
     private RowSearch? CreateSearch()
     {
-        var (given, stored) = (read.Spans[0].Prefix, new Datum[read.Spans[0].Prefix.Length]);
-        for (var i = 0; i < stored.Length; i++)
+        if (StoreScans.PrefixOf(read, _layout, read.Spans[0]) is not { } values)
         {
-            if (StoreScans.Exactly(_layout.Types[read.Index?.Columns[i].Column ?? read.Table.PrimaryKey[i]], given[i]) is not { } value)
-            {
-                return null;
-            }
-
-            stored[i] = value;
+            return null;
         }
 
-        var (values, index) = (ImmutableCollectionsMarshal.AsImmutableArray(stored), StoreFragments.IndexOf(_layout, read.Index));
         var invalid = index is null ? RowMapper.TryKey(_layout.Table, values, out var name) : index.TryPrefix(values, "key", out name);
         return invalid is null ? new(_layout.Table, index, index is null ? _layout.AsStored(values) : values, name) : null;
     }

@@ -8,7 +8,7 @@ namespace OrleansGeo.Sql;
 /// </para>
 /// </summary>
 internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestState scope, ReadBound bound, IReadOnlyList<TableInfo> tables)
-    : IStoreReads, IFragmentReads
+    : IStoreReads, IIndexedRowReads
 {
     /// <summary>Test builds only: each call chooses a timestamp of its own.</summary>
     public const string BugReadsAtManyTimestamps = "sql.reads-at-many-timestamps";
@@ -27,16 +27,15 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     /// <summary>The consistency of the reads; null before the first.</summary>
     public (string Consistency, HlcTimestamp? At, double StalenessMs)? Taken { get; private set; }
 
-    public bool FindsStoredRows(TableInfo table, RowIndex? index, bool isOnlyCall) => isOnlyCall && bound is ReadBound.StrongRead
-        && table.Spec.Locality is not TableLocality.RegionalByRow && (index is null || table.Spec.Expiry is null);
+    public bool FindsStoredRows(TableInfo table, bool isOnlyCall) =>
+        isOnlyCall && bound is ReadBound.StrongRead && table.Spec.Locality is not TableLocality.RegionalByRow;
 
     public async ValueTask<FoundValue?> FindAsync(RowSearch search)
     {
         var (table, index, _, name) = search;
         scope.AddTable(table);
         scope.ReliesOnSchema |= index is not null;
-        var (found, readAt, error) =
-            await (index is null ? rows.Reads.FindAsync(scope, table, name) : new UniqueReads(core).FindAsync(scope, index, name));
+        var (found, readAt, error) = await (index is null ? rows.Reads.FindAsync(scope, table, name) : FindByEntryAsync(index, name));
         RecordOf(table);
         if (found is null)
         {
@@ -104,6 +103,13 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     }
 
     private static TableRef NameOf(TableInfo table) => new(table.Database, table.Spec.Name);
+
+    // An entry that does not exist stands for its row.
+    private async ValueTask<(FoundValue? Row, HlcTimestamp ReadAt, GeoError? Error)> FindByEntryAsync(RowIndex index, Key name)
+    {
+        var (entry, row, readAt, error) = await new UniqueReads(core).FindAsync(scope, index, name);
+        return (row ?? entry, readAt, error);
+    }
 
     // The entries of an index and their rows are read one after the other.
     private void LeaveIfElsewhere(TableInfo table, ScanRequest scan, bool isOnlyCall)

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
@@ -36,6 +37,25 @@ internal sealed class StoreScans
     public static Datum? Exactly(StoredType type, SqlValue value) =>
         type.Sql.Kind == TypeKind.Real && !value.IsNull && (float)value.AsDouble != value.AsDouble ? null : type.TryStore(value);
 
+    /// <summary>Returns the stored form of the prefix of a span; null if no row can have these values.</summary>
+    public static ImmutableArray<Datum>? PrefixOf(TableRead read, RowLayout layout, IndexSpan span)
+    {
+        var prefix = new Datum[span.Prefix.Length];
+        for (var i = 0; i < prefix.Length; i++)
+        {
+            var column = read.Index?.Columns[i].Column ?? read.Table.PrimaryKey[i];
+            if (Exactly(layout.Types[column], span.Prefix[i]) is not { } stored
+                || (stored.IsNull && !read.Table.Columns[column].IsNullable))
+            {
+                return null;
+            }
+
+            prefix[i] = stored;
+        }
+
+        return ImmutableCollectionsMarshal.AsImmutableArray(prefix);
+    }
+
     /// <summary>Returns the scans, each with the position of the only span that it serves, or null.</summary>
     public List<(int? Span, ScanRequest Scan)> All()
     {
@@ -43,7 +63,7 @@ internal sealed class StoreScans
         var isWidened = _columns.Any(static column => column.IsLower);
         foreach (var (position, span) in _read.Spans.Index())
         {
-            if (PrefixOf(span) is { } prefix)
+            if (PrefixOf(_read, RowLayout.Of(_table), span) is { } prefix && !IsTooLong(prefix))
             {
                 exact.Add((position, ScanOf(span, prefix, ref isWidened)));
             }
@@ -68,24 +88,6 @@ internal sealed class StoreScans
 
     private bool IsTooLong(ImmutableArray<Datum> values) =>
         TableKeys.Row(_table.Id, TableKeys.PrimaryIndex, values.AsSpan()).Length > GeoLimits.KeyBytesMax;
-
-    // Null if no row can have these values.
-    private ImmutableArray<Datum>? PrefixOf(IndexSpan span)
-    {
-        var prefix = ImmutableArray.CreateBuilder<Datum>(span.Prefix.Length);
-        foreach (var (value, column) in span.Prefix.Zip(_columns))
-        {
-            if (Exactly(TypeOf(column.Column), value) is not { } stored
-                || (stored.IsNull && !_read.Table.Columns[column.Column].IsNullable))
-            {
-                return null;
-            }
-
-            prefix.Add(stored);
-        }
-
-        return prefix.MoveToImmutable() is var values && !IsTooLong(values) ? values : null;
-    }
 
     private ScanRequest ScanOf(IndexSpan span, ImmutableArray<Datum> prefix, ref bool isWidened)
     {

@@ -40,9 +40,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     IRowCursor IRowSource.Open(TableRead read)
     {
         var calls = _transaction?.ReadsOf(read) ?? reads;
-        return KeyCursor.Fits(read, calls, IsOnlyRead)
-            ? new KeyCursor(read, _thread, calls, _context)
-            : new StoreCursor(
+        return (IRowCursor?)KeyCursor.TryOpen(read, IsOnlyRead, _thread, calls, _context)
+            ?? new StoreCursor(
                 PlantedBug.Is(WithoutPushdown) ? read with { Hints = [], Fragment = null } : read, IsOnlyRead, _thread, calls, _context);
     }
 

@@ -9,7 +9,7 @@ namespace OrleansGeo.Sql;
 /// attempt at the statements of a request, or one statement of an <see cref="OpenBlock"/>. Runs on the node's thread. Each method throws a
 /// <see cref="StoreFailedException"/> where it has no error to return.
 /// </summary>
-internal sealed class SqlTransaction : IStoreReads
+internal sealed class SqlTransaction : IStoreReads, IFragmentReads
 {
     /// <summary>Planted bug: TRUNCATE deletes only the rows that are not expired.</summary>
     public const string BugLeavesExpiredRows = "sql.truncate-leaves-expired-rows";
@@ -101,10 +101,24 @@ internal sealed class SqlTransaction : IStoreReads
         return await FindAsync(table, rows);
     }
 
-    public bool FindsStoredRows(TableInfo table, RowIndex? index, bool isOnlyCall) => index is null;
+    public bool FindsStoredRows(TableInfo table, bool isOnlyCall) => true;
 
-    public async ValueTask<FoundValue?> FindAsync(RowSearch search) =>
-        (await FindAsync(search.Table, [new RowLocations(search.Table, search.Values, search.Name)]))[0];
+    public async ValueTask<FoundValue?> FindAsync(RowSearch search)
+    {
+        var (table, index, values, name) = search;
+        if (index is null)
+        {
+            return (await FindAsync(table, [new RowLocations(table, values, name)]))[0];
+        }
+
+        NoteRead(table);
+        CheckIndex(index.State.ReadableFrom);
+        LeaveIfElsewhere(table, [name]);
+        var unique = new OpenUniqueReads(_core, _reads, _state) { BeforeLookUp = CandidateLocker() };
+        var (row, error) = await unique.FindAsync(_scope, table, index, name);
+        Check(error);
+        return row;
+    }
 
     public async Task<ImmutableArray<VersionedRow>> ReadAsync(
         TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
@@ -116,9 +130,7 @@ internal sealed class SqlTransaction : IStoreReads
     public async Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall)
     {
         NoteRead(table);
-
-        // A key is cheaper to check at the commit than a span.
-        if (scans.All(scan => scan is { Index: null, From: null, To: null } && scan.Prefix.Length == table.Spec.PrimaryKey.Length))
+        if (scans.All(scan => IsOfKey(table, scan)))
         {
             var rows = await FindAsync(table, [.. scans.Select(scan => LocationsOf(table, scan.Prefix))]);
             return [.. scans.Zip(rows, (scan, row) => new ScanPage(row is null ? [] : [RowMapper.ToRow(table, scan.Prefix, row)!], null))];
@@ -137,6 +149,29 @@ internal sealed class SqlTransaction : IStoreReads
         var far = new Queue<ScanPage>(await FillAsync([.. planned.Where((_, i) => near[i].Rows.IsEmpty)]));
         return Array.ConvertAll(near, page => page.Rows.IsEmpty ? far.Dequeue() : page with { Next = null });
     }
+
+    public async Task<bool> TryBeginAsync(FragmentScan scan, ScanRequest first, bool isOnlyCall)
+    {
+        var table = scan.Table;
+        if (IsOfKey(table, first) || !StoreFragments.AreSentInTransaction(table, _core.View.Version))
+        {
+            return false;
+        }
+
+        var (page, _) = Plan(table, first);
+        if (page.Expired is not null || page.MayEndIn(_core.Host.Self.Region))
+        {
+            return false;
+        }
+
+        NoteRead(table);
+        LeaveIfElsewhere(table, scan.Partitions.Select(static partition => partition.Hull.Start));
+        _rows.Fragments.Divide(scan);
+        await ContinueAsync(scan, page.ReadableFrom);
+        return true;
+    }
+
+    public Task ContinueAsync(FragmentScan scan) => ContinueAsync(scan, readableFrom: HlcTimestamp.Zero);
 
     /// <summary>Applies writes to one table. If one is refused, the transaction must not be committed.</summary>
     public async ValueTask<bool> WriteAsync(StepWrite[] writes)
@@ -192,6 +227,10 @@ internal sealed class SqlTransaction : IStoreReads
     /// <summary>See <see cref="SqlCommit.RunAsync"/>.</summary>
     public Task<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> CommitAsync(RequestName name, Key? anchor) =>
         new SqlCommit(_core, _rows, _scope, _state) { Locks = Locks?.Transaction }.RunAsync(name, anchor);
+
+    // A key is cheaper to check at the commit than a span.
+    private static bool IsOfKey(TableInfo table, ScanRequest scan) =>
+        scan is { Index: null, From: null, To: null } && scan.Prefix.Length == table.Spec.PrimaryKey.Length;
 
     // A key that names a wrong region has no row.
     private static RowLocations? LocationsOf(TableInfo table, ImmutableArray<Datum> key) =>
@@ -252,8 +291,8 @@ internal sealed class SqlTransaction : IStoreReads
 
     private (ScanPageBuilder Page, KeySpan Span) Plan(TableInfo table, ScanRequest scan)
     {
-        Check(ScanPageBuilder.TryPlan(table, new(table.Database, table.Spec.Name), scan, _core.Host, out var page, out var span, out _)
-            ?? (_state.ReadAt < page.ReadableFrom ? OpenTransactionErrors.Conflict("an index is newer than the transaction") : null));
+        Check(ScanPageBuilder.TryPlan(table, new(table.Database, table.Spec.Name), scan, _core.Host, out var page, out var span, out _));
+        CheckIndex(page.ReadableFrom);
         page.IsTimeUp = () => HasReadTooMuch || _scope.IsOver;
 
         // A later rule of expiry would show the expired rows that TRUNCATE leaves.
@@ -262,10 +301,23 @@ internal sealed class SqlTransaction : IStoreReads
         return (page, span);
     }
 
+    private void CheckIndex(HlcTimestamp readableFrom) =>
+        Check(_state.ReadAt < readableFrom ? OpenTransactionErrors.Conflict("an index is newer than the transaction") : null);
+
+    // Null unless the running read locks the rows that it finds by a unique value.
+    private Func<Dictionary<Key, (string Table, ImmutableArray<Datum> Key)>, Task<GeoError?>>? CandidateLocker() =>
+        Locks is { LocksWhileReading: true } ? rows => Locks.LockCandidatesAsync(_scope, rows) : null;
+
+    private async Task ContinueAsync(FragmentScan scan, HlcTimestamp readableFrom)
+    {
+        var fragments = new OpenFragments(_core, _reads, _state) { ReadableFrom = readableFrom, RowsMax = RowsReadMax };
+        Check(await fragments.ContinueAsync(_scope, scan) ?? (_scope.IsOver ? SqlErrors.OutOfTime : null));
+    }
+
     private async Task<ScanPage[]> FillAsync((ScanPageBuilder Page, KeySpan Span)[] scans)
     {
-        var locks = Locks is { LocksWhileReading: true } && Array.TrueForAll(scans, static one => one.Page.IsOfOneRow) ? Locks : null;
-        var open = new OpenScans(_core, _reads) { BeforeLookUp = locks is null ? null : rows => locks.LockCandidatesAsync(_scope, rows) };
+        var areOfOneRow = Array.TrueForAll(scans, static one => one.Page.IsOfOneRow);
+        var open = new OpenScans(_core, _reads) { BeforeLookUp = areOfOneRow ? CandidateLocker() : null };
         var (left, error) = await open.ScanAsync(_scope, _state, scans);
         Check(error ?? (_scope.IsOver ? SqlErrors.OutOfTime : null));
         foreach (var (page, _) in scans)

@@ -121,9 +121,10 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
 }
 
 /// <summary>The calls of one read of a plan, in a transaction that takes locks.</summary>
-internal sealed class LockingReads(IStoreReads reads, StatementLocks locks, RowLocking locking, bool isOneSpan) : IStoreReads
+internal sealed class LockingReads(SqlTransaction reads, StatementLocks locks, RowLocking locking, bool isOneSpan)
+    : IStoreReads, IFragmentReads
 {
-    public bool FindsStoredRows(TableInfo table, RowIndex? index, bool isOnlyCall) => reads.FindsStoredRows(table, index, isOnlyCall);
+    public bool FindsStoredRows(TableInfo table, bool isOnlyCall) => reads.FindsStoredRows(table, isOnlyCall);
 
     public async ValueTask<FoundValue?> FindAsync(RowSearch search)
     {
@@ -141,5 +142,17 @@ internal sealed class LockingReads(IStoreReads reads, StatementLocks locks, RowL
     {
         using var read = locks.BeginRead(locking, isOneSpan);
         return await reads.ScanAsync(table, scans, isOnlyCall);
+    }
+
+    public async Task<bool> TryBeginAsync(FragmentScan scan, ScanRequest first, bool isOnlyCall)
+    {
+        using var read = locks.BeginRead(locking, isOneSpan);
+        return await reads.TryBeginAsync(scan, first, isOnlyCall);
+    }
+
+    public async Task ContinueAsync(FragmentScan scan)
+    {
+        using var read = locks.BeginRead(locking, isOneSpan);
+        await reads.ContinueAsync(scan);
     }
 }

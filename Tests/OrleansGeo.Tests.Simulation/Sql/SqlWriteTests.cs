@@ -198,10 +198,13 @@ public sealed class SqlWriteTests
             ("2; 2", 0), CostOf(Europe, "SELECT count(*) FROM rides WHERE city = 'rome'; SELECT min(n) FROM rides WHERE city = 'rome'"));
     }
 
-    [Fact]
+    // A query of xmin is read in pages, and the other with a fragment.
+    [Theory]
     [Long]
-    [ShowsPlantedBug(OpenReads.BugScansAtManyTimestamps, "the transaction saw half of another")]
-    public void A_scan_in_a_transaction_sees_all_regions_at_one_timestamp()
+    [InlineData("")]
+    [InlineData("WHERE xmin IS NOT NULL")]
+    [ShowsPlantedBug(OpenReads.BugScansAtManyTimestamps, "the transaction saw half of another", "WHERE xmin IS NOT NULL")]
+    public void A_scan_in_a_transaction_sees_all_regions_at_one_timestamp(string filter)
     {
         _host.CreateItems("by row");
         Ok(_host.Query(1, "INSERT INTO items (id, n, region) VALUES (1, 0, 'us-east1'), (2, 0, 'europe-west1')"));
@@ -217,7 +220,7 @@ public sealed class SqlWriteTests
         });
         for (var i = 0; i < 25; i++)
         {
-            sums.Add(_host.Query(1 + (i % 9), "SELECT sum(n) FROM items; SELECT 0 FROM items WHERE id = 1").Text());
+            sums.Add(_host.Query(1 + (i % 9), $"SELECT sum(n) FROM items {filter}; SELECT 0 FROM items WHERE id = 1").Text());
             _host.RunFor(37);
         }
 

@@ -3,17 +3,12 @@ namespace OrleansGeo.Localities;
 /// <summary>
 /// Scans for open transactions, at the timestamp that <see cref="OpenReads"/> explains. All partitions of all scans are asked at once. If
 /// one answers at a later timestamp than another, the transaction moves up, and the other is asked again.
-/// <para>
-/// An entry of a unique index that leads to a row is not among the reads, because the row is. While it is unchanged it has the value, and
-/// so no other row does. This saves the refreshes of the entry, also the one before the commit.
-/// </para>
+/// For a unique value, the row stands for its entry, as <see cref="OpenUniqueReads"/> explains.
 /// </summary>
 internal sealed class OpenScans(GatewayServices core, OpenReads reads)
 {
-    /// <summary>Test builds only: the row behind a unique entry counts although it has lost the value at a later timestamp.</summary>
-    public const string BugTrustsEntry = "transactions.trusts-unique-entry";
-
-    private const int OwnWritesMax = 1_024;
+    /// <summary>The number of the transaction's own writes that one answer is merged with.</summary>
+    public const int OwnWritesMax = 1_024;
 
     /// <summary>Runs before the rows behind index entries are read, and may lock them. It returns null, or an error.</summary>
     public Func<Dictionary<Key, (string Table, ImmutableArray<Datum> Key)>, Task<GeoError?>>? BeforeLookUp { get; init; }
@@ -100,23 +95,21 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
         return ([.. scans.Zip(answers, (scan, answer) => scan.Page.Take(answer.Rows, answer.Resume, scan.Span, seen))], null);
     }
 
-    // At the timestamp of its entry, a row lacks the value only if the transaction has not read it there: it was locked or assumed.
     private GeoError? ConfirmEntries(OpenTransaction transaction, IEnumerable<Place> places, Dictionary<Key, FoundValue> rows)
     {
+        var unique = new OpenUniqueReads(core, reads, transaction);
         foreach (var place in places)
         {
-            if (place.UniqueRow is not { } key || PlantedBug.Is(BugTrustsEntry)
-                || (rows.TryGetValue(key, out var row) && place.Page.HasEntry(row, place.Rows[0].Key)))
+            if (place.UniqueRow is not { } key)
             {
                 continue;
             }
 
-            if (place.Answer.ReadAt != transaction.ReadAt)
+            var row = rows.GetValueOrDefault(key) ?? new(key, HlcTimestamp.Zero, null);
+            if (unique.Confirm(place.Page.Index!, place.Rows[0].Key, place.Answer.ReadAt, row) is { } error)
             {
-                return OpenTransactionErrors.RowChanged(core.View, transaction, key);
+                return error;
             }
-
-            transaction.AddSpan(place.Covered, place.Rows.Length);
         }
 
         return null;
@@ -125,15 +118,16 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
     // Each round completes at least the place with the latest answer, or moves past the expiry of its rows once.
     private async Task<GeoError?> ReadPlacesAsync(RequestState scope, OpenTransaction transaction, List<Place> open)
     {
+        var calls = new OpenScanCalls(core, transaction);
         while (open.Count > 0)
         {
-            if (transaction.Scans + open.Count > transaction.Limits.ReadsMax)
+            if (calls.CheckLimit(open.Count) is { } tooMany)
             {
-                return OpenTransactionErrors.TooMany("scan", "the transaction scans too many spans", transaction.Limits.ReadsMax);
+                return tooMany;
             }
 
-            var at = transaction.ReadAt ?? open.Select(static place => place.Page.ReadableFrom).Append(scope.Session)
-                .Append(core.TimeToRead(open.Select(static place => place.Span.Start))).Max();
+            var at = calls.TimeToRead(
+                scope, open.Select(static place => place.Span.Start), open.Max(static place => place.Page.ReadableFrom));
             var errors = await scope.InParallelAsync(open, (part, place) => AskAsync(part, transaction, place, at));
             if ((Array.Find(errors, static error => error is not null) ?? await reads.MoveTimestampAsync(
                     scope, transaction, open.Max(static place => HlcTimestamp.Later(place.Answer.ReadAt, place.Missed)))) is { } error)
@@ -149,37 +143,17 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
 
     private async Task<GeoError?> AskAsync(RequestState scope, OpenTransaction transaction, Place place, HlcTimestamp at)
     {
-        var (page, todo, hasGrown) = (place.Page, place.Span, false);
-        while (true)
+        // The transaction may have deleted the first rows.
+        var rows = Math.Min(place.RowsWanted + Math.Min(transaction.Writes.CountIn(place.Span), OwnWritesMax), GeoLimits.PageRowsMax);
+        var (read, upTo, error) = await new OpenScanCalls(core, transaction)
+            .AskAsync(scope, new(place.Span, at, HlcTimestamp.Max, place.Page.Descending, rows, place.Page.BytesWanted));
+        if (read is not null)
         {
-            var range = core.Router.Find(core.View, page.Descending ? todo.End : todo.Start, before: page.Descending);
-            var upTo = range is null || hasGrown ? HlcTimestamp.Max : transaction.IgnoredAbove(range.Span.Intersect(todo));
-
-            // The transaction may have deleted the first rows.
-            var rows = Math.Min(place.RowsWanted + Math.Min(transaction.Writes.CountIn(todo), OwnWritesMax), GeoLimits.PageRowsMax);
-            var scan = new RangeOperation.TransactionalScan(todo, at, upTo, page.Descending, rows, page.BytesWanted);
-            var end = page.Descending ? await core.AskBeforeAsync(scope, todo.End, scan) : await core.AskAsync(scope, todo.Start, scan);
-            if (end.Outcome is RangeOutcome.Moved && !scope.IsOver)
-            {
-                continue;
-            }
-
-            if (end.Outcome is not RangeOutcome.TransactionalRows read)
-            {
-                return end.Error ?? CatalogReader.Unexpected(end.Outcome);
-            }
-
-            (place.Rows, place.Resume) = page.UpToRemovalLimit(scope, (read.Rows, read.Resume), todo, read.ReadAt);
-            if (upTo != HlcTimestamp.Max && !range!.Span.Contains(place.Covered) && !PlantedBug.Is("merges.scan-ignores-new-keys"))
-            {
-                // The range was merged. Later versions may be ignored only for the keys that it had before.
-                hasGrown = true;
-                continue;
-            }
-
+            (place.Rows, place.Resume) = place.Page.UpToRemovalLimit(scope, (read.Rows, read.Resume), place.Span, read.ReadAt);
             (place.Answer, place.Missed) = (read, place.HasMoved ? HlcTimestamp.Zero : ExpiredRows.FindMissedExpiry(scope, read, upTo));
-            return null;
         }
+
+        return error;
     }
 
     private static bool TryAccept(RequestState scope, OpenTransaction transaction, Place place)
@@ -237,7 +211,7 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
         // The row that stands for the span among the reads, once it is confirmed.
         public Key? UniqueRow { get; set; }
 
-        public KeySpan Covered => Resume is not { } left ? span : page.Descending ? new(left.End, span.End) : new(span.Start, left.Start);
+        public KeySpan Covered => OpenScanCalls.Covered(span, Resume, page.Descending);
 
         // Each page is merged with the transaction's own writes, so it must not cover all of these.
         public void EndAt(Key bound)

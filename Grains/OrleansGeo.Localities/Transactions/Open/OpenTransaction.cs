@@ -254,13 +254,18 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
             return true;
         }
 
-        Statement?.NoteExpiry(found.Key, expiresAt);
+        DependOnLife(found.Key, expiresAt);
+        return false;
+    }
+
+    /// <summary>Notes that the reads are valid only until a row expires.</summary>
+    public void DependOnLife(Key key, HlcTimestamp expiresAt)
+    {
+        Statement?.NoteExpiry(key, expiresAt);
         if (expiresAt < ExpiresAt)
         {
-            (ExpiresAt, FirstToExpire) = (expiresAt, found.Key);
+            (ExpiresAt, FirstToExpire) = (expiresAt, key);
         }
-
-        return false;
     }
 
     /// <summary>Adds a span of which every row was read.</summary>

@@ -20,6 +20,7 @@ internal static class OperationWeights
         RangeOperation.Scan { IsBulk: true } => 0,
         RangeOperation.Scan { ChangesAfter: null } => ScanStart,
         RangeOperation.Scan => LightMax,
+        RangeOperation.TransactionalScan { Fragment: not null } => ScanStart,
         RangeOperation.TransactionalScan scan => ScanStart + Math.Min(scan.RowsMax, LightMax),
         RangeOperation.Refresh refresh => refresh.Keys.Length + (refresh.Spans.Length * ScanStart),
         RangeOperation.Write write => Of(write.Writes) + write.Checks.Length,
