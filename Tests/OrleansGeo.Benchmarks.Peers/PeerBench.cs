@@ -2,6 +2,7 @@ using System.Globalization;
 using OrleansGeo.Benchmarks.Peers.Clients;
 using OrleansGeo.Benchmarks.Peers.Pgbench;
 using OrleansGeo.Benchmarks.Peers.Servers;
+using OrleansGeo.Benchmarks.Peers.Tpcc;
 
 namespace OrleansGeo.Benchmarks.Peers;
 
@@ -15,6 +16,7 @@ internal static class PeerBench
         var sync = DiskSync.Measure(folder.Path);
         var (results, imports) = (new PeerResults(), new ImportBench(options.ImportRows));
         var (sql, pgbench) = (new SqlBench(options.Bench, options.ImportRows), new PgbenchComparison(options.Bench, options.Pgbench));
+        var tpcc = new TpccComparison(options.Bench, options.Tpcc);
         var versions = new SortedSet<string>(StringComparer.OrdinalIgnoreCase);
         for (var round = 1; round <= options.Rounds; round++)
         {
@@ -36,26 +38,22 @@ internal static class PeerBench
                         results.Add(one, await ClientProcess.RunAsync(job, cancellation));
                     }
 
-                    foreach (var one in system.Where(one => options.Imports && ImportBench.RunsOn(one)))
-                    {
-                        await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: import into {one.System}");
-                        await imports.MeasureAsync(one, servers, cancellation);
-                    }
-
-                    foreach (var one in system.Where(one => options.Sql && ImportBench.RunsOn(one)))
-                    {
-                        await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: SQL on {one.System}");
-                        await sql.MeasureAsync(one, servers, cancellation);
-                    }
-
-                    foreach (var one in system.Where(one => options.RunsPgbench && ImportBench.RunsOn(one)))
-                    {
-                        await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: pgbench on {one.System}");
-                        await pgbench.MeasureAsync(one.System, servers, cancellation);
-                    }
+                    await MeasureIfAsync(options.Imports, "import into", one => imports.MeasureAsync(one, servers, cancellation));
+                    await MeasureIfAsync(options.Sql, "SQL on", one => sql.MeasureAsync(one, servers, cancellation));
+                    await MeasureIfAsync(options.RunsPgbench, "pgbench on", one => pgbench.MeasureAsync(one.System, servers, cancellation));
+                    await MeasureIfAsync(options.RunsTpcc, "tpcc on", one => tpcc.MeasureAsync(one.System, servers, cancellation));
                 }
 
                 Directory.Delete(data, true);
+
+                async Task MeasureIfAsync(bool isChosen, string what, Func<PeerInterface, Task> measure)
+                {
+                    foreach (var one in system.Where(one => isChosen && ImportBench.RunsOn(one)))
+                    {
+                        await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: {what} {one.System}");
+                        await measure(one);
+                    }
+                }
             }
         }
 
@@ -68,6 +66,7 @@ internal static class PeerBench
         imports.Write(Console.Out);
         sql.Write(Console.Out);
         pgbench.Write(Console.Out);
+        tpcc.Write(Console.Out);
         if (options.Plot is { } plot && !options.Loads.IsEmpty)
         {
             PeerChart.Create(results.Rows).Save(plot);

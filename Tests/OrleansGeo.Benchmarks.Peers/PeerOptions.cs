@@ -1,4 +1,5 @@
 using OrleansGeo.Benchmarks.Peers.Pgbench;
+using OrleansGeo.Benchmarks.Peers.Tpcc;
 
 namespace OrleansGeo.Benchmarks.Peers;
 
@@ -13,15 +14,22 @@ internal sealed record PeerOptions(BenchOptions Bench)
           then SQL by key beside the rows interface, and aggregates and joins beside PostgreSQL
           --seconds N          length of each measurement after the warm-up (5)
           --warmup N           seconds before it (2)
-          --clients A,B,...    closed-loop clients (1,64,1000; with pgbench 8,64)
+          --clients A,B,...    closed-loop clients (1,64,1000; with pgbench or tpcc 8,64)
           --rows N             rows, and as many accounts for transfers (10000)
           --import-rows N      rows of the CSV file, and of the table that SQL aggregates (1000000)
           --rounds N           how often each system is measured, in turns (3)
           --only A,B,...       systems: orleansgeo, etcd, postgresql; interfaces: orleans, tls, rest, grpc, json, npgsql;
                                loads: put, get, mix, transfer, import, sql (alone, it has one round);
-                               pgbench, which runs only if it is named: PostgreSQL's program with select-only and TPC-B
+                               pgbench, which runs only if it is named: PostgreSQL's program with select-only and TPC-B;
+                               tpcc, which runs only if it is named: five transactions that are derived from TPC-C
           --pgbench-mode M     simple, extended or prepared (prepared)
           --pgbench-scale N    branches of pgbench, each with 100000 accounts (1)
+          --tpcc-warehouses N  warehouses of tpcc (6)
+          --tpcc-percent N     the share of TPC-C's items, customers and orders that is loaded (5)
+          --tpcc-isolation L   read-committed or serializable (read-committed)
+          --tpcc-setup SQL     a statement that each client of OrleansGeo executes first, such as SET
+          --tpcc-demo A,B,...  instead of all else, count the round trips of tpcc on a running demo, given a SQL port of each region;
+                               each client executes 23 transactions for each of the --rounds
           --plot FILE          also write a bar chart as SVG
           --dir DIR            where the servers keep their data; emptied folders are deleted at the end (artifacts/bench)
         """;
@@ -45,6 +53,11 @@ internal sealed record PeerOptions(BenchOptions Bench)
     public bool RunsPgbench { get; private init; }
 
     public PgbenchOptions Pgbench { get; private init; } = new();
+
+    /// <summary>Whether the transactions of TPC-C run last.</summary>
+    public bool RunsTpcc { get; private init; }
+
+    public TpccOptions Tpcc { get; private init; } = new();
 
     public int ImportRows { get; private init; } = 1_000_000;
 
@@ -72,14 +85,15 @@ internal sealed record PeerOptions(BenchOptions Bench)
             return null;
         }
 
-        if (own.RunsPgbench && !args.Contains("--clients"))
+        var hasConnections = own.RunsPgbench || own.RunsTpcc;
+        if (hasConnections && !args.Contains("--clients"))
         {
             bench = bench with { Clients = PgbenchOptions.DefaultClients };
         }
 
-        if (own.RunsPgbench && bench.Clients.Max() > PgbenchOptions.ClientsMax)
+        if (hasConnections && bench.Clients.Max() > PgbenchOptions.ClientsMax)
         {
-            error.WriteLine($"--clients must be at most {PgbenchOptions.ClientsMax} for pgbench, because each client has a connection.");
+            error.WriteLine($"--clients must be at most {PgbenchOptions.ClientsMax} for pgbench and tpcc: each client has a connection.");
             return null;
         }
 
@@ -100,7 +114,7 @@ internal sealed record PeerOptions(BenchOptions Bench)
         "--pgbench-mode" when value is "simple" or "extended" or "prepared" => this with { Pgbench = Pgbench with { Mode = value } },
         "--pgbench-scale" when int.TryParse(value, out var scale) && scale > 0 => this with { Pgbench = Pgbench with { Scale = scale } },
         "--only" => WithOnly(value.Split(',')),
-        _ => null,
+        _ => Tpcc.With(name, value) is { } tpcc ? this with { Tpcc = tpcc } : null,
     };
 
     // Words of one kind add to each other, and each kind restricts the others.
@@ -111,9 +125,10 @@ internal sealed record PeerOptions(BenchOptions Bench)
         var loads = PeerLoad.Names.Where(words.Contains).ToList();
         var (imports, sql, pgbench) =
             (words.Contains(ImportBench.Name), words.Contains(SqlBench.Name), words.Contains(PgbenchComparison.Name));
-        var namesLoads = loads.Count > 0 || imports || sql || pgbench;
+        var tpcc = words.Contains(TpccComparison.Name);
+        var namesLoads = loads.Count > 0 || imports || sql || pgbench || tpcc;
         var known = systems.Select(SystemWord).Concat(interfaces.Select(static one => one.Word)).Concat(loads)
-            .Concat([ImportBench.Name, SqlBench.Name, PgbenchComparison.Name]);
+            .Concat([ImportBench.Name, SqlBench.Name, PgbenchComparison.Name, TpccComparison.Name]);
         var chosen = PeerInterface.All
             .Where(one => (systems.Count == 0 || systems.Contains(one)) && (interfaces.Count == 0 || interfaces.Contains(one)))
             .Where(one => loads.Count > 0 || !namesLoads || ImportBench.RunsOn(one));
@@ -126,7 +141,8 @@ internal sealed record PeerOptions(BenchOptions Bench)
                 Imports = imports || !namesLoads,
                 Sql = sql || !namesLoads,
                 RunsPgbench = pgbench,
-                Rounds = sql && !imports && !pgbench && loads.Count == 0 ? 1 : Rounds,
+                RunsTpcc = tpcc,
+                Rounds = sql && !imports && !pgbench && !tpcc && loads.Count == 0 ? 1 : Rounds,
             };
     }
 

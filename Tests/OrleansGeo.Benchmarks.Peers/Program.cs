@@ -5,6 +5,7 @@ using OrleansGeo.Benchmarks.Peers.Clients;
 using OrleansGeo.Benchmarks.Peers.Providers;
 using OrleansGeo.Benchmarks.Peers.Silos;
 using OrleansGeo.Benchmarks.Peers.Soak;
+using OrleansGeo.Benchmarks.Peers.Tpcc;
 
 // The benchmarks that start server processes. The comparison with etcd and PostgreSQL also starts this program again for its clients.
 if (args is [ClientProcess.Command, var job])
@@ -44,6 +45,12 @@ try
         var run = onSilos.Name == SiloBenchOptions.Soak ? SoakBench.RunAsync(onSilos, interrupted.Token)
             : CatchUpBench.RunAsync(onSilos, interrupted.Token);
         return await run ? 0 : 1;
+    }
+
+    if (options is PeerOptions { Tpcc.DemoPorts.IsEmpty: false } onDemo)
+    {
+        await new TpccOnDemo(onDemo.Tpcc, onDemo.Rounds).RunAsync(Console.Out, interrupted.Token);
+        return 0;
     }
 
     await PeerBench.RunAsync((PeerOptions)options, interrupted.Token);

@@ -27,6 +27,13 @@ internal static class Rounds
         return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
     }
 
+    /// <summary>Returns the result that is in the middle by a figure. There must be one.</summary>
+    public static T Middle<T>(IEnumerable<T> results, Func<T, double> figure)
+    {
+        var sorted = results.OrderBy(figure).ToList();
+        return sorted[sorted.Count / 2];
+    }
+
     /// <summary>Returns the median of a figure, and its lowest and highest value.</summary>
     public static string Spread<T>(this List<T> rounds, Func<T, double> figure, string format)
     {

@@ -74,7 +74,7 @@ internal sealed class PgbenchComparison(BenchOptions bench, PgbenchOptions optio
         foreach (var load in _results.GroupBy(static one => (one.Script, one.Clients)))
         {
             var medians = load.GroupBy(static one => one.System)
-                .Select(static rounds => Median(rounds, static one => one.Run.PerSecond)).ToList();
+                .Select(static rounds => Rounds.Middle(rounds, static one => one.Run.PerSecond)).ToList();
             var postgres = medians.Find(static one => one.System == PeerInterface.PostgreSql);
             foreach (var (script, clients, system, run, cpuMicros) in medians)
             {
@@ -89,14 +89,8 @@ internal sealed class PgbenchComparison(BenchOptions bench, PgbenchOptions optio
         foreach (var rounds in _initializations.GroupBy(static one => one.System, static one => one.Seconds))
         {
             output.WriteLine(string.Create(
-                CultureInfo.InvariantCulture, $"pgbench -i took {Median(rounds, static seconds => seconds):F1} s on {rounds.Key}."));
+                CultureInfo.InvariantCulture, $"pgbench -i took {Rounds.Middle(rounds, static seconds => seconds):F1} s on {rounds.Key}."));
         }
-    }
-
-    private static T Median<T>(IEnumerable<T> rounds, Func<T, double> figure)
-    {
-        var sorted = rounds.OrderBy(figure).ToList();
-        return sorted[sorted.Count / 2];
     }
 
     private sealed record Result(string Script, int Clients, string System, PgbenchRun Run, double CpuMicros);
