@@ -65,7 +65,6 @@ internal sealed class RowServices
         var transactions = new RowTransactions(core, Catalog, idempotency, TransactionReads, Resolver, byRow, lookup);
         var groups = new GroupedWrites(core, byRow, idempotency);
         var open = new OpenTransactions(core, new(core, Catalog, Reads, Scans, FixedReads, TransactionReads, Resolver));
-        core.DatabaseUse.AddHolder((_, database) => open.AreAnyIn(database));
         handlers.Add("write-row", (RequestState scope, WriteRow request) =>
             writes.WriteAsync(scope, request.Table, request.Write));
         handlers.Add("write-rows", (RequestState scope, WriteRows request) => WriteManyAsync(writes, scope, request));

@@ -23,7 +23,7 @@ internal sealed class SqlServices
         (_definitions, Discards, Streams) = (new(core), new(core), new(this));
         (Transactions, Blocks, TableLocks) = (new(core, rows, Preparer, Memory), new(this), new(core, rows.Catalog));
         (Connections, Batches, Truncations) = (new(core), new(core), new(core, log));
-        core.DatabaseUse.AddHolder((scope, database) => Connections.AreAnyIn(scope, database) || Blocks.AreAnyIn(database));
+        core.DatabaseUse.AddHolder(Connections.AreAnyIn);
     }
 
     public GatewayServices Core { get; }

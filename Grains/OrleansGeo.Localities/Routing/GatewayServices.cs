@@ -19,7 +19,7 @@ internal sealed class GatewayServices
         (Distances, Locks) = (new(this), new(this));
         (Homes, Forwarder) = (new(this), new(this));
         (Sequences, Reservations, Defaults) = (new(this), new(this), new(this));
-        DatabaseUse = new(this);
+        (DatabaseUse, Transactions) = (new(this), new(this));
     }
 
     public IGatewayHost Host { get; }
@@ -52,7 +52,7 @@ internal sealed class GatewayServices
 
     public DatabaseUse DatabaseUse { get; }
 
-    public OpenTransactionQuota OpenQuota { get; } = new();
+    public TransactionRegistry Transactions { get; }
 
     public SmallStatements SmallStatements { get; } = new();
 

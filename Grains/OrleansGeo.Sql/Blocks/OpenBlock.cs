@@ -24,7 +24,6 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <summary>Test builds only: a block that has only locked rows commits without a check of its locks.</summary>
     public const string BugLocksCountAsReads = "locks.count-as-reads";
 
-    private readonly SortedDictionary<int, (WriteMark Mark, int Locks)> _savepoints = [];
     private readonly LockHolder _holder = new(sql.Core, began);
     private ImmutableSortedDictionary<string, string> _settings = SqlSession.NoSettings;
 
@@ -41,11 +40,6 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
     public TimeSpan IdleTimeout => SessionSettings.DurationOf(_settings, SessionSettings.IdleTimeout) is { } set
         && set < GeoLimits.IdleTimeoutMax ? set : GeoLimits.IdleTimeoutMax;
-
-    /// <summary>The estimated memory. Savepoints count where they may hold writes that the transaction has replaced.</summary>
-    public long Bytes => State.Bytes + (_savepoints.Count == 0 ? 0 : Math.Min(
-        _savepoints.Values.Sum(static one => one.Mark.Writes.HeapBytes),
-        State.Writes.ReplacedHeapBytes - _savepoints.Values.Min(static one => one.Mark.Writes.ReplacedHeapBytes)));
 
     /// <summary>Executes the statements of a step until one fails, and then its end.</summary>
     /// <param name="scope">The state of the request.</param>
@@ -79,9 +73,9 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         }
 
         // The block can continue only at a savepoint, so other transactions need not wait for its client.
-        if (error is not null && _savepoints.Count > 0)
+        if (error is not null && State.Savepoints is [.., var last])
         {
-            ReturnTo(_savepoints.Last().Value);
+            RollBackTo(last.Name);
         }
 
         if (error is not null || request.Step.End == SqlStepEnd.None)
@@ -103,34 +97,29 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     {
         _holder.ReleaseAll();
         State.Clear();
-        _savepoints.Clear();
     }
 
     // A savepoint that this node does not know yet is the state before this step: the steps since then have never arrived.
     private void ApplySavepoints(SqlStep step)
     {
-        if (step.RollBackTo is { } back && _savepoints.TryGetValue(back, out var saved))
+        if (step.RollBackTo is { } back)
         {
-            ReturnTo(saved);
+            RollBackTo($"{back}");
         }
 
-        foreach (var released in _savepoints.Count == 0 ? [] : _savepoints.Keys.Except(step.Savepoints).ToArray())
+        var names = step.Savepoints.Select(static number => $"{number}").ToList();
+        State.Savepoints.RemoveAll(one => !names.Contains(one.Name));
+        foreach (var name in names.Where(name => !State.Savepoints.Exists(one => one.Name == name)))
         {
-            _savepoints.Remove(released);
-        }
-
-        foreach (var savepoint in step.Savepoints.AsSpan(0, Math.Min(step.Savepoints.Length, GeoLimits.SavepointsMax)))
-        {
-            _savepoints.TryAdd(savepoint, (State.Mark, Locks.Transaction.Count));
+            State.TryAddSavepoint(name, Locks.Transaction.Count);
         }
     }
 
-    private void ReturnTo((WriteMark Mark, int Locks) savepoint)
+    private void RollBackTo(string savepoint)
     {
-        if (!PlantedBug.Is(BugKeepsWritesAfterSavepoint))
+        if (!PlantedBug.Is(BugKeepsWritesAfterSavepoint) && State.TryRollBackTo(savepoint) && !PlantedBug.Is(BugKeepsLocksAfterSavepoint))
         {
-            State.ReturnTo(savepoint.Mark);
-            Locks.Transaction.ReleaseAfter(PlantedBug.Is(BugKeepsLocksAfterSavepoint) ? int.MaxValue : savepoint.Locks);
+            Locks.Transaction.ReleaseAfter(State.Savepoints[^1].Locks);
         }
     }
 

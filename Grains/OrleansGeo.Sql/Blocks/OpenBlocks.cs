@@ -10,22 +10,13 @@ internal sealed class OpenBlocks(SqlServices sql)
 {
     private const int OvertakenMin = 1_000;
 
-    private static readonly TimeSpan s_sweep = TimeSpan.FromMilliseconds(500);
-
-    private readonly SortedDictionary<Key, Entry> _byId = [];
-    private readonly OpenTransactionQuota _quota = sql.Core.OpenQuota;
+    private readonly TransactionRegistry _registry = sql.Core.Transactions;
 
     // The newest blocks whose rollback found nothing. Their first step may still arrive, and must not take locks.
     private readonly RecentItems<Key, bool> _overtaken = new(OvertakenMin);
 
     // The newest blocks that have ended because their database was dropped.
     private readonly RecentItems<Key, bool> _dropped = new(OpenTransactionQuota.OpenMax);
-    private bool _isSweeping;
-
-    private IGatewayHost Host => sql.Core.Host;
-
-    /// <summary>True if this node has a transaction in the database with an id.</summary>
-    public bool AreAnyIn(long database) => _byId.Values.Any(entry => entry.DatabaseId == database && !IsAbandoned(entry));
 
     /// <summary>Executes a step that another node has sent.</summary>
     public async Task<GeoResult<SqlStepAnswer>> AnswerAsync(RequestState scope, StepSqlBlock request) =>
@@ -39,31 +30,36 @@ internal sealed class OpenBlocks(SqlServices sql)
     public async ValueTask<SqlStepAnswer> StepAsync(RequestState scope, StepSqlBlock request, ScriptPart[]? parts, bool mayLeave)
     {
         var (step, id) = (request.Step, new Key([.. request.Step.Id]));
-        var entry = _byId.GetValueOrDefault(id) is { } known && known.Block.Database == request.Database ? known : null;
+        var known = _registry.Find(id);
+        var entry = known?.Database == request.Database ? known as Entry : null;
         if (request is { Statements.IsEmpty: true, Step.End: SqlStepEnd.Discard })
         {
             if (entry is null)
             {
                 _overtaken.Set(id, true);
             }
+            else
+            {
+                _registry.Remove(entry);
+            }
 
-            End(id, entry);
             return new([], null, IsOpen: false);
         }
 
-        if (entry is null && step.Number == 0 && !_byId.ContainsKey(id) && !_overtaken.TryGet(id, out _))
+        if (known is null && step.Number == 0 && !_overtaken.TryGet(id, out _))
         {
-            if (_quota.Check(step.Caller, Host.OpenTransactionBytesMax, step.CallerOpenMax) is { } refused)
+            entry = new(this, id, new(sql, request.Database, scope.Began), step, sql.Core.Host);
+            if (_registry.TryAdd(entry, step.CallerOpenMax) is { } refused)
             {
                 return new([], refused, IsOpen: false);
             }
-
-            _byId.Add(id, entry = new(new(sql, request.Database, scope.Began), step, Host.IncarnationOf(new(step.From))));
-            _quota.Add(step.Caller, 1, 0);
-            _ = SweepAsync();
         }
 
-        EndIfDatabaseIsDropped(id, entry);
+        if (entry is not null && _registry.IsDatabaseDropped(entry))
+        {
+            _registry.Remove(entry);
+        }
+
         if (entry is not { HasEnded: false } && _dropped.TryGet(id, out _))
         {
             return new([], DatabaseUse.Dropped(request.Database), IsOpen: false);
@@ -77,11 +73,11 @@ internal sealed class OpenBlocks(SqlServices sql)
         }
 
         return entry is { HasEnded: false, Running: null } && entry.NextNumber == step.Number + 1
-            ? await RunAsync(scope, id, entry, new(request, parts, mayLeave))
+            ? await RunAsync(scope, entry, new(request, parts, mayLeave))
             : new([], BlockErrors.Lost("it was idle for too long, or its node has restarted"), IsOpen: true);
     }
 
-    private async ValueTask<SqlStepAnswer> RunAsync(RequestState scope, Key id, Entry entry, BlockStep step)
+    private async ValueTask<SqlStepAnswer> RunAsync(RequestState scope, Entry entry, BlockStep step)
     {
         var (answer, block) = (default(SqlStepAnswer), entry.Block);
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(scope.Cancellation);
@@ -90,120 +86,74 @@ internal sealed class OpenBlocks(SqlServices sql)
         try
         {
             var part = scope.Fork(cancellation.Token);
-            var full = step.Request.Statements.IsEmpty ? null : _quota.CheckGrowth(entry.Caller, Host.OpenTransactionBytesMax);
+            var full = step.Request.Statements.IsEmpty ? null : _registry.CheckGrowth(entry);
             answer = await block.StepAsync(part, step, full);
             scope.Join([part]);
 
             // A failed statement shows no rows, and its answer must not be replaced by an error of their removal.
             scope.RowsToRemove = null;
-            return answer.Error is { Kind: not GeoErrorKind.OutcomeUnknown } && IsDatabaseDropped(entry)
+            return answer.Error is { Kind: not GeoErrorKind.OutcomeUnknown } && _registry.IsDatabaseDropped(entry)
                 ? answer with { Error = DatabaseUse.Dropped(block.Database) }
                 : answer;
         }
         finally
         {
-            (entry.Running, entry.UsedAt) = (null, Host.Time.GetTimestamp());
+            entry.Running = null;
             if (entry.HasEnded)
             {
                 block.End();
             }
+            else if (answer is { IsOpen: true })
+            {
+                _registry.NoteUsed(entry);
+            }
             else
             {
-                _quota.Add(entry.Caller, 0, block.Bytes - entry.Bytes);
-                entry.Bytes = block.Bytes;
-                End(id, answer is { IsOpen: true } ? null : entry);
+                _registry.Remove(entry);
             }
 
             ended.SetResult();
         }
     }
 
-    private void EndIfDatabaseIsDropped(Key id, Entry? entry)
+    private sealed class Entry(OpenBlocks blocks, Key id, OpenBlock block, SqlStep first, IGatewayHost host)
+        : RegisteredTransaction(id, block.Database, first.Caller)
     {
-        if (entry is { HasEnded: false } && IsDatabaseDropped(entry))
-        {
-            _dropped.Set(id, true);
-            End(id, entry);
-        }
-    }
+        // The node of the connection may restart so quickly that it never seems lost.
+        private readonly Incarnation? _incarnation = host.IncarnationOf(new(first.From));
 
-    private bool IsDatabaseDropped(Entry entry)
-    {
-        var now = sql.Core.DatabaseUse.IdOf(entry.Block.Database);
-        entry.DatabaseId ??= now;
-        return entry.DatabaseId != now;
-    }
-
-    // A step that still runs ends the block when it returns.
-    private void End(Key id, Entry? entry)
-    {
-        if (entry is null)
-        {
-            return;
-        }
-
-        entry.HasEnded = true;
-        _byId.Remove(id);
-        _quota.Add(entry.Caller, -1, -entry.Bytes);
-        if (entry.Running is null)
-        {
-            entry.Block.End();
-        }
-        else
-        {
-            _ = entry.InterruptAsync();
-        }
-    }
-
-    // Runs only while there are transactions.
-    private async Task SweepAsync()
-    {
-        if (_isSweeping)
-        {
-            return;
-        }
-
-        _isSweeping = true;
-        while (_byId.Count > 0)
-        {
-            await Task.Delay(s_sweep, Host.Time);
-            foreach (var (id, entry) in _byId.Where(pair => IsAbandoned(pair.Value) || IsDatabaseDropped(pair.Value)).ToArray())
-            {
-                EndIfDatabaseIsDropped(id, entry);
-                End(id, entry.HasEnded ? null : entry);
-            }
-        }
-
-        _isSweeping = false;
-    }
-
-    private bool IsAbandoned(Entry entry) => entry.Running is null
-        && (Host.Time.GetElapsedTime(entry.UsedAt) > entry.Block.IdleTimeout || !Host.IsLive(entry.From)
-            || (entry.Incarnation is not null && Host.IncarnationOf(entry.From) != entry.Incarnation));
-
-    private sealed class Entry(OpenBlock block, SqlStep first, Incarnation? incarnation)
-    {
         public OpenBlock Block => block;
-
-        public string? Caller => first.Caller;
-
-        public NodeId From => new(first.From);
-
-        /// <summary>The incarnation of the connection's node, which may restart so quickly that it never seems lost.</summary>
-        public Incarnation? Incarnation => incarnation;
-
-        /// <summary>The id of its database; null until this node knows the database.</summary>
-        public long? DatabaseId { get; set; }
 
         public int NextNumber { get; set; }
 
         public (CancellationTokenSource Cancellation, Task Ended)? Running { get; set; }
 
-        public long UsedAt { get; set; }
+        public bool HasEnded { get; private set; }
 
-        public long Bytes { get; set; }
+        public override (int Open, long Bytes) Needed => (1, block.State.Bytes);
 
-        public bool HasEnded { get; set; }
+        private bool IsConnectionLost =>
+            !host.IsLive(new(first.From)) || (_incarnation is not null && host.IncarnationOf(new(first.From)) != _incarnation);
+
+        public override bool IsAbandoned(TimeSpan idle) =>
+            blocks._registry.IsDatabaseDropped(this) || (Running is null && (idle > block.IdleTimeout || IsConnectionLost));
+
+        // A step that still runs ends the block when it returns.
+        public override void OnRemoved()
+        {
+            HasEnded = true;
+            if (blocks._registry.IsDatabaseDropped(this))
+            {
+                blocks._dropped.Set(Id, true);
+            }
+
+            if (Running is null)
+            {
+                block.End();
+            }
+
+            _ = InterruptAsync();
+        }
 
         public Task InterruptAsync()
         {

@@ -30,7 +30,8 @@ internal sealed class DatabaseUse(GatewayServices core)
     /// <summary>Returns the id that a database has now; null if this node knows none of that name.</summary>
     public long? IdOf(string database) => core.View.Databases.GetValueOrDefault(database)?.Id;
 
-    public bool IsInUseHere(RequestState scope, long database) => _holders.Exists(isInUse => isInUse(scope, database));
+    public bool IsInUseHere(RequestState scope, long database) =>
+        core.Transactions.AreAnyIn(database) || _holders.Exists(isInUse => isInUse(scope, database));
 
     /// <summary>Returns null if no live node has a transaction in a database, at once or after a short wait.</summary>
     public async Task<GeoError?> CheckIdleAsync(RequestState scope, DatabaseRecord database)

@@ -34,9 +34,6 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>Test builds only: a key that was assumed to be free is not checked if the transaction deletes its row again.</summary>
     public const string BugTrustsAssumed = "transactions.trusts-assumed";
 
-    // The savepoints of a transaction may hold several times the bytes that it may write, but not more than this.
-    private const long SavepointBytesMax = 4L * GeoLimits.TransactionBytesMax;
-
     private readonly Dictionary<Key, ReadRow> _rows = [];
     private readonly List<(KeySpan Span, HlcTimestamp UpTo)> _spansRead = [];
     private readonly Dictionary<Key, HlcTimestamp> _keysRead = [];
@@ -44,8 +41,6 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     private readonly HashSet<Key> _released = [];
     private long _readBytes;
     private long _keptBytes;
-
-    private readonly List<(string Name, WriteMark Mark)> _savepoints = [];
 
     public TransactionHandle Handle => handle;
 
@@ -131,10 +126,12 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>A merge into a row that must exist. A transaction that has one reads and writes nothing else.</summary>
     public KeyWrite? Patch { get; set; }
 
-    /// <summary>The estimated memory of all its keys and values. Savepoints count as if they shared nothing.</summary>
+    /// <summary>The estimated memory of all its keys and values.</summary>
     public long Bytes =>
-        _readBytes + Parents.Bytes + Writes.HeapBytes + (RandomKeys?.Bytes ?? 0)
-        + _savepoints.Sum(static savepoint => savepoint.Mark.Writes.HeapBytes);
+        _readBytes + Parents.Bytes + Writes.HeapBytes + (RandomKeys?.Bytes ?? 0) + (Savepoints.Count == 0 ? 0 : SavepointBytes());
+
+    /// <summary>The oldest first. Each has the number of locks that the transaction had kept.</summary>
+    public List<(string Name, WriteMark Mark, int Locks)> Savepoints { get; } = [];
 
     /// <summary>The moment to which <see cref="ReturnTo"/> can return.</summary>
     public WriteMark Mark => new(Writes, Parents.Count);
@@ -329,16 +326,16 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>
     /// Makes a savepoint of the writes so far. Returns false when there are too many savepoints, or they hold too many bytes.
     /// </summary>
-    public bool TryAddSavepoint(string name)
+    public bool TryAddSavepoint(string name, int locks = 0)
     {
-        _savepoints.RemoveAll(savepoint => string.Equals(savepoint.Name, name, StringComparison.Ordinal));
-        if (_savepoints.Count >= GeoLimits.SavepointsMax
-            || _savepoints.Sum(static savepoint => savepoint.Mark.Writes.Bytes) + Writes.Bytes > SavepointBytesMax)
+        Savepoints.RemoveAll(savepoint => string.Equals(savepoint.Name, name, StringComparison.Ordinal));
+        if (Savepoints.Count >= GeoLimits.SavepointsMax
+            || Savepoints.Sum(static savepoint => savepoint.Mark.Writes.Bytes) + Writes.Bytes > Limits.SavepointBytesMax)
         {
             return false;
         }
 
-        _savepoints.Add((name, Mark));
+        Savepoints.Add((name, Mark, locks));
         return true;
     }
 
@@ -347,14 +344,14 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// </summary>
     public bool TryRollBackTo(string name)
     {
-        var place = _savepoints.FindIndex(savepoint => string.Equals(savepoint.Name, name, StringComparison.Ordinal));
+        var place = Savepoints.FindIndex(savepoint => string.Equals(savepoint.Name, name, StringComparison.Ordinal));
         if (place < 0)
         {
             return false;
         }
 
-        ReturnTo(_savepoints[place].Mark);
-        _savepoints.RemoveRange(place + 1, _savepoints.Count - place - 1);
+        ReturnTo(Savepoints[place].Mark);
+        Savepoints.RemoveRange(place + 1, Savepoints.Count - place - 1);
         return true;
     }
 
@@ -448,10 +445,18 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         _keysRead.Clear();
         _keysRead.TrimExcess();
         (Spans, Writes, Parents, RandomKeys) = (new(), WriteBuffer.Empty, new(), null);
-        _savepoints.Clear();
+        Savepoints.Clear();
         _locked.Clear();
         _released.Clear();
         _readBytes = 0;
+    }
+
+    // Without a limit of their own, savepoints count only where they may hold writes that the transaction has replaced.
+    private long SavepointBytes()
+    {
+        var whole = Savepoints.Sum(static savepoint => savepoint.Mark.Writes.HeapBytes);
+        var replaced = Writes.ReplacedHeapBytes - Savepoints[0].Mark.Writes.ReplacedHeapBytes;
+        return Limits.SavepointBytesMax is null ? Math.Min(whole, replaced) : whole;
     }
 
     private static long BytesOf(KeySpan span) => HeapSize.EntryBytes + HeapSize.Of(span.Start) + HeapSize.Of(span.End);

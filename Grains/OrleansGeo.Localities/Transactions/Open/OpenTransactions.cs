@@ -11,11 +11,8 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
     // The size of its entry here, of its handle, and of an empty transaction.
     private const int EmptyBytes = 512;
     private static readonly TimeSpan s_endedKept = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan s_sweep = TimeSpan.FromSeconds(1);
-    private readonly Dictionary<Key, Entry> _byId = [];
-    private readonly OpenTransactionQuota _quota = core.OpenQuota;
+    private readonly TransactionRegistry _registry = core.Transactions;
     private ulong? _incarnation;
-    private bool _isSweeping;
 
     public async Task<GeoResult<TransactionBegun>> BeginAsync(RequestState scope, string database, TransactionBegin begin)
     {
@@ -30,22 +27,14 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
             return scope.Fail<TransactionBegun>(error);
         }
 
-        if (_quota.Check(begin.Caller, core.Host.OpenTransactionBytesMax, begin.CallerOpenMax) is { } refused)
+        var id = core.RandomId();
+        _incarnation ??= core.Host.Prng.NextUInt64();
+        var transaction = new OpenTransaction(new(core.Host.Self.Id, _incarnation.Value, id), database, begin);
+        if (_registry.TryAdd(new Entry(transaction, begin.Caller), begin.CallerOpenMax) is { } refused)
         {
             return scope.Fail<TransactionBegun>(refused);
         }
 
-        var id = core.RandomId();
-        _incarnation ??= core.Host.Prng.NextUInt64();
-        var transaction = new OpenTransaction(new(core.Host.Self.Id, _incarnation.Value, id), database, begin);
-        var entry = new Entry(transaction, begin.Caller)
-        {
-            UsedAt = core.Host.Time.GetTimestamp(),
-            DatabaseId = core.DatabaseUse.IdOf(database),
-        };
-        _byId.Add(new([.. id]), entry);
-        UpdateQuota(entry);
-        _ = SweepAsync();
         return scope.Ok(new TransactionBegun(
             transaction.Handle.Seal(core.Host.TokenSecret.Span), core.Host.Self.Name, transaction.IdleTimeout));
     }
@@ -67,17 +56,13 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
             return scope.Fail<TransactionAnswer>(OpenTransactionErrors.Lost(core.Host.Self.Name, "has restarted since"));
         }
 
-        if (!_byId.TryGetValue(new([.. handle.Id]), out var entry) || entry.Transaction.Database != database || IsExpired(entry))
+        if (_registry.Find(new([.. handle.Id])) is not Entry entry || entry.Database != database || _registry.IsAbandoned(entry))
         {
             return scope.Fail<TransactionAnswer>(OpenTransactionErrors.Unknown());
         }
 
         return await StepAsync(scope, entry, step, scope.Options.IdempotencyKey);
     }
-
-    /// <summary>True if this node has an open transaction in the database with an id.</summary>
-    public bool AreAnyIn(long database) =>
-        _byId.Values.Any(entry => entry.DatabaseId == database && entry.Ended is null && !IsExpired(entry));
 
     private async Task<GeoResult<TransactionAnswer>> StepAsync(RequestState scope, Entry entry, TransactionStep step, string? key)
     {
@@ -93,16 +78,21 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
                 : scope.Fail<TransactionAnswer>(IdempotencyTable.Mismatch);
         }
 
-        EndIfDatabaseIsDropped(entry, step);
+        // A commit that is in doubt may have succeeded before the drop, so it must find its outcome.
+        if (_registry.IsDatabaseDropped(entry) && entry is { Ended: null, Transaction.IsInDoubt: false })
+        {
+            entry.Ended = new(step, null, DatabaseUse.Dropped(entry.Database));
+            entry.Transaction.Clear();
+        }
+
         if (entry.Ended is { } ended)
         {
-            entry.UsedAt = core.Host.Time.GetTimestamp();
+            _registry.NoteUsed(entry);
             return ended.AnswerTo(step) is { } again ? scope.Ok(again) : scope.Fail<TransactionAnswer>(ended.ErrorOf());
         }
 
         // Other steps are always allowed, because they let the transaction end, which frees memory.
-        if (step is TransactionStep.Read or TransactionStep.Scan or TransactionStep.Write
-            && _quota.CheckGrowth(entry.Caller, core.Host.OpenTransactionBytesMax) is { } refused)
+        if (step is TransactionStep.Read or TransactionStep.Scan or TransactionStep.Write && _registry.CheckGrowth(entry) is { } refused)
         {
             return scope.Fail<TransactionAnswer>(refused);
         }
@@ -127,31 +117,8 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         finally
         {
             entry.IsBusy = false;
-            entry.UsedAt = core.Host.Time.GetTimestamp();
-            UpdateQuota(entry);
+            _registry.NoteUsed(entry);
         }
-    }
-
-    // A commit that is in doubt may have succeeded before the drop, so it must find its outcome.
-    private void EndIfDatabaseIsDropped(Entry entry, TransactionStep step)
-    {
-        var (transaction, now) = (entry.Transaction, core.DatabaseUse.IdOf(entry.Transaction.Database));
-        entry.DatabaseId ??= now;
-        if (entry.DatabaseId != now && entry.Ended is null && !transaction.IsInDoubt)
-        {
-            entry.Ended = new(step, null, DatabaseUse.Dropped(transaction.Database));
-            transaction.Clear();
-            UpdateQuota(entry);
-        }
-    }
-
-    // An ended transaction is kept to answer repeated steps. It no longer counts as open, but its memory still counts.
-    private void UpdateQuota(Entry entry)
-    {
-        var open = entry.Ended is null ? 1 : 0;
-        var bytes = EmptyBytes + entry.Transaction.Bytes + HeapSize.Of(entry.Last?.Answer) + HeapSize.Of(entry.Ended?.Answer);
-        _quota.Add(entry.Caller, open - entry.Open, bytes - entry.Bytes);
-        (entry.Open, entry.Bytes) = (open, bytes);
     }
 
     private static void Note(Entry entry, TransactionStep step, GeoResult<TransactionAnswer> result)
@@ -219,53 +186,22 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
             .FirstOrDefault();
     }
 
-    private bool IsExpired(Entry entry) =>
-        !entry.IsBusy && core.Host.Time.GetElapsedTime(entry.UsedAt) > (entry.Ended is null ? entry.Transaction.IdleTimeout : s_endedKept);
-
-    // Runs only while there are transactions: a node without any does nothing.
-    private async Task SweepAsync()
-    {
-        if (_isSweeping)
-        {
-            return;
-        }
-
-        _isSweeping = true;
-        while (_byId.Count > 0)
-        {
-            await Task.Delay(s_sweep, core.Host.Time);
-            foreach (var id in _byId.Where(pair => IsExpired(pair.Value)).Select(pair => pair.Key).ToArray())
-            {
-                _byId.Remove(id, out var gone);
-                _quota.Add(gone!.Caller, -gone.Open, -gone.Bytes);
-            }
-        }
-
-        _isSweeping = false;
-    }
-
     private sealed class Entry(OpenTransaction transaction, string? caller)
+        : RegisteredTransaction(new([.. transaction.Handle.Id]), transaction.Database, caller)
     {
         public OpenTransaction Transaction => transaction;
 
-        public string? Caller => caller;
-
-        // Null until this node knows the database.
-        public long? DatabaseId { get; set; }
-
-        public long UsedAt { get; set; }
-
         public bool IsBusy { get; set; }
-
-        // The share of the quota that this transaction uses now.
-        public int Open { get; set; }
-
-        public long Bytes { get; set; }
 
         public Ending? Ended { get; set; }
 
         // The previous step, if it had an idempotency key and succeeded.
         public (string Key, ImmutableArray<byte> Hash, TransactionAnswer Answer)? Last { get; set; }
+
+        public override (int Open, long Bytes) Needed =>
+            (Ended is null ? 1 : 0, EmptyBytes + transaction.Bytes + HeapSize.Of(Last?.Answer) + HeapSize.Of(Ended?.Answer));
+
+        public override bool IsAbandoned(TimeSpan idle) => !IsBusy && idle > (Ended is null ? transaction.IdleTimeout : s_endedKept);
     }
 
     // The step that ended a transaction, and the answer to it.

@@ -10,7 +10,10 @@ internal sealed record TransactionLimits(int RowsMax, int KeysMax, int ReadsMax,
 {
     /// <summary>For a transaction whose client sends each step. It may stay open for minutes, so it keeps no rows.</summary>
     public static TransactionLimits OfSteps { get; } =
-        new(GeoLimits.TransactionStepsMax, int.MaxValue, GeoLimits.TransactionReadsMax, int.MaxValue, KeptBytesMax: 0);
+        new(GeoLimits.TransactionStepsMax, int.MaxValue, GeoLimits.TransactionReadsMax, int.MaxValue, KeptBytesMax: 0)
+        {
+            SavepointBytesMax = 4L * GeoLimits.TransactionBytesMax,
+        };
 
     /// <summary>For the statements of SQL. Each row may have two index entries.</summary>
     public static TransactionLimits OfStatements { get; } =
@@ -18,6 +21,9 @@ internal sealed record TransactionLimits(int RowsMax, int KeysMax, int ReadsMax,
 
     /// <summary>The keys and values that it writes.</summary>
     public int BytesMax { get; init; } = GeoLimits.TransactionBytesMax;
+
+    /// <summary>The keys and values of all its savepoints, as if they shared nothing; null for no limit.</summary>
+    public long? SavepointBytesMax { get; init; }
 
     /// <summary>Returns null unless the writes exceed a limit.</summary>
     public GeoError? Check(WriteBuffer writes) =>
