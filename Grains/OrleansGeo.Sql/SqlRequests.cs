@@ -142,13 +142,9 @@ internal sealed class SqlRequests(SqlServices sql)
                 defined.Enqueue(await sql.DefineAsync(request, statement));
             }
         }
-        catch (SqlException failure)
+        catch (Exception failure) when (request.ErrorOf(failure) is { } error)
         {
-            return request.Fail(failure);
-        }
-        catch (StoreFailedException failure)
-        {
-            return scope.Fail<SqlResults>(failure.Error);
+            return scope.Fail<SqlResults>(error);
         }
 
         var done = part.Queries.IsEmpty ? scope.Ok(new SqlResults([])) : await sql.Transactions.RunAsync(request);

@@ -27,13 +27,9 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             var part = parsed ?? (await sql.Scripts.ParseAsync(text.Text, isPart: true))[0];
             return (await RunWithLocksAsync(Check(part)), null);
         }
-        catch (SqlException failure)
+        catch (Exception failure) when (SqlErrors.OfFailure(failure, text.Text) is { } error)
         {
-            return (null, SqlErrors.Of(failure, text.Text));
-        }
-        catch (StoreFailedException failure)
-        {
-            return (null, failure.Error);
+            return (null, error);
         }
     }
 
@@ -110,7 +106,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             throw SqlException.Unsupported("AS OF SYSTEM TIME in a transaction of several statements", request.Part.Offset);
         }
 
-        if (TransactionRunner.RefusalOf(request, plan) is { } refusal)
+        if (request.RefusalOf(plan) is { } refusal)
         {
             throw new StoreFailedException(refusal);
         }

@@ -20,7 +20,13 @@ internal sealed record PartRequest(RequestState Scope, ExecuteSql Whole, ScriptP
     public bool IsWholeText => Part.First == 0 && Part.Queries.Length == Part.Statements.Length
         && Whole.Sql.Text.AsSpan(Part.Offset + Part.Length).TrimEnd().TrimEnd(';').IsWhiteSpace();
 
-    public GeoError ErrorOf(SqlException failure) => SqlErrors.Of(failure, Whole.Sql.Text, Part.Offset);
+    /// <inheritdoc cref="SqlErrors.OfFailure"/>
+    public GeoError? ErrorOf(Exception failure) => SqlErrors.OfFailure(failure, Whole.Sql.Text, Part.Offset);
 
-    public GeoResult<SqlResults> Fail(SqlException failure) => Scope.Fail<SqlResults>(ErrorOf(failure));
+    /// <summary>Returns null if the statements may change the sequences that they use, and lock the rows that they select.</summary>
+    public GeoError? RefusalOf(PartPlan plan) =>
+        plan.UsesSequences ? RefusalOf("change a sequence") : plan.LocksRows ? RefusalOf("lock rows") : null;
+
+    private GeoError? RefusalOf(string action) => CallerStore.RefusalOfWrites(Whole) ?? (!Part.IsReadOnly ? null
+        : ErrorOf(new SqlException(SqlStates.ReadOnlyTransaction, $"a read-only transaction cannot {action}", Part.Offset)));
 }

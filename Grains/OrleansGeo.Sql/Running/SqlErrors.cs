@@ -48,6 +48,10 @@ internal static class SqlErrors
             : With(error, SqlFacts.Position, 1 + CodePoints(text.AsSpan(start..Math.Clamp(offset, start, text.Length))));
     }
 
+    /// <summary>Returns the error with which a statement has ended; null for other exceptions.</summary>
+    public static GeoError? OfFailure(Exception failure, string text, int start = 0) =>
+        failure is SqlException mistake ? Of(mistake, text, start) : (failure as StoreFailedException)?.Error;
+
     /// <summary>Lets the position in an error of a part count from the beginning of the whole text.</summary>
     public static GeoError InText(GeoError error, string text, int start) =>
         error.Facts?.GetValueOrDefault(SqlFacts.Position) is { } position

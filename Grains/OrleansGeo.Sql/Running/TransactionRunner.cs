@@ -9,36 +9,44 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class TransactionRunner(GatewayServices core, RowServices rows, Preparer preparer, SharedLimit allMemory)
 {
+    // A conflict gives the request a position in the queue of the row, and others wait while it pauses.
+    private const int RoundsWithoutPause = 2;
+
     private readonly RequestRecords _records = new(core, rows);
 
-    public async ValueTask<GeoResult<SqlResults>> RunAsync(PartRequest request)
-    {
-        // The gateway would follow a change of the schema with the whole text, and so repeat the earlier parts.
-        var scope = request.Scope;
-        GeoResult<SqlResults> result;
-        do
-        {
-            result = await AttemptAsync(request);
-            if (scope.RowsToRemove is not null)
-            {
-                var committedAt = request.Part.Changes ? result.Meta.ReadTimestamp : null;
-                result = await rows.Removal.RemoveBeforeAnswerAsync(scope, result);
-                result = result.IsOk || committedAt is not { } at ? result
-                    : scope.Fail<SqlResults>(TransactionRefusals.CommittedWithoutResult(at));
-            }
-        }
-        while (scope.ForwardedAs is null && await core.FollowSchemaAsync(scope, result.Error));
+    public ValueTask<GeoResult<SqlResults>> RunAsync(PartRequest request) =>
+        RepeatAsync(request.Scope, (Runner: this, Request: request), static (one, _) => one.Runner.TryWithSchemaAsync(one.Request));
 
-        return result;
+    /// <summary>Repeats a transaction that no client has seen. An attempt gets its number, and returns null to ask for another.</summary>
+    public async ValueTask<T> RepeatAsync<TState, T>(RequestState scope, TState state, Func<TState, int, ValueTask<T?>> attempt)
+        where T : class
+    {
+        for (var round = 0; ; round++)
+        {
+            if (await attempt(state, round) is { } ended)
+            {
+                return ended;
+            }
+
+            core.Host.Metrics?.Retried("transaction");
+            await (round < RoundsWithoutPause ? Task.CompletedTask : core.BackOffAsync(scope, round - RoundsWithoutPause));
+        }
     }
 
-    /// <summary>Returns null if the statements may change the sequences that they use, and lock the rows that they select.</summary>
-    public static GeoError? RefusalOf(PartRequest request, PartPlan plan) =>
-        plan.UsesSequences ? RefusalOf(request, "change a sequence") : plan.LocksRows ? RefusalOf(request, "lock rows") : null;
+    // The gateway would follow a change of the schema with the whole text, and so repeat the earlier parts.
+    private async ValueTask<GeoResult<SqlResults>?> TryWithSchemaAsync(PartRequest request)
+    {
+        var (scope, result) = (request.Scope, await AttemptAsync(request));
+        if (scope.RowsToRemove is not null)
+        {
+            var committedAt = request.Part.Changes ? result.Meta.ReadTimestamp : null;
+            result = await rows.Removal.RemoveBeforeAnswerAsync(scope, result);
+            result = result.IsOk || committedAt is not { } at ? result
+                : scope.Fail<SqlResults>(TransactionRefusals.CommittedWithoutResult(at));
+        }
 
-    private static GeoError? RefusalOf(PartRequest request, string action) => CallerStore.RefusalOfWrites(request.Whole)
-        ?? (!request.Part.IsReadOnly ? null
-            : request.ErrorOf(new(SqlStates.ReadOnlyTransaction, $"a read-only transaction cannot {action}", request.Part.Offset)));
+        return scope.ForwardedAs is null && await core.FollowSchemaAsync(scope, result.Error) ? null : result;
+    }
 
     private async ValueTask<GeoResult<SqlResults>> AttemptAsync(PartRequest request)
     {
@@ -47,15 +55,11 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
         {
             part = await preparer.PrepareAsync(request);
         }
-        catch (SqlException failure)
+        catch (Exception failure) when (request.ErrorOf(failure) is { } error)
         {
             // The statements may have been valid, and executed, before a table was changed.
-            return (request is { Name.IsSome: true, Part.FirstWritten: not null } ? await _records.FindAnywhereAsync(request) : null)
-                ?? request.Fail(failure);
-        }
-        catch (StoreFailedException failure)
-        {
-            return request.Scope.Fail<SqlResults>(failure.Error);
+            var mayBeRecorded = failure is SqlException && request is { Name.IsSome: true, Part.FirstWritten: not null };
+            return (mayBeRecorded ? await _records.FindAnywhereAsync(request) : null) ?? request.Scope.Fail<SqlResults>(error);
         }
 
         if (request.Whole.Sql.Connection is null)
@@ -63,7 +67,7 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
             core.SmallStatements.Note(request.Whole, part.IsLight && request.IsWholeText);
         }
 
-        if (RefusalOf(request, part.Plan) is { } refusal)
+        if (request.RefusalOf(part.Plan) is { } refusal)
         {
             return request.Scope.Fail<SqlResults>(refusal);
         }
@@ -111,15 +115,11 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
         {
             return request.Part.FirstWritten is null && !part.Plan.LocksRows && !(request.Name.IsSome && part.Plan.SetsSequences)
                 ? await new QueryAttempts(run).RunAsync()
-                : await new WriteAttempts(run, _records).RunAsync();
+                : await new WriteAttempts(run, _records).RunAsync(this);
         }
-        catch (SqlException failure)
+        catch (Exception failure) when (request.ErrorOf(failure) is { } error)
         {
-            return request.Fail(failure);
-        }
-        catch (StoreFailedException failure)
-        {
-            return request.Scope.Fail<SqlResults>(failure.Error);
+            return request.Scope.Fail<SqlResults>(error);
         }
     }
 }

@@ -62,7 +62,6 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private async Task RunCommandAsync(int index)
     {
         var command = _batch.Commands[index];
-        GeoError error;
         try
         {
             var parsed = (await sql.Scripts.ParseAsync(command.Text, isPart: true))[0];
@@ -76,21 +75,13 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             {
                 await RunStatementAsync(index, parsed, parsed.Statements[i]);
             }
-
-            return;
         }
-        catch (SqlException failure)
+        catch (Exception failure) when (SqlErrors.OfFailure(failure, command.Text) is { } error)
         {
-            error = SqlErrors.Of(failure, command.Text);
-        }
-        catch (StoreFailedException failure)
-        {
-            error = failure.Error;
-        }
-
-        if (await RunQueuedAsync())
-        {
-            _results.Fail(index, Reported(error));
+            if (await RunQueuedAsync())
+            {
+                _results.Fail(index, Reported(error));
+            }
         }
     }
 

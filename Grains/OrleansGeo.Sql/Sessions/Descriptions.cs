@@ -13,13 +13,9 @@ internal sealed class Descriptions(SqlServices sql)
         {
             return scope.Ok(await BindAsync(scope, request));
         }
-        catch (SqlException failure)
+        catch (Exception failure) when (SqlErrors.OfFailure(failure, request.Text) is { } error)
         {
-            return scope.Fail<SqlDescription>(SqlErrors.Of(failure, request.Text));
-        }
-        catch (StoreFailedException failure)
-        {
-            return scope.Fail<SqlDescription>(SqlErrors.WithState(failure.Error));
+            return scope.Fail<SqlDescription>(SqlErrors.WithState(error));
         }
     }
 

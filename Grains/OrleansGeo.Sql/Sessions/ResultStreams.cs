@@ -92,13 +92,9 @@ internal sealed class ResultStreams(SqlServices sql)
             last = ((await new QueryAttempts(run).ReadAsync(isOneCall: false)).Value!.Items[0], null);
             last = await sql.Rows.Removal.RemoveFoundAsync(request.Scope) is { } error ? (null, error) : last;
         }
-        catch (SqlException failure)
+        catch (Exception failure) when (SqlErrors.OfFailure(failure, request.Whole.Sql.Text) is { } error)
         {
-            last = (null, SqlErrors.InText(request.ErrorOf(failure), request.Whole.Sql.Text, request.Part.Offset));
-        }
-        catch (StoreFailedException failure)
-        {
-            last = (null, GatewayServices.IsOutdated(failure.Error) ? BlockErrors.TableChanged : failure.Error);
+            last = (null, GatewayServices.IsOutdated(error) ? BlockErrors.TableChanged : error);
         }
         finally
         {

@@ -42,11 +42,9 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             return new([], null);
         }
 
-        var isWhole = commits && state.Block.Transaction is null;
+        var isAlone = commits && state.Block.Transaction is null && queries.Length == 1;
         var part = isLast && StatementTimeout is null ? scope : BeginPart();
-        var outcomes = await (!isWhole ? StepAsync(part, queries, commits)
-            : queries is [var only] ? RunAloneAsync(part, only, isLast)
-            : RepeatAsync(part, queries));
+        var outcomes = await (isAlone ? RunAloneAsync(part, queries[0], isLast) : RunInBlockAsync(part, queries, commits));
         scope.Join(part == scope ? [] : [part]);
         state.NoteQueries(hasQueried: queries.Length > 0 && !isLast, scope.RoundTrips);
         return outcomes;
@@ -139,24 +137,28 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     }
 
     // The client has seen nothing of this transaction, so it need not see its conflicts.
-    private async ValueTask<QueryOutcomes> RepeatAsync(RequestState part, SessionQuery[] queries)
+    private async ValueTask<SqlStepAnswer?> TryWholeAsync(RequestState part, SessionQuery[] queries)
     {
-        for (var round = 0; ; round++)
+        var answer = await StepAsync(part, queries, commits: true);
+        if (answer.Error is not { } error || !SqlErrors.IsRollback(error) || part.IsOver)
         {
-            var outcomes = await StepAsync(part, queries, commits: true);
-            if (outcomes.Error is not { } error || !SqlErrors.IsRollback(error) || part.IsOver)
-            {
-                return outcomes;
-            }
-
-            await RollBackAsync();
-            state.ForgetTransaction();
-            _core.Host.Metrics?.Retried("transaction");
-            await _core.BackOffAsync(part, round);
+            return answer;
         }
+
+        await RollBackAsync();
+        state.ForgetTransaction();
+        return null;
     }
 
-    private async ValueTask<QueryOutcomes> StepAsync(RequestState part, SessionQuery[] queries, bool commits)
+    private async ValueTask<QueryOutcomes> RunInBlockAsync(RequestState part, SessionQuery[] queries, bool commits)
+    {
+        var answer = await (commits && state.Block.Transaction is null
+            ? sql.Transactions.RepeatAsync(part, this, (self, _) => self.TryWholeAsync(part, queries))
+            : StepAsync(part, queries, commits));
+        return new(answer.Results, answer.Error);
+    }
+
+    private async ValueTask<SqlStepAnswer> StepAsync(RequestState part, SessionQuery[] queries, bool commits)
     {
         var writes = state.Block.HasWritten || Array.Exists(queries, static query => query.Writes);
         var end = !commits ? SqlStepEnd.None : writes ? SqlStepEnd.Commit : SqlStepEnd.Confirm;
@@ -164,7 +166,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             ? (await SendAsync(part, new(open.Node), StepOf(open, queries, end), queries), open)
             : await BeginAsync(part, queries, end);
         state.NoteStep(handle, answer, writes);
-        return new(answer.Results, answer.Error);
+        return answer;
     }
 
     private async ValueTask<(SqlStepAnswer Answer, SqlBlockHandle Handle)> BeginAsync(

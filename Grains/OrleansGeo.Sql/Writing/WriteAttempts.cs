@@ -18,9 +18,6 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     /// <summary>Test builds only: the error of a named request is reported without asking for its record.</summary>
     public const string BugFailsUnrecorded = "sql.fails-unrecorded";
 
-    // A conflict gives the request a position in the queue of the row, and others wait while it pauses.
-    private const int RoundsWithoutPause = 2;
-
     private const int RoundsWithoutLocks = 2;
 
     private readonly LockHolder _holder = new(run.Core, run.Scope.Began)
@@ -38,7 +35,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
 
     /// <summary>Returns the results, or the error that the statements have caused.</summary>
     /// <exception cref="StoreFailedException">The store could not execute the statements in time.</exception>
-    public async Task<GeoResult<SqlResults>> RunAsync()
+    public async Task<GeoResult<SqlResults>> RunAsync(TransactionRunner runner)
     {
         // A setval takes effect before the commit finds a record.
         var plan = run.Prepared.Plan;
@@ -52,7 +49,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         run.Scope.Holder = _holder;
         try
         {
-            return await RepeatAsync();
+            return await runner.RepeatAsync(run.Scope, this, static (self, round) => self.TryAsync(round));
         }
         finally
         {
@@ -61,37 +58,23 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         }
     }
 
-    private async Task<GeoResult<SqlResults>> RepeatAsync()
+    private async ValueTask<GeoResult<SqlResults>?> TryAsync(int round)
     {
-        // Planning may have taken all the time. Then nothing has conflicted.
         if (run.Scope.IsOver)
         {
-            return run.Scope.Fail<SqlResults>(SqlErrors.OutOfTime);
+            // Planning may have taken all the time. Then nothing has conflicted.
+            return run.Scope.Fail<SqlResults>(round == 0 ? SqlErrors.OutOfTime : SqlErrors.ConflictsUntilDeadline);
         }
 
-        for (var round = 0; !run.Scope.IsOver; round++)
+        var takesLocks = run.Prepared.Plan is { LocksRows: true } or { LocksFirst: true }
+            || round >= RoundsWithoutLocks || _holder.Count > 0;
+        if (await AttemptAsync(takesLocks) is { } ended)
         {
-            var takesLocks = run.Prepared.Plan is { LocksRows: true } or { LocksFirst: true }
-                || round >= RoundsWithoutLocks || _holder.Count > 0;
-            if (await AttemptAsync(takesLocks) is { } ended)
-            {
-                return ended;
-            }
-
-            _mayAssume = false;
-            run.Core.Host.Metrics?.Retried("transaction");
-            if (await run.Rows.Removal.RemoveFoundAsync(run.Scope) is { } unremoved)
-            {
-                return run.Scope.Fail<SqlResults>(unremoved);
-            }
-
-            if (round >= RoundsWithoutPause)
-            {
-                await run.Core.BackOffAsync(run.Scope, round - RoundsWithoutPause);
-            }
+            return ended;
         }
 
-        return run.Scope.Fail<SqlResults>(SqlErrors.ConflictsUntilDeadline);
+        _mayAssume = false;
+        return await run.Rows.Removal.RemoveFoundAsync(run.Scope) is { } unremoved ? run.Scope.Fail<SqlResults>(unremoved) : null;
     }
 
     // Null if another attempt is needed.
@@ -114,13 +97,13 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
             _holder.ReleaseAll();
             return null;
         }
-        catch (SqlException failure)
+        catch (StoreFailedException failure) when (SqlTransaction.IsConflict(failure.Error))
         {
-            return await FailAsync(transaction, run.Request.ErrorOf(failure));
+            return null;
         }
-        catch (StoreFailedException failure) when (failure.Error.Code == SqlErrors.Code || SqlTransaction.IsConflict(failure.Error))
+        catch (Exception failure) when (run.Request.ErrorOf(failure) is { Code: SqlErrors.Code } error)
         {
-            return SqlTransaction.IsConflict(failure.Error) ? null : await FailAsync(transaction, failure.Error);
+            return await FailAsync(transaction, error);
         }
 
         return run.Request.Part.IsRolledBack ? transaction.Ok(results)
