@@ -23,6 +23,7 @@ internal sealed class SqlServices
         (_definitions, Discards, Streams) = (new(core), new(core), new(this));
         (Transactions, Blocks, TableLocks) = (new(core, rows, Preparer, Memory), new(this), new(core, rows.Catalog));
         (Connections, Batches, Truncations) = (new(core), new(core), new(core, log));
+        RecentCommits = new(core);
         core.DatabaseUse.AddHolder(Connections.AreAnyIn);
     }
 
@@ -41,6 +42,8 @@ internal sealed class SqlServices
     public TransactionRunner Transactions { get; }
 
     public OpenBlocks Blocks { get; }
+
+    public RecentCommits RecentCommits { get; }
 
     public BusyConnections Connections { get; }
 

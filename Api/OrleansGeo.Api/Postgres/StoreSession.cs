@@ -13,7 +13,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
 
     private readonly Lock _lock = new();
     private RequestOptions _options = new(TimeSpan.FromMilliseconds(GeoRequest.TimeoutMsMax)) { Source = caller.Source };
-    private SqlSession _session = start;
+    private SqlSession _session = start with { IsInProcess = true };
     private ImmutableSortedDictionary<string, string> _reported = ImmutableSortedDictionary<string, string>.Empty;
 
     // It has no timer and no wait handle, so it needs no disposal.

@@ -34,6 +34,22 @@ internal sealed record SqlSession(string User, ImmutableSortedDictionary<string,
     /// <summary>The position in the log of the catalog that has the last change of the schema by this session.</summary>
     public long CatalogIndex { get; init; }
 
+    /// <summary>True if the connection is in the process of its node. Only then do the properties that are not encoded arrive.</summary>
+    [NotEncoded]
+    public bool IsInProcess { get; init; }
+
+    /// <summary>The lowest timestamp at which its next optimistic block may read.</summary>
+    [NotEncoded]
+    public HlcTimestamp SeenAt { get; init; }
+
+    /// <summary>The timestamp of its last commit of an optimistic block.</summary>
+    [NotEncoded]
+    public HlcTimestamp CommittedAt { get; init; }
+
+    /// <summary>True from the failure of an optimistic block until a block commits. Blocks take locks meanwhile.</summary>
+    [NotEncoded]
+    public bool NeedsLocks { get; init; }
+
     public SqlSessionStatus Status => Block switch
     {
         { IsExplicit: true, HasFailed: true } => SqlSessionStatus.Failed,
@@ -71,6 +87,18 @@ internal sealed record SqlBlock(long BeganUnixMs, ImmutableSortedDictionary<stri
     /// <summary>The <see cref="SqlStepAnswer.HasOnlyRead"/> of the last step.</summary>
     [Since(3)]
     public bool HasOnlyRead { get; init; }
+
+    /// <summary>True if its open transaction reads nearby and takes no locks before its commit.</summary>
+    [NotEncoded]
+    public bool IsOptimistic { get; init; }
+
+    /// <summary>Null unless its transaction is on another node, and the last step has succeeded.</summary>
+    [NotEncoded]
+    public SqlRemoteState? Remote { get; init; }
+
+    /// <summary>The reads of global tables that the open transaction must still learn of; null for none.</summary>
+    [NotEncoded]
+    public SqlReadSet? GlobalReads { get; init; }
 
     /// <summary>The number of steps that were sent to the open transaction. A savepoint is the state after so many.</summary>
     public int Steps { get; init; }

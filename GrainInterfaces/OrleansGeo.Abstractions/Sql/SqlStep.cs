@@ -60,6 +60,14 @@ internal sealed record SqlStep(ImmutableArray<byte> Id, int Number, int From, Sq
     public string? Caller { get; init; }
 
     public int? CallerOpenMax { get; init; }
+
+    /// <summary>See <see cref="SqlBlock.GlobalReads"/>.</summary>
+    [NotEncoded]
+    public SqlReadSet? GlobalReads { get; init; }
+
+    /// <summary>True if the result of the last statement may be returned in pieces.</summary>
+    [NotEncoded]
+    public bool MayStream { get; init; }
 }
 
 /// <summary>The answer to a step.</summary>
@@ -72,4 +80,16 @@ internal sealed record SqlStepAnswer(ImmutableArray<SqlResult> Results, GeoError
     /// <summary>True if the transaction has no writes and no locks, so that its commit would have nothing to check.</summary>
     [Since(3)]
     public bool HasOnlyRead { get; init; }
+
+    /// <summary>The timestamp at which the reads of the transaction are valid; zero if it is not known.</summary>
+    [Since(3)]
+    public HlcTimestamp ReadAt { get; init; }
+
+    /// <summary>The timestamp of the commit; zero unless this step has committed writes.</summary>
+    [Since(3)]
+    public HlcTimestamp CommittedAt { get; init; }
+
+    /// <summary>The ids of the tables that the open transaction writes. Only another node is told.</summary>
+    [Since(3)]
+    public ImmutableArray<long> WrittenTables { get; init; } = [];
 }

@@ -106,7 +106,7 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
         }
 
         var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Session);
-        var read = await transactionReads.ReadRangesAsync(scope, keys, at, static _ => HlcTimestamp.Max);
+        var read = await _reads.ReadRangesAsync(scope, transaction, keys, at, static _ => HlcTimestamp.Max);
         if (read.Error is { } unread)
         {
             return unread;

@@ -25,7 +25,7 @@ internal sealed class OpenFragments(GatewayServices core, OpenReads reads, OpenT
     /// <summary>Test builds only: a transaction outlives the rows that a replica has aggregated for it.</summary>
     public const string BugOutlivesRows = "fragments.transaction-outlives-rows";
 
-    private readonly OpenScanCalls _calls = new(core, transaction);
+    private readonly OpenScanCalls _calls = new(core, reads, transaction);
 
     /// <summary>The oldest timestamp at which the index of the scan is complete; zero without an index.</summary>
     public HlcTimestamp ReadableFrom { get; init; }

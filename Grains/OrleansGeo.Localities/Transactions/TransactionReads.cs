@@ -114,11 +114,7 @@ internal sealed class TransactionReads(GatewayServices core)
         var ofSpans = parts[1].FinishAsync(RefreshSpansAsync(parts[1], reads, from, to, isNewest));
         var (first, second) = (await ofKeys, await ofSpans);
         scope.Join(parts);
-        return new(
-            first.Holds && second.Holds,
-            (first.Holds || first.MayHoldLater) && (second.Holds || second.MayHoldLater),
-            first.Error ?? second.Error,
-            first.Changed ?? second.Changed);
+        return first.And(second);
     }
 
     private async Task<Refreshed> RefreshKeysAsync(
@@ -242,4 +238,12 @@ internal readonly record struct RangeReads(
 /// <param name="MayHoldLater">They are valid, or may still be: only undecided transactions are in the way.</param>
 /// <param name="Error">The reason why this is not known.</param>
 /// <param name="Changed">A key that is in the way, if one is known.</param>
-internal readonly record struct Refreshed(bool Holds, bool MayHoldLater, GeoError? Error, Key? Changed = null);
+internal readonly record struct Refreshed(bool Holds, bool MayHoldLater, GeoError? Error, Key? Changed = null)
+{
+    /// <summary>Adds the result for other reads.</summary>
+    public Refreshed And(Refreshed other) => new(
+        Holds && other.Holds,
+        (Holds || MayHoldLater) && (other.Holds || other.MayHoldLater),
+        Error ?? other.Error,
+        Changed ?? other.Changed);
+}

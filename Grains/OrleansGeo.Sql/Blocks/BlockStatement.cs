@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
 
@@ -6,6 +7,9 @@ namespace OrleansGeo.Sql;
 /// <summary>Executes one statement of an <see cref="OpenBlock"/>. A statement that fails leaves no writes and no locks.</summary>
 internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestState scope, SqlText text)
 {
+    /// <summary>Test builds only: an error is reported although newer rows would not cause it.</summary>
+    public const string BugReportsStaleErrors = "optimistic.reports-stale-errors";
+
     // The statement keeps its locks, and others wait while it pauses.
     private const int RoundsWithoutPause = 4;
 
@@ -111,6 +115,12 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             throw new StoreFailedException(refusal);
         }
 
+        if (block.State.Nearby is not null && plan.LocksRows && plan.Queries.Any(static query => AsksForFreeRows(query.Plan)))
+        {
+            throw SessionSettings.NotOptimistic("NOWAIT or SKIP LOCKED");
+        }
+
+        block.HasTriedToChange |= plan.FirstWritten is not null || plan.LocksRows;
         var mayLeave = MayLeave && plan.ReadsRows;
         if (mayLeave && sql.Core.Homes.OfTables(plan.Tables) is { } home)
         {
@@ -119,12 +129,32 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
 
         using var memory = sql.Memory.Open(scope);
         var run = new PartRun(sql.Core, sql.Rows, request, prepared, memory) { MayLeave = mayLeave && !plan.HasRegionalTable };
+        try
+        {
+            return await ExecuteAsync(run);
+        }
+        catch (Exception failure) when (plan.ReadsRows && MayComeFromStaleRows(request.ErrorOf(failure)))
+        {
+            block.State.Nearby!.HasEnded = true;
+            throw new StoreFailedException(OpenTransactionErrors.Conflict("a statement has failed on rows that may be outdated"));
+        }
+    }
+
+    private async ValueTask<SqlResult> ExecuteAsync(PartRun run)
+    {
         var statement = new RequestRun(run, new SqlTransaction(run, block.State) { Locks = block.Locks });
         var results = await statement.RunAsync();
         ResultBytes = statement.ResultBytes;
         await RemoveExpiredAsync();
         return results.Items[0];
     }
+
+    private static bool AsksForFreeRows(PlanNode plan) =>
+        plan.Descendants().Any(static node => node is LockNode { Locking: RowLocking.NoWait or RowLocking.SkipLocked });
+
+    // These classes are errors of cardinalities, values and constraints. The statement runs again on the newest rows.
+    private bool MayComeFromStaleRows(GeoError? error) => block.State.Nearby is { HasEnded: false } && error is { Code: SqlErrors.Code }
+        && SqlErrors.State(error) is ['2', '1' or '2' or '3', ..] && !PlantedBug.Is(BugReportsStaleErrors);
 
     private async ValueTask RemoveExpiredAsync()
     {

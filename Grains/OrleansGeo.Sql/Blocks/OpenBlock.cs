@@ -7,7 +7,11 @@ namespace OrleansGeo.Sql;
 /// <param name="Request">The step.</param>
 /// <param name="Parts">Its statements, if they are parsed already.</param>
 /// <param name="MayLeave">True if it may end with a <see cref="RowsElsewhereException"/>.</param>
-internal sealed record BlockStep(StepSqlBlock Request, ScriptPart[]? Parts, bool MayLeave);
+internal sealed record BlockStep(StepSqlBlock Request, ScriptPart[]? Parts, bool MayLeave)
+{
+    /// <summary>Null unless it begins an optimistic transaction: its timestamp, and the commits that it sees on top.</summary>
+    public (HlcTimestamp At, KeptWrites Kept)? Optimistic { get; init; }
+}
 
 /// <summary>The transaction of a connection, from its first statement to its end. It executes one step at a time.</summary>
 /// <param name="sql">The parts of SQL.</param>
@@ -26,6 +30,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
     private readonly LockHolder _holder = new(sql.Core, began);
     private ImmutableSortedDictionary<string, string> _settings = SqlSession.NoSettings;
+    private HlcTimestamp _committedAt;
 
     public string Database => database;
 
@@ -33,10 +38,13 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
     public StatementLocks Locks => field ??= new(sql.Core, sql.Rows, State, _holder);
 
+    /// <inheritdoc cref="SqlCommit.HasTriedToChange"/>
+    public bool HasTriedToChange { get; set; }
+
     /// <summary>True while no statement has used a table.</summary>
     public bool IsEmpty => State.Tables.All.Count == 0;
 
-    public bool IsReadCommitted => SessionSettings.ValueOf(_settings, SessionSettings.Isolation) is "read committed" or "read uncommitted";
+    public bool IsReadCommitted => SessionSettings.IsReadCommitted(_settings);
 
     public TimeSpan IdleTimeout => SessionSettings.DurationOf(_settings, SessionSettings.IdleTimeout) is { } set
         && set < GeoLimits.IdleTimeoutMax ? set : GeoLimits.IdleTimeoutMax;
@@ -51,6 +59,11 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         (scope.Began, _holder.IsRepeatable) = (began, request.Step is { Number: 0, End: not SqlStepEnd.None });
         var random = State.RandomKeys ??= new();
         random.AreResultsHeld = request.Step.End == SqlStepEnd.Commit;
+        if (step.Optimistic is var (at, kept))
+        {
+            (State.ReadAt, State.Nearby) = (at, new(sql.Core, sql.Rows, kept));
+        }
+
         ApplySavepoints(request.Step);
         var error = refusal ?? (request.Statements.IsEmpty ? null : await sql.Core.AwaitViewAsync(scope, new(request.Step.CatalogIndex)));
         for (var i = 0; i < request.Statements.Length && error is null; i++)
@@ -83,13 +96,18 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             return new(results.DrainToImmutable(), error, IsOpen: request.Step.Number > 0 || !IsEmpty)
             {
                 HasOnlyRead = State.Writes.Count == 0 && (_holder.Count == 0 || PlantedBug.Is(BugLocksCountAsReads)),
+                ReadAt = State.ReadAt ?? HlcTimestamp.Zero,
             };
         }
 
         // A commit with an unknown outcome may still be on its way, so its random keys must stay secret.
         error = request.Step.End == SqlStepEnd.Discard ? null : await CommitAsync(scope);
         var isSecret = error is { Kind: GeoErrorKind.OutcomeUnknown } && random.HasSecrets;
-        return new(isSecret ? [] : results.DrainToImmutable(), error, IsOpen: false);
+        return new(isSecret ? [] : results.DrainToImmutable(), error, IsOpen: false)
+        {
+            ReadAt = State.ReadAt ?? HlcTimestamp.Zero,
+            CommittedAt = _committedAt,
+        };
     }
 
     /// <summary>Called once, when the transaction has ended in any way and no step runs.</summary>
@@ -126,9 +144,17 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     private async Task<GeoError?> CommitAsync(RequestState scope)
     {
         scope.Holder = _holder;
-        var commit = new SqlCommit(sql.Core, sql.Rows, scope, State) { Locks = Locks.Transaction };
+        var commit = new SqlCommit(sql.Core, sql.Rows, scope, State) { Locks = Locks.Transaction, HasTriedToChange = HasTriedToChange };
         var (at, _, error) = await commit.RunAsync(RequestName.None, anchor: null);
         scope.AddTimestamp(at);
+        _committedAt = error is null && State.Writes.Count > 0 ? at : HlcTimestamp.Zero;
+
+        // Without the kept writes, the next transaction of the session must read at the timestamp of this commit.
+        if (State.Nearby is not null && _committedAt > State.ReadAt && !sql.RecentCommits.TryKeep(State, at))
+        {
+            State.ReadAt = at;
+        }
+
         return error is null ? null
             : error.Kind == GeoErrorKind.OutcomeUnknown ? BlockErrors.CommitUnknown
             : GatewayServices.IsOutdated(error) ? BlockErrors.TableChanged

@@ -20,15 +20,12 @@ internal sealed class OpenBlocks(SqlServices sql)
 
     /// <summary>Executes a step that another node has sent.</summary>
     public async Task<GeoResult<SqlStepAnswer>> AnswerAsync(RequestState scope, StepSqlBlock request) =>
-        scope.Ok(await StepAsync(scope, request, parts: null, mayLeave: false));
+        scope.Ok(await StepAsync(scope, new(request, Parts: null, MayLeave: false)));
 
     /// <summary>Executes a step.</summary>
-    /// <param name="scope">The state of the request.</param>
-    /// <param name="request">The step.</param>
-    /// <param name="parts">Its statements, if they are parsed already.</param>
-    /// <param name="mayLeave">True if a first step may end with a <see cref="RowsElsewhereException"/>.</param>
-    public async ValueTask<SqlStepAnswer> StepAsync(RequestState scope, StepSqlBlock request, ScriptPart[]? parts, bool mayLeave)
+    public async ValueTask<SqlStepAnswer> StepAsync(RequestState scope, BlockStep blockStep)
     {
+        var request = blockStep.Request;
         var (step, id) = (request.Step, new Key([.. request.Step.Id]));
         var known = _registry.Find(id);
         var entry = known?.Database == request.Database ? known as Entry : null;
@@ -73,7 +70,7 @@ internal sealed class OpenBlocks(SqlServices sql)
         }
 
         return entry is { HasEnded: false, Running: null } && entry.NextNumber == step.Number + 1
-            ? await RunAsync(scope, entry, new(request, parts, mayLeave))
+            ? await RunAsync(scope, entry, blockStep)
             : new([], BlockErrors.Lost("it was idle for too long, or its node has restarted"), IsOpen: true);
     }
 

@@ -123,6 +123,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             throw RequestRun.ResultTooLarge();
         }
 
+        _state.CheckOptimistic();
         if (query.Writes)
         {
             var refusal = CallerStore.RefusalOfWrites(RequestOf(query.Sql));

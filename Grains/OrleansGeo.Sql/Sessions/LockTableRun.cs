@@ -19,6 +19,11 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, ExecuteS
             throw new SqlException(SqlStates.NoActiveTransaction, "LOCK TABLE can only be used in transaction blocks");
         }
 
+        if (state.WantsOptimistic || state.Block.IsOptimistic)
+        {
+            throw SessionSettings.NotOptimistic(statement.Tag);
+        }
+
         if ((CallerStore.RefusalOfWrites(request) ?? await sql.Core.RefreshSystemAsync(scope)) is { } error)
         {
             throw new StoreFailedException(error);

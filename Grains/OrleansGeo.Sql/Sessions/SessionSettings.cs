@@ -19,6 +19,7 @@ internal static class SessionSettings
     public const string CommitsBeforeDefinition = "autocommit_before_ddl";
     public const string MessageLevel = "client_min_messages";
     public const string User = "session_authorization";
+    public const string Optimistic = "geo.optimistic_transactions";
     public const string RoundTrips = "geo.round_trips";
 
     /// <summary>The maximum number of settings that a connection changes.</summary>
@@ -43,6 +44,7 @@ internal static class SessionSettings
         OneOf(DefaultIsolation, s_levels),
         Flag(DefaultReadOnly, "off") with { IsReported = true },
         OneOf("extra_float_digits", "1", "2", "3") with { IsValidInPostgres = static value => NumberOf(value) is >= -15 and <= 3 },
+        Flag(Optimistic, "off"),
         new(RoundTrips, "0") { IsReported = true },
         Duration(IdleTimeout, "5min"),
         new("in_hot_standby", "off") { IsReported = true },
@@ -135,6 +137,14 @@ internal static class SessionSettings
         RoundTrips => throw new SqlException(SqlStates.FeatureNotSupported, $"{RoundTrips} in a query is not supported; use SHOW"),
         _ => Show(changed, name),
     };
+
+    public static bool IsReadCommitted(ImmutableSortedDictionary<string, string> changed) =>
+        ValueOf(changed, Isolation) is "read committed" or "read uncommitted";
+
+    /// <summary>Returns the error of a feature that needs locks or the newest rows.</summary>
+    public static SqlException NotOptimistic(string feature) => new(
+        SqlStates.FeatureNotSupported,
+        $"{feature} is not supported in an optimistic transaction; begin the transaction with SET LOCAL {Optimistic} = off");
 
     public static SqlException Unknown(string name) => new(SqlStates.UndefinedObject, $"unrecognized configuration parameter \"{name}\"");
 

@@ -7,6 +7,12 @@ namespace OrleansGeo.Sql;
 /// <param name="session">The state before a batch.</param>
 internal sealed class SessionState(SqlSession session)
 {
+    /// <summary>Test builds only: the block after a failed optimistic one is optimistic too.</summary>
+    public const string BugNeverLocks = "optimistic.never-locks";
+
+    /// <summary>Test builds only: an optimistic block may be older than the other statements of its session.</summary>
+    public const string BugGoesBack = "optimistic.goes-back-in-time";
+
     private const string DefinitionsStay = "changes of the schema are not transactional: they stay, and so do the writes before them";
 
     private (object? Start, object? Set, object? Local, Settings All) _changed;
@@ -32,6 +38,9 @@ internal sealed class SessionState(SqlSession session)
     }
 
     public bool IsReadOnly => this[SessionSettings.ReadOnly] == "on";
+
+    /// <summary>True after BEGIN, if the session asks for optimistic transactions.</summary>
+    public bool WantsOptimistic => Block.IsExplicit && Changed.GetValueOrDefault(SessionSettings.Optimistic) == "on";
 
     /// <summary>Returns the value of a setting; null if there is no such setting.</summary>
     public string? this[string name] => name switch
@@ -94,8 +103,12 @@ internal sealed class SessionState(SqlSession session)
         !Block.IsExplicit ? "there is no transaction in progress" : !isCommitted && Block.HasDefined ? DefinitionsStay : null);
 
     /// <summary>Ends the block, after its transaction has ended.</summary>
-    public void End(bool isCommitted) =>
-        Session = Session with { Block = null, Settings = isCommitted ? Session.Settings : Block.SettingsBefore };
+    public void End(bool isCommitted) => Session = Session with
+    {
+        Block = null,
+        Settings = isCommitted ? Session.Settings : Block.SettingsBefore,
+        NeedsLocks = Session.NeedsLocks && !(isCommitted && Block.IsExplicit),
+    };
 
     /// <summary>Lets the block accept only statements that end it or return to a savepoint.</summary>
     public void Fail() => Block = Block with { HasFailed = true };
@@ -110,14 +123,62 @@ internal sealed class SessionState(SqlSession session)
     }
 
     /// <summary>Records a step of an open transaction, with its answer.</summary>
-    public void NoteStep(SqlBlockHandle transaction, SqlStepAnswer answer, bool hasWritten) => Block = Block with
+    public void NoteStep(SqlBlockHandle transaction, SqlStepAnswer answer, bool hasWritten)
     {
-        Transaction = answer.IsOpen ? transaction : null,
-        Steps = answer.IsOpen ? Block.Steps + 1 : 0,
-        HasWritten = hasWritten,
-        HasOnlyRead = answer.HasOnlyRead,
-        RollBackTo = null,
-    };
+        if (Block.IsOptimistic)
+        {
+            var isOutrun = answer.Error is { } error && SqlErrors.IsRollback(error) && !PlantedBug.Is(BugNeverLocks);
+            Session = Session with
+            {
+                SeenAt = HlcTimestamp.Later(Session.SeenAt, answer.ReadAt),
+                CommittedAt = HlcTimestamp.Later(Session.CommittedAt, answer.CommittedAt),
+                NeedsLocks = Session.NeedsLocks || isOutrun,
+            };
+        }
+
+        Block = Block with
+        {
+            Transaction = answer.IsOpen ? transaction : null,
+            Steps = answer.IsOpen ? Block.Steps + 1 : 0,
+            HasWritten = hasWritten,
+            HasOnlyRead = answer.HasOnlyRead,
+            IsOptimistic = Block.IsOptimistic && answer.IsOpen,
+            RollBackTo = null,
+        };
+    }
+
+    /// <summary>Call it before each query or write.</summary>
+    /// <exception cref="SqlException">The block should be optimistic, but cannot.</exception>
+    public void CheckOptimistic()
+    {
+        if (WantsOptimistic && (!Session.IsInProcess || SessionSettings.IsReadCommitted(Changed)))
+        {
+            throw SessionSettings.NotOptimistic(Session.IsInProcess ? "READ COMMITTED" : "a SQL port in a process without a node");
+        }
+    }
+
+    /// <summary>Decides, before the first step of a transaction that continues after it, whether it is optimistic.</summary>
+    public bool TryBeginOptimistic()
+    {
+        if (WantsOptimistic && !Session.NeedsLocks)
+        {
+            Block = Block with { IsOptimistic = true };
+        }
+
+        return Block.IsOptimistic;
+    }
+
+    /// <summary>Records the timestamp of statements that were not optimistic. No later block may be older.</summary>
+    public void NoteSeen(HlcTimestamp at)
+    {
+        if (at > Session.SeenAt && !PlantedBug.Is(BugGoesBack))
+        {
+            Session = Session with { SeenAt = at };
+        }
+    }
+
+    /// <summary>Records a commit with an unknown outcome. Only the newest rows can tell its client what has happened.</summary>
+    public void NoteUnknownOutcome() => Session = Session with { NeedsLocks = true };
 
     /// <summary>Records that the open transaction was discarded.</summary>
     public void NoteRollback() => Block = Block with { Transaction = null };
@@ -147,6 +208,7 @@ internal sealed class SessionState(SqlSession session)
         Steps = 0,
         RollBackTo = null,
         HasWritten = false,
+        IsOptimistic = false,
         Savepoints = [.. Block.Savepoints.Select(static one => one with { Steps = 0, IsBeforeDefinition = true })],
     };
 
@@ -206,6 +268,11 @@ internal sealed class SessionState(SqlSession session)
         foreach (var (name, given) in changes)
         {
             var value = SessionSettings.Read(name, given);
+            if (name == SessionSettings.Optimistic && Block is { IsExplicit: true, HasQueried: true } && value != this[name])
+            {
+                throw new SqlException(SqlStates.ActiveTransaction, $"{name} must be set before any query of the transaction");
+            }
+
             if (isLocal || IsMode(name))
             {
                 SetLocal(name, value ?? SessionSettings.ValueOf(IsMode(name) ? Changed.Remove(name) : Session.StartSettings, name));

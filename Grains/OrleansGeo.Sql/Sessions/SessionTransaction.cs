@@ -42,10 +42,22 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             return new([], null);
         }
 
+        var (wasOptimistic, commitsWrites) = (state.Block.IsOptimistic, commits && Writes(queries));
         var isAlone = commits && state.Block.Transaction is null && queries.Length == 1;
         var part = isLast && StatementTimeout is null ? scope : BeginPart();
         var outcomes = await (isAlone ? RunAloneAsync(part, queries[0], isLast) : RunInBlockAsync(part, queries, commits));
         scope.Join(part == scope ? [] : [part]);
+        if (!wasOptimistic && !state.Block.IsOptimistic)
+        {
+            // Older nodes do not tell the timestamp of a commit, but their answer moves the clock.
+            state.NoteSeen(commitsWrites ? HlcTimestamp.Later(part.Seen, _core.Host.Clock) : part.Seen);
+        }
+
+        if (outcomes.Error is { Kind: GeoErrorKind.OutcomeUnknown })
+        {
+            state.NoteUnknownOutcome();
+        }
+
         state.NoteQueries(hasQueried: queries.Length > 0 && !isLast, scope.RoundTrips);
         return outcomes;
     }
@@ -127,6 +139,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         var done = await sql.Transactions.RunAsync(alone);
         if (done.IsOk)
         {
+            part.AddTimestamp(done.Meta.ReadTimestamp ?? HlcTimestamp.Zero);
             return new(done.Value.Items, null);
         }
 
@@ -160,23 +173,33 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
     private async ValueTask<SqlStepAnswer> StepAsync(RequestState part, SessionQuery[] queries, bool commits)
     {
-        var writes = state.Block.HasWritten || Array.Exists(queries, static query => query.Writes);
+        var writes = Writes(queries);
         var end = !commits ? SqlStepEnd.None : writes ? SqlStepEnd.Commit : SqlStepEnd.Confirm;
         var (answer, handle) = state.Block.Transaction is { } open
             ? (await SendAsync(part, new(open.Node), StepOf(open, queries, end), queries), open)
             : await BeginAsync(part, queries, end);
+        part.AddTimestamp(state.Block.IsOptimistic ? HlcTimestamp.Zero : HlcTimestamp.Later(answer.ReadAt, answer.CommittedAt));
         state.NoteStep(handle, answer, writes);
         return answer;
     }
+
+    private bool Writes(SessionQuery[] queries) => state.Block.HasWritten || Array.Exists(queries, static query => query.Writes);
 
     private async ValueTask<(SqlStepAnswer Answer, SqlBlockHandle Handle)> BeginAsync(
         RequestState part, SessionQuery[] queries, SqlStepEnd end)
     {
         var handle = new SqlBlockHandle(_core.Host.Self.Id.Value, _core.RandomId());
+        var first = new BlockStep(StepOf(handle, queries, end), PartsOf(queries), MayLeave: true);
+        if (end == SqlStepEnd.None && state.TryBeginOptimistic())
+        {
+            var start = sql.RecentCommits.Begin(state.Session.SeenAt, state.Session.CommittedAt, state.IsReadOnly);
+            first = first with { MayLeave = false, Optimistic = start };
+        }
+
         RequestHome home;
         try
         {
-            return (await sql.Blocks.StepAsync(part, StepOf(handle, queries, end), PartsOf(queries), mayLeave: true), handle);
+            return (await sql.Blocks.StepAsync(part, first), handle);
         }
         catch (RowsElsewhereException elsewhere)
         {
@@ -194,7 +217,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         _core.Router.Forget(home.Range, home.Node);
         sql.Discards.TryRepeat(home.Node, StepOf(there, [], SqlStepEnd.Discard));
         handle = handle with { Id = _core.RandomId() };
-        return (await sql.Blocks.StepAsync(part, StepOf(handle, queries, end), PartsOf(queries), mayLeave: false), handle);
+        return (await sql.Blocks.StepAsync(part, new(StepOf(handle, queries, end), PartsOf(queries), MayLeave: false)), handle);
     }
 
     private static ScriptPart[] PartsOf(SessionQuery[] queries) => Array.ConvertAll(queries, static query => query.Part);
@@ -211,7 +234,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         });
 
     private async ValueTask<SqlStepAnswer> SendAsync(RequestState part, NodeId node, StepSqlBlock step, SessionQuery[] queries) =>
-        node == _core.Host.Self.Id ? await sql.Blocks.StepAsync(part, step, PartsOf(queries), mayLeave: false)
+        node == _core.Host.Self.Id ? await sql.Blocks.StepAsync(part, new(step, PartsOf(queries), MayLeave: false))
         : AnswerOf(part, node, await AskAsync(part, node, step));
 
     private Task<GeoResult<SqlStepAnswer>> AskAsync(RequestState part, NodeId node, StepSqlBlock step)

@@ -17,6 +17,11 @@ internal sealed record Setting(string Name, string Default, Func<string, string?
 
     /// <summary>Tells whether PostgreSQL takes a value that is refused here. Such a value is not wrong, but not supported.</summary>
     public Func<string, bool>? IsValidInPostgres { get; init; }
+
+    public bool IsDuration { get; init; }
+
+    /// <summary>Returns a value as pg_settings shows it.</summary>
+    public string WithoutUnit(string value) => IsDuration ? $"{SettingForms.MillisecondsOf(value)}" : value;
 }
 
 /// <summary>Makes settings by the form of their values: flags, choices, numbers, and amounts with a unit.</summary>
@@ -52,7 +57,10 @@ internal static class SettingForms
     public static Setting Duration(string name, string value) => new(
         name, value,
         static text => MillisecondsOf(text) is { } ms ? WithUnit(ms, s_milliseconds) : null,
-        "a number of ms, s, min, h or d");
+        "a number of ms, s, min, h or d")
+    {
+        IsDuration = true,
+    };
 
     public static Setting Memory(string name, string value, int leastKilobytes, int unitKilobytes = 1) => new(
         name, value,

@@ -17,7 +17,7 @@ internal static class ServerTables
 
     public static SystemTable[] Create() =>
     [
-        Types(), Functions(), Databases(), Roles(), Collations(),
+        Types(), Functions(), Databases(), Roles(), Collations(), Settings(),
         Named("nspname", 2615, "pg_namespace", "oid:oid nspname:name nspowner:oid nspacl:_text")
             .WithConstant(Role, "nspowner").Of(BuiltInObjects.Schemas),
         Named("amname", 2601, "pg_am", "oid:oid amname:name amhandler:regproc amtype:char")
@@ -91,6 +91,21 @@ internal static class ServerTables
             .WithContext("rolcreatedb", static (_, context) => ((CatalogSnapshot)context.Catalog!).IsAdministrator)
             .WithConstant(true, "rolinherit", "rolcanlogin").WithConstant(-1, "rolconnlimit").WithConstant("********", "rolpassword")
             .Of([Role]);
+
+    // A query may run on another node, which does not know the cost of the last one.
+    private static SystemTable Settings() =>
+        new SystemTableBuilder<Setting>(12104, "pg_settings", """
+            name setting unit category short_desc extra_desc context vartype source min_val max_val:text enumvals:_text boot_val reset_val
+            sourcefile:text sourceline:int4 pending_restart:bool
+            """)
+            .With("name", static setting => setting.Name)
+            .WithContext("setting", static (setting, context) =>
+                setting.WithoutUnit(context.Session?.SettingOf(setting.Name) ?? setting.Default))
+            .With("unit", static setting => setting.IsDuration ? "ms" : null)
+            .With("context", static setting => setting.Read is null ? "internal" : "user")
+            .With("boot_val", static setting => setting.WithoutUnit(setting.Default))
+            .WithConstant(null, "sourceline")
+            .Of(SessionSettings.All.Where(static setting => setting.Name != SessionSettings.RoundTrips));
 
     private static SystemTable Collations() =>
         Named("collname", 3456, "pg_collation", """

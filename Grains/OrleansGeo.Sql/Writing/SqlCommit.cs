@@ -11,6 +11,9 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
     /// <summary>The locks of the transaction; null if it takes none.</summary>
     public LockingTransaction? Locks { get; init; }
 
+    /// <summary>True if a statement would have written or locked the rows that it has searched for, even if it has found none.</summary>
+    public bool HasTriedToChange { get; init; }
+
     /// <summary>Commits. If an attempt of the request has committed before, the result has its timestamp and its recorded answer.</summary>
     /// <param name="name">The name of the request, with its answer; or none.</param>
     /// <param name="anchor">The key beside which a named request is recorded.</param>
@@ -24,16 +27,19 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
             return (default, [], error);
         }
 
-        var body = state.Writes.Count + state.Rows.Count <= KeysOnThreadMax ? MakeBody() : await core.Host.ScanBesideAsync(MakeBody);
-        if (body.Plan.Writes.IsEmpty)
+        var open = state.Writes.Count + state.Rows.Count <= KeysOnThreadMax ? MakeBody() : await core.Host.ScanBesideAsync(MakeBody);
+        if (open.Plan.Writes.IsEmpty)
         {
-            return (state.ReadAt ?? core.Host.Clock, [], locked.IsEmpty ? null : await Locks!.ConfirmAsync(scope, locked));
+            error = state.Nearby is null ? null : await open.ConfirmNearbyReadsAsync(scope, HasTriedToChange);
+            error ??= locked.IsEmpty ? null : await Locks!.ConfirmAsync(scope, locked);
+            return (state.ReadAt ?? core.Host.Clock, [], error);
         }
 
+        var body = new RequestBody(open);
         var named = name.IsSome ? name : RowWrites.Unnamed(core);
         var made = await new TransactionCoordinator(core, rows.Resolver, rows.TransactionReads, scope, body, named, name.IsSome).RunAsync();
         return (made.Value?.CommitTimestamp ?? default, body.EarlierAnswer, made.Error);
 
-        RequestBody MakeBody() => new(new(core, new(core, rows.TransactionReads), state, anchor) { LockedKeys = locked });
+        OpenBody MakeBody() => new(core, new(core, rows.TransactionReads), state, anchor) { LockedKeys = locked };
     }
 }

@@ -152,8 +152,9 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
 
     public async Task<bool> TryBeginAsync(FragmentScan scan, ScanRequest first, bool isOnlyCall)
     {
+        // The replicas nearby do not have the commits that an optimistic transaction sees on top of their rows.
         var table = scan.Table;
-        if (IsOfKey(table, first) || !StoreFragments.AreSentInTransaction(table, _core.View.Version))
+        if (_state.Nearby is not null || IsOfKey(table, first) || !StoreFragments.AreSentInTransaction(table, _core.View.Version))
         {
             return false;
         }

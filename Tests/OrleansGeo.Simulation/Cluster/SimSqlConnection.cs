@@ -51,9 +51,13 @@ internal sealed record SimSqlAnswer(SqlBatchAnswer Batch)
 }
 
 /// <summary>A connection of SQL without the protocol: it keeps the session, and sends batches to the store of one node.</summary>
-internal sealed class SimSqlConnection(IGeoStore store, string database)
+internal sealed class SimSqlConnection(IGeoStore store, string database, bool isOptimistic = false)
 {
-    public SqlSession Session { get; private set; } = new("tester", SqlSession.NoSettings);
+    public SqlSession Session { get; private set; } =
+        new("tester", isOptimistic ? SqlSession.NoSettings.Add(SessionSettings.Optimistic, "on") : SqlSession.NoSettings)
+        {
+            IsInProcess = true,
+        };
 
     public RequestOptions Options { get; init; } = new(TimeSpan.FromSeconds(30));
 

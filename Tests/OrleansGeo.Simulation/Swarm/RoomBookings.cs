@@ -7,6 +7,7 @@ namespace OrleansGeo.Simulation.Swarm;
 /// <summary>
 /// Connections lock a room, count its bookings, and book the next night. Only the lock keeps two of them from booking the same night, and
 /// most do not write the room. Some keep the lock for seconds, so that faults take it from them. One such fault is its own.
+/// Optimistic connections take their locks only at the commit.
 /// </summary>
 internal sealed class RoomBookings : SwarmFeature
 {
@@ -76,7 +77,9 @@ internal sealed class RoomBookings : SwarmFeature
         }
 
         var (id, room) = (++_bookings, Prng.Between(1, Rooms));
-        var connection = new SimSqlConnection(store, Database) { Options = new(TimeSpan.FromSeconds(5)) };
+        var level = Prng.Chance(0.7) ? "READ COMMITTED" : "SERIALIZABLE";
+        var isOptimistic = level == "SERIALIZABLE" && Prng.Chance(0.5);
+        var connection = new SimSqlConnection(store, Database, isOptimistic) { Options = new(TimeSpan.FromSeconds(5)) };
         var locking = Pick(
         [
             $"SELECT FROM rooms WHERE id = {room} FOR UPDATE",
@@ -84,7 +87,6 @@ internal sealed class RoomBookings : SwarmFeature
             $"INSERT INTO rooms (id, n) VALUES ({room}, 0) ON CONFLICT (id) DO UPDATE SET n = 0 WHERE rooms.n < 0",
             $"UPDATE rooms SET n = n + 1 WHERE id = {room}",
         ]);
-        var level = Prng.Chance(0.8) ? "READ COMMITTED" : "SERIALIZABLE";
         var reply = await connection.QueryAsync(
             $"BEGIN ISOLATION LEVEL {level}; {locking}; SELECT count(*) FROM bookings WHERE room = {room}");
         if (reply.Error is null)

@@ -10,11 +10,13 @@ namespace OrleansGeo.Simulation.Swarm;
 /// Connections transfer money in transactions of several requests, at both isolation levels, beside transfers in one request. They lock
 /// the accounts in any order, and write balances that they have computed. Each balance is the sum of its entries in the ledger, a
 /// committed transfer is in the ledger, and a failed one is not, unless its error was 40003. No lock stays behind. Accounts also
-/// exchange their cards, and a search by its unique number always finds a card.
+/// exchange their cards, and a search by its unique number always finds a card. Some connections are optimistic. Each of them
+/// makes several transfers in a row, and must see its earlier ones.
 /// </summary>
 internal sealed class SqlTransfers : SwarmFeature
 {
     private const string Committed = "transfers with row locks";
+    private const string Optimistic = "optimistic transfers";
     private const string Database = "sqltransfers";
     private const int Accounts = 5;
     private const int Clients = 4;
@@ -27,7 +29,7 @@ internal sealed class SqlTransfers : SwarmFeature
     private readonly SortedDictionary<long, (bool IsCommitted, string Answer)> _outcomes = [];
     private long _transfers;
 
-    public override IEnumerable<string> Events => [Committed];
+    public override IEnumerable<string> Events => [Committed, Optimistic];
 
     public override async Task SetUpAsync()
     {
@@ -59,6 +61,7 @@ internal sealed class SqlTransfers : SwarmFeature
     [
         .. Enumerable.Range(0, Clients).Select(_ => RepeatAsync(400, TransferAsync)), RepeatAsync(1_500, TransferAtOnceAsync),
         RepeatAsync(900, AuditAsync), RepeatAsync(1_500, ExchangeCardsAsync), RepeatAsync(500, FindCardAsync),
+        RepeatAsync(1_200, TransferOptimisticallyAsync),
     ]);
 
     public override string? FirstUnsettled() =>
@@ -83,8 +86,9 @@ internal sealed class SqlTransfers : SwarmFeature
     private Task<SqlResults> ExecuteAsync(string text) =>
         MustAsync((store, options) => store.ExecuteSqlAsync(Database, new(text, []), ReadBound.Strong, options, default));
 
-    private SimSqlConnection? Connect() =>
-        Pick([.. Cluster.Cluster.Nodes.Values]).Store is { } store ? new(store, Database) { Options = new(TimeSpan.FromSeconds(4)) } : null;
+    private SimSqlConnection? Connect(bool isOptimistic = false) => Pick([.. Cluster.Cluster.Nodes.Values]).Store is { } store
+        ? new(store, Database, isOptimistic) { Options = new(TimeSpan.FromSeconds(4)) }
+        : null;
 
     private (long Id, long Source, long Target, long Amount, string Entry) Draw()
     {
@@ -142,6 +146,38 @@ internal sealed class SqlTransfers : SwarmFeature
         await connection.QueryAsync("ROLLBACK");
     }
 
+    // The sum of each account in the ledger is read in another table, and so at other replicas.
+    private async Task TransferOptimisticallyAsync()
+    {
+        var (connection, last) = (Connect(isOptimistic: true), 0L);
+        for (var i = 0; i < 4 && connection is { Session.Block: null }; i++)
+        {
+            var (id, source, target, amount, entry) = Draw();
+            var reply = await connection.QueryAsync(
+                $"BEGIN; SELECT v FROM accounts WHERE {Pick(["id", "u", "id + 0"])} = {source} {Pick(["", "FOR UPDATE"])}; "
+                + $"SELECT count(*) FROM ledger WHERE id = {last}; {Pick([WrongBalances, "SELECT WHERE false"])}");
+            if (reply.Error is null)
+            {
+                var rows = reply.Rows.ToArray();
+                if (rows.Length != 2 || rows[1][0] != (last == 0 ? "0" : "1"))
+                {
+                    Fail($"optimistic transfer {id} has missed transfer {last} of its connection, or seen no consistent state: {reply}");
+                }
+
+                var balance = long.Parse(rows[0][0]!, CultureInfo.InvariantCulture);
+                reply = await connection.QueryAsync($"UPDATE accounts SET v = {balance - amount} WHERE id = {source}; "
+                    + $"UPDATE accounts SET v = v + {amount} WHERE u = {target}; {entry}");
+            }
+
+            var isOptimistic = connection.Session.Block is { IsOptimistic: true };
+            reply = reply.Error is null ? await connection.QueryAsync("COMMIT") : reply;
+            Note(id, reply);
+            Run.World.Count(Optimistic, isOptimistic && reply.Error is null ? 1 : 0);
+            last = reply.Error is null ? id : last;
+            await connection.QueryAsync("ROLLBACK");
+        }
+    }
+
     private async Task ExchangeCardsAsync()
     {
         var (one, other) = (Prng.Between(1, 2), Prng.Between(3, Accounts));
@@ -191,12 +227,13 @@ internal sealed class SqlTransfers : SwarmFeature
     // READ COMMITTED shows one state within a statement, and SERIALIZABLE within a transaction that commits.
     private async Task AuditAsync()
     {
-        if (Connect() is not { } connection)
+        var isReadCommitted = Prng.Chance(0.4);
+        if (Connect(isOptimistic: !isReadCommitted && Prng.Chance(0.4)) is not { } connection)
         {
             return;
         }
 
-        string[] steps = Prng.Chance(0.5) ? ["BEGIN ISOLATION LEVEL READ COMMITTED", "SELECT v FROM accounts", "COMMIT"]
+        string[] steps = isReadCommitted ? ["BEGIN ISOLATION LEVEL READ COMMITTED", "SELECT v FROM accounts", "COMMIT"]
             : ["BEGIN", $"SELECT v FROM accounts WHERE id = 1 {Pick(["", "FOR UPDATE"])}", "SELECT v FROM accounts WHERE u > 1", "COMMIT"];
         var balances = new List<long>();
         foreach (var step in steps)

@@ -151,6 +151,17 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
     }
 
     [Fact]
+    public async Task Options_choose_optimistic_transactions()
+    {
+        var t = await shop.NewTableAsync();
+        await using var host = await PostgresHost.StartAsync(shop);
+        await using var client = await RawClient.OpenAsync(host.Port);
+        await client.Startup("user", "ann", "database", "shop", "options", "-c geo.optimistic_transactions=on").ReadAsync();
+        Assert.Equal("BEGIN, DELETE 0, ready T", await client.Query($"BEGIN; DELETE FROM {t}").ReadAsync());
+        Assert.Equal("ERROR 0A000, ready E", await client.Query($"SELECT FROM {t} FOR UPDATE NOWAIT").ReadAsync());
+    }
+
+    [Fact]
     public async Task Refusal_after_a_change_of_the_schema_invites_no_repetition()
     {
         var key = _keys.Add("slow", ["admin:shop"], ["requests-per-second=1"]);

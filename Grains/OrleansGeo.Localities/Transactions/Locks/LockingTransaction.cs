@@ -19,6 +19,9 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     /// <summary>Test builds only: a statement begins again at a later timestamp without a check of the earlier statements' reads.</summary>
     public const string BugRestartsUnchecked = "locks.restarts-unchecked";
 
+    /// <summary>Test builds only: an optimistic transaction commits while another has a row that it has selected FOR UPDATE.</summary>
+    public const string BugTakesNoLateLocks = "optimistic.takes-no-locks";
+
     // The keys that the statement has asked for in any of its runs, and those that this run needs.
     private readonly HashSet<Key> _asked = [];
     private readonly HashSet<Key> _needed = [];
@@ -61,6 +64,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     public async Task<(IReadOnlySet<Key> Skipped, GeoError? Error)> LockAsync(
         RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows, LockWaiting waiting, bool isNeeded)
     {
+        transaction.Nearby?.Locks.UnionWith(isNeeded ? rows.Keys : []);
         var skipped = waiting == LockWaiting.Skip ? _skipped : [];
         Key[] keys = [.. rows.Keys.Order().Where(key => !skipped.Contains(key) && MustAskFor(key))];
         if (keys.Length > 0)
@@ -99,7 +103,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     /// <summary>Marks a row as needed if it is already locked and read. Returns false if the caller must lock it.</summary>
     public bool TryNeed(Key key)
     {
-        var isLocked = !MustAskFor(key) && transaction.TryUseKept(key) is not null;
+        var isLocked = transaction.Nearby is null && !MustAskFor(key) && transaction.TryUseKept(key) is not null;
         if (isLocked && _asked.Contains(key))
         {
             _needed.Add(key);
@@ -160,6 +164,11 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
             return ([], null);
         }
 
+        if (transaction.Nearby is { } nearby)
+        {
+            return await LockLateAsync(scope, nearby.Locks);
+        }
+
         var unwritten = await core.RunAsync(
             transaction.LockedRows.Count > LockHolder.KeysPerCall,
             () => transaction.LockedRows.Where(key => !transaction.IsCheckedByWrite(key)).Order().ToArray());
@@ -206,8 +215,23 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     }
 
     // A key that is taken as free is random, or belongs to an attempt that its commit checks.
-    private bool MustAskFor(Key key) => transaction.Rows.GetValueOrDefault(key) is var read
+    private bool MustAskFor(Key key) => transaction.Nearby is null && transaction.Rows.GetValueOrDefault(key) is var read
         && read is not { IsAssumed: true } && (read is null || !holder.Has(key));
+
+    // A written row needs no lock: its write waits for the holder, and gets a timestamp above the commit of that holder.
+    private async Task<(ImmutableArray<Key> Unwritten, GeoError? Error)> LockLateAsync(RequestState scope, HashSet<Key> wanted)
+    {
+        var keys = await core.RunAsync(wanted.Count > LockHolder.KeysPerCall, () => wanted
+            .Where(key => transaction.Rows.GetValueOrDefault(key) is { IsAssumed: false } && !transaction.IsCheckedByWrite(key))
+            .Order().ToArray());
+        if (keys.Length == 0 || PlantedBug.Is(BugTakesNoLateLocks))
+        {
+            return ([], null);
+        }
+
+        var error = await RefusalOfAsync(scope, keys) ?? (await holder.LockAsync(scope, keys, transaction.ReadAt, LockWaiting.Wait)).Error;
+        return ([.. keys.Where(key => holder.GrantOf(key) is not null)], error);
+    }
 
     // The index entries that the transaction writes have a limit of their own.
     private ValueTask<GeoError?> RefusalOfAsync(RequestState scope, Key[] keys)

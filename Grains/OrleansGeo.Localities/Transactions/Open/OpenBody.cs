@@ -6,6 +6,9 @@ namespace OrleansGeo.Localities;
 /// </summary>
 internal sealed class OpenBody : ITransactionBody
 {
+    /// <summary>Test builds only: the commit does not check the reads that were answered nearby.</summary>
+    public const string BugTrustsNearbyReads = "optimistic.trusts-reads";
+
     private readonly GatewayServices _core;
     private readonly OpenReads _reads;
     private readonly OpenTransaction _transaction;
@@ -53,14 +56,32 @@ internal sealed class OpenBody : ITransactionBody
 
         // After a conflict the writes go first too. Only a refused write gives the next attempt a position in the queue of its row.
         // Row locks need an explicit commit, before which the reads are refreshed.
-        if ((isFirst && (IsStrict || !LockedKeys.IsEmpty || (scope.Conflicts > 0 && Plan.Keys.Length > 0))) || isNow)
+        var mayWriteFirst = (isFirst && (IsStrict || !LockedKeys.IsEmpty || (scope.Conflicts > 0 && Plan.Keys.Length > 0))) || isNow;
+        if (mayWriteFirst && _transaction.Nearby is null)
         {
             return new(readAt, found, null, null);
         }
 
-        var error = await _reads.RefreshAsync(scope, _transaction, new(ReadOnlyKeys, Spans, null), readAt, at, false);
+        var error = await (_transaction.Nearby is null
+            ? _reads.RefreshAsync(scope, _transaction, new(ReadOnlyKeys, Spans, null), readAt, at, false)
+            : ValidateAsync(scope, at));
         _conflict = error is { Kind: GeoErrorKind.Conflict } ? error : null;
         return _conflict is null ? new(at, found, null, error) : new(at, [], Changed, null);
+    }
+
+    /// <summary>Ends a transaction that has read nearby and writes nothing. Returns null if its reads were all valid at one time.</summary>
+    /// <param name="scope">The request.</param>
+    /// <param name="mustBeCurrent">They must be valid now, because it has tried to write or to lock.</param>
+    public async Task<GeoError?> ConfirmNearbyReadsAsync(RequestState scope, bool mustBeCurrent)
+    {
+        var from = _transaction.ReadAt!.Value;
+        if (mustBeCurrent)
+        {
+            return await RefreshNearbyReadsAsync(scope, HlcTimestamp.Later(from, _core.Host.Clock));
+        }
+
+        var parts = await _transaction.Nearby!.DivideAsync(new(ReadOnlyKeys, Spans, null), from);
+        return parts.Count == 1 ? null : await RefreshNearbyReadsAsync(scope, parts.Max(static part => part.From));
     }
 
     public GeoError Refusal(RangeOutcome.Refused refused)
@@ -92,6 +113,22 @@ internal sealed class OpenBody : ITransactionBody
             .Where(one => one.Row is { IsEntry: false, IsExpired: false, IsCascaded: false })
             .GroupBy(one => RowLayout.Of(one.Row.Table).Regions?.NameOf(one.Key) ?? one.Key)
             .Select(row => new TransactionWritten(row.First().Row.Key, at, row.All(one => one.Created)))]);
+
+    // The parents remember their confirmation, so the coordinator needs no further round trip for them.
+    private async Task<GeoError?> ValidateAsync(RequestState scope, HlcTimestamp at)
+    {
+        RequestState[] parts = [scope.Fork(), scope.Fork()];
+        var parents = Parents is null ? Task.CompletedTask : parts[0].FinishAsync(Parents.ConfirmAsync(_core, parts[0], at));
+        var error = await parts[1].FinishAsync(RefreshNearbyReadsAsync(parts[1], at));
+        await parents;
+        scope.Join(parts);
+        return error;
+    }
+
+    // Rows are locked only now, so the transaction must not have missed anything that an earlier holder has written.
+    private Task<GeoError?> RefreshNearbyReadsAsync(RequestState scope, HlcTimestamp to) => PlantedBug.Is(BugTrustsNearbyReads)
+        ? Task.FromResult<GeoError?>(null)
+        : _reads.RefreshAsync(scope, _transaction, new(ReadOnlyKeys, Spans, null), _transaction.ReadAt!.Value, to, !LockedKeys.IsEmpty);
 
     private bool IsExpired(Key key) => _transaction.Rows.GetValueOrDefault(key) is { IsExpired: true };
 

@@ -86,7 +86,9 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         Key? changed = null;
         for (var round = 0; round < RoundsMax && !scope.IsOver; round++)
         {
-            var refresh = await transactionReads.RefreshAsync(scope, reads, from, to, isNewest);
+            var refresh = await (transaction.Nearby is { } nearby
+                ? RefreshInPartsAsync(scope, nearby, reads, from, to, isNewest)
+                : transactionReads.RefreshAsync(scope, reads, from, to, isNewest));
             if (refresh.Error is not null || refresh.Holds)
             {
                 return refresh.Error;
@@ -125,6 +127,33 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         return null;
     }
 
+    /// <summary>Does <see cref="TransactionReads.ReadRangesAsync"/> at the replicas from which a transaction reads.</summary>
+    public Task<RangeReads> ReadRangesAsync(
+        RequestState scope, OpenTransaction transaction, Key[] keys, HlcTimestamp at, Func<Key, HlcTimestamp> upTo) =>
+        transaction.Nearby is { HasEnded: false } nearby
+            ? nearby.ReadAsync(scope, keys, at)
+            : transactionReads.ReadRangesAsync(scope, keys, at, upTo);
+
+    /// <summary>Sends a scan to the replica from which a transaction reads.</summary>
+    public Task<CallEnd> ScanRangeAsync(RequestState scope, OpenTransaction transaction, RangeOperation.TransactionalScan scan)
+    {
+        if (transaction.Nearby is { HasEnded: false } nearby)
+        {
+            return nearby.ScanAsync(scope, scan);
+        }
+
+        return scan.Descending ? core.AskBeforeAsync(scope, scan.Span.End, scan) : core.AskAsync(scope, scan.Span.Start, scan);
+    }
+
+    private async Task<Refreshed> RefreshInPartsAsync(
+        RequestState scope, NearbyReads nearby, ReadSet reads, HlcTimestamp from, HlcTimestamp to, bool isNewest)
+    {
+        var parts = (await nearby.DivideAsync(reads, from)).FindAll(part => part.From <= to);
+        var answers =
+            await scope.InParallelAsync(parts, (fork, part) => transactionReads.RefreshAsync(fork, part.Reads, part.From, to, isNewest));
+        return answers.Aggregate(new Refreshed(Holds: true, MayHoldLater: true, Error: null), static (all, one) => all.And(one));
+    }
+
     // Only SQL reads more rows than a client may, and nothing else uses its transaction meanwhile.
     private Task<ReadSet> AllReadsAsync(OpenTransaction transaction) => transaction.Rows.Count > GeoLimits.TransactionReadsMax
         ? core.Host.ScanBesideAsync(transaction.AllReads)
@@ -143,7 +172,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         for (var round = 0; round < RoundsMax && !scope.IsOver; round++)
         {
             var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Session);
-            var read = await transactionReads.ReadRangesAsync(scope, keys, at, transaction.IgnoredAbove);
+            var read = await ReadRangesAsync(scope, transaction, keys, at, transaction.IgnoredAbove);
             if (read.Error is { } unread)
             {
                 return (null, unread);

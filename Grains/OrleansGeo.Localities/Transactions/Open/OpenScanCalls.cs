@@ -1,7 +1,7 @@
 namespace OrleansGeo.Localities;
 
 /// <summary>Makes single calls for the scans of an open transaction, at the timestamp that <see cref="OpenReads"/> explains.</summary>
-internal sealed class OpenScanCalls(GatewayServices core, OpenTransaction transaction)
+internal sealed class OpenScanCalls(GatewayServices core, OpenReads reads, OpenTransaction transaction)
 {
     /// <summary>Returns the part of a span that an answer has read.</summary>
     public static KeySpan Covered(KeySpan span, KeySpan? resume, bool descending) =>
@@ -32,7 +32,7 @@ internal sealed class OpenScanCalls(GatewayServices core, OpenTransaction transa
             var range = core.Router.Find(core.View, route, before: scan.Descending);
             var upTo = range is null || hasGrown ? HlcTimestamp.Max : transaction.IgnoredAbove(range.Span.Intersect(scan.Span));
             scan = scan with { UpTo = upTo };
-            var end = await (scan.Descending ? core.AskBeforeAsync(scope, route, scan) : core.AskAsync(scope, route, scan));
+            var end = await reads.ScanRangeAsync(scope, transaction, scan);
             if (end.Outcome is RangeOutcome.Moved && !scope.IsOver)
             {
                 continue;

@@ -118,7 +118,7 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
     // Each round completes at least the place with the latest answer, or moves past the expiry of its rows once.
     private async Task<GeoError?> ReadPlacesAsync(RequestState scope, OpenTransaction transaction, List<Place> open)
     {
-        var calls = new OpenScanCalls(core, transaction);
+        var calls = new OpenScanCalls(core, reads, transaction);
         while (open.Count > 0)
         {
             if (calls.CheckLimit(open.Count) is { } tooMany)
@@ -145,7 +145,7 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
     {
         // The transaction may have deleted the first rows.
         var rows = Math.Min(place.RowsWanted + Math.Min(transaction.Writes.CountIn(place.Span), OwnWritesMax), GeoLimits.PageRowsMax);
-        var (read, upTo, error) = await new OpenScanCalls(core, transaction)
+        var (read, upTo, error) = await new OpenScanCalls(core, reads, transaction)
             .AskAsync(scope, new(place.Span, at, HlcTimestamp.Max, place.Page.Descending, rows, place.Page.BytesWanted));
         if (read is not null)
         {

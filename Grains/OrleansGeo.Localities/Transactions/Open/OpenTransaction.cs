@@ -123,6 +123,9 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>Null unless it both takes random keys as free and answers its client before the commit.</summary>
     public RandomKeys? RandomKeys { get; set; }
 
+    /// <summary>Null unless it reads at a timestamp that newer versions do not move, and takes no locks before its commit.</summary>
+    public NearbyReads? Nearby { get; set; }
+
     /// <summary>A merge into a row that must exist. A transaction that has one reads and writes nothing else.</summary>
     public KeyWrite? Patch { get; set; }
 

@@ -62,7 +62,7 @@ internal sealed class OpenUniqueReads(GatewayServices core, OpenReads reads, Ope
 
     private async ValueTask<(byte[]? Value, GeoError? Error)> ReadEntryAsync(RequestState scope, RowIndex index, Key entry)
     {
-        var calls = new OpenScanCalls(core, transaction);
+        var calls = new OpenScanCalls(core, reads, transaction);
         if (calls.CheckLimit(spans: 1) is { } tooMany)
         {
             return (null, tooMany);

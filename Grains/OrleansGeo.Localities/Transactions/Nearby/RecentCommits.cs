@@ -1,0 +1,83 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>
+/// Keeps the writes of the optimistic transactions of this node until the replicas nearby serve their timestamps. So a client can repeat
+/// its transactions on the same rows at once. See docs/adr/0050.
+/// </summary>
+internal sealed class RecentCommits(GatewayServices core)
+{
+    /// <summary>Test builds only: a transaction does not see the last commit of its session.</summary>
+    public const string BugForgets = "optimistic.forgets-commits";
+
+    /// <summary>Test builds only: rows are kept outside of their super region.</summary>
+    public const string BugKeepsAnywhere = "optimistic.keeps-anywhere";
+
+    private const int KeysOfCommitMax = 1_000;
+    private const long BytesMax = 16L << 20;
+
+    private readonly HashSet<HlcTimestamp> _commits = [];
+    private ImmutableSortedSet<KeptWrite> _writes = KeptWrites.Empty;
+    private HlcTimestamp _forgottenUpTo;
+    private long _bytes;
+
+    // A leader closes timestamps some time behind its clock, and the news must travel.
+    private long LagMs => core.Host.ClosedTargetMs * 3 / 2;
+
+    private long AgeMsMax => 4 * LagMs;
+
+    /// <summary>Chooses the timestamp of a new transaction, and the commits that it sees on top.</summary>
+    /// <param name="seenAt">The lowest timestamp that its session allows.</param>
+    /// <param name="committedAt">The last optimistic commit of its session, which it must see.</param>
+    /// <param name="isReadOnly">It gets no commits on top, so that its own commit has nothing to check.</param>
+    public (HlcTimestamp At, KeptWrites Kept) Begin(HlcTimestamp seenAt, HlcTimestamp committedAt, bool isReadOnly)
+    {
+        // Clocks jump ahead after elections and writes of global tables, and then stand still. Closed timestamps do the same, but later.
+        var closed = HlcTimestamp.Earlier(core.Host.ClockAgo(LagMs), core.Host.Clock.AddMillis(-LagMs));
+        var at = new[] { closed, core.Host.ClockAgo(AgeMsMax), seenAt, _forgottenUpTo }.Max();
+        if (PlantedBug.Is(BugForgets))
+        {
+            return (at, KeptWrites.None);
+        }
+
+        at = isReadOnly || !_commits.Contains(committedAt) ? HlcTimestamp.Later(at, committedAt) : at;
+        return (at, isReadOnly ? KeptWrites.None : new(_writes, at));
+    }
+
+    /// <summary>Keeps the writes of a transaction that has committed. Returns false if they are too large, or must not be here.</summary>
+    public bool TryKeep(OpenTransaction transaction, HlcTimestamp at)
+    {
+        var buffer = transaction.Writes;
+        if (buffer.Count > KeysOfCommitMax || _bytes + buffer.HeapBytes > BytesMax
+            || !buffer.All(write => MayBeHere(write.Value.Table, write.Key)) || !core.Host.TryObserve(at) || !_commits.Add(at))
+        {
+            return false;
+        }
+
+        KeptWrite[] writes =
+        [
+            .. transaction.Plan().Writes.Select(write => new KeptWrite(
+                write.Key, at, transaction.ReadAt!.Value, buffer.Find(write.Key)!.Value is null ? null : write.Value.ToArray())),
+        ];
+        (_writes, _bytes) = (_writes.Union(writes), _bytes + buffer.HeapBytes);
+        _ = ForgetLaterAsync(at, writes, buffer.HeapBytes);
+        return true;
+    }
+
+    private bool MayBeHere(TableInfo table, Key key)
+    {
+        if (core.View.Databases.GetValueOrDefault(table.Database)?.Spec is not { } database)
+        {
+            return false;
+        }
+
+        var regions = Domicile.RegionsOf(database, table.HomeOf(TableKeys.TableOf(key.Span)) ?? table.HomeRegion);
+        return regions.IsEmpty || regions.Contains(core.Host.Self.Region) || PlantedBug.Is(BugKeepsAnywhere);
+    }
+
+    private async Task ForgetLaterAsync(HlcTimestamp at, KeptWrite[] writes, long bytes)
+    {
+        await Task.Delay(TimeSpan.FromMilliseconds(AgeMsMax), core.Host.Time);
+        _commits.Remove(at);
+        (_writes, _bytes, _forgottenUpTo) = (_writes.Except(writes), _bytes - bytes, HlcTimestamp.Later(_forgottenUpTo, at));
+    }
+}
