@@ -65,6 +65,8 @@ internal sealed class SqlServices
             isAdmitted: static request => request.Batch.Session.Block is { Transaction: not null } or { TableLocks: not null }));
         handlers.Add<FetchSqlRows, SqlResult>("sql-fetch", Streams.FetchAsync);
         handlers.Add("sql-step", running.Limit<StepSqlBlock, SqlStepAnswer>(Blocks.AnswerAsync, static request => request.Step.Number > 0));
+        handlers.Add("sql-step", running.Limit<StepSqlBlockWithReads, SqlStepAnswer>(
+            Blocks.AnswerWithReadsAsync, static request => request.Step.Number > 0));
         handlers.Add("sql-describe", running.Limit<DescribeSql, SqlDescription>(new Descriptions(this).DescribeAsync));
     }
 

@@ -37,6 +37,19 @@ internal sealed partial record StepSqlBlock(string Database, ImmutableArray<SqlT
     public override bool IsLong => true;
 }
 
+/// <summary>A <see cref="StepSqlBlock"/> with the properties of its step that are not encoded. From cluster version 3.</summary>
+[StoreOperation(105, StoreArea.Read, RightLevel.Read)]
+internal sealed partial record StepSqlBlockWithReads(
+    string Database, ImmutableArray<SqlText> Statements, SqlStep Step, SqlReadSet? GlobalReads, bool MayStream)
+    : DatabaseRequest<SqlStepAnswer>(Database)
+{
+    public override bool Changes => Step.End == SqlStepEnd.Commit;
+
+    public override bool IsRepeatable => false;
+
+    public override bool IsLong => true;
+}
+
 [StoreOperation(102, StoreArea.Read, RightLevel.Read)]
 internal sealed partial record DescribeSql(string Database, SqlSession Session, string Text, ImmutableArray<int> ParameterTypes)
     : DatabaseRequest<SqlDescription>(Database);

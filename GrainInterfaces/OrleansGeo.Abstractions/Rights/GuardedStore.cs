@@ -84,13 +84,19 @@ internal abstract class GuardedStore(IGeoStore store) : IForwardingStore
                 CallerOpenMax = begin.CallerOpenMax,
             },
         },
-        StepSqlBlock one when WithCaller(new()) is var begin => one with
-        {
-            Statements = [.. one.Statements.Select(sql => sql with { Rights = sql.Rights.LimitedTo(one.Database, Has) })],
-            Step = one.Step with { Caller = begin.Caller, CallerOpenMax = begin.CallerOpenMax },
-        },
+        StepSqlBlock one => one with { Statements = Limited(one.Database, one.Statements), Step = Limited(one.Step) },
+        StepSqlBlockWithReads one => one with { Statements = Limited(one.Database, one.Statements), Step = Limited(one.Step) },
         _ => request,
     };
+
+    private ImmutableArray<Sql.SqlText> Limited(string database, ImmutableArray<Sql.SqlText> statements) =>
+        [.. statements.Select(sql => sql with { Rights = sql.Rights.LimitedTo(database, Has) })];
+
+    private Sql.SqlStep Limited(Sql.SqlStep step)
+    {
+        var begin = WithCaller(new());
+        return step with { Caller = begin.Caller, CallerOpenMax = begin.CallerOpenMax };
+    }
 
     private OperationInfo Visible(OperationInfo info) => Has(new(RightLevel.Read, null)) ? info : WithoutRows(info);
 }

@@ -46,8 +46,12 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
     public bool IsReadCommitted => SessionSettings.IsReadCommitted(_settings);
 
-    public TimeSpan IdleTimeout => SessionSettings.DurationOf(_settings, SessionSettings.IdleTimeout) is { } set
-        && set < GeoLimits.IdleTimeoutMax ? set : GeoLimits.IdleTimeoutMax;
+    public TimeSpan IdleTimeout => IdleTimeoutOf(_settings);
+
+    public static TimeSpan IdleTimeoutOf(ImmutableSortedDictionary<string, string> settings) =>
+        SessionSettings.DurationOf(settings, SessionSettings.IdleTimeout) is { } set && set < GeoLimits.IdleTimeoutMax
+            ? set
+            : GeoLimits.IdleTimeoutMax;
 
     /// <summary>Executes the statements of a step until one fails, and then its end.</summary>
     /// <param name="scope">The state of the request.</param>
@@ -65,7 +69,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         }
 
         ApplySavepoints(request.Step);
-        var error = refusal ?? (request.Statements.IsEmpty ? null : await sql.Core.AwaitViewAsync(scope, new(request.Step.CatalogIndex)));
+        var error = refusal ?? await CatchUpAsync(scope, request);
         for (var i = 0; i < request.Statements.Length && error is null; i++)
         {
             _settings = request.Statements[i].Connection?.Settings ?? _settings;
@@ -97,6 +101,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             {
                 HasOnlyRead = State.Writes.Count == 0 && (_holder.Count == 0 || PlantedBug.Is(BugLocksCountAsReads)),
                 ReadAt = State.ReadAt ?? HlcTimestamp.Zero,
+                WrittenTables = request.Step.From == sql.Core.Host.Self.Id.Value ? [] : WrittenTables(),
             };
         }
 
@@ -116,6 +121,24 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         _holder.ReleaseAll();
         State.Clear();
     }
+
+    // Learns of the changes of the schema and of the reads that the connection has made elsewhere.
+    private async ValueTask<GeoError?> CatchUpAsync(RequestState scope, StepSqlBlock request)
+    {
+        if (request is { Statements.IsEmpty: true, Step.GlobalReads: null })
+        {
+            return null;
+        }
+
+        return await sql.Core.AwaitViewAsync(scope, new(request.Step.CatalogIndex))
+            ?? (request.Step.GlobalReads is { } reads ? await new GlobalReads(sql, scope).AddToAsync(State, reads) : null);
+    }
+
+    private ImmutableArray<long> WrittenTables() =>
+    [
+        .. State.Tables.All.Where(table => table.Partitions.Any(one => State.Writes.CountIn(TableKeys.Span(one.Id)) > 0))
+            .Select(static table => table.Id),
+    ];
 
     // A savepoint that this node does not know yet is the state before this step: the steps since then have never arrived.
     private void ApplySavepoints(SqlStep step)

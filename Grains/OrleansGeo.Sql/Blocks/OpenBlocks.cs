@@ -22,6 +22,11 @@ internal sealed class OpenBlocks(SqlServices sql)
     public async Task<GeoResult<SqlStepAnswer>> AnswerAsync(RequestState scope, StepSqlBlock request) =>
         scope.Ok(await StepAsync(scope, new(request, Parts: null, MayLeave: false)));
 
+    /// <inheritdoc cref="AnswerAsync"/>
+    public Task<GeoResult<SqlStepAnswer>> AnswerWithReadsAsync(RequestState scope, StepSqlBlockWithReads request) => AnswerAsync(
+        scope,
+        new(request.Database, request.Statements, request.Step with { GlobalReads = request.GlobalReads, MayStream = request.MayStream }));
+
     /// <summary>Executes a step.</summary>
     public async ValueTask<SqlStepAnswer> StepAsync(RequestState scope, BlockStep blockStep)
     {
@@ -129,11 +134,13 @@ internal sealed class OpenBlocks(SqlServices sql)
 
         public override (int Open, long Bytes) Needed => (1, block.State.Bytes);
 
+        private TimeSpan IdleMax => block.IdleTimeout * (first.From == host.Self.Id.Value ? 1 : 1 + GlobalReads.SilentShare);
+
         private bool IsConnectionLost =>
             !host.IsLive(new(first.From)) || (_incarnation is not null && host.IncarnationOf(new(first.From)) != _incarnation);
 
         public override bool IsAbandoned(TimeSpan idle) =>
-            blocks._registry.IsDatabaseDropped(this) || (Running is null && (idle > block.IdleTimeout || IsConnectionLost));
+            blocks._registry.IsDatabaseDropped(this) || (Running is null && (idle > IdleMax || IsConnectionLost));
 
         // A step that still runs ends the block when it returns.
         public override void OnRemoved()

@@ -122,8 +122,8 @@ internal sealed class SessionState(SqlSession session)
         }
     }
 
-    /// <summary>Records a step of an open transaction, with its answer.</summary>
-    public void NoteStep(SqlBlockHandle transaction, SqlStepAnswer answer, bool hasWritten)
+    /// <summary>Records a step of an open transaction, with its answer, and the monotonic time of an answer from another node.</summary>
+    public void NoteStep(SqlBlockHandle transaction, SqlStepAnswer answer, bool hasWritten, long? remoteAnsweredAt = null)
     {
         if (Block.IsOptimistic)
         {
@@ -136,6 +136,7 @@ internal sealed class SessionState(SqlSession session)
             };
         }
 
+        var isKnown = Session.IsInProcess && answer is { Error: null, IsOpen: true } && answer.ReadAt > HlcTimestamp.Zero;
         Block = Block with
         {
             Transaction = answer.IsOpen ? transaction : null,
@@ -143,6 +144,8 @@ internal sealed class SessionState(SqlSession session)
             HasWritten = hasWritten,
             HasOnlyRead = answer.HasOnlyRead,
             IsOptimistic = Block.IsOptimistic && answer.IsOpen,
+            Remote = isKnown && remoteAnsweredAt is { } time ? new(answer.ReadAt, answer.WrittenTables, time) : null,
+            GlobalReads = answer is { Error: not null, IsOpen: true } ? Block.GlobalReads : null,
             RollBackTo = null,
         };
     }
@@ -156,6 +159,9 @@ internal sealed class SessionState(SqlSession session)
             throw SessionSettings.NotOptimistic(Session.IsInProcess ? "READ COMMITTED" : "a SQL port in a process without a node");
         }
     }
+
+    /// <summary>Records the reads that the next step must carry.</summary>
+    public void NoteGlobalReads(SqlReadSet? reads) => Block = Block with { GlobalReads = reads };
 
     /// <summary>Decides, before the first step of a transaction that continues after it, whether it is optimistic.</summary>
     public bool TryBeginOptimistic()
@@ -209,6 +215,8 @@ internal sealed class SessionState(SqlSession session)
         RollBackTo = null,
         HasWritten = false,
         IsOptimistic = false,
+        Remote = null,
+        GlobalReads = null,
         Savepoints = [.. Block.Savepoints.Select(static one => one with { Steps = 0, IsBeforeDefinition = true })],
     };
 
@@ -216,6 +224,12 @@ internal sealed class SessionState(SqlSession session)
     /// <exception cref="SqlException">It is wrong, or not allowed now.</exception>
     public SqlResult Execute(SessionStatement statement)
     {
+        // The node of the transaction must learn of another idle timeout.
+        if (statement is SessionStatement.ResetAll or SessionStatement.Set { Name: SessionSettings.IdleTimeout })
+        {
+            Block = Block with { Remote = null };
+        }
+
         switch (statement)
         {
             case SessionStatement.Show show:

@@ -165,6 +165,14 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
     private async ValueTask<QueryOutcomes> RunInBlockAsync(RequestState part, SessionQuery[] queries, bool commits)
     {
+        if (!commits && queries.Length > 0 && state.Block is { Remote: { } remote, Transaction: { } handle }
+            && await new GlobalReads(sql, part).TryAnswerAsync(StepOf(handle, queries, SqlStepEnd.None), PartsOf(queries), remote)
+                is var (results, reads))
+        {
+            state.NoteGlobalReads(reads);
+            return new(results, null);
+        }
+
         var answer = await (commits && state.Block.Transaction is null
             ? sql.Transactions.RepeatAsync(part, this, (self, _) => self.TryWholeAsync(part, queries))
             : StepAsync(part, queries, commits));
@@ -179,7 +187,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             ? (await SendAsync(part, new(open.Node), StepOf(open, queries, end), queries), open)
             : await BeginAsync(part, queries, end);
         part.AddTimestamp(state.Block.IsOptimistic ? HlcTimestamp.Zero : HlcTimestamp.Later(answer.ReadAt, answer.CommittedAt));
-        state.NoteStep(handle, answer, writes);
+        state.NoteStep(handle, answer, writes, handle.Node == _core.Host.Self.Id.Value ? null : _core.Host.Time.GetTimestamp());
         return answer;
     }
 
@@ -228,7 +236,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         {
             RollBackTo = state.Block.RollBackTo,
             Savepoints = [.. state.Block.Savepoints.Select(static one => one.Steps)],
-            CatalogIndex = state.Session.CatalogIndex,
+            CatalogIndex = state.Block.GlobalReads is null ? state.Session.CatalogIndex : _core.View.Applied.Value,
+            GlobalReads = state.Block.GlobalReads,
             Caller = request.Batch.Caller,
             CallerOpenMax = request.Batch.CallerOpenMax,
         });
@@ -244,11 +253,14 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             return Task.FromResult(step.Unanswered("the step was not sent", isSent: false));
         }
 
+        // A step has global reads only from that version on.
+        StoreRequest<SqlStepAnswer> sent = _core.View.Version < ClusterVersion.Third ? step
+            : new StepSqlBlockWithReads(step.Database, step.Statements, step.Step, step.Step.GlobalReads, step.Step.MayStream);
         var timeout = _core.Forwarder.TimeoutFor(part, node);
         return timeout <= TimeSpan.Zero || part.IsOver
             ? Task.FromResult(new GeoResult<SqlStepAnswer>(null, SqlErrors.OutOfTime, ResponseMeta.Local()))
             : PeerStore.AskAsync(
-                _core, part, node, peer => step.CallAsync(peer, part.Options with { Timeout = timeout }, part.Cancellation));
+                _core, part, node, peer => sent.CallAsync(peer, part.Options with { Timeout = timeout }, part.Cancellation));
     }
 
     // Without an answer the transaction may still be open, so its handle is kept.

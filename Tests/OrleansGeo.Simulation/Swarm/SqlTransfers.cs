@@ -234,7 +234,11 @@ internal sealed class SqlTransfers : SwarmFeature
         }
 
         string[] steps = isReadCommitted ? ["BEGIN ISOLATION LEVEL READ COMMITTED", "SELECT v FROM accounts", "COMMIT"]
-            : ["BEGIN", $"SELECT v FROM accounts WHERE id = 1 {Pick(["", "FOR UPDATE"])}", "SELECT v FROM accounts WHERE u > 1", "COMMIT"];
+            :
+            [
+                Pick(["BEGIN", "BEGIN; SELECT id FROM ledger WHERE id = 0"]),
+                $"SELECT v FROM accounts WHERE id = 1 {Pick(["", "FOR UPDATE"])}", "SELECT v FROM accounts WHERE u > 1", "COMMIT",
+            ];
         var balances = new List<long>();
         foreach (var step in steps)
         {
