@@ -238,7 +238,7 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         }
         else if (portal.IsCutOff)
         {
-            return Failed(PostgresError.Of(PostgresError.LimitExceeded, "a result above 16 MiB must be read with one Execute"));
+            return await RefuseAsync(PostgresError.Of(PostgresError.LimitExceeded, "a result above 16 MiB must be read with one Execute"));
         }
         else if (portal.SentRows is not { } sent)
         {
@@ -254,7 +254,7 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         {
             portal.SentRows = null;
             (portal.IsCutOff, var error) = await writer.WriteStreamAsync(session, result, rowsMax);
-            return error is null ? default : Failed(error);
+            return error is null ? default : await RefuseAsync(error);
         }
         else
         {

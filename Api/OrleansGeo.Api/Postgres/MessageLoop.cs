@@ -168,7 +168,13 @@ internal sealed class MessageLoop
 
             if (result.Encoded is { Rest.IsEmpty: false })
             {
-                answer = answer with { Error = (await _writer.WriteStreamAsync(_session, result)).Error };
+                if ((await _writer.WriteStreamAsync(_session, result)).Error is { } interruption)
+                {
+                    await _extended.RefuseAsync(interruption);
+                    await ReadyAsync();
+                    return;
+                }
+
                 continue;
             }
 

@@ -3,7 +3,7 @@ using OrleansGeo.Sql;
 
 namespace OrleansGeo.Api.Postgres;
 
-/// <summary>Writes results that the store returns in pieces. The transaction of such a result has ended, and its portal with it.</summary>
+/// <summary>Writes results that the store returns in pieces. A portal that is suspended in such a result cannot continue.</summary>
 internal static class StreamedResults
 {
     /// <summary>Writes all rows, and the message that ends them. The caller must write an error instead of that message.</summary>

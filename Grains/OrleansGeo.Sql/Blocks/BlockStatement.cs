@@ -16,6 +16,9 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     /// <summary>True if it may end with a <see cref="RowsElsewhereException"/>.</summary>
     public bool MayLeave { get; init; }
 
+    /// <summary>True if its result may be returned in pieces.</summary>
+    public bool MayStream { get; init; }
+
     /// <summary>The memory of the earlier results of the step.</summary>
     public long EarlierBytes { get; init; }
 
@@ -143,10 +146,19 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     private async ValueTask<SqlResult> ExecuteAsync(PartRun run)
     {
         var statement = new RequestRun(run, new SqlTransaction(run, block.State) { Locks = block.Locks });
-        var results = await statement.RunAsync();
+        SqlResult result;
+        try
+        {
+            result = (await statement.RunAsync()).Items[0];
+        }
+        catch (SqlException) when (MayStream && statement.ResultBytes > RequestRun.ResultBytesMax && !run.Prepared.Plan.NeedsPresent)
+        {
+            result = await LargeResult.BeginAsync(sql, block, run);
+        }
+
         ResultBytes = statement.ResultBytes;
         await RemoveExpiredAsync();
-        return results.Items[0];
+        return result;
     }
 
     private static bool AsksForFreeRows(PlanNode plan) =>

@@ -38,6 +38,9 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
     public StatementLocks Locks => field ??= new(sql.Core, sql.Rows, State, _holder);
 
+    /// <summary>Called while its client reads a large result, which is no idle time.</summary>
+    public Action? OnUsed { get; set; }
+
     /// <inheritdoc cref="SqlCommit.HasTriedToChange"/>
     public bool HasTriedToChange { get; set; }
 
@@ -75,7 +78,12 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             _settings = request.Statements[i].Connection?.Settings ?? _settings;
             _holder.Timeout = SessionSettings.DurationOf(_settings, SessionSettings.LockTimeout);
             var mayLeave = step.MayLeave && State.Tables.All.All(static table => table.Spec.Locality is TableLocality.Global);
-            var statement = new BlockStatement(sql, this, scope, request.Statements[i]) { MayLeave = mayLeave, EarlierBytes = bytes };
+            var statement = new BlockStatement(sql, this, scope, request.Statements[i])
+            {
+                MayLeave = mayLeave,
+                MayStream = request.Step.MayStream && i == request.Statements.Length - 1,
+                EarlierBytes = bytes,
+            };
             (var result, error) = await statement.RunAsync(step.Parts?[i]);
             bytes += statement.ResultBytes;
             if (result is not null)

@@ -51,6 +51,7 @@ internal sealed class OpenBlocks(SqlServices sql)
         if (known is null && step.Number == 0 && !_overtaken.TryGet(id, out _))
         {
             entry = new(this, id, new(sql, request.Database, scope.Began), step, sql.Core.Host);
+            entry.Block.OnUsed = entry.NoteUsed;
             if (_registry.TryAdd(entry, step.CallerOpenMax) is { } refused)
             {
                 return new([], refused, IsOpen: false);
@@ -158,6 +159,8 @@ internal sealed class OpenBlocks(SqlServices sql)
 
             _ = InterruptAsync();
         }
+
+        public void NoteUsed() => UsedAt = host.Time.GetTimestamp();
 
         public Task InterruptAsync()
         {

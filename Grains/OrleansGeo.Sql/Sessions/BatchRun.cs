@@ -97,6 +97,8 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
                 _results.Add(index, ConnectionRows.Of(_state.Execute(session), _batch.Commands[index].BinaryColumns));
                 break;
             case TransactionStatement control:
+                Transaction.MayStream = index == _batch.Commands.Length - 1 && ReferenceEquals(statement, parsed.Statements[^1])
+                    && control.Command != TransactionCommand.Begin;
                 await ControlAsync(index, control);
                 break;
             case DefinitionStatement definition:
@@ -273,6 +275,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
     private async Task EndBatchAsync()
     {
+        Transaction.MayStream = true;
         var endsBlock = _batch is { EndsImplicitBlock: true, EndsWithError: false } && _state.Session.Block is { IsExplicit: false };
         if (await RunQueuedAsync(endsBlock ? BatchResults.AtEnd : null) && endsBlock)
         {

@@ -1,11 +1,17 @@
+using System.Buffers.Binary;
 using OrleansGeo.Requests;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Sql;
 
+/// <summary>The block of a query whose result is sent in pieces.</summary>
+/// <param name="Copy">A copy of its transaction, which only the query uses.</param>
+/// <param name="OnPiece">Called for each piece.</param>
+internal sealed record StreamedBlock(OpenTransaction Copy, Action? OnPiece);
+
 /// <summary>
-/// The queries of connections whose results are too large for one answer. Such a query runs on the called node at one timestamp. It pauses
-/// after each piece of its result, until the connection asks for the next.
+/// The queries of connections whose results are too large for one answer. Such a query runs at one timestamp, on the called node or on that
+/// of its block. It pauses after each piece of its result, until the connection asks for the next. Its id begins with that of its node.
 /// </summary>
 internal sealed class ResultStreams(SqlServices sql)
 {
@@ -29,11 +35,12 @@ internal sealed class ResultStreams(SqlServices sql)
             return null;
         }
 
-        if (prepared.Plan.NeedsPresent)
-        {
-            return null;
-        }
+        return prepared.Plan.NeedsPresent ? null : await BeginAsync(request, prepared, timeout, block: null);
+    }
 
+    /// <summary>Does the same for a query that only reads, and that may belong to a block.</summary>
+    public async Task<GeoResult<SqlResult>> BeginAsync(PartRequest request, PreparedPart prepared, TimeSpan? timeout, StreamedBlock? block)
+    {
         var share = _limit.Open(request.Scope);
         if (share.Set(1) is { } refusal)
         {
@@ -41,7 +48,9 @@ internal sealed class ResultStreams(SqlServices sql)
             return request.Scope.Fail<SqlResult>(SqlErrors.WithState(refusal));
         }
 
-        var stream = new Stream(sql.Core.RandomId(), request.Whole.Database, share);
+        var node = new byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32BigEndian(node, sql.Core.Host.Self.Id.Value);
+        var stream = new Stream([.. node, .. sql.Core.RandomId()], request.Whole.Database, share) { Block = block };
         var options = request.Scope.Options with
         {
             Timeout = timeout < GeoLimits.KeepVersionsMin ? timeout.Value : GeoLimits.KeepVersionsMin,
@@ -55,6 +64,13 @@ internal sealed class ResultStreams(SqlServices sql)
     public async Task<GeoResult<SqlResult>> FetchAsync(RequestState scope, FetchSqlRows request)
     {
         using var cancelable = sql.Batches.Add(scope);
+        if (BinaryPrimitives.TryReadInt32BigEndian(request.Stream.AsSpan(), out var node) && node != sql.Core.Host.Self.Id.Value)
+        {
+            var there = await PeerStore.AskAsync(
+                sql.Core, scope, new(node), peer => request.CallAsync(peer, new(scope.Remaining), scope.Cancellation));
+            return there.IsOk ? there : there with { Error = SqlErrors.WithState(there.Error) };
+        }
+
         if (_byId.GetValueOrDefault(new([.. request.Stream])) is not { Asked.Task.IsCompleted: false } stream
             || stream.Database != request.Database)
         {
@@ -89,7 +105,10 @@ internal sealed class ResultStreams(SqlServices sql)
         {
             var run =
                 new PartRun(sql.Core, sql.Rows, request, prepared, memory) { Emit = piece => EmitAsync(stream, request.Scope, piece) };
-            last = ((await new QueryAttempts(run).ReadAsync(isOneCall: false)).Value!.Items[0], null);
+            var results = stream.Block is { } block
+                ? await new RequestRun(run, new SqlTransaction(run, block.Copy)).RunAsync()
+                : (await new QueryAttempts(run).ReadAsync(isOneCall: false)).Value!;
+            last = (results.Items[0], null);
             last = await sql.Rows.Removal.RemoveFoundAsync(request.Scope) is { } error ? (null, error) : last;
         }
         catch (Exception failure) when (SqlErrors.OfFailure(failure, request.Whole.Sql.Text) is { } error)
@@ -111,6 +130,7 @@ internal sealed class ResultStreams(SqlServices sql)
             return error;
         }
 
+        stream.Block?.OnPiece?.Invoke();
         stream.Asked = new();
         stream.Piece.SetResult((piece with { Encoded = piece.Encoded! with { Rest = stream.Id } }, null));
         try
@@ -130,6 +150,8 @@ internal sealed class ResultStreams(SqlServices sql)
         public string Database => database;
 
         public SharedLimit.Share Share => share;
+
+        public StreamedBlock? Block { get; init; }
 
         // It has no timer and no wait handle, so it needs no disposal.
         public CancellationTokenSource Ending { get; } = new();

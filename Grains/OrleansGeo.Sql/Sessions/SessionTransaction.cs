@@ -22,12 +22,15 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
     private readonly GatewayServices _core = sql.Core;
 
+    /// <summary>True once only a commit can follow in the batch, so that an error may still follow the rows of a result.</summary>
+    public bool MayStream { get; set; }
+
     private TimeSpan? StatementTimeout => SessionSettings.DurationOf(state.Changed, SessionSettings.StatementTimeout);
 
     /// <summary>Executes statements in the block, and then perhaps commits it.</summary>
     /// <param name="queries">The statements.</param>
     /// <param name="commits">True to commit after them.</param>
-    /// <param name="isLast">True if the batch ends with the commit, so that an error may still follow the rows of a result.</param>
+    /// <param name="isLast">True if the end of the batch commits them.</param>
     public async ValueTask<QueryOutcomes> RunAsync(SessionQuery[] queries, bool commits, bool isLast)
     {
         if (commits && state.Block.TableLocks is { Held.IsEmpty: false } locks
@@ -45,7 +48,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         var (wasOptimistic, commitsWrites) = (state.Block.IsOptimistic, commits && Writes(queries));
         var isAlone = commits && state.Block.Transaction is null && queries.Length == 1;
         var part = isLast && StatementTimeout is null ? scope : BeginPart();
-        var outcomes = await (isAlone ? RunAloneAsync(part, queries[0], isLast) : RunInBlockAsync(part, queries, commits));
+        var outcomes = await (isAlone ? RunAloneAsync(part, queries[0]) : RunInBlockAsync(part, queries, commits));
         scope.Join(part == scope ? [] : [part]);
         if (!wasOptimistic && !state.Block.IsOptimistic)
         {
@@ -133,7 +136,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     }
 
     // Only a query that has met a limit runs again as a stream, because that is neither forwarded nor repeated after a conflict.
-    private async ValueTask<QueryOutcomes> RunAloneAsync(RequestState part, SessionQuery query, bool mayStream)
+    private async ValueTask<QueryOutcomes> RunAloneAsync(RequestState part, SessionQuery query)
     {
         var alone = new PartRequest(part, new(request.Database, query.Sql, ReadBound.Strong), query.Part, RequestName.None);
         var done = await sql.Transactions.RunAsync(alone);
@@ -143,7 +146,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             return new(done.Value.Items, null);
         }
 
-        return mayStream && !query.Writes && SqlErrors.State(done.Error) == SqlStates.LimitExceeded
+        return MayStream && !query.Writes && SqlErrors.State(done.Error) == SqlStates.LimitExceeded
             && await sql.Streams.TryBeginAsync(alone, StatementTimeout) is { } first
             ? new(first.IsOk ? [first.Value] : [], first.Error)
             : new([], SqlErrors.InText(done.Error, query.Sql.Text, query.Part.Offset));
@@ -238,6 +241,9 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             Savepoints = [.. state.Block.Savepoints.Select(static one => one.Steps)],
             CatalogIndex = state.Block.GlobalReads is null ? state.Session.CatalogIndex : _core.View.Applied.Value,
             GlobalReads = state.Block.GlobalReads,
+
+            // An error within the pieces would hide that writes have committed.
+            MayStream = MayStream && end != SqlStepEnd.Commit,
             Caller = request.Batch.Caller,
             CallerOpenMax = request.Batch.CallerOpenMax,
         });

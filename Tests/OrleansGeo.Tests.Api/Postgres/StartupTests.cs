@@ -202,6 +202,20 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
     }
 
     [Fact]
+    [Long]
+    public async Task Interrupted_large_result_makes_its_transaction_fail()
+    {
+        const string Large = "SELECT repeat('x', 10000) FROM generate_series(1, 2000)";
+        await using var host = await PostgresHost.StartAsync(shop);
+        await using var client = await host.ConnectAsync();
+        Assert.EndsWith("SELECT 2000, ready T", await client.Query($"BEGIN; {Large}").ReadAsync(), StringComparison.Ordinal);
+
+        host.Intercept = static (request, _) =>
+            Task.FromResult<GeoError?>(request is FetchSqlRows { Ends: false } ? new(GeoErrorKind.Overloaded, "overloaded", "full") : null);
+        Assert.EndsWith("ERROR 53000, ready E", await client.Query(Large).ReadAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Key_has_its_limit_of_open_transactions()
     {
         var (key, t) = (_keys.Add("one", ["write:shop"], ["open-transactions=1"]), await shop.NewTableAsync());

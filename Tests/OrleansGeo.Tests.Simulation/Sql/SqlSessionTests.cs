@@ -187,7 +187,7 @@ public sealed class SqlSessionTests
     {
         const string Large = "SELECT id, repeat('x', 10000) FROM items";
         Ok(_host.Query(1, "INSERT INTO items (id) SELECT generate_series(1, 2000)"));
-        Assert.Equal(("BEGIN; 54000", "ROLLBACK"), (_far.Run($"BEGIN; {Large}"), _far.Run("END")));
+        Assert.Equal(("BEGIN; 54000", "ROLLBACK"), (_far.Run($"BEGIN; {Large}; SHOW TimeZone"), _far.Run("END")));
 
         var (piece, forgotten) = (_far.Query(Large).Results.Single(), _far.Query(Large).Results.Single());
         Ok(_host.Query(1, "DELETE FROM items WHERE id > 1500"));

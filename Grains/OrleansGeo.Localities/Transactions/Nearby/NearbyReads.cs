@@ -16,6 +16,9 @@ internal sealed class NearbyReads(GatewayServices core, RowServices rows, KeptWr
 
     public KeptWrites Kept => kept;
 
+    /// <summary>True if it repeats reads that another transaction has made at its timestamp, which must therefore stay.</summary>
+    public bool IsRepetition { get; init; }
+
     /// <summary>True once the transaction must see the newest rows. Its further reads go the usual way.</summary>
     public bool HasEnded { get; set; }
 
@@ -39,7 +42,7 @@ internal sealed class NearbyReads(GatewayServices core, RowServices rows, KeptWr
     public async Task<CallEnd> ScanAsync(RequestState scope, RangeOperation.TransactionalScan scan)
     {
         var (span, at) = (scan.Span, AfterChangeOfTable(scan.AtLeast, scan.Span.Start));
-        if (kept.In(span, at) is { Count: > KeptInScanMax } many)
+        if (kept.In(span, at) is { Count: > KeptInScanMax } many && !IsRepetition)
         {
             at = many.Max(static write => write.At);
         }
@@ -67,7 +70,7 @@ internal sealed class NearbyReads(GatewayServices core, RowServices rows, KeptWr
     private static FixedReadTimestamp PinOf(HlcTimestamp at) => new(at, LocalOnly: false, string.Empty, 0, at.WallMillis);
 
     private HlcTimestamp AfterChangeOfTable(HlcTimestamp at, Key key) =>
-        core.View.TableOf(TableKeys.TableOf(key.Span)) is { } table && !PlantedBug.Is(BugIgnoresChanges)
+        core.View.TableOf(TableKeys.TableOf(key.Span)) is { } table && !IsRepetition && !PlantedBug.Is(BugIgnoresChanges)
             ? HlcTimestamp.Later(at, table.Version)
             : at;
 }

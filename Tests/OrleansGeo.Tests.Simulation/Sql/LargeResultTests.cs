@@ -1,0 +1,95 @@
+using OrleansGeo.Simulation.Cluster;
+using OrleansGeo.Sql;
+using OrleansGeo.Tests.Simulation.Seeds;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+using static OrleansGeo.Tests.Simulation.Sql.LockStory;
+
+namespace OrleansGeo.Tests.Simulation.Sql;
+
+/// <summary>Tests results above 16 MiB in transactions.</summary>
+[Long]
+public sealed class LargeResultTests
+{
+    private const int Rows = 4_000;
+    private const string Large = "SELECT id, repeat('x', 10000) FROM items";
+
+    private readonly LockStory _story = new();
+
+    public LargeResultTests()
+    {
+        Must($"INSERT INTO items (id) SELECT generate_series(5, {Rows})");
+        _story.Host.RunFor(2_000);
+    }
+
+    [Theory]
+    [InlineData(1, Serializable, false)]
+    [InlineData(Europe, ReadCommitted, false)]
+    [InlineData(Europe, Serializable, true)]
+    public void A_large_result_shows_the_writes_of_its_block_which_continues(int node, string level, bool isOptimistic)
+    {
+        var connection = new SimSqlConnection(_story.Host.StoreOf(new(node))!, SqlHost.Database, isOptimistic);
+        var idle = $"SET LOCAL {SessionSettings.IdleTimeout} = '2s'";
+        Assert.Equal("", _story.Send(connection, $"BEGIN ISOLATION LEVEL {level}; {idle}; DELETE FROM items WHERE id > {Rows - 10}"));
+
+        Assert.Equal(Rows - 10, Count(node, Begin(connection, Large)));
+
+        Assert.Equal(($"{Rows - 10}", ""), (_story.Send(connection, "SELECT count(*) FROM items"), _story.Send(connection, "COMMIT")));
+    }
+
+    [Fact]
+    [ShowsPlantedBug(LargeResult.BugSkipsReads, "a commit has relied on an outdated row")]
+    public void The_pieces_are_of_one_timestamp_and_the_commit_checks_all()
+    {
+        var far = _story.Begin(Europe, Serializable, "UPDATE items SET n = 1 WHERE id = 1");
+        var first = Begin(far, Large);
+        Must($"DELETE FROM items WHERE id = {Rows}");
+
+        Assert.Equal(Rows, Count(Europe, first));
+        Assert.True(_story.Send(far, "COMMIT") == "40001", "a commit has relied on an outdated row");
+    }
+
+    [Fact]
+    public void A_result_is_limited_if_it_is_sent_with_a_commit_of_writes()
+    {
+        var far = _story.Connect(Europe);
+        Assert.Equal(Rows, Count(Europe, Begin(far, $"BEGIN; SELECT 1; {Large}; COMMIT")));
+        Assert.Equal("54000", _story.Send(far, $"UPDATE items SET n = 1 WHERE id = 1; {Large}"));
+        Assert.Equal("0", _story.Send(far, "SELECT n FROM items WHERE id = 1"));
+    }
+
+    [Fact]
+    public void The_loss_of_its_node_ends_a_result_with_an_error()
+    {
+        var far = _story.Begin(Europe, Serializable);
+        var first = Begin(far, Large);
+        _story.Host.Crash([new(far.Session.Block!.Transaction!.Node)]);
+
+        Assert.StartsWith("57", Fetch(Europe, first).Error?.Facts?[SqlFacts.State], StringComparison.Ordinal);
+    }
+
+    private SqlResult Begin(SimSqlConnection connection, string text)
+    {
+        var answer = _story.Finish(_story.Start(connection, text));
+        Assert.Null(answer.Error);
+        return answer.Results.Single(static result => result.Encoded is { Rest.IsEmpty: false });
+    }
+
+    private int Count(int node, SqlResult piece)
+    {
+        var rows = piece.Encoded!.Messages.Length;
+        while (!piece.Encoded!.Rest.IsEmpty)
+        {
+            _story.Host.RunFor(100);
+            piece = Ok(Fetch(node, piece));
+            rows += piece.Encoded!.Messages.Length;
+        }
+
+        Assert.Equal(rows, piece.RowCount);
+        return rows;
+    }
+
+    private GeoResult<SqlResult> Fetch(int node, SqlResult after) =>
+        _story.Host.Ask(node, store => store.FetchSqlRowsAsync(SqlHost.Database, after.Encoded!.Rest, false, SqlHost.Patient, default));
+
+    private void Must(string text) => Ok(_story.Host.Query(1, text));
+}
