@@ -48,7 +48,8 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         }
 
         part = SessionSettings.ValueOf(settings, SessionSettings.ReadOnly) == "on" ? part with { IsReadOnly = true } : part;
-        var request = new PartRequest(scope, new(block.Database, text, ReadBound.Strong), part, RequestName.None) { IsInBlock = true };
+        var kind = block.State.Nearby is null ? BlockKind.Locking : BlockKind.Optimistic;
+        var request = new PartRequest(scope, new(block.Database, text, ReadBound.Strong), part, RequestName.None) { Block = kind };
         return EarlierBytes > RequestRun.ResultBytesMax ? throw RequestRun.ResultTooLarge()
             : part.FirstWritten is not null && CallerStore.RefusalOfWrites(request.Whole) is { } refusal
                 ? throw new StoreFailedException(refusal)

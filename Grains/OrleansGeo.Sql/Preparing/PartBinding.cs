@@ -14,8 +14,8 @@ namespace OrleansGeo.Sql;
 internal readonly record struct NodeFacts(
     SystemView View, HlcTimestamp Now, Prng Random, ImmutableArray<byte> UuidSecret, string GatewayRegion, string CallerRegion)
 {
-    /// <inheritdoc cref="PartRequest.IsInBlock"/>
-    public bool IsInBlock { get; init; }
+    /// <inheritdoc cref="PartRequest.Block"/>
+    public BlockKind Block { get; init; }
 }
 
 /// <summary>Binds the statements of a transaction to the tables and the parameters of one request. Pure.</summary>
@@ -48,7 +48,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         var bound = SystemTimeClause.BoundOf(part.Queries, request.Bound, ParameterTypes, context);
         bound = past?.Bound ?? bound;
         past ??= OldestOf(bound) is { } oldest ? new(bound, oldest) : null;
-        var plan = new PartPlan(part, CatalogAt(bound, past), ParameterTypes, context, node.View.Version, node.IsInBlock);
+        var plan = new PartPlan(part, CatalogAt(bound, past), ParameterTypes, context, node.View.Version, node.Block);
         var prepared = Prepared(plan, context, bound);
         past?.Check(plan, node.View, request.Database);
         return prepared;
@@ -70,7 +70,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         try
         {
             // The plan serves in and outside of blocks. A block that cannot send its fragments ignores them.
-            plan = new(part, CatalogAt(ReadBound.Strong), ParameterTypes, context, node.View.Version, isInBlock: false);
+            plan = new(part, CatalogAt(ReadBound.Strong), ParameterTypes, context, node.View.Version, BlockKind.None);
         }
         catch (SqlException)
         {
@@ -184,7 +184,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         var context = new EvaluationContext
         {
             NowUnixMicroseconds = (request.Sql.Connection?.NowUnixMs ?? node.Now.WallMillis) * 1_000,
-            StatementUnixMicroseconds = node.IsInBlock ? node.Now.WallMillis * 1_000 : null,
+            StatementUnixMicroseconds = node.Block == BlockKind.None ? null : node.Now.WallMillis * 1_000,
             Random = node.Random,
             UuidSecret = node.UuidSecret,
             TimeZones = SystemTimeZones.Instance,

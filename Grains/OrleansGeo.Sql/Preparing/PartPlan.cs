@@ -10,13 +10,13 @@ internal sealed class PartPlan
     /// <summary>Binds and plans.</summary>
     /// <exception cref="SqlException">A statement is wrong.</exception>
     public PartPlan(
-        ScriptPart part, StoreCatalog catalog, SqlType[] parameterTypes, EvaluationContext context, ClusterVersion version, bool isInBlock)
+        ScriptPart part, StoreCatalog catalog, SqlType[] parameterTypes, EvaluationContext context, ClusterVersion version, BlockKind block)
     {
-        var isTransaction = isInBlock || part.FirstWritten is not null;
+        var isTransaction = block != BlockKind.None || part.FirstWritten is not null;
         var options = new QueryOptions
         {
             DescribeScan = scan => ScanRegions.Describe(scan, context),
-            PushesDown = version >= ClusterVersion.TaggedFields,
+            PushesDown = version >= ClusterVersion.TaggedFields && block != BlockKind.Optimistic,
             TakesFragments = (scan, writesOrLocks) => PastDefinitions.DroppedIn(scan) is null && StoreFragments.AreTakenBy(scan)
                 && (!(isTransaction || writesOrLocks) || StoreFragments.AreSentInTransaction(scan, version)),
         };

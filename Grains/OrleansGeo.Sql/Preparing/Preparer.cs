@@ -87,7 +87,7 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
         var called = (scope.ForwardedAs is null && whole.Sql.Connection is null ? null : whole.Sql.GatewayRegion) ?? core.Host.Self.Region;
         var node = new NodeFacts(core.View, core.Host.WallTime, core.Host.Prng.Fork(0), DrawUuidSecret(), called, scope.Region ?? called)
         {
-            IsInBlock = request.IsInBlock,
+            Block = request.Block,
         };
         return new(whole, part, node);
     }

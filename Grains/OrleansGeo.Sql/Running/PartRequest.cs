@@ -3,6 +3,14 @@ using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Sql;
 
+/// <summary>The transaction of several requests to which a statement belongs.</summary>
+internal enum BlockKind
+{
+    None,
+    Locking,
+    Optimistic,
+}
+
 /// <summary>One part of a request. Positions in its errors count from its own beginning, so they are the same on every node.</summary>
 /// <param name="Scope">The state of the request.</param>
 /// <param name="Whole">The request.</param>
@@ -13,8 +21,8 @@ internal sealed record PartRequest(RequestState Scope, ExecuteSql Whole, ScriptP
     /// <summary>The region that holds its record if its first table is regional by row; null for the first partition.</summary>
     public string? RecordRegion { get; init; } = Scope.ForwardedAs is null ? Scope.Region : Whole.Sql.RecordRegion;
 
-    /// <summary>True for a statement of a block, whose transaction may have begun long before.</summary>
-    public bool IsInBlock { get; init; }
+    /// <summary>The block of the statement, whose transaction may have begun long before.</summary>
+    public BlockKind Block { get; init; }
 
     /// <summary>True if the request has no statement but the queries and writes of this part.</summary>
     public bool IsWholeText => Part.First == 0 && Part.Queries.Length == Part.Statements.Length

@@ -68,6 +68,18 @@ public sealed class OptimisticTests
 
     [Fact]
     [Long]
+    public void An_aggregate_sees_the_commit_before_it_and_is_validated()
+    {
+        const string Sum = "SELECT sum(n) FROM items WHERE n > 0";
+        Assert.Equal(("", "1"), (Commit(Add), Send($"BEGIN; {Sum}")));
+        Assert.DoesNotContain("At replicas", Send($"EXPLAIN {Sum}"), StringComparison.Ordinal);
+
+        Must("UPDATE items SET n = 5 WHERE id = 3");
+        Assert.Equal("40001", Send("UPDATE items SET n = 7 WHERE id = 2; COMMIT"));
+    }
+
+    [Fact]
+    [Long]
     public void A_write_that_finds_no_row_is_validated_too()
     {
         Must(Add);
