@@ -18,19 +18,21 @@ internal sealed record UncheckedWrite(RowLocations Row, Datum[]? Before, int Cau
     /// <param name="writes">The writes of the step.</param>
     public static void Note(OpenTransaction transaction, WriteBuffer before, IReadOnlyDictionary<Key, FoundValue> found, StepWrite[] writes)
     {
-        foreach (var (position, write) in writes.Index())
+        for (var position = 0; position < writes.Length; position++)
         {
+            var write = writes[position];
             if (!RowLayout.Of(write.Row.Table).References.IsEmpty)
             {
-                var old = write.Row.Places
-                    .Select(place =>
-                        before.Find(place) is { } own ? new(place, HlcTimestamp.Zero, own.Value) : found.GetValueOrDefault(place))
-                    .FirstOrDefault(static row => row?.Value is not null);
+                var old = RowBefore(write.Row, before, found);
                 var one = Of(write.Row, old, write.Cause ?? write.Position ?? position) with { Replaces = write.Replaces };
                 transaction.Writes = transaction.Writes.With(transaction.Writes.Unchecked.Add(one));
             }
         }
     }
+
+    private static FoundValue? RowBefore(RowLocations row, WriteBuffer before, IReadOnlyDictionary<Key, FoundValue> found) => row.Places
+        .Select(place => before.Find(place) is { } own ? new(place, HlcTimestamp.Zero, own.Value) : found.GetValueOrDefault(place))
+        .FirstOrDefault(static stored => stored?.Value is not null);
 }
 
 /// <summary>The effect of some writes on one row, in the columns of foreign keys. A move to another region is no deletion. Pure.</summary>

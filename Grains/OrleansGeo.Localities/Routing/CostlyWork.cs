@@ -7,10 +7,17 @@ internal static class CostlyWork
     public static async ValueTask<T> RunAsync<T>(this GatewayServices core, bool isCostly, Func<T> work) =>
         isCostly ? await core.Host.RunBesideAsync(work) : work();
 
+    /// <summary>Does the same without a closure.</summary>
+    public static ValueTask<T> RunAsync<TState, T>(this GatewayServices core, bool isCostly, TState state, Func<TState, T> work) =>
+        isCostly ? new(RunBesideAsync(core, state, work)) : new(work(state));
+
     /// <summary>True if the checks of one row of a table can take milliseconds.</summary>
     public static bool HasCostlyChecks(TableInfo table) => RowLayout.Of(table).Constraints.AreCostly;
 
     /// <summary>True if a table has earlier versions, and it can take milliseconds to map a row by each.</summary>
     public static bool HasCostlyHistory(TableInfo table) =>
         !table.Earlier.IsEmpty && (HasCostlyChecks(table) || table.Earlier.Any(static earlier => HasCostlyChecks(earlier.Table)));
+
+    private static Task<T> RunBesideAsync<TState, T>(GatewayServices core, TState state, Func<TState, T> work) =>
+        core.Host.RunBesideAsync(() => work(state));
 }

@@ -37,7 +37,7 @@ internal static class KeysByRange
     /// Groups keys by range, in the order of their first positions. If a range is not known, this node's directory is refreshed. If only
     /// local replicas may be asked, the result is null without an error instead.
     /// </summary>
-    public static async Task<(List<KeyPart>? Parts, GeoError? Error)> ByRangeAsync(
+    public static async ValueTask<(List<KeyPart>? Parts, GeoError? Error)> ByRangeAsync(
         GatewayServices core, RequestState scope, IReadOnlyList<Key> keys, IEnumerable<int> positions, bool localOnly = false)
     {
         var wanted = positions as int[] ?? [.. positions];

@@ -11,26 +11,9 @@ namespace OrleansGeo.Localities;
 /// </summary>
 internal sealed class RequestState
 {
-    private readonly IGatewayHost _host;
-    private readonly long _started;
-
-    // The request without its forks, which adds up the calls and pauses of all.
-    private readonly RequestState _whole;
+    private readonly WholeRequest _whole;
     private TimeSpan _timeout;
     private long _finished;
-    private TableInfo? _firstTable;
-    private TableInfo? _shortestKept;
-    private List<(TableInfo Table, Key Row)>? _rowsToRemove;
-    private List<WriteTurn>? _turns;
-    private CallTimer _slowestCall;
-    private TimeSpan _slowestCallTime;
-    private TimeSpan _pauses;
-    private GeoError? _lastError;
-    private (HlcTimestamp Seen, string Text) _token;
-    private int _calls;
-    private bool _hasCheckedNames;
-    private bool _omitsToken;
-    private object? _namesFrom;
 
     // Hops for which the request has waited, but which its path does not have, because the length of a path is limited.
     private int _unlistedHops;
@@ -39,15 +22,13 @@ internal sealed class RequestState
         IGatewayHost host, RequestOptions options, HlcTimestamp session, CancellationToken cancellation, TimeSpan waited = default)
     {
         var arrived = host.Time.GetTimestamp() - (long)(waited.TotalSeconds * host.Time.TimestampFrequency);
-        (_host, Options, _timeout, _started, _whole) = (host, options, options.Timeout, arrived, this);
-        (Session, Seen, Cancellation) = (session, session, cancellation);
+        (_whole, _timeout, Seen, Cancellation) = (new(host, options, session, arrived), options.Timeout, session, cancellation);
         RestartAge();
     }
 
     private RequestState(RequestState whole, TimeSpan timeout)
     {
-        (_host, Options, _timeout, _started, _whole) = (whole._host, whole.Options, timeout, whole._started, whole._whole);
-        (Session, Seen, Cancellation) = (whole.Session, whole.Session, whole.Cancellation);
+        (_whole, _timeout, Seen, Cancellation) = (whole._whole, timeout, whole.Session, whole.Cancellation);
         (Span, Began, Tables, ReliesOnSchema) = (whole.Span, whole.Began, whole.Tables, whole.ReliesOnSchema);
         (Holder, PassesLocks) = (whole.Holder, whole.PassesLocks);
     }
@@ -56,7 +37,7 @@ internal sealed class RequestState
     public Activity? Span { get; init; }
 
     /// <summary>The client's options. All parts share them.</summary>
-    public RequestOptions Options { get; }
+    public RequestOptions Options => _whole.Options;
 
     /// <summary>The name that the called node gave the request when it forwarded it to this one; null on the called node.</summary>
     public RequestName? ForwardedAs { get; init; }
@@ -100,37 +81,37 @@ internal sealed class RequestState
     public WriteTurn? Turn
     {
         get;
-        set => (_whole._turns ??= []).Add(field = value!);
+        set => (_whole.Turns ??= []).Add(field = value!);
     }
 
     /// <summary>Expired rows to remove before the request is answered; see <see cref="ExpiredRows"/>. All parts share them.</summary>
     public List<(TableInfo Table, Key Row)>? RowsToRemove
     {
-        get => _whole._rowsToRemove;
-        set => _whole._rowsToRemove = value;
+        get => _whole.RowsToRemove;
+        set => _whole.RowsToRemove = value;
     }
 
     /// <summary>The request does the work of <see cref="PastNames"/> itself. All parts share it.</summary>
     public bool HasCheckedNames
     {
-        get => _whole._hasCheckedNames;
-        set => _whole._hasCheckedNames = value;
+        get => _whole.HasCheckedNames;
+        set => _whole.HasCheckedNames = value;
     }
 
     /// <summary>The tables of the view in which this attempt first looked up a name; null if it has not. All parts share it.</summary>
-    public object? NamesFrom { get => _whole._namesFrom; set => _whole._namesFrom = value; }
+    public object? NamesFrom { get => _whole.NamesFrom; set => _whole.NamesFrom = value; }
 
     /// <summary>The caller reads no session token, so the answers have none. All parts share it.</summary>
-    public bool OmitsToken { get => _whole._omitsToken; set => _whole._omitsToken = value; }
+    public bool OmitsToken { get => _whole.OmitsToken; set => _whole.OmitsToken = value; }
 
     /// <summary>The error of the last call to a range that ended without an outcome; null if there was none. All parts share it.</summary>
-    public GeoError? LastError => _whole._lastError;
+    public GeoError? LastError => _whole.LastError;
 
     /// <summary>The client's cancellation.</summary>
     public CancellationToken Cancellation { get; private init; }
 
     /// <summary>The timestamp of the client's session; zero without one.</summary>
-    public HlcTimestamp Session { get; }
+    public HlcTimestamp Session => _whole.Session;
 
     /// <summary>The highest timestamp this request read at or wrote.</summary>
     public HlcTimestamp Seen { get; private set; }
@@ -154,16 +135,20 @@ internal sealed class RequestState
     public KeyRoute? Route { get; private set; }
 
     /// <summary>The time left until the deadline; zero or less when it has passed.</summary>
-    public TimeSpan Remaining => _timeout - _host.Time.GetElapsedTime(_started);
+    public TimeSpan Remaining => _timeout - Elapsed;
 
     /// <summary>The deadline has passed, or the client has cancelled the request.</summary>
     public bool IsOver => Cancellation.IsCancellationRequested || Remaining <= TimeSpan.Zero;
+
+    private IGatewayHost Host => _whole.Host;
+
+    private TimeSpan Elapsed => Host.Time.GetElapsedTime(_whole.Started);
 
     /// <summary>Makes a part of this request that runs in parallel with others.</summary>
     public RequestState Fork() => new(this, _timeout);
 
     /// <summary>Moves the deadline. The records of writes are kept for a limited time, so no write may use a longer one.</summary>
-    public void SetRemaining(TimeSpan remaining) => _timeout = _host.Time.GetElapsedTime(_started) + remaining;
+    public void SetRemaining(TimeSpan remaining) => _timeout = Elapsed + remaining;
 
     /// <summary>Makes a part that another token cancels.</summary>
     public RequestState Fork(CancellationToken cancellation) => new(this, _timeout) { Cancellation = cancellation };
@@ -178,12 +163,12 @@ internal sealed class RequestState
     }
 
     /// <summary>Treats the next write as another request, which queues behind all that have begun.</summary>
-    public void RestartAge() => (Began, Conflicts) = (_host.NextTimestamp(), 0);
+    public void RestartAge() => (Began, Conflicts) = (Host.NextTimestamp(), 0);
 
     /// <summary>Makes a part with a time limit, which is never longer than the time that this request has left.</summary>
     public RequestState Fork(TimeSpan within)
     {
-        var timeout = _host.Time.GetElapsedTime(_started) + within;
+        var timeout = Elapsed + within;
         return new(this, timeout < _timeout ? timeout : _timeout);
     }
 
@@ -203,18 +188,10 @@ internal sealed class RequestState
     /// <summary>
     /// Names a table. The log of slow requests shows the first, and an error about collected versions the one with the shortest history.
     /// </summary>
-    public void SetSubject(TableInfo table)
-    {
-        _whole._firstTable ??= table;
-        if (_whole._shortestKept is not { } other
-            || VersionRetention.OfTable(table, _host.VersionRetentionMs) < VersionRetention.OfTable(other, _host.VersionRetentionMs))
-        {
-            _whole._shortestKept = table;
-        }
-    }
+    public void SetSubject(TableInfo table) => _whole.SetSubject(table);
 
     /// <summary>Releases the locks that the writes of all parts have kept for another attempt. Call it when the request ends.</summary>
-    public void EndTurns() => _whole._turns?.ForEach(static turn => turn.End(isDone: true));
+    public void EndTurns() => _whole.Turns?.ForEach(static turn => turn.End(isDone: true));
 
     /// <summary>Returns a write with the owner of the request's row locks, if it has any. Other operations stay as they are.</summary>
     public RangeOperation WithLocks(RangeOperation operation) => operation.Unwrapped switch
@@ -227,7 +204,7 @@ internal sealed class RequestState
     };
 
     /// <summary>Records the time at which this part ended, for <see cref="Join"/>.</summary>
-    public void Finish() => _finished = _host.Time.GetTimestamp();
+    public void Finish() => _finished = Host.Time.GetTimestamp();
 
     /// <summary>Waits for the work of this part, and records when it ended.</summary>
     public async Task<T> FinishAsync<T>(Task<T> work)
@@ -281,7 +258,7 @@ internal sealed class RequestState
     /// <param name="path">Its hops, if the answer has them too.</param>
     public void AddCost(ResponseMeta answer, WanPath? path = null)
     {
-        path ??= CausalPath.Of(answer, _host.System);
+        path ??= CausalPath.Of(answer, Host.System);
         AddHops(path);
         _unlistedHops += 2 * Math.Max(0, answer.RoundTrips - CausalPath.RoundTrips(path));
     }
@@ -294,7 +271,7 @@ internal sealed class RequestState
     {
         if (Options.WantsRoute)
         {
-            Route = leaseholder != _host.Self.Id && _host.System.Nodes.TryGetValue(leaseholder, out var node)
+            Route = leaseholder != Host.Self.Id && Host.System.Nodes.TryGetValue(leaseholder, out var node)
                 ? new(key, range.Span, node.Name)
                 : null;
         }
@@ -305,34 +282,32 @@ internal sealed class RequestState
 
     /// <summary>Calls a replica of a range, with the schema version of the table if that version matters.</summary>
     public Task<CallResult> CallAsync(NodeId to, RangeDescriptor range, RangeOperation operation, TimeSpan timeout, bool isStale) =>
-        _host.CallAsync(to, range.Id, Tables?.WithVersion(range, operation, ReliesOnSchema, isStale) ?? operation, timeout, Cancellation);
+        Host.CallAsync(to, range.Id, Tables?.WithVersion(range, operation, ReliesOnSchema, isStale) ?? operation, timeout, Cancellation);
 
     /// <summary>Sends the whole request to another node. The span is ambient only in this method.</summary>
     public async Task<CallResult> ForwardAsync(NodeId to, RangeId range, RangeOperation.Forward forward)
     {
         using var timer = TimeCall(forward, range, to);
         Activity.Current = Span;
-        return await _host.CallAsync(to, range, forward, Remaining, Cancellation);
+        return await Host.CallAsync(to, range, forward, Remaining, Cancellation);
     }
 
     /// <summary>Measures a call to a replica until the result is disposed.</summary>
-    public CallTimer TimeCall(RangeOperation operation, RangeId range, NodeId node) => new(_whole, operation, range, node);
+    public WholeRequest.CallTimer TimeCall(RangeOperation operation, RangeId range, NodeId node) => new(_whole, operation, range, node);
 
     /// <summary>Records how and when a call to a range has ended, and returns its end.</summary>
     public CallEnd Ended(CallEnd end)
     {
-        _whole._lastError = end.Error ?? _whole._lastError;
+        _whole.LastError = end.Error ?? _whole.LastError;
         Finish();
         return end;
     }
 
     /// <summary>Records a pause before a retry.</summary>
-    public void AddPause(TimeSpan pause) => _whole._pauses += pause;
+    public void AddPause(TimeSpan pause) => _whole.Pauses += pause;
 
     /// <summary>Describes where the time of the request went.</summary>
-    public SlowRequest Describe(string operation, string outcome, ResponseMeta meta) => new(
-        operation, _firstTable is { } table ? $"{table.Database}/{table.Spec.Name}" : null, outcome, meta, _calls,
-        _calls == 0 ? null : _slowestCall.ToString(), _slowestCallTime.TotalMilliseconds, _pauses.TotalMilliseconds, Options.Source);
+    public SlowRequest Describe(string operation, string outcome, ResponseMeta meta) => _whole.Describe(operation, outcome, meta);
 
     /// <summary>Makes a successful answer.</summary>
     public GeoResult<T> Ok<T>(T value, string consistency = "strong", HlcTimestamp? readAt = null, double stalenessMs = 0)
@@ -343,7 +318,7 @@ internal sealed class RequestState
         where T : class => new(
         null,
         HasOpenWrite && error.Kind >= GeoErrorKind.Overloaded ? UnknownOutcome
-        : error.Kind == GeoErrorKind.TooOld && _whole._shortestKept is { } table ? TooOldErrors.WithSetting(error, table, _host)
+        : error.Kind == GeoErrorKind.TooOld && _whole.ShortestKept is { } table ? TooOldErrors.WithSetting(error, table, Host)
         : error,
         Meta(consistency, readAt, 0));
 
@@ -356,7 +331,7 @@ internal sealed class RequestState
     /// <summary>Returns the metadata of an answer, with the cost of the request so far.</summary>
     public ResponseMeta Meta(string consistency, HlcTimestamp? readAt, double stalenessMs)
     {
-        var view = _host.System;
+        var view = Host.System;
         var server = ServedBy.IsSome && view.Nodes.TryGetValue(ServedBy, out var node) ? node : null;
         return new(
             consistency,
@@ -366,33 +341,11 @@ internal sealed class RequestState
             server?.Region,
             Leaseholder.IsSome && view.Nodes.TryGetValue(Leaseholder, out var leader) ? leader.Name : null,
             RoundTrips,
-            _host.Time.GetElapsedTime(_started).TotalMilliseconds,
+            Elapsed.TotalMilliseconds,
             CausalPath.OutboundLegs(Path, view),
             Seen == HlcTimestamp.Zero || OmitsToken ? null : _whole.TokenOf(Seen))
         {
             Route = Route,
         };
-    }
-
-    // The layers of a request each make an answer, usually for the same timestamp, and a signature is costly.
-    private string TokenOf(HlcTimestamp seen) =>
-        (_token = _token.Seen == seen ? _token : (seen, SessionToken.Seal(TokenKeys.Current(_host), seen))).Text;
-
-    /// <summary>A call to a replica, whose duration is measured until the value is disposed.</summary>
-    public readonly struct CallTimer(RequestState request, RangeOperation operation, RangeId range, NodeId node) : IDisposable
-    {
-        private readonly long _started = request._host.Time.GetTimestamp();
-
-        public void Dispose()
-        {
-            var time = request._host.Time.GetElapsedTime(_started);
-            if (request._calls++ == 0 || time > request._slowestCallTime)
-            {
-                (request._slowestCall, request._slowestCallTime) = (this, time);
-            }
-        }
-
-        public override string ToString() =>
-            $"{NodeTraces.NameOf(operation)} in range {range} on {request._host.System.NameOf(node)}";
     }
 }

@@ -72,9 +72,12 @@ internal sealed class WritePlanner(OpenTransaction transaction, StepWrite[] writ
         }
 
         UncheckedWrite.Note(transaction, before, found, writes);
-        foreach (var place in transaction.Statement is null ? [] : writes.SelectMany(static write => write.Row.Places))
+        foreach (var write in writes)
         {
-            transaction.Statement!.NoteWritten(place);
+            foreach (var place in write.Row.Places)
+            {
+                transaction.Statement?.NoteWritten(place);
+            }
         }
 
         if (Array.Exists(writes, static write => !write.Row.Table.Spec.Indexes.IsEmpty))

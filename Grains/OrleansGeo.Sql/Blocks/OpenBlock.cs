@@ -62,7 +62,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <param name="refusal">The error of its first statement if it must not be executed; else null.</param>
     public async ValueTask<SqlStepAnswer> StepAsync(RequestState scope, BlockStep step, GeoError? refusal)
     {
-        var (request, results, bytes) = (step.Request, ImmutableArray.CreateBuilder<SqlResult>(), 0L);
+        var (request, results, bytes) = (step.Request, ImmutableArray.CreateBuilder<SqlResult>(step.Request.Statements.Length), 0L);
         (scope.Began, _holder.IsRepeatable) = (began, request.Step is { Number: 0, End: not SqlStepEnd.None });
         var random = State.RandomKeys ??= new();
         random.AreResultsHeld = request.Step.End == SqlStepEnd.Commit;
@@ -71,7 +71,11 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             (State.ReadAt, State.Nearby) = (at, new(sql.Core, sql.Rows, kept));
         }
 
-        ApplySavepoints(request.Step);
+        if (!request.Step.Savepoints.IsEmpty || State.Savepoints.Count > 0)
+        {
+            ApplySavepoints(request.Step);
+        }
+
         var error = refusal ?? await CatchUpAsync(scope, request);
         for (var i = 0; i < request.Statements.Length && error is null; i++)
         {

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using OrleansGeo.Requests;
 using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
@@ -234,11 +235,11 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     private static ScriptPart[] PartsOf(SessionQuery[] queries) => Array.ConvertAll(queries, static query => query.Part);
 
     private StepSqlBlock StepOf(SqlBlockHandle handle, SessionQuery[] queries, SqlStepEnd end) => new(
-        request.Database, [.. queries.Select(static query => query.Sql)],
+        request.Database, ImmutableCollectionsMarshal.AsImmutableArray(Array.ConvertAll(queries, static query => query.Sql)),
         new(handle.Id, state.Block.Steps, _core.Host.Self.Id.Value, end)
         {
             RollBackTo = state.Block.RollBackTo,
-            Savepoints = [.. state.Block.Savepoints.Select(static one => one.Steps)],
+            Savepoints = ImmutableArray.CreateRange(state.Block.Savepoints, static one => one.Steps),
             CatalogIndex = state.Block.GlobalReads is null ? state.Session.CatalogIndex : _core.View.Applied.Value,
             GlobalReads = state.Block.GlobalReads,
 

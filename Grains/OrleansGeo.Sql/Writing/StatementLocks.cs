@@ -28,17 +28,91 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
         (await Transaction.LockAsync(scope, rows, LockWaiting.Wait, isNeeded: false)).Error;
 
     /// <summary>Does the same for rows. It leaves out those with several places, whose absent keys would cause deadlocks.</summary>
-    public Task<GeoError?> LockCandidatesAsync(RequestState scope, IEnumerable<RowLocations> rows) =>
-        LockCandidatesAsync(scope, Named(rows.Where(static row => row.Places.Length == 1).Select(static row => (row, row.Places[0]))));
-
-    /// <summary>Locks rows that the statement has seen. Returns for each whether it was not skipped.</summary>
-    public async ValueTask<(bool[] IsTaken, GeoError? Error)> LockAsync(RequestState scope, RowLocations[] rows, RowLocking locking)
+    public Task<GeoError?> LockCandidatesAsync(RequestState scope, RowLocations[] rows)
     {
-        if (locking == RowLocking.Wait && rows is [{ Places: [var place] }] && Transaction.TryNeed(place))
+        var named = new Dictionary<Key, (string Table, ImmutableArray<Datum> Key)>(rows.Length);
+        foreach (var row in rows)
         {
-            return ([true], null);
+            if (row.Places is [var place])
+            {
+                named.TryAdd(place, (row.Table.Spec.Name, row.Key));
+            }
         }
 
+        return LockCandidatesAsync(scope, named);
+    }
+
+    /// <summary>Locks rows that the statement has seen. Returns for each whether it was not skipped.</summary>
+    public ValueTask<(bool[] IsTaken, GeoError? Error)> LockAsync(RequestState scope, RowLocations[] rows, RowLocking locking) =>
+        locking == RowLocking.Wait && rows is [{ Places: [var place] }] && Transaction.TryNeed(place)
+            ? new((new[] { true }, null))
+            : FindAndLockAsync(scope, rows, locking);
+
+    /// <summary>Locks the rows of writes before these are applied. A random key is taken as free instead.</summary>
+    public async ValueTask<GeoError?> LockRowsAsync(RequestState scope, StepWrite[] writes, string caller)
+    {
+        var (changed, inserts) = (new List<RowLocations>(writes.Length), new List<(RowLocations Row, Key Place)>());
+        foreach (var write in writes)
+        {
+            if (write.Write.Kind != WriteKind.Insert)
+            {
+                changed.Add(write.Row);
+            }
+            else if (!write.HasRandomKey && !write.IsNewEverywhere)
+            {
+                inserts.Add((write.Row, write.NewPlace(caller)));
+            }
+            else if (!write.IsNewEverywhere)
+            {
+                state.AssumeRandom(write.NewPlace(caller), write.Row.Table, write.Row.Key);
+            }
+        }
+
+        if (changed.Count > 0 && (await LockAsync(scope, [.. changed], RowLocking.Wait)).Error is { } error)
+        {
+            return error;
+        }
+
+        return inserts.Count == 0 ? null : (await Transaction.LockAsync(scope, Named(inserts), LockWaiting.Wait, isNeeded: true)).Error;
+    }
+
+    /// <summary>Locks the other keys that the applied writes have read and changed: new unique values, and cascaded rows.</summary>
+    public async ValueTask<GeoError?> LockEntriesAsync(RequestState scope)
+    {
+        var all = state.Statement!.TakeWritten();
+        if (all is [] || (all is [var only] && !NeedsLock(only)))
+        {
+            return null;
+        }
+
+        foreach (var (step, written) in all.Chunk(LockHolder.KeysPerCall).Index())
+        {
+            // A replica of this node answers at once. Without a pause, all steps would be one piece of work.
+            if (step > 0)
+            {
+                await Task.Yield();
+            }
+
+            var keys = written.Where(NeedsLock).Distinct()
+                .ToDictionary(static key => key, key => (state.Rows[key].Table, state.Rows[key].Key));
+            if (keys.Count > 0 && (await Transaction.LockAsync(scope, keys, LockWaiting.Wait, isNeeded: true)).Error is { } error)
+            {
+                return error;
+            }
+        }
+
+        return null;
+    }
+
+    private static Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> Named(IEnumerable<(RowLocations Row, Key Place)> rows) =>
+        rows.DistinctBy(static one => one.Place)
+            .ToDictionary(static one => one.Place, static one => (one.Row.Table.Spec.Name, one.Row.Key));
+
+    private bool NeedsLock(Key written) =>
+        !holder.Has(written) && state.Rows.GetValueOrDefault(written) is { IsAssumed: false } && state.Writes.ContainsKey(written);
+
+    private async ValueTask<(bool[] IsTaken, GeoError? Error)> FindAndLockAsync(RequestState scope, RowLocations[] rows, RowLocking locking)
+    {
         var (found, unread) = await FindPlacesAsync(scope, Array.FindAll(rows, static row => row.HasSeveralPlaces));
         if (found is null)
         {
@@ -53,59 +127,6 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
             waiting, isNeeded: true);
         return (Array.ConvertAll(places, place => place is not { } key || !skipped.Contains(key)), error);
     }
-
-    /// <summary>Locks the rows of writes before these are applied. A random key is taken as free instead.</summary>
-    public async ValueTask<GeoError?> LockRowsAsync(RequestState scope, StepWrite[] writes, string caller)
-    {
-        var inserts = new List<(RowLocations Row, Key Place)>();
-        foreach (var insert in writes.Where(static write => write.Write.Kind == WriteKind.Insert && !write.IsNewEverywhere))
-        {
-            if (RowLayout.Of(insert.Row.Table).KeyPositions.Any(insert.RandomColumns.Contains))
-            {
-                state.AssumeRandom(insert.NewPlace(caller), insert.Row.Table, insert.Row.Key);
-            }
-            else
-            {
-                inserts.Add((insert.Row, insert.NewPlace(caller)));
-            }
-        }
-
-        RowLocations[] changed = [.. writes.Where(static write => write.Write.Kind != WriteKind.Insert).Select(static write => write.Row)];
-        return (changed.Length == 0 ? null : (await LockAsync(scope, changed, RowLocking.Wait)).Error)
-            ?? (inserts.Count == 0 ? null : (await Transaction.LockAsync(scope, Named(inserts), LockWaiting.Wait, isNeeded: true)).Error);
-    }
-
-    /// <summary>Locks the other keys that the applied writes have read and changed: new unique values, and cascaded rows.</summary>
-    public async ValueTask<GeoError?> LockEntriesAsync(RequestState scope)
-    {
-        var all = state.Statement!.TakeWritten();
-        if (all is [] || (all is [var only] && holder.Has(only)))
-        {
-            return null;
-        }
-
-        foreach (var (step, written) in all.Chunk(LockHolder.KeysPerCall).Index())
-        {
-            // A replica of this node answers at once. Without a pause, all steps would be one piece of work.
-            if (step > 0)
-            {
-                await Task.Yield();
-            }
-
-            var keys = written.Where(key => !holder.Has(key) && state.Rows.ContainsKey(key) && state.Writes.ContainsKey(key)).Distinct()
-                .ToDictionary(static key => key, key => (state.Rows[key].Table, state.Rows[key].Key));
-            if (keys.Count > 0 && (await Transaction.LockAsync(scope, keys, LockWaiting.Wait, isNeeded: true)).Error is { } error)
-            {
-                return error;
-            }
-        }
-
-        return null;
-    }
-
-    private static Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> Named(IEnumerable<(RowLocations Row, Key Place)> rows) =>
-        rows.DistinctBy(static one => one.Place)
-            .ToDictionary(static one => one.Place, static one => (one.Row.Table.Spec.Name, one.Row.Key));
 
     private async ValueTask<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> FindPlacesAsync(RequestState scope, RowLocations[] rows)
     {

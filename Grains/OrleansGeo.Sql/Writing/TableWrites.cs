@@ -14,7 +14,7 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
 {
     private readonly RowLayout _layout = RowLayout.Of(StoreCatalog.InfoOf(described));
     private readonly List<StepWrite> _removals = [];
-    private readonly List<StepWrite> _rows = [];
+    private readonly List<StepWrite> _rows = new(1);
     private long _bytes;
     private int _position;
 

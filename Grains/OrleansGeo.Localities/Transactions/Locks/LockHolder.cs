@@ -12,9 +12,9 @@ internal enum LockWaiting
 
 /// <summary>The result of a request for row locks.</summary>
 /// <param name="Answers">The rows that were locked and read, by range.</param>
-/// <param name="Skipped">The keys that other transactions have locked.</param>
+/// <param name="Skipped">The keys that other transactions have locked; null for none.</param>
 /// <param name="Error">The reason why the other keys are not all locked.</param>
-internal readonly record struct LockResult(List<RangeOutcome.TransactionalRows> Answers, HashSet<Key> Skipped, GeoError? Error);
+internal readonly record struct LockResult(List<RangeOutcome.TransactionalRows> Answers, HashSet<Key>? Skipped, GeoError? Error);
 
 /// <summary>
 /// The row locks of one transaction, on the node that executes it. It asks one range after the other, in the order of the keys. So it
@@ -75,9 +75,10 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
     }
 
     /// <summary>Locks keys, and reads their newest versions if a lowest timestamp is given.</summary>
-    public async Task<LockResult> LockAsync(RequestState scope, IEnumerable<Key> keys, HlcTimestamp? readAt, LockWaiting waiting)
+    public async ValueTask<LockResult> LockAsync(RequestState scope, IEnumerable<Key> keys, HlcTimestamp? readAt, LockWaiting waiting)
     {
-        var (left, result) = (keys.Order().ToList(), new LockResult([], [], null));
+        var (left, result) = (keys.ToList(), new LockResult(new(1), null, null));
+        left.Sort();
         while (left.Count > 0)
         {
             var first = Enumerable.Range(0, Math.Min(left.Count, KeysPerCall));
@@ -94,16 +95,20 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
                 case RangeOutcome.Moved when !scope.IsOver:
                     break;
                 case RangeOutcome.RowsLocked locked when waiting == LockWaiting.Skip:
-                    result.Skipped.UnionWith(locked.Locks.Select(static one => one.Key));
-                    Array.ForEach([.. locked.Locks], one => _locks.Remove(one.Key));
+                    result = result with { Skipped = Skip(locked, result.Skipped ?? []) };
                     left.RemoveAll(result.Skipped.Contains);
                     break;
                 case RangeOutcome.RowsLocked locked:
                     return result with { Error = LockErrors.NotFree(core.View, locked.Locks[0].Key) };
                 case RangeOutcome.TransactionalRows or RangeOutcome.ConditionChecked:
-                    result.Answers.AddRange(end.Outcome is RangeOutcome.TransactionalRows rows ? [rows] : []);
-                    left.RemoveAll(asked.ToHashSet().Contains);
-                    NoteGranted(asked, (end.Outcome as RangeOutcome.TransactionalRows)?.Grant);
+                    var rows = end.Outcome as RangeOutcome.TransactionalRows;
+                    if (rows is not null)
+                    {
+                        result.Answers.Add(rows);
+                    }
+
+                    left.RemoveAll(asked.Length == left.Count ? static _ => true : asked.ToHashSet().Contains);
+                    NoteGranted(asked, rows?.Grant);
                     break;
                 default:
                     return result with { Error = end.Error ?? CatalogReader.Unexpected(end.Outcome) };
@@ -138,13 +143,21 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
             return write;
         }
 
-        var locks = checks.Select((check, i) => GrantOf(check.Key) is { } grant ? new HeldLock(i, grant) : default(HeldLock?));
-        return new RangeOperation.Holding(Owner.Id, write) { Locks = [.. locks.OfType<HeldLock>()] };
+        var locks = ImmutableArray.CreateBuilder<HeldLock>(Math.Min(checks.Length, _locks.Count));
+        for (var i = 0; i < checks.Length; i++)
+        {
+            if (GrantOf(checks[i].Key) is { } grant)
+            {
+                locks.Add(new(i, grant));
+            }
+        }
+
+        return new RangeOperation.Holding(Owner.Id, write) { Locks = locks.DrainToImmutable() };
     }
 
     public void Release(ImmutableArray<Key> keys)
     {
-        ImmutableArray<Key> released = [.. keys.Where(_locks.Remove)];
+        ImmutableArray<Key> released = keys.IsEmpty ? [] : [.. keys.Where(_locks.Remove)];
         if (_locks.Count == 0)
         {
             ReleaseAll();
@@ -182,6 +195,17 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
     private Task<CallResult[]> UnlockAsync(RangeOperation.UnlockRows unlock, NodeId[] nodes) => Task.WhenAll(
         Array.ConvertAll(nodes, node => core.Host.CallAsync(node, SystemKeys.RangeId, unlock, s_unlockTimeout, CancellationToken.None)));
 
+    private HashSet<Key> Skip(RangeOutcome.RowsLocked locked, HashSet<Key> skipped)
+    {
+        foreach (var (key, _) in locked.Locks)
+        {
+            skipped.Add(key);
+            _locks.Remove(key);
+        }
+
+        return skipped;
+    }
+
     private void NoteAsked(ImmutableArray<Key> keys)
     {
         foreach (var key in keys)
@@ -199,7 +223,8 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
         }
     }
 
-    private async Task<CallEnd> AskAsync(RequestState scope, RangeId range, ImmutableArray<Key> keys, HlcTimestamp? readAt, bool waits)
+    private async ValueTask<CallEnd> AskAsync(
+        RequestState scope, RangeId range, ImmutableArray<Key> keys, HlcTimestamp? readAt, bool waits)
     {
         var started = core.Host.Time.GetTimestamp();
         Task<bool>? isVictim = null;

@@ -1,3 +1,5 @@
+using System.Collections.Frozen;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>
@@ -61,34 +63,27 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     /// <param name="waiting">The reaction to a locked row.</param>
     /// <param name="isNeeded">False for rows that may not match. They stay locked only if a later call needs them.</param>
     /// <returns>The keys that were skipped; or an error, which is a conflict if the statement has seen an older version.</returns>
-    public async Task<(IReadOnlySet<Key> Skipped, GeoError? Error)> LockAsync(
+    public async ValueTask<(IReadOnlySet<Key> Skipped, GeoError? Error)> LockAsync(
         RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows, LockWaiting waiting, bool isNeeded)
     {
         transaction.Nearby?.Locks.UnionWith(isNeeded ? rows.Keys : []);
-        var skipped = waiting == LockWaiting.Skip ? _skipped : [];
-        Key[] keys = [.. rows.Keys.Order().Where(key => !skipped.Contains(key) && MustAskFor(key))];
-        if (keys.Length > 0)
+        IReadOnlySet<Key> skipped = waiting == LockWaiting.Skip ? _skipped : FrozenSet<Key>.Empty;
+        if (KeysToAskFor(rows, skipped) is [_, ..] keys && await AskAsync(scope, rows, keys, waiting) is { } failed)
         {
-            if (await RefusalOfAsync(scope, keys) is { } refusal)
-            {
-                return (skipped, refusal);
-            }
+            return (skipped, failed);
+        }
 
-            _asked.UnionWith(keys);
-            var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Session);
-            var (answers, locked, error) = await holder.LockAsync(scope, keys, at, waiting);
-            _asked.ExceptWith(locked);
-            skipped.UnionWith(locked);
-            if ((error ?? await AddAsync(scope, rows, answers)) is { } failed)
+        var (taken, areKept) = (skipped.Count == 0 ? rows : Without(rows, skipped), true);
+        foreach (var (key, _) in taken)
+        {
+            areKept &= transaction.TryUseKept(key) is not null;
+            if (isNeeded && _asked.Contains(key))
             {
-                return (skipped, failed);
+                _needed.Add(key);
             }
         }
 
-        var taken = skipped.Count == 0 ? rows : rows.Where(row => !skipped.Contains(row.Key)).ToDictionary();
-        _needed.UnionWith(isNeeded ? taken.Keys.Where(_asked.Contains) : []);
-
-        if (taken.Count == 1 && transaction.TryUseKept(taken.Keys.First()) is not null)
+        if (areKept)
         {
             return (skipped, null);
         }
@@ -134,8 +129,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     /// <summary>Ends a statement. One that has failed leaves no writes and no locks.</summary>
     public async ValueTask EndStatementAsync(bool hasFailed)
     {
-        // A transaction runs one step at a time, so another thread may work on it while the step waits.
-        holder.Release(await core.RunAsync(_asked.Count > LockHolder.KeysPerCall, () => KeepNeeded(hasFailed)));
+        holder.Release(await KeepNeededAsync(hasFailed));
         _asked.Clear();
         _needed.Clear();
         _skipped.Clear();
@@ -214,6 +208,48 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         }
     }
 
+    private static Dictionary<Key, T> Without<T>(Dictionary<Key, T> rows, IReadOnlySet<Key> keys) =>
+        rows.Where(row => !keys.Contains(row.Key)).ToDictionary();
+
+    private List<Key> KeysToAskFor<T>(Dictionary<Key, T> rows, IReadOnlySet<Key> skipped)
+    {
+        var keys = new List<Key>(rows.Count);
+        foreach (var (key, _) in rows)
+        {
+            if (!skipped.Contains(key) && MustAskFor(key))
+            {
+                keys.Add(key);
+            }
+        }
+
+        keys.Sort();
+        return keys;
+    }
+
+    private async ValueTask<GeoError?> AskAsync(
+        RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows, List<Key> keys, LockWaiting waiting)
+    {
+        if (await RefusalOfAsync(scope, keys) is { } refusal)
+        {
+            return refusal;
+        }
+
+        foreach (var key in keys)
+        {
+            _asked.Add(key);
+        }
+
+        var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Session);
+        var (answers, locked, error) = await holder.LockAsync(scope, keys, at, waiting);
+        if (locked is not null)
+        {
+            _asked.ExceptWith(locked);
+            _skipped.UnionWith(locked);
+        }
+
+        return error ?? await AddAsync(scope, rows, answers);
+    }
+
     // A key that is taken as free is random, or belongs to an attempt that its commit checks.
     private bool MustAskFor(Key key) => transaction.Nearby is null && transaction.Rows.GetValueOrDefault(key) is var read
         && read is not { IsAssumed: true } && (read is null || !holder.Has(key));
@@ -234,13 +270,17 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     }
 
     // The index entries that the transaction writes have a limit of their own.
-    private ValueTask<GeoError?> RefusalOfAsync(RequestState scope, Key[] keys)
+    private ValueTask<GeoError?> RefusalOfAsync(RequestState scope, IReadOnlyList<Key> keys)
     {
-        var (rowsMax, entries) = (transaction.Limits.RowsMax, transaction.Writes.Count - transaction.Writes.Rows);
-        return holder.Count + keys.Count(key => !holder.Needs(key)) - entries > rowsMax
+        var (rowsMax, held) = (transaction.Limits.RowsMax, holder.Count - (transaction.Writes.Count - transaction.Writes.Rows));
+        return held + keys.Count > rowsMax && held + keys.Count - keys.Count(holder.Needs) > rowsMax
             ? new(OpenTransactionErrors.TooMany("writes", "the transaction locks or writes too many rows", rowsMax))
             : core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, "a statement of SQL locks rows", "sql");
     }
+
+    // A transaction runs one step at a time, so another thread may work on it while the step waits.
+    private ValueTask<ImmutableArray<Key>> KeepNeededAsync(bool hasFailed) =>
+        core.RunAsync(_asked.Count > LockHolder.KeysPerCall, (Self: this, hasFailed), static call => call.Self.KeepNeeded(call.hasFailed));
 
     // Returns the keys to release.
     private ImmutableArray<Key> KeepNeeded(bool hasFailed)
@@ -257,18 +297,25 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
 
         transaction.ReturnTo(hasFailed ? _before : transaction.Mark);
         transaction.Statement = null;
-        var isKept = _asked.Order().ToLookup(key => !hasFailed && _needed.Contains(key));
-        foreach (var key in isKept[true])
+        var (asked, released) = (_asked.ToArray(), default(List<Key>));
+        Array.Sort(asked);
+        foreach (var key in asked)
         {
+            if (hasFailed || !_needed.Contains(key))
+            {
+                (released ??= []).Add(key);
+                continue;
+            }
+
             transaction.SetLocked(key, true);
             _kept.Add((key, _isReadCommitted && statement.HasAdded(key)));
         }
 
-        return [.. isKept[false]];
+        return released is null ? [] : [.. released];
     }
 
     // A row that was answered at an earlier timestamp than another, or that may have expired, is left to a plain read.
-    private async Task<GeoError?> AddAsync(
+    private async ValueTask<GeoError?> AddAsync(
         RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows, List<RangeOutcome.TransactionalRows> answers)
     {
         if (answers.Count == 0)
@@ -278,12 +325,11 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
 
         var latest = answers.Max(static answer => answer.ReadAt);
         core.Host.TryObserve(latest);
-        if (answers.SelectMany(static answer => answer.Rows).FirstOrDefault(
-            found => transaction.Rows.TryGetValue(found.Key, out var read) && read.Version != found.Version) is { } changed)
+        if (FindChanged(answers) is { } changed)
         {
             // No restart can help if an earlier statement had locked the row.
-            var conflict = OpenTransactionErrors.RowChanged(core.View, transaction, changed.Key);
-            _lost = transaction.LockedRows.Contains(changed.Key) ? conflict : null;
+            var conflict = OpenTransactionErrors.RowChanged(core.View, transaction, changed);
+            _lost = transaction.LockedRows.Contains(changed) ? conflict : null;
             return conflict;
         }
 
@@ -292,11 +338,31 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
             return error;
         }
 
-        foreach (var found in answers.Where(answer => answer.ReadAt == latest).SelectMany(static answer => answer.Rows))
+        foreach (var answer in answers)
         {
-            if (transaction.Tables.ExpiringTableOf(found.Key) is null && transaction.Rows.Count < transaction.Limits.ReadsMax)
+            foreach (var found in answer.ReadAt == latest ? answer.Rows : [])
             {
-                transaction.AddRow(found.Key, new(rows[found.Key].Table, rows[found.Key].Key, found.Version), found.Value);
+                var mayExpire = transaction.Tables.HasExpiry && transaction.Tables.ExpiringTableOf(found.Key) is not null;
+                if (!mayExpire && transaction.Rows.Count < transaction.Limits.ReadsMax)
+                {
+                    transaction.AddRow(found.Key, new(rows[found.Key].Table, rows[found.Key].Key, found.Version), found.Value);
+                }
+            }
+        }
+
+        return null;
+    }
+
+    private Key? FindChanged(List<RangeOutcome.TransactionalRows> answers)
+    {
+        foreach (var answer in answers)
+        {
+            foreach (var found in answer.Rows)
+            {
+                if (transaction.Rows.TryGetValue(found.Key, out var read) && read.Version != found.Version)
+                {
+                    return found.Key;
+                }
             }
         }
 

@@ -22,45 +22,47 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     private const int RoundsMax = 16;
 
     /// <summary>Reads stored rows by key, at the transaction's timestamp. They are added to the transaction's reads.</summary>
-    public async Task<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> ReadAsync(
-        RequestState scope, OpenTransaction transaction, IReadOnlyDictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows)
+    public async ValueTask<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> ReadAsync(
+        RequestState scope, OpenTransaction transaction, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows)
     {
-        if (transaction.Rows.Count + rows.Keys.Count(key => !transaction.Rows.ContainsKey(key)) > transaction.Limits.ReadsMax)
+        var (found, unknown, added) = (new Dictionary<Key, FoundValue>(rows.Count), default(List<Key>), 0);
+        foreach (var (key, _) in rows)
+        {
+            added += transaction.Rows.ContainsKey(key) ? 0 : 1;
+            if (transaction.Kept(key) is { } kept)
+            {
+                found.Add(key, kept);
+            }
+            else
+            {
+                (unknown ??= []).Add(key);
+            }
+        }
+
+        if (transaction.Rows.Count + added > transaction.Limits.ReadsMax)
         {
             return (null, OpenTransactionErrors.TooMany("reads", "the transaction reads too many rows", transaction.Limits.ReadsMax));
         }
 
-        var kept = rows.Keys.Select(transaction.Kept).OfType<FoundValue>().ToDictionary(static found => found.Key);
-        Key[] keys = [.. rows.Keys.Where(key => !kept.ContainsKey(key)).Order()];
-        var (stored, error) = keys.Length == 0 ? ([], null) : await ReadStoredAsync(scope, transaction, keys);
-        if (stored is null)
+        if (unknown is not null)
         {
-            return (null, error);
-        }
-
-        foreach (var key in keys)
-        {
-            var found = kept[key] = stored[key];
-            transaction.AddRow(
-                key, new(rows[key].Table, rows[key].Key, found.Version) { IsExpired = transaction.NoteExpiry(found) }, found.Value);
-        }
-
-        transaction.NoteUsed(kept.Values);
-        return (transaction.Tables.HasExpiry ? kept.Keys.Order().ToDictionary(static key => key, key => Visible(kept[key])) : kept, null);
-
-        FoundValue Visible(FoundValue found)
-        {
-            if (!transaction.Rows[found.Key].IsExpired)
+            unknown.Sort();
+            var (stored, error) = await ReadStoredAsync(scope, transaction, [.. unknown]);
+            if (stored is null)
             {
-                return found;
+                return (null, error);
             }
 
-            // A step that writes removes the row as part of the transaction.
-            transaction.ExpiredInStep?.TryAdd(found.Key, found);
-            var table = transaction.Tables.ExpiringTableOf(found.Key)!;
-            var isRemovedHere = transaction.ExpiredInStep is not null || transaction.Writes.ContainsKey(found.Key);
-            return ExpiredRows.Visible(isRemovedHere ? null : scope, table, found, transaction.ReadAt!.Value);
+            foreach (var key in unknown)
+            {
+                var row = found[key] = stored[key];
+                transaction.AddRow(
+                    key, new(rows[key].Table, rows[key].Key, row.Version) { IsExpired = transaction.NoteExpiry(row) }, row.Value);
+            }
         }
+
+        transaction.NoteUsed(found.Count == 0 ? [] : found.Values);
+        return (transaction.Tables.HasExpiry ? HideExpired(scope, transaction, found) : found, null);
     }
 
     /// <summary>Does the same for one stored key. The table and the values of the key name the row in errors.</summary>
@@ -117,7 +119,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
             return OpenTransactionErrors.RowExpired(core.View, transaction, transaction.FirstToExpire);
         }
 
-        if (transaction.ReadAt is { } from && to > from && !PlantedBug.Is(BugMovesUnseen)
+        if (transaction is { ReadAt: { } from, HasReadsToRefresh: true } && to > from && !PlantedBug.Is(BugMovesUnseen)
             && await RefreshAsync(scope, transaction, await AllReadsAsync(transaction), from, to, false) is { } error)
         {
             return error;
@@ -143,6 +145,26 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         }
 
         return scan.Descending ? core.AskBeforeAsync(scope, scan.Span.End, scan) : core.AskAsync(scope, scan.Span.Start, scan);
+    }
+
+    private static Dictionary<Key, FoundValue> HideExpired(
+        RequestState scope, OpenTransaction transaction, Dictionary<Key, FoundValue> rows)
+    {
+        return rows.Keys.Order().ToDictionary(static key => key, key => Visible(rows[key]));
+
+        FoundValue Visible(FoundValue found)
+        {
+            if (!transaction.Rows[found.Key].IsExpired)
+            {
+                return found;
+            }
+
+            // A step that writes removes the row as part of the transaction.
+            transaction.ExpiredInStep?.TryAdd(found.Key, found);
+            var table = transaction.Tables.ExpiringTableOf(found.Key)!;
+            var isRemovedHere = transaction.ExpiredInStep is not null || transaction.Writes.ContainsKey(found.Key);
+            return ExpiredRows.Visible(isRemovedHere ? null : scope, table, found, transaction.ReadAt!.Value);
+        }
     }
 
     private async Task<Refreshed> RefreshInPartsAsync(

@@ -13,8 +13,14 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         var (before, isMade) = (transaction.Writes, false);
         try
         {
-            AssumeNewRows(transaction, writes, caller);
-            var fault = await ApplyWithoutExpiredAsync(scope, transaction, () => ApplyAsync(scope, transaction, writes, caller));
+            if (transaction.MayAssume)
+            {
+                AssumeNewRows(transaction, writes, caller);
+            }
+
+            var fault = await (transaction.Tables.HasExpiry
+                ? ApplyWithoutExpiredAsync(scope, transaction, writes, caller)
+                : ApplyAsync(scope, transaction, writes, caller));
             isMade = fault is null;
             return fault;
         }
@@ -44,14 +50,9 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
     // A transaction runs one step at a time, so another thread may work on it while the step waits.
     private static bool AreCostly(StepWrite[] writes) => writes.Length > 1 && Array.Exists(writes, static one => one.IsCostly);
 
-    // Takes the places of inserted rows as free, if the transaction may do so. Other writes need the stored row.
+    // Takes the places of inserted rows as free. Other writes need the stored row.
     private static void AssumeNewRows(OpenTransaction transaction, StepWrite[] writes, string caller)
     {
-        if (!transaction.MayAssume)
-        {
-            return;
-        }
-
         var needed = writes.Where(static one => one.Write.Kind != WriteKind.Insert).Select(static one => one.Row.Name).ToHashSet();
         foreach (var insert in writes.Where(one => !needed.Contains(one.Row.Name) && !one.IsNewEverywhere))
         {
@@ -77,6 +78,10 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
 
         return rows;
     }
+
+    private Task<WriteFault?> ApplyWithoutExpiredAsync(
+        RequestState scope, OpenTransaction transaction, StepWrite[] writes, string caller) =>
+        ApplyWithoutExpiredAsync(scope, transaction, () => ApplyAsync(scope, transaction, writes, caller));
 
     // If the writes meet expired rows, the transaction deletes these rows and their index entries first, and applies the writes again.
     private async Task<WriteFault?> ApplyWithoutExpiredAsync(RequestState scope, OpenTransaction transaction, Func<Task<WriteFault?>> apply)
@@ -119,7 +124,8 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         }
 
         var planner = new WritePlanner(transaction, writes);
-        if (await core.RunAsync(AreCostly(writes), () => planner.ApplyRows(found!, caller)) is { } refused)
+        var step = (planner, found: found!, caller);
+        if (await core.RunAsync(AreCostly(writes), step, static step => step.planner.ApplyRows(step.found, step.caller)) is { } refused)
         {
             return refused;
         }
@@ -132,7 +138,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         return await OpenEntries.WriteAsync(reads, scope, transaction, planner);
     }
 
-    private Task<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> FindInRegionsAsync(
+    private async ValueTask<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> FindInRegionsAsync(
         RequestState scope, OpenTransaction transaction, StepWrite[] writes)
     {
         foreach (var row in writes.Where(static write => write.IsNewEverywhere).Select(static write => write.Row))
@@ -143,7 +149,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
             }
         }
 
-        return new TransactionRowLocator(core, reads).FindAsync(
+        return await new TransactionRowLocator(core, reads).FindAsync(
             scope, transaction, [.. writes.Where(static write => !write.IsNewEverywhere).Select(static write => write.Row)]);
     }
 }

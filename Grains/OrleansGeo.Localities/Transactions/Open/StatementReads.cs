@@ -26,10 +26,9 @@ internal sealed class StatementReads(OpenTransaction transaction, bool forgetsQu
 
     private readonly (HlcTimestamp At, Key? Key) _expiryBefore = (transaction.ExpiresAt, transaction.FirstToExpire);
     private readonly Dictionary<Key, bool> _staysByRow = [];
-    private readonly List<(KeySpan Span, bool Stays)> _spans = [];
     private (HlcTimestamp At, Key? Key) _stayingExpiry = (transaction.ExpiresAt, transaction.FirstToExpire);
-    private ScannedSpans? _spansBefore;
-    private List<Key> _written = [];
+    private (ScannedSpans Before, List<(KeySpan Span, bool Stays)> Added)? _spans;
+    private List<Key>? _written;
 
     public ReadPurpose Purpose { get; set; }
 
@@ -51,21 +50,21 @@ internal sealed class StatementReads(OpenTransaction transaction, bool forgetsQu
     /// <summary>Notes a span before it is added to the transaction.</summary>
     public void NoteAdding(KeySpan span)
     {
-        _spansBefore ??= transaction.Spans.Copy();
-        _spans.Add((span, Stays));
+        _spans ??= (transaction.Spans.Copy(), []);
+        _spans.Value.Added.Add((span, Stays));
     }
 
     public void NoteExpiry(Key key, HlcTimestamp expiresAt) =>
         _stayingExpiry = Stays && expiresAt < _stayingExpiry.At ? (expiresAt, key) : _stayingExpiry;
 
     /// <summary>Notes a key that the statement may have written.</summary>
-    public void NoteWritten(Key key) => _written.Add(key);
+    public void NoteWritten(Key key) => (_written ??= new(1)).Add(key);
 
     /// <summary>Returns the keys that were noted as written since the last call.</summary>
-    public List<Key> TakeWritten()
+    public IReadOnlyList<Key> TakeWritten()
     {
-        (var written, _written) = (_written, []);
-        return written;
+        (var written, _written) = (_written, null);
+        return written ?? (IReadOnlyList<Key>)[];
     }
 
     public bool HasAdded(Key key) => _staysByRow.ContainsKey(key);
@@ -86,13 +85,21 @@ internal sealed class StatementReads(OpenTransaction transaction, bool forgetsQu
             }
         }
 
-        var forgotten = _spans.FindAll(one => !(keepsStaying && one.Stays)).ConvertAll(static one => one.Span);
-        if (forgotten.Count > 0)
+        if (_spans is var (before, added))
         {
-            _spans.FindAll(one => keepsStaying && one.Stays).ForEach(one => _spansBefore!.Add(one.Span));
-            transaction.ForgetSpans(forgotten, _spansBefore!);
+            ForgetSpans(before, added, keepsStaying);
         }
 
         (transaction.ExpiresAt, transaction.FirstToExpire) = expiry;
+    }
+
+    private void ForgetSpans(ScannedSpans before, List<(KeySpan Span, bool Stays)> added, bool keepsStaying)
+    {
+        var forgotten = added.FindAll(one => !(keepsStaying && one.Stays)).ConvertAll(static one => one.Span);
+        if (forgotten.Count > 0)
+        {
+            added.FindAll(one => keepsStaying && one.Stays).ForEach(one => before.Add(one.Span));
+            transaction.ForgetSpans(forgotten, before);
+        }
     }
 }

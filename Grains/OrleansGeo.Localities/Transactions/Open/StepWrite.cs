@@ -19,9 +19,11 @@ internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite
     public int? Position { get; init; }
 
     /// <summary>True if the table is regional by row, and the key is known to be in no partition.</summary>
-    public bool IsNewEverywhere => Regional is not null
-        && (RowLayout.Of(Row.Table).KeyPositions.Any(RandomColumns.Contains)
-            || (Regional.HasGeneratedKey && PlantedBug.Is(RandomKeys.BugTrustsShown)));
+    public bool IsNewEverywhere =>
+        Regional is not null && (HasRandomKey || (Regional.HasGeneratedKey && PlantedBug.Is(RandomKeys.BugTrustsShown)));
+
+    /// <summary>True if its key has one of the <see cref="RandomColumns"/>.</summary>
+    public bool HasRandomKey => RowLayout.Of(Row.Table).KeyPositions.AsSpan().ContainsAny(RandomColumns.AsSpan());
 
     /// <summary>True for a put or insert that is allowed if there is no row.</summary>
     public bool NeedsNoRow =>

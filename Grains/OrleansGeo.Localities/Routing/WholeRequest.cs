@@ -1,0 +1,75 @@
+using OrleansGeo.Requests;
+
+namespace OrleansGeo.Localities;
+
+/// <summary>The state that all parts of a request share. <see cref="RequestState"/> describes it.</summary>
+internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, HlcTimestamp session, long started)
+{
+    private (HlcTimestamp Seen, string Text) _token;
+    private TableInfo? _firstTable;
+    private CallTimer _slowestCall;
+    private TimeSpan _slowestCallTime;
+    private int _calls;
+
+    public IGatewayHost Host => host;
+
+    public RequestOptions Options => options;
+
+    public HlcTimestamp Session => session;
+
+    public long Started => started;
+
+    /// <summary>The table with the shortest history among those that it uses.</summary>
+    public TableInfo? ShortestKept { get; private set; }
+
+    public List<(TableInfo Table, Key Row)>? RowsToRemove { get; set; }
+
+    public List<WriteTurn>? Turns { get; set; }
+
+    public TimeSpan Pauses { get; set; }
+
+    public GeoError? LastError { get; set; }
+
+    public bool HasCheckedNames { get; set; }
+
+    public bool OmitsToken { get; set; }
+
+    public object? NamesFrom { get; set; }
+
+    /// <inheritdoc cref="RequestState.SetSubject"/>
+    public void SetSubject(TableInfo table)
+    {
+        _firstTable ??= table;
+        if (ShortestKept is not { } other
+            || VersionRetention.OfTable(table, host.VersionRetentionMs) < VersionRetention.OfTable(other, host.VersionRetentionMs))
+        {
+            ShortestKept = table;
+        }
+    }
+
+    /// <inheritdoc cref="RequestState.Describe"/>
+    public SlowRequest Describe(string operation, string outcome, ResponseMeta meta) => new(
+        operation, _firstTable is { } table ? $"{table.Database}/{table.Spec.Name}" : null, outcome, meta, _calls,
+        _calls == 0 ? null : _slowestCall.ToString(), _slowestCallTime.TotalMilliseconds, Pauses.TotalMilliseconds, options.Source);
+
+    /// <summary>Returns the session token. The layers of a request each ask for it, and a signature is costly.</summary>
+    public string TokenOf(HlcTimestamp seen) =>
+        (_token = _token.Seen == seen ? _token : (seen, SessionToken.Seal(TokenKeys.Current(host), seen))).Text;
+
+    /// <summary>A call to a replica, whose duration is measured until the value is disposed.</summary>
+    public readonly struct CallTimer(WholeRequest request, RangeOperation operation, RangeId range, NodeId node) : IDisposable
+    {
+        private readonly long _started = request.Host.Time.GetTimestamp();
+
+        public void Dispose()
+        {
+            var time = request.Host.Time.GetElapsedTime(_started);
+            if (request._calls++ == 0 || time > request._slowestCallTime)
+            {
+                (request._slowestCall, request._slowestCallTime) = (this, time);
+            }
+        }
+
+        public override string ToString() => $"{NodeTraces.NameOf(operation)} in range {range} on {request.Host.System.NameOf(node)}";
+    }
+}
