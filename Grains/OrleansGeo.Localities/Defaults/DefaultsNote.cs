@@ -41,9 +41,13 @@ internal sealed record DefaultsNote(HlcTimestamp Now, string Region, ImmutableSo
         requestId, RequestIds.Hash(writes.SelectMany(write => RequestIds.BodyHash(table.Id, write)).ToArray().AsSpan()),
         (long)IdempotencyTable.Kept.TotalMilliseconds);
 
-    /// <summary>Returns the note of an earlier attempt; null if there is none, or if that is not known.</summary>
-    public static async Task<DefaultsNote?> FindAsync(GatewayServices core, RequestState scope, Key anchor, RequestName name) =>
-        Of(await core.AskAsync(scope, anchor, IdempotencyLookup.FindRecord(anchor, name)));
+    /// <summary>Returns the note of an earlier attempt. Without an error, null means that there is none.</summary>
+    public static async Task<(DefaultsNote? Note, GeoError? Error)> FindAsync(
+        GatewayServices core, RequestState scope, Key anchor, RequestName name)
+    {
+        var end = await core.AskAsync(scope, anchor, IdempotencyLookup.FindRecord(anchor, name));
+        return (Of(end), end.Error);
+    }
 
     /// <summary>Records this note unless the request has one. Returns the note that counts.</summary>
     public async Task<(DefaultsNote? Note, GeoError? Error)> RecordAsync(

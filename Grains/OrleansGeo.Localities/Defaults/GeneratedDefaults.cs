@@ -148,19 +148,19 @@ internal sealed class GeneratedDefaults(GatewayServices core)
         var numbers = numbered.Zip(taken).Where(static one => one.Second.Values is not null)
             .ToImmutableSortedDictionary(one => table.ColumnIds[one.First.Key], static one => one.Second.Values!);
         var own = new DefaultsNote(core.Host.WallTime, scope.Region ?? core.Host.Self.Region, numbers);
-        if (name is null || error is { Kind: not GeoErrorKind.Unprocessable })
+        if (name is null || error is { Kind: not (GeoErrorKind.Unprocessable or GeoErrorKind.StorageFull) })
         {
             return (error is null ? own : null, error);
         }
 
-        // An earlier attempt may have taken the last values of a sequence.
+        // An earlier attempt may have taken the last values of a sequence, or its values before the disks were full.
         var anchor = DefaultsNote.AnchorOf(table, columns.Select(static column => column.Key), scope.Region, name.Id);
-        (var first, error) = error is null
-            ? await own.RecordAsync(core, scope, anchor, name)
-            : (await DefaultsNote.FindAsync(core, scope, anchor, name), error);
+        var (first, unknown) = await (error is null
+            ? own.RecordAsync(core, scope, anchor, name)
+            : DefaultsNote.FindAsync(core, scope, anchor, name));
         if (first is null)
         {
-            return (null, error);
+            return (null, unknown ?? error);
         }
 
         // A column may have got its sequence after the first attempt.

@@ -51,6 +51,11 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         {
             return await runner.RepeatAsync(run.Scope, this, static (self, round) => self.TryAsync(round));
         }
+        catch (StoreFailedException failure) when (failure.Error.Kind == GeoErrorKind.StorageFull && _name.IsSome)
+        {
+            // A sequence has refused before the commit could find the record.
+            return await records.FindAsync(run.Request, plan.FirstWritten!) ?? run.Scope.Fail<SqlResults>(failure.Error);
+        }
         finally
         {
             run.Scope.Holder = null;
