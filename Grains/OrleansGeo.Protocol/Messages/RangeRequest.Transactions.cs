@@ -2,58 +2,6 @@ using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Protocol;
 
-/// <summary>A condition on a key that is checked at the moment of a write.</summary>
-/// <param name="Key">The key.</param>
-/// <param name="Precondition">The condition on the existence and version of the row.</param>
-/// <param name="Row">A comparison that the row must satisfy; null for none.</param>
-/// <param name="IsWanted">Whether the value found is part of the answer.</param>
-internal sealed record KeyCheck(Key Key, Precondition Precondition, RowCheck? Row, bool IsWanted)
-{
-    /// <summary>Test builds only: a transaction assumes that what it has read is still valid later, without checking.</summary>
-    internal const string BugNoRefresh = "transactions.no-refresh";
-
-    /// <summary>Requires that the row still has the version that was read. A version of zero stands for no row.</summary>
-    public static KeyCheck AsFound(Key key, HlcTimestamp version) =>
-        new(key, version == HlcTimestamp.Zero ? Precondition.Absent : Precondition.VersionIs(version), null, false);
-}
-
-/// <summary>The transaction record to stage together with the writes in the anchor's range.</summary>
-/// <param name="Keys">The <see cref="TransactionRecord.Keys"/>: all that the transaction writes, here and in other ranges.</param>
-/// <param name="MayMove">The transaction has read nothing except what it writes, so it may be staged later than requested.</param>
-/// <param name="Request">The request that the transaction executes.</param>
-[Encoded]
-internal sealed record Staging(ImmutableArray<Key> Keys, bool MayMove, RequestName Request);
-
-/// <summary>Resolves an intent: it becomes a version at the commit timestamp, or is removed when that is null.</summary>
-[Encoded]
-internal readonly record struct Resolution(Key Key, TransactionId Id, HlcTimestamp? Commit);
-
-/// <summary>The location of the record of a transaction attempt.</summary>
-[Encoded]
-internal readonly record struct RecordPlace(Key Anchor, TransactionId Id);
-
-/// <summary>The requested decision about a transaction record.</summary>
-internal enum TransactionVerdict : byte
-{
-    /// <summary>Only return the record.</summary>
-    Ask = 1,
-
-    /// <summary>Commit at the timestamp: every intent is written.</summary>
-    Commit = 2,
-
-    /// <summary>The record that was staged for the timestamp is complete: all its intents exist.</summary>
-    ConfirmStaged = 3,
-
-    /// <summary>The record that was staged for the timestamp is incomplete, and will remain so.</summary>
-    RefuteStaged = 4,
-
-    /// <summary>Abort, unless the transaction has staged its record.</summary>
-    AbortAbsent = 5,
-
-    /// <summary>Stage for the timestamp, which is later than in the record. Some of the listed intents are still being written.</summary>
-    StageLater = 6,
-}
-
 internal abstract partial record RangeOperation
 {
     /// <summary>
