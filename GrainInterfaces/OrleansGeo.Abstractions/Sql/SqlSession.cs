@@ -42,7 +42,7 @@ internal sealed record SqlSession(string User, ImmutableSortedDictionary<string,
     [NotEncoded]
     public HlcTimestamp SeenAt { get; init; }
 
-    /// <summary>The timestamp of its last commit of an optimistic block.</summary>
+    /// <summary>The timestamp of the newest optimistic commit that it has made or seen.</summary>
     [NotEncoded]
     public HlcTimestamp CommittedAt { get; init; }
 

@@ -85,7 +85,7 @@ internal sealed record SqlStepAnswer(ImmutableArray<SqlResult> Results, GeoError
     [Since(3)]
     public HlcTimestamp ReadAt { get; init; }
 
-    /// <summary>The timestamp of the commit; zero unless this step has committed writes.</summary>
+    /// <summary>The timestamp of its commit of writes, or of the newest kept commit that it has seen; else zero.</summary>
     [Since(3)]
     public HlcTimestamp CommittedAt { get; init; }
 

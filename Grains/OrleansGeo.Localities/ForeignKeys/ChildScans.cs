@@ -55,12 +55,18 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
         var pages = new List<(Search Search, ScanPageBuilder Page, KeySpan Span)>();
         foreach (var (key, parents) in cascade.Postponed)
         {
-            foreach (var region in key.Child.Partitions.Select(static one => one.Region).Distinct().Where(one => one != cascade.Region))
+            var search = new Search(key, parents, transaction.ReadAt, needsWholeRows: false, region: null);
+            foreach (var scan in search.Prefixes.Select(search.Of))
             {
-                var search = new Search(key, parents, transaction.ReadAt, needsWholeRows: false, region);
-                foreach (var prefix in search.Prefixes)
+                if (TryPlan(scope, search, scan, out var everywhere, out _) is not null)
                 {
-                    if (TryPlan(scope, search, search.Of(prefix), out var page, out var span) is not null)
+                    return (false, null);
+                }
+
+                // The rule of a computed region may leave out some.
+                foreach (var region in everywhere.Partitions.Select(static one => one.Region).Distinct().Except([cascade.Region]))
+                {
+                    if (TryPlan(scope, search, scan with { Region = region }, out var page, out var span) is not null)
                     {
                         return (false, null);
                     }

@@ -23,9 +23,9 @@ internal static class LargeResult
             await new RequestRun(dry, new SqlTransaction(dry, state) { Locks = block.Locks }).RunAsync();
         }
 
-        // With random values, the second run may read other rows.
+        // The second run may read other rows: it draws other random values, and a limit may get the rows of several spans in another order.
         var plan = run.Prepared.Plan;
-        if (!block.IsReadCommitted && plan.Queries.Any(static query => IsVolatile(query.Plan)))
+        if (!block.IsReadCommitted && plan.Queries.Any(static query => MayReadOtherRows(query.Plan)))
         {
             foreach (var partition in plan.Tables.SelectMany(static table => table.Partitions).Where(static one => one.Region.Length > 0))
             {
@@ -41,6 +41,6 @@ internal static class LargeResult
         return first.Value ?? throw new StoreFailedException(first.Error!);
     }
 
-    private static bool IsVolatile(PlanNode plan) =>
-        plan.Descendants().SelectMany(static node => node.Expressions()).Any(static value => value.IsVolatile);
+    private static bool MayReadOtherRows(PlanNode plan) =>
+        plan.Descendants().Any(static node => node is LimitNode || node.Expressions().Any(static value => value.IsVolatile));
 }

@@ -51,6 +51,8 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
     public TimeSpan IdleTimeout => IdleTimeoutOf(_settings);
 
+    private HlcTimestamp NewestCommit => HlcTimestamp.Later(_committedAt, State.Nearby?.Kept.NewestShown ?? HlcTimestamp.Zero);
+
     public static TimeSpan IdleTimeoutOf(ImmutableSortedDictionary<string, string> settings) =>
         SessionSettings.DurationOf(settings, SessionSettings.IdleTimeout) is { } set && set < GeoLimits.IdleTimeoutMax
             ? set
@@ -113,6 +115,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             {
                 HasOnlyRead = State.Writes.Count == 0 && (_holder.Count == 0 || PlantedBug.Is(BugLocksCountAsReads)),
                 ReadAt = State.ReadAt ?? HlcTimestamp.Zero,
+                CommittedAt = NewestCommit,
                 WrittenTables = request.Step.From == sql.Core.Host.Self.Id.Value ? [] : WrittenTables(),
             };
         }
@@ -123,7 +126,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         return new(isSecret ? [] : results.DrainToImmutable(), error, IsOpen: false)
         {
             ReadAt = State.ReadAt ?? HlcTimestamp.Zero,
-            CommittedAt = _committedAt,
+            CommittedAt = NewestCommit,
         };
     }
 

@@ -53,8 +53,9 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         scope.Join(part == scope ? [] : [part]);
         if (!wasOptimistic && !state.Block.IsOptimistic)
         {
-            // Older nodes do not tell the timestamp of a commit, but their answer moves the clock.
-            state.NoteSeen(commitsWrites ? HlcTimestamp.Later(part.Seen, _core.Host.Clock) : part.Seen);
+            // Older nodes do not tell their timestamps, but their answers move the clock.
+            var needsClock = commitsWrites || _core.View.Version < ClusterVersion.Third;
+            state.NoteSeen(needsClock ? HlcTimestamp.Later(part.Seen, _core.Host.Clock) : part.Seen);
         }
 
         if (outcomes.Error is { Kind: GeoErrorKind.OutcomeUnknown })
@@ -147,10 +148,15 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             return new(done.Value.Items, null);
         }
 
-        return MayStream && !query.Writes && SqlErrors.State(done.Error) == SqlStates.LimitExceeded
-            && await sql.Streams.TryBeginAsync(alone, StatementTimeout) is { } first
-            ? new(first.IsOk ? [first.Value] : [], first.Error)
-            : new([], SqlErrors.InText(done.Error, query.Sql.Text, query.Part.Offset));
+        if (MayStream && !query.Writes && SqlErrors.State(done.Error) == SqlStates.LimitExceeded
+            && await sql.Streams.TryBeginAsync(alone, StatementTimeout) is { } first)
+        {
+            // A stream is a request of its own. The clock is above its timestamp.
+            part.AddTimestamp(_core.Host.Clock);
+            return new(first.IsOk ? [first.Value] : [], first.Error);
+        }
+
+        return new([], SqlErrors.InText(done.Error, query.Sql.Text, query.Part.Offset));
     }
 
     // The client has seen nothing of this transaction, so it need not see its conflicts.

@@ -76,6 +76,28 @@ public sealed class RegionalCostTests
         Assert.Equal("0 0 0", _story.Host.Query(Home, Counts).Text());
     }
 
+    [Fact]
+    [Long]
+    public void A_cascade_stays_in_the_region_that_its_keys_compute()
+    {
+        const string Rule = "region text AS (CASE WHEN city = 'paris' THEN 'europe-west1' ELSE 'us-east1' END) STORED";
+        Ok(_story.Host.Query(Home, $"""
+            CREATE TABLE users (city text, u int, {Rule}, PRIMARY KEY (city, u)) LOCALITY REGIONAL BY ROW AS region;
+            CREATE TABLE rides (city text, u int, r int, {Rule}, PRIMARY KEY (city, u, r),
+                FOREIGN KEY (city, u) REFERENCES users ON DELETE CASCADE) LOCALITY REGIONAL BY ROW AS region;
+            CREATE TABLE stops (city text, u int, r int, s int, {Rule}, PRIMARY KEY (city, u, r, s),
+                FOREIGN KEY (city, u, r) REFERENCES rides ON DELETE CASCADE) LOCALITY REGIONAL BY ROW AS region
+            """));
+        _story.Host.RunFor(5_000);
+        Ok(_story.Host.Query(Europe, """
+            INSERT INTO users VALUES ('paris', 1); INSERT INTO rides VALUES ('paris', 1, 1); INSERT INTO stops VALUES ('paris', 1, 1, 1)
+            """));
+
+        var answer = _story.Host.Query(Europe, "DELETE FROM users WHERE city = 'paris' AND u = 1");
+
+        Assert.Equal((null, 0, "0"), (answer.Error, answer.Meta.RoundTrips, _story.Host.Query(Home, "SELECT count(*) FROM stops").Text()));
+    }
+
     // An identity does not make a key unique, because clients may give their own values. So other regions are asked for such a key.
     [Theory]
     [InlineData("region, id", 0)]

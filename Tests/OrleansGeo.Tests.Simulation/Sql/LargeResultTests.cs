@@ -49,6 +49,18 @@ public sealed class LargeResultTests
     }
 
     [Fact]
+    public void The_commit_checks_the_rows_that_a_limit_has_chosen()
+    {
+        Must("CREATE TABLE pairs (a int, id int, n int, PRIMARY KEY (a, id))");
+        Must("INSERT INTO pairs SELECT a, id, 0 FROM generate_series(1, 2) a, generate_series(1, 12000) id");
+        var far = _story.Begin(Europe, Serializable, "UPDATE items SET n = 1 WHERE id = 1");
+        var first = Begin(far, "SELECT a, repeat('x', 10000) FROM pairs WHERE a IN (1, 2) AND n = 0 LIMIT 2000");
+        Must("UPDATE pairs SET n = 1 WHERE a = 2 AND id = 1");
+
+        Assert.Equal((2_000, "40001"), (Count(Europe, first), _story.Send(far, "COMMIT")));
+    }
+
+    [Fact]
     public void A_result_is_limited_if_it_is_sent_with_a_commit_of_writes()
     {
         var far = _story.Connect(Europe);

@@ -114,6 +114,28 @@ public sealed class OptimisticTests
 
     [Fact]
     [Long]
+    public void A_block_sees_the_commits_of_others_that_its_session_has_seen()
+    {
+        var other = Connect(Europe);
+        Assert.Equal(("", "1"), (Commit(Add), Story.Send(other, $"BEGIN; {Read}")));
+
+        Assert.Equal(("", "1"), (Story.Send(other, "ROLLBACK"), Story.Send(other, $"BEGIN READ ONLY; {Read}")));
+    }
+
+    [Fact]
+    [Long]
+    public void A_block_does_not_commit_after_a_row_has_expired_that_kept_it_from_writing()
+    {
+        ColumnSpec[] columns = [new("id", DatumType.Int64), new("until", DatumType.Timestamp)];
+        Story.Host.Create(new("leases", [.. columns], ["id"], SqlHost.LocalityOf("regional")) { Expiry = new("until", TimeSpan.Zero) });
+        Must("INSERT INTO leases VALUES (1, now() + interval '3 s')");
+        Story.Host.RunFor(3_300);
+
+        Assert.Equal(("", "40001"), (Send("BEGIN; INSERT INTO leases VALUES (1, NULL) ON CONFLICT DO NOTHING"), Send("COMMIT")));
+    }
+
+    [Fact]
+    [Long]
     public void Scans_and_indexes_show_the_recent_commits_of_the_node()
     {
         Assert.Equal("", Commit("DELETE FROM items WHERE id = 2; INSERT INTO items VALUES (5, 2, 0); UPDATE items SET u = 9 WHERE id = 3"));

@@ -24,6 +24,9 @@ internal sealed class KeptWrites(ImmutableSortedSet<KeptWrite> all, HlcTimestamp
 
     public static KeptWrites None { get; } = new(Empty, HlcTimestamp.Zero);
 
+    /// <summary>The timestamp of the newest commit that it has shown on top of stored rows; zero for none.</summary>
+    public HlcTimestamp NewestShown { get; private set; }
+
     /// <summary>Returns the newest write of each key in a span, if it is above a timestamp, in ascending order.</summary>
     public List<KeptWrite> In(KeySpan span, HlcTimestamp above)
     {
@@ -48,12 +51,12 @@ internal sealed class KeptWrites(ImmutableSortedSet<KeptWrite> all, HlcTimestamp
     }
 
     /// <summary>Returns a key that was read at a timestamp as the transaction sees it.</summary>
-    public FoundValue Overlay(FoundValue stored, HlcTimestamp at) => In(KeySpan.Of(stored.Key), at) is [var write] ? RowOf(write) : stored;
+    public FoundValue Overlay(FoundValue stored, HlcTimestamp at) => In(KeySpan.Of(stored.Key), at) is [var write] ? Show(write) : stored;
 
     /// <summary>Does the same for all rows of a span.</summary>
     public ImmutableArray<FoundValue> Overlay(ImmutableArray<FoundValue> stored, KeySpan covered, bool descending, HlcTimestamp at)
     {
-        var kept = In(covered, at).ConvertAll(RowOf);
+        var kept = In(covered, at).ConvertAll(Show);
         if (kept.Count == 0)
         {
             return stored;
@@ -91,5 +94,9 @@ internal sealed class KeptWrites(ImmutableSortedSet<KeptWrite> all, HlcTimestamp
         return parts;
     }
 
-    private static FoundValue RowOf(KeptWrite write) => new(write.Key, write.Value is null ? HlcTimestamp.Zero : write.At, write.Value);
+    private FoundValue Show(KeptWrite write)
+    {
+        NewestShown = HlcTimestamp.Later(NewestShown, write.At);
+        return new(write.Key, write.Value is null ? HlcTimestamp.Zero : write.At, write.Value);
+    }
 }

@@ -27,7 +27,7 @@ internal sealed class RecentCommits(GatewayServices core)
 
     /// <summary>Chooses the timestamp of a new transaction, and the commits that it sees on top.</summary>
     /// <param name="seenAt">The lowest timestamp that its session allows.</param>
-    /// <param name="committedAt">The last optimistic commit of its session, which it must see.</param>
+    /// <param name="committedAt">The newest optimistic commit that its session has made or seen, which it must see.</param>
     /// <param name="isReadOnly">It gets no commits on top, so that its own commit has nothing to check.</param>
     public (HlcTimestamp At, KeptWrites Kept) Begin(HlcTimestamp seenAt, HlcTimestamp committedAt, bool isReadOnly)
     {

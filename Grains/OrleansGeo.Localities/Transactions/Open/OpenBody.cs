@@ -77,11 +77,11 @@ internal sealed class OpenBody : ITransactionBody
         var from = _transaction.ReadAt!.Value;
         if (mustBeCurrent)
         {
-            return await RefreshNearbyReadsAsync(scope, HlcTimestamp.Later(from, _core.Host.Clock));
+            return await ConfirmAtAsync(scope, HlcTimestamp.Later(from, _core.Host.Clock));
         }
 
         var parts = await _transaction.Nearby!.DivideAsync(new(ReadOnlyKeys, Spans, null), from);
-        return parts.Count == 1 ? null : await RefreshNearbyReadsAsync(scope, parts.Max(static part => part.From));
+        return parts.Count == 1 ? null : await ConfirmAtAsync(scope, parts.Max(static part => part.From));
     }
 
     public GeoError Refusal(RangeOutcome.Refused refused)
@@ -124,6 +124,9 @@ internal sealed class OpenBody : ITransactionBody
         scope.Join(parts);
         return error;
     }
+
+    private async Task<GeoError?> ConfirmAtAsync(RequestState scope, HlcTimestamp at) =>
+        at >= ExpiresAt ? Refusal(RangeOutcome.Refused.RowExpires) : await RefreshNearbyReadsAsync(scope, at);
 
     // Rows are locked only now, so the transaction must not have missed anything that an earlier holder has written.
     private Task<GeoError?> RefreshNearbyReadsAsync(RequestState scope, HlcTimestamp to) => PlantedBug.Is(BugTrustsNearbyReads)
