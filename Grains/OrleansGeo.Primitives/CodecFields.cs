@@ -49,7 +49,7 @@ public static class CodecFields
     /// <summary>Reads a count and the items into an array.</summary>
     public static T[] ReadArray<T>(this ref CodecReader reader, ItemReader<T> read)
     {
-        var items = new T[reader.ReadCount()];
+        var items = reader.ReadCount() is > 0 and var count ? new T[count] : [];
         for (var i = 0; i < items.Length; i++)
         {
             items[i] = read(ref reader);

@@ -59,7 +59,7 @@ internal sealed class PreparedQuery
         _pushed = options is { Optimizes: true, PushesDown: true }
             ? Pushdown.Find(Plan, scan => options.TakesFragments(scan, written.Count > 0 || bound.LocksRows))
             : null;
-        _compiled = new(Plan, _pushed, options.Limits);
+        _compiled = new(ReturnsRows ? Plan : WithoutProjections(Plan), _pushed, options.Limits);
     }
 
     /// <summary>The names and types of the result. A write without RETURNING has none.</summary>
@@ -176,6 +176,9 @@ internal sealed class PreparedQuery
         ({ } own, { } pushed) => $"{own}\n{pushed}",
         var (own, pushed) => own ?? pushed,
     };
+
+    // The rows of a write without RETURNING are only counted.
+    private static PlanNode WithoutProjections(PlanNode plan) => plan is ProjectNode project ? WithoutProjections(project.Input) : plan;
 
     private static bool RunsOnce(PlanNode node, ScanNode scan) => ReferenceEquals(node, scan)
         || node.Inputs.Take(node is ApplyNode or LookupJoinNode or RecursiveUnionNode ? 1 : 2).Any(input => RunsOnce(input, scan));

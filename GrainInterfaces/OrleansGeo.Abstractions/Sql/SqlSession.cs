@@ -50,6 +50,10 @@ internal sealed record SqlSession(string User, ImmutableSortedDictionary<string,
     [NotEncoded]
     public bool NeedsLocks { get; init; }
 
+    /// <summary>The result of the last merge of its settings; null if there was none.</summary>
+    [NotEncoded]
+    public MergedSettings? Merged { get; init; }
+
     public SqlSessionStatus Status => Block switch
     {
         { IsExplicit: true, HasFailed: true } => SqlSessionStatus.Failed,
@@ -57,6 +61,9 @@ internal sealed record SqlSession(string User, ImmutableSortedDictionary<string,
         _ => SqlSessionStatus.Idle,
     };
 }
+
+/// <summary>The settings of the start, of SET and of SET LOCAL, and the result of all three.</summary>
+internal sealed record MergedSettings(object Start, object Set, object Local, ImmutableSortedDictionary<string, string> All);
 
 /// <summary>The statements from BEGIN to COMMIT, or those of a batch without BEGIN.</summary>
 /// <param name="BeganUnixMs">The result of now().</param>

@@ -59,7 +59,7 @@ internal sealed class EvaluationContext
     /// <summary>The type that all uses of a parameter without a declared type have. If it is missing, each use gets its own.</summary>
     public IReadOnlyList<SqlType?> DeducedTypes { get; init; } = [];
 
-    public Prng Random { get; init; } = new(0);
+    public Prng Random { get => field ??= new(0); init; }
 
     /// <summary>Makes UUIDs unpredictable, and gives them more random bits than the seed of <see cref="Random"/> has.</summary>
     public ImmutableArray<byte> UuidSecret { get; init; } = [];

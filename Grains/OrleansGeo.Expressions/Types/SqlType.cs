@@ -188,7 +188,10 @@ internal sealed record SqlType(TypeKind Kind)
     /// <summary>Applies the modifiers: it rounds, pads, or fails. Only an explicit cast truncates text.</summary>
     public SqlValue Fit(SqlValue value, bool truncates) => !HasModifiers ? value
         : Element is null ? Behavior.Fit(value, this, truncates)
-        : SqlValue.Array(Array.ConvertAll(value.AsArray, item => item.IsNull ? item : Element.Fit(item, truncates)));
+        : Element.FitAll(value.AsArray, truncates);
 
     public override string ToString() => TypeNames.Display(this);
+
+    private SqlValue FitAll(SqlValue[] items, bool truncates) =>
+        SqlValue.Array(Array.ConvertAll(items, item => item.IsNull ? item : Fit(item, truncates)));
 }

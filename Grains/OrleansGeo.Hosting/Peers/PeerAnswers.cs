@@ -8,6 +8,8 @@ internal sealed class PeerAnswers(Node node)
     /// <summary>Test builds only: a call with several writes is answered when its slowest one is.</summary>
     public const string BugWaitsForAllWrites = "requests.shared-call-waits-for-all";
 
+    private readonly PeerEnvelopes _envelopes = new(node);
+
     /// <summary>Executes the requests of a call, or refuses an envelope that is not a call to this node.</summary>
     /// <exception cref="TimeoutException">It is not known whether the requests were executed.</exception>
     public Task<byte[]> AnswerAsync(Envelope call, CancellationToken cancellation) =>
@@ -82,7 +84,7 @@ internal sealed class PeerAnswers(Node node)
         node.IncomingRequests.MessageOf(request.CallId, request.Path, outcome);
 
     private byte[] Encode(Envelope call, IReadOnlyList<NodeMessage> replies) =>
-        PeerEnvelopes.Encode(node, call.From, replies, call.FromIncarnation);
+        _envelopes.Encode(call.From, replies, call.FromIncarnation);
 
     private static TimeoutException TimedOut() => new("the range did not answer before the timeout");
 }

@@ -6,11 +6,13 @@ namespace OrleansGeo.Hosting;
 /// Encodes the calls between nodes. A call is an envelope with requests to ranges of a node, and its answer is one with their replies. An
 /// answer without a message says that no request was executed. A failed call leaves that open.
 /// </summary>
-internal static class PeerEnvelopes
+internal sealed class PeerEnvelopes(Node from)
 {
-    private const int BytesOfMessage = 320;
+    private const int KeptBytesMax = 64 << 10;
 
-    public static byte[] Encode(Node from, NodeId to, IReadOnlyList<NodeMessage> messages, Incarnation toIncarnation = default)
+    private CodecWriter _writer = new();
+
+    public byte[] Encode(NodeId to, IReadOnlyList<NodeMessage> messages, Incarnation toIncarnation = default)
     {
         var envelope = new Envelope
         {
@@ -27,8 +29,10 @@ internal static class PeerEnvelopes
             envelope.AddHop();
         }
 
-        var writer = new CodecWriter(BytesOfMessage * Math.Max(1, messages.Count));
-        EnvelopeCodec.Standard.Write(writer, envelope);
-        return writer.ToArray();
+        _writer.Clear();
+        EnvelopeCodec.Standard.Write(_writer, envelope);
+        var bytes = _writer.ToArray();
+        _writer = bytes.Length > KeptBytesMax ? new() : _writer;
+        return bytes;
     }
 }

@@ -12,6 +12,7 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
     /// <summary>Test builds only: a request without an answer counts as not executed.</summary>
     public const string BugNoAnswerIsNotSent = "requests.no-answer-is-not-sent";
 
+    private readonly PeerEnvelopes _envelopes = new(node);
     private readonly Dictionary<NodeId, InFlightLimit> _limits = [];
     private Dictionary<(NodeId To, RangeId? Range), SharedCall> _unsent = [];
 
@@ -19,23 +20,26 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
     public bool SendsOwn(RangeOperation operation) =>
         RequestKinds.Of(operation, node.System.Version) != RequestKind.Other && carrier.ReachesOwnNode;
 
-    public bool TrySend(NodeId to, RangeRequest request, Task call, [NotNullWhen(true)] out Task<CallResult>? answer)
+    public bool TrySend(NodeId to, RangeRequest request, Task call)
     {
-        answer = null;
         if (LimitOf(to).IsFull || !node.System.Nodes.TryGetValue(to, out var record))
         {
             return false;
         }
 
         var kind = RequestKinds.Of(request.Operation, node.System.Version);
-        answer = kind != RequestKind.Other && !SharedCall.WritesOf(request.Operation).IsEmpty
-            ? Share(record, kind, request, call)
-            : TryCall(record, request.Range, kind, [request], call, out var carried) ? ReadAsync(to, request.CallId, carried)
-            : null;
-        return answer is not null;
+        if (kind != RequestKind.Other && !SharedCall.WritesOf(request.Operation).IsEmpty)
+        {
+            Share(record, kind, request, call);
+            return true;
+        }
+
+        var isSent = TryCall(record, request.Range, kind, [request], call, out var carried);
+        _ = isSent ? ReadAsync(to, request.CallId, carried!) : null;
+        return isSent;
     }
 
-    private Task<CallResult> Share(NodeRecord to, RequestKind kind, RangeRequest write, Task call)
+    private void Share(NodeRecord to, RequestKind kind, RangeRequest write, Task call)
     {
         var key = (to.Id, kind == RequestKind.Write ? write.Range : default(RangeId?));
         if (!_unsent.TryGetValue(key, out var shared))
@@ -47,14 +51,12 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
             }
         }
 
-        var result = shared.Add(write, call);
+        shared.Add(write, call);
         if (shared.IsFull)
         {
             _unsent.Remove(key);
             _ = SendAsync(shared);
         }
-
-        return result;
     }
 
     private async Task SendAfterTurnAsync()
@@ -74,20 +76,29 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
         var to = shared.To.Id;
         if (!TryCall(shared.To, shared.Range, shared.Kind, shared.Requests, shared.WhenAbandonedAsync(), out var carried))
         {
-            shared.CompleteAll(NotSent(to));
+            CompleteAll(shared, NotSent(to));
             return;
         }
 
         var answer = await DecodeAsync(to, carried);
         if (answer is null or [])
         {
-            shared.CompleteAll(answer is null ? NoAnswer(to) : NotSent(to));
+            CompleteAll(shared, answer is null ? NoAnswer(to) : NotSent(to));
             return;
         }
 
+        // The other replies arrive as messages of their own.
         foreach (var reply in answer.OfType<RangeReply>())
         {
-            shared.Complete(reply.CallId, Accept(reply));
+            node.Calls.Complete(reply.CallId, Accept(reply));
+        }
+    }
+
+    private void CompleteAll(SharedCall shared, CallResult result)
+    {
+        foreach (var request in shared.Requests)
+        {
+            node.Calls.Complete(request.CallId, result);
         }
     }
 
@@ -96,7 +107,7 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
         NodeRecord to, RangeId range, RequestKind kind, IReadOnlyList<NodeMessage> requests, Task abandoned,
         [NotNullWhen(true)] out Task<byte[]>? answer)
     {
-        var bytes = PeerEnvelopes.Encode(node, to.Id, requests);
+        var bytes = _envelopes.Encode(to.Id, requests);
         var ended = new CancellationTokenSource();
         try
         {
@@ -123,12 +134,13 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
         ended.Dispose();
     }
 
-    private async Task<CallResult> ReadAsync(NodeId to, long call, Task<byte[]> carried) => await DecodeAsync(to, carried) switch
-    {
-        [] => NotSent(to),
-        [RangeReply reply] when reply.CallId == call => Accept(reply),
-        _ => NoAnswer(to),
-    };
+    private async Task ReadAsync(NodeId to, long call, Task<byte[]> carried) =>
+        node.Calls.Complete(call, await DecodeAsync(to, carried) switch
+        {
+            [] => NotSent(to),
+            [RangeReply reply] when reply.CallId == call => Accept(reply),
+            _ => NoAnswer(to),
+        });
 
     private async ValueTask<IReadOnlyList<NodeMessage>?> DecodeAsync(NodeId to, Task<byte[]> carried)
     {

@@ -10,9 +10,8 @@ internal sealed class SharedCall(NodeRecord to, RangeId range, RequestKind kind)
     // The parts of a large transaction would hold the thread of the receiver, and they wait for each other there.
     private const int IntentsMax = 32;
 
-    private readonly List<NodeMessage> _requests = [];
+    private readonly List<RangeRequest> _requests = [];
     private readonly List<Task> _callers = [];
-    private readonly Dictionary<long, TaskCompletionSource<CallResult>> _results = [];
     private long _bytes;
 
     public NodeRecord To => to;
@@ -21,7 +20,7 @@ internal sealed class SharedCall(NodeRecord to, RangeId range, RequestKind kind)
 
     public RequestKind Kind => kind;
 
-    public IReadOnlyList<NodeMessage> Requests => _requests;
+    public IReadOnlyList<RangeRequest> Requests => _requests;
 
     public bool IsFull => _bytes >= BytesMax;
 
@@ -33,15 +32,13 @@ internal sealed class SharedCall(NodeRecord to, RangeId range, RequestKind kind)
         _ => [],
     };
 
-    /// <summary>Adds a write, and returns its result. That never completes if the reply arrives as a message of its own.</summary>
+    /// <summary>Adds a write.</summary>
     /// <param name="request">The write.</param>
     /// <param name="caller">Completes when its caller no longer waits.</param>
-    public Task<CallResult> Add(RangeRequest request, Task caller)
+    public void Add(RangeRequest request, Task caller)
     {
-        var result = new TaskCompletionSource<CallResult>();
         _requests.Add(request);
         _callers.Add(caller);
-        _results.Add(request.CallId, result);
         _bytes += WriteOverheadBytes;
         foreach (var write in WritesOf(request.Operation))
         {
@@ -50,25 +47,23 @@ internal sealed class SharedCall(NodeRecord to, RangeId range, RequestKind kind)
 
         if (request.Operation.Unwrapped is RangeOperation.WriteIntents intents)
         {
-            _bytes += BytesOf(intents.Stage?.Keys ?? []) + ((intents.Cleanup?.Count ?? 0) * WriteOverheadBytes)
-                + (intents.Cleanup?.Commits.Sum(static commit => BytesOf(commit.Keys)) ?? 0);
+            AddKeys(intents.Stage?.Keys ?? []);
+            _bytes += (intents.Cleanup?.Count ?? 0) * WriteOverheadBytes;
+            foreach (var commit in intents.Cleanup?.Commits ?? [])
+            {
+                AddKeys(commit.Keys);
+            }
         }
-
-        return result.Task;
     }
 
     /// <summary>Completes when no caller waits any more.</summary>
     public Task WhenAbandonedAsync() => Task.WhenAll(_callers);
 
-    public void Complete(long call, CallResult result) => _results.GetValueOrDefault(call)?.TrySetResult(result);
-
-    public void CompleteAll(CallResult result)
+    private void AddKeys(ImmutableArray<Key> keys)
     {
-        foreach (var waiting in _results.Values)
+        foreach (var key in keys)
         {
-            waiting.TrySetResult(result);
+            _bytes += key.Length;
         }
     }
-
-    private static long BytesOf(ImmutableArray<Key> keys) => keys.Sum(static key => (long)key.Length);
 }

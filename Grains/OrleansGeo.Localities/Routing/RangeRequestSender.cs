@@ -114,7 +114,12 @@ internal sealed class RangeRequestSender
             }
 
             _firstRange ??= range;
-            var result = await SendAsync(range, target);
+            CallResult result;
+            using (_scope.TimeCall(_operation, range.Id, target))
+            {
+                result = await SendAsync(range, target);
+            }
+
             if (result.Outcome is null)
             {
                 NoteNoAnswer(range, target, result.Failure);
@@ -140,7 +145,7 @@ internal sealed class RangeRequestSender
         return _scope.Ended(end);
     }
 
-    private ValueTask<CallResult> SendAsync(RangeDescriptor range, NodeId target)
+    private Task<CallResult> SendAsync(RangeDescriptor range, NodeId target)
     {
         if (_attempts++ > 0)
         {
@@ -151,22 +156,11 @@ internal sealed class RangeRequestSender
         return _scope.Span is { } request ? CallFollowedAsync(range, target, request) : CallAsync(range, target);
     }
 
-    private async ValueTask<CallResult> CallAsync(RangeDescriptor range, NodeId target)
-    {
-        using var timer = _scope.TimeCall(_operation, range.Id, target);
-        try
-        {
-            var operation = _scope.WithLocks(_operation.RoutedTo(range));
-            return await _scope.CallAsync(target, range, operation, AttemptTimeout(range, target), isStale: false);
-        }
-        catch (OperationCanceledException)
-        {
-            return new(null, NodeId.None, null, CallFailure.NoAnswer);
-        }
-    }
+    private Task<CallResult> CallAsync(RangeDescriptor range, NodeId target) =>
+        _scope.CallAsync(target, range, _scope.WithLocks(_operation.RoutedTo(range)), AttemptTimeout(range, target), isStale: false);
 
     // The span is ambient only for this call: an async method restores the ambient span of its caller.
-    private async ValueTask<CallResult> CallFollowedAsync(RangeDescriptor range, NodeId target, Activity request)
+    private async Task<CallResult> CallFollowedAsync(RangeDescriptor range, NodeId target, Activity request)
     {
         var span = NodeTraces.Begin($"ask {NodeTraces.NameOf(_operation)}", ActivityKind.Client, request.Context, Host).About(range.Id);
         if (span is not null && _core.View.Nodes.TryGetValue(target, out var node))

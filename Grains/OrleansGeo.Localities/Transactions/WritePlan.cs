@@ -19,7 +19,7 @@ internal sealed class WritePlan
     public WritePlan(ImmutableArray<KeyWrite> writes, ImmutableArray<KeyCheck> checks)
     {
         (Writes, Checks) = (writes, checks);
-        Keys = [.. writes.Select(write => write.Key)];
+        Keys = ImmutableArray.CreateRange(writes, static write => write.Key);
         foreach (var write in writes)
         {
             Bytes += write.Bytes;
@@ -94,9 +94,12 @@ internal sealed class WritePlan
     public ImmutableArray<KeyCheck> ChecksOf(KeyPart part)
     {
         var checks = ImmutableArray.CreateBuilder<KeyCheck>(Math.Min(part.Positions.Count, Checks.Length));
-        foreach (var position in PositionsOf(part))
+        foreach (var position in part.Positions)
         {
-            checks.Add(Checks[position]);
+            for (var check = FirstCheckOf(position); check >= 0; check = _nextCheck[check])
+            {
+                checks.Add(Checks[check]);
+            }
         }
 
         return checks.DrainToImmutable();
@@ -132,13 +135,15 @@ internal sealed class WritePlan
             : Math.Max(0, part.Positions[refused.Position] - AddedAnchors),
     };
 
+    private int FirstCheckOf(int position) => _firstCheckOf.GetValueOrDefault(Keys[position], -1);
+
     private RequestName RequestAt(int position) => Requests!.GetValueOrDefault(Keys[position], RequestName.None);
 
     private IEnumerable<int> PositionsOf(KeyPart part)
     {
         foreach (var position in part.Positions)
         {
-            for (var check = _firstCheckOf.GetValueOrDefault(Keys[position], -1); check >= 0; check = _nextCheck[check])
+            for (var check = FirstCheckOf(position); check >= 0; check = _nextCheck[check])
             {
                 yield return check;
             }

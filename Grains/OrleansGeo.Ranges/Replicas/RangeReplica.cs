@@ -468,9 +468,11 @@ internal sealed class RangeReplica
         if (next < _armedFor)
         {
             _armedFor = next;
-            At(next, () => Wake(next));
+            WakeAt(next);
         }
     }
+
+    private void WakeAt(MonoTime due) => At(due, () => Wake(due));
 
     private void Wake(MonoTime due)
     {

@@ -32,7 +32,17 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         try
         {
             var part = parsed ?? (await sql.Scripts.ParseAsync(text.Text, isPart: true))[0];
-            return (await RunWithLocksAsync(Check(part)), null);
+            var request = Check(part);
+            SqlResult? result = null;
+            block.Locks.Transaction.BeginStatement(block.IsReadCommitted);
+            try
+            {
+                return (result = await RepeatAsync(request), null);
+            }
+            finally
+            {
+                await block.Locks.Transaction.EndStatementAsync(hasFailed: result is null);
+            }
         }
         catch (Exception failure) when (SqlErrors.OfFailure(failure, text.Text) is { } error)
         {
@@ -54,20 +64,6 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             : part.FirstWritten is not null && CallerStore.RefusalOfWrites(request.Whole) is { } refusal
                 ? throw new StoreFailedException(refusal)
             : request;
-    }
-
-    private async ValueTask<SqlResult> RunWithLocksAsync(PartRequest request)
-    {
-        SqlResult? result = null;
-        block.Locks.Transaction.BeginStatement(block.IsReadCommitted);
-        try
-        {
-            return result = await RepeatAsync(request);
-        }
-        finally
-        {
-            await block.Locks.Transaction.EndStatementAsync(hasFailed: result is null);
-        }
     }
 
     // A statement can begin again as long as the reads and the tables of the earlier ones are unchanged.

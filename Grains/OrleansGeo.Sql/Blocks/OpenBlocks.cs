@@ -10,6 +10,9 @@ internal sealed class OpenBlocks(SqlServices sql)
 {
     private const int OvertakenMin = 1_000;
 
+    private static readonly SqlStepAnswer s_lost =
+        new([], BlockErrors.Lost("it was idle for too long, or its node has restarted"), IsOpen: true);
+
     private readonly TransactionRegistry _registry = sql.Core.Transactions;
 
     // The newest blocks whose rollback found nothing. Their first step may still arrive, and must not take locks.
@@ -28,7 +31,7 @@ internal sealed class OpenBlocks(SqlServices sql)
         new(request.Database, request.Statements, request.Step with { GlobalReads = request.GlobalReads, MayStream = request.MayStream }));
 
     /// <summary>Executes a step.</summary>
-    public async ValueTask<SqlStepAnswer> StepAsync(RequestState scope, BlockStep blockStep)
+    public ValueTask<SqlStepAnswer> StepAsync(RequestState scope, BlockStep blockStep)
     {
         var request = blockStep.Request;
         var (step, id) = (request.Step, new Key([.. request.Step.Id]));
@@ -45,7 +48,7 @@ internal sealed class OpenBlocks(SqlServices sql)
                 _registry.Remove(entry);
             }
 
-            return new([], null, IsOpen: false);
+            return Ended(null);
         }
 
         if (known is null && step.Number == 0 && !_overtaken.TryGet(id, out _))
@@ -54,7 +57,7 @@ internal sealed class OpenBlocks(SqlServices sql)
             entry.Block.OnUsed = entry.NoteUsed;
             if (_registry.TryAdd(entry, step.CallerOpenMax) is { } refused)
             {
-                return new([], refused, IsOpen: false);
+                return Ended(refused);
             }
         }
 
@@ -65,27 +68,27 @@ internal sealed class OpenBlocks(SqlServices sql)
 
         if (entry is not { HasEnded: false } && _dropped.TryGet(id, out _))
         {
-            return new([], DatabaseUse.Dropped(request.Database), IsOpen: false);
+            return Ended(DatabaseUse.Dropped(request.Database));
         }
 
-        // The connection has stopped waiting for an earlier step that still runs, or that arrives only now.
-        if (entry is not null && step.Number >= entry.NextNumber)
-        {
-            entry.NextNumber = step.Number + 1;
-            await entry.InterruptAsync();
-        }
-
-        return entry is { HasEnded: false, Running: null } && entry.NextNumber == step.Number + 1
-            ? await RunAsync(scope, entry, blockStep)
-            : new([], BlockErrors.Lost("it was idle for too long, or its node has restarted"), IsOpen: true);
+        return entry is not null && step.Number >= entry.NextNumber ? RunAsync(scope, entry, blockStep) : new(s_lost);
     }
+
+    private static ValueTask<SqlStepAnswer> Ended(GeoError? error) => new(new SqlStepAnswer([], error, IsOpen: false));
 
     private async ValueTask<SqlStepAnswer> RunAsync(RequestState scope, Entry entry, BlockStep step)
     {
+        // The connection has stopped waiting for an earlier step that still runs, or that arrives only now.
+        var next = entry.NextNumber = step.Request.Step.Number + 1;
+        await entry.InterruptAsync();
+        if (entry is not { HasEnded: false, Running: null } || entry.NextNumber != next)
+        {
+            return s_lost;
+        }
+
         var (answer, block) = (default(SqlStepAnswer), entry.Block);
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(scope.Cancellation);
-        var ended = new TaskCompletionSource();
-        entry.Running = (cancellation, ended.Task);
+        entry.Running = cancellation;
         try
         {
             var part = scope.Fork(cancellation.Token);
@@ -115,7 +118,7 @@ internal sealed class OpenBlocks(SqlServices sql)
                 _registry.Remove(entry);
             }
 
-            ended.SetResult();
+            entry.NoteStepEnded();
         }
     }
 
@@ -125,11 +128,13 @@ internal sealed class OpenBlocks(SqlServices sql)
         // The node of the connection may restart so quickly that it never seems lost.
         private readonly Incarnation? _incarnation = host.IncarnationOf(new(first.From));
 
+        private TaskCompletionSource? _stepEnded;
+
         public OpenBlock Block => block;
 
         public int NextNumber { get; set; }
 
-        public (CancellationTokenSource Cancellation, Task Ended)? Running { get; set; }
+        public CancellationTokenSource? Running { get; set; }
 
         public bool HasEnded { get; private set; }
 
@@ -164,9 +169,15 @@ internal sealed class OpenBlocks(SqlServices sql)
 
         public Task InterruptAsync()
         {
-            var running = Running;
-            running?.Cancellation.Cancel();
-            return running?.Ended ?? Task.CompletedTask;
+            var ended = Running is null ? Task.CompletedTask : (_stepEnded ??= new()).Task;
+            Running?.Cancel();
+            return ended;
+        }
+
+        public void NoteStepEnded()
+        {
+            (var ended, _stepEnded) = (_stepEnded, null);
+            ended?.SetResult();
         }
     }
 }

@@ -38,8 +38,7 @@ internal sealed class RequestRows(ResultShape shape, EvaluationContext context) 
 }
 
 /// <summary>The rows for a connection of PostgreSQL's protocol.</summary>
-internal sealed class ConnectionRows(ResultShape shape, ImmutableArray<bool> binaryColumns, bool returnsRows, EvaluationContext context)
-    : IDivisibleRows
+internal sealed class ConnectionRows(ResultShape shape, ImmutableArray<bool> binaryColumns, EvaluationContext context) : IDivisibleRows
 {
     private const int RowOverheadBytes = 32;
 
@@ -62,7 +61,7 @@ internal sealed class ConnectionRows(ResultShape shape, ImmutableArray<bool> bin
         var (texts, context) = (SqlType.Text.ToArray(), new EvaluationContext());
         SqlType[] types = [.. result.Columns.Select(column => column.Type == texts.Name ? texts : SqlType.Named(column.Type))];
         var rows = new ConnectionRows(
-            new([.. result.Columns.Select((column, i) => (column.Name, types[i]))]), binaryColumns, returnsRows: true, context);
+            new([.. result.Columns.Select((column, i) => (column.Name, types[i]))]), binaryColumns, context);
         foreach (var row in result.Rows)
         {
             rows.Add([.. row.Select((value, i) => StoredType.Declared(types[i]).ToSql(value, context))]);
@@ -81,7 +80,7 @@ internal sealed class ConnectionRows(ResultShape shape, ImmutableArray<bool> bin
     public SqlResult TakePiece() => ToResult();
 
     public SqlResult ToResult() =>
-        new(shape.ForConnections, []) { Encoded = returnsRows ? new(_rows.DrainToImmutable(), Copy: null) : null };
+        new(shape.ForConnections, []) { Encoded = new(_rows.DrainToImmutable(), Copy: null) };
 }
 
 /// <summary>The data of a COPY TO STDOUT.</summary>

@@ -84,15 +84,12 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             throw new SqlException(SqlStates.FeatureNotSupported, "cached plan must not change result type");
         }
 
-        IResultRows rows = query is { Copy: { } copy, ReturnsRows: true } ? new CopyRows(copy, _context)
-            : run.Request.Whole.Sql.Connection is { } connection
-                ? new ConnectionRows(shape, connection.BinaryColumns, query.ReturnsRows, _context)
-            : new RequestRows(shape, _context);
+        var rows = query.ReturnsRows ? RowsOf(query, shape) : null;
         await foreach (var batch in query.RunAsync(this, new StoreSink(run, _thread, _transaction, this), this))
         {
             for (var i = 0; i < batch.Count; i++)
             {
-                var bytes = rows.Add(batch[i]);
+                var bytes = rows!.Add(batch[i]);
                 (ResultBytes, _context.WorkBytes) = (ResultBytes + bytes, _context.WorkBytes + bytes);
                 if (ResultBytes > PieceBytes && run.Emit is not null && rows is IDivisibleRows divisible)
                 {
@@ -115,13 +112,22 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             var cost = new StatementCost(run, new(query, _context));
             foreach (var line in await _thread.OnNodeAsync(cost.DescribeAsync))
             {
-                rows.Add([SqlValue.Text(line)]);
+                rows!.Add([SqlValue.Text(line)]);
             }
         }
 
-        var count = query.ChangedRows ?? (query.Command == "SELECT" ? rows.Count : null);
-        return rows.ToResult() with { Command = query.Command, RowCount = count };
+        var count = query.ChangedRows ?? (query.Command == "SELECT" ? rows!.Count : null);
+        return rows is null
+            ? new([], []) { Command = query.Command, RowCount = count }
+            : rows.ToResult() with { Command = query.Command, RowCount = count };
     }
+
+    private IResultRows RowsOf(PreparedQuery query, ResultShape shape) => (query.Copy, run.Request.Whole.Sql.Connection) switch
+    {
+        ({ } copy, _) => new CopyRows(copy, _context),
+        (_, { } connection) => new ConnectionRows(shape, connection.BinaryColumns, _context),
+        _ => new RequestRows(shape, _context),
+    };
 
     private async Task EmitAsync(SqlResult piece) =>
         ResultBytes = await _thread.OnNodeAsync(() => run.Emit!(piece)) is { } error ? throw new StoreFailedException(error) : 0;

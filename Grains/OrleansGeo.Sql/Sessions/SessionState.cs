@@ -15,8 +15,6 @@ internal sealed class SessionState(SqlSession session)
 
     private const string DefinitionsStay = "changes of the schema are not transactional: they stay, and so do the writes before them";
 
-    private (object? Start, object? Set, object? Local, Settings All) _changed;
-
     public SqlSession Session { get; private set; } = session;
 
     /// <summary>The block. Call <see cref="Enter"/> first.</summary>
@@ -28,12 +26,17 @@ internal sealed class SessionState(SqlSession session)
         get
         {
             var (start, set, local) = (Session.StartSettings, Session.Settings, Session.Block?.LocalSettings ?? SqlSession.NoSettings);
-            if (_changed.Start != start || _changed.Set != set || _changed.Local != local)
+            if (set.IsEmpty && local.IsEmpty)
             {
-                _changed = (start, set, local, set.IsEmpty && local.IsEmpty ? start : start.SetItems(set).SetItems(local));
+                return start;
             }
 
-            return _changed.All;
+            if (Session.Merged is not { } merged || merged.Start != start || merged.Set != set || merged.Local != local)
+            {
+                Session = Session with { Merged = new(start, set, local, start.SetItems(set).SetItems(local)) };
+            }
+
+            return Session.Merged!.All;
         }
     }
 
@@ -92,8 +95,9 @@ internal sealed class SessionState(SqlSession session)
         Block = Block with { IsExplicit = true };
 
         // The defaults that hold now decide, also if they change within the block.
+        var readOnly = FlagOf(begin.Modes.IsReadOnly) ?? this[SessionSettings.ReadOnly];
         SetLocal(SessionSettings.Isolation, begin.Modes.Isolation ?? this[SessionSettings.Isolation]);
-        SetLocal(SessionSettings.ReadOnly, FlagOf(begin.Modes.IsReadOnly) ?? this[SessionSettings.ReadOnly]);
+        SetLocal(SessionSettings.ReadOnly, readOnly);
         return Done(begin.Tag, wasExplicit ? "there is already a transaction in progress" : null);
     }
 

@@ -49,7 +49,22 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         var (wasOptimistic, commitsWrites) = (state.Block.IsOptimistic, commits && Writes(queries));
         var isAlone = commits && state.Block.Transaction is null && queries.Length == 1;
         var part = isLast && StatementTimeout is null ? scope : BeginPart();
-        var outcomes = await (isAlone ? RunAloneAsync(part, queries[0]) : RunInBlockAsync(part, queries, commits));
+        QueryOutcomes outcomes;
+        if (isAlone)
+        {
+            outcomes = await RunAloneAsync(part, queries[0]);
+        }
+        else if (await TryReadGlobalAsync(part, queries, commits) is { } near)
+        {
+            outcomes = near;
+        }
+        else
+        {
+            var isWhole = commits && state.Block.Transaction is null;
+            var answer = await (isWhole ? RepeatWholeAsync(part, queries) : StepAsync(part, queries, commits));
+            outcomes = new(answer.Results, answer.Error);
+        }
+
         scope.Join(part == scope ? [] : [part]);
         if (!wasOptimistic && !state.Block.IsOptimistic)
         {
@@ -173,7 +188,11 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         return null;
     }
 
-    private async ValueTask<QueryOutcomes> RunInBlockAsync(RequestState part, SessionQuery[] queries, bool commits)
+    private ValueTask<SqlStepAnswer> RepeatWholeAsync(RequestState part, SessionQuery[] queries) =>
+        sql.Transactions.RepeatAsync(part, this, (self, _) => self.TryWholeAsync(part, queries));
+
+    // Null unless this node can answer the queries of a block that another node has.
+    private async ValueTask<QueryOutcomes?> TryReadGlobalAsync(RequestState part, SessionQuery[] queries, bool commits)
     {
         if (!commits && queries.Length > 0 && state.Block is { Remote: { } remote, Transaction: { } handle }
             && await new GlobalReads(sql, part).TryAnswerAsync(StepOf(handle, queries, SqlStepEnd.None), PartsOf(queries), remote)
@@ -183,10 +202,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             return new(results, null);
         }
 
-        var answer = await (commits && state.Block.Transaction is null
-            ? sql.Transactions.RepeatAsync(part, this, (self, _) => self.TryWholeAsync(part, queries))
-            : StepAsync(part, queries, commits));
-        return new(answer.Results, answer.Error);
+        return null;
     }
 
     private async ValueTask<SqlStepAnswer> StepAsync(RequestState part, SessionQuery[] queries, bool commits)
@@ -255,9 +271,12 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             CallerOpenMax = request.Batch.CallerOpenMax,
         });
 
-    private async ValueTask<SqlStepAnswer> SendAsync(RequestState part, NodeId node, StepSqlBlock step, SessionQuery[] queries) =>
-        node == _core.Host.Self.Id ? await sql.Blocks.StepAsync(part, new(step, PartsOf(queries), MayLeave: false))
-        : AnswerOf(part, node, await AskAsync(part, node, step));
+    private ValueTask<SqlStepAnswer> SendAsync(RequestState part, NodeId node, StepSqlBlock step, SessionQuery[] queries) =>
+        node == _core.Host.Self.Id ? sql.Blocks.StepAsync(part, new(step, PartsOf(queries), MayLeave: false))
+        : SendToOtherAsync(part, node, step);
+
+    private async ValueTask<SqlStepAnswer> SendToOtherAsync(RequestState part, NodeId node, StepSqlBlock step) =>
+        AnswerOf(part, node, await AskAsync(part, node, step));
 
     private Task<GeoResult<SqlStepAnswer>> AskAsync(RequestState part, NodeId node, StepSqlBlock step)
     {

@@ -51,6 +51,11 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
     /// <summary>Locks the rows of writes before these are applied. A random key is taken as free instead.</summary>
     public async ValueTask<GeoError?> LockRowsAsync(RequestState scope, StepWrite[] writes, string caller)
     {
+        if (writes is [{ Write.Kind: not WriteKind.Insert, Row.Places: [var place] }] && Transaction.TryNeed(place))
+        {
+            return null;
+        }
+
         var (changed, inserts) = (new List<RowLocations>(writes.Length), new List<(RowLocations Row, Key Place)>());
         foreach (var write in writes)
         {

@@ -58,7 +58,12 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
 
     private static ImmutableArray<Datum>[] UpdatedKeys(ReadOnlySpan<(int Index, RowChange Item)> changes)
     {
-        var keys = new List<ImmutableArray<Datum>>(changes.Length);
+        if (changes is [(_, RowChange.Update only)])
+        {
+            return [RowHandles.KeyOf(only.Row)];
+        }
+
+        var keys = new List<ImmutableArray<Datum>>();
         foreach (var (_, change) in changes)
         {
             if (change is RowChange.Update update)

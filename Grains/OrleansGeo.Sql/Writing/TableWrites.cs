@@ -13,8 +13,8 @@ namespace OrleansGeo.Sql;
 internal sealed class TableWrites(SqlTable described, string caller, bool isDivided)
 {
     private readonly RowLayout _layout = RowLayout.Of(StoreCatalog.InfoOf(described));
-    private readonly List<StepWrite> _removals = [];
     private readonly List<StepWrite> _rows = new(1);
+    private List<StepWrite>? _removals;
     private long _bytes;
     private int _position;
 
@@ -51,7 +51,7 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
         }
     }
 
-    public StepWrite[] InOrder() => [.. _removals, .. _rows];
+    public StepWrite[] InOrder() => _removals is null ? [.. _rows] : [.. _removals, .. _rows];
 
     /// <summary>Converts a <see cref="BlindUpdate"/>.</summary>
     public KeyWrite PatchOf(RowChange.Update update) => Map(new(
@@ -62,7 +62,16 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
     /// <summary>Refuses a row that could not be inserted into an empty table.</summary>
     public void Check(SqlValue[] values) => Map(WriteKind.Insert, Stored(values), namesRegion: true);
 
-    private Datum[] Stored(SqlValue[] values) => [.. values.Select((value, position) => Stored(position, value))];
+    private Datum[] Stored(SqlValue[] values)
+    {
+        var stored = new Datum[values.Length];
+        for (var position = 0; position < stored.Length; position++)
+        {
+            stored[position] = Stored(position, values[position]);
+        }
+
+        return stored;
+    }
 
     // The store would take a null in a key or in the region as a request for the default.
     private Datum Stored(int position, SqlValue value) => value.IsNull && !described.Columns[position].IsNullable
@@ -84,7 +93,7 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
         if (changesUnique || (changesKey && RowHandles.Of(_layout.KeyOf(row)) != update.Row))
         {
             Remove(key);
-            _rows.Add(Map(WriteKind.Insert, row, namesRegion: true) with { Replaces = _removals[^1].Row.Name });
+            _rows.Add(Map(WriteKind.Insert, row, namesRegion: true) with { Replaces = _removals![^1].Row.Name });
         }
         else
         {
@@ -95,7 +104,7 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
     private bool IsUnique(int position) =>
         Table.Spec.Indexes.Any(index => index.Unique && index.ColumnNames().Contains(_layout.Column(position).Name));
 
-    private void Remove(ImmutableArray<Datum> key) => _removals.Add(Map(new(WriteKind.Delete, key, [], Precondition.None)));
+    private void Remove(ImmutableArray<Datum> key) => (_removals ??= []).Add(Map(new(WriteKind.Delete, key, [], Precondition.None)));
 
     private StepWrite Map(WriteKind kind, Datum[] row, bool namesRegion) =>
         Accept(StepWrite.TryMapRow(_layout, kind, row, namesRegion, out var write), write);

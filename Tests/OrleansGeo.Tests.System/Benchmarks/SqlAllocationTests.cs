@@ -9,6 +9,7 @@ namespace OrleansGeo.Tests.Benchmarks;
 public sealed class SqlAllocationTests
 {
     private const int PointSelectBytesMax = 8_000;
+    private const int TransferBytesMax = 120_000;
     private const int Rows = 1_000;
     private const int RoundsMax = 20;
 
@@ -30,23 +31,69 @@ public sealed class SqlAllocationTests
         select.Parameters.Add(new() { Value = 1 });
         await select.PrepareAsync(Cancellation);
 
-        // The runtime optimises code after some use, and the node has work of its own. Both only add bytes, so the least round counts.
+        await AssertAllocatesAsync(node, PointSelectBytesMax, 4 * Rows, async i =>
+        {
+            select.Parameters[0].Value = 1 + (i % Rows);
+            Assert.Equal(select.Parameters[0].Value, await select.ExecuteScalarAsync(Cancellation));
+        });
+    }
+
+    [Fact]
+    public async Task A_prepared_transaction_of_TPC_B_allocates_at_most_120_kB()
+    {
+        using var folder = new BenchFolder(null);
+        using var node = await PeerServers.StartAsync(new GeoDevServer(), Directory.CreateDirectory(folder.Path).FullName, Cancellation);
+        await using var connection = new NpgsqlConnection($"{node.SqlConnection};Pooling=false;Max Auto Prepare=10");
+        await connection.OpenAsync(Cancellation);
+        await SendAsync($"""
+            CREATE TABLE accounts (id int PRIMARY KEY, branch int, balance int, filler char(84));
+            CREATE TABLE tellers (id int PRIMARY KEY, branch int, balance int, filler char(84));
+            CREATE TABLE branches (id int PRIMARY KEY, balance int, filler char(88));
+            CREATE TABLE history (teller int, branch int, account int, delta int, at timestamp, filler char(22));
+            INSERT INTO accounts SELECT i, 1, 0, '' FROM generate_series(1, {Rows}) i;
+            INSERT INTO tellers SELECT i, 1, 0 FROM generate_series(1, 10) i;
+            INSERT INTO branches VALUES (1, 0)
+            """);
+
+        await AssertAllocatesAsync(node, TransferBytesMax, Rows / 4, async i =>
+        {
+            var (account, teller) = (1 + (i % Rows), 1 + (i % 10));
+            await SendAsync("BEGIN");
+            await SendAsync("UPDATE accounts SET balance = balance + $1 WHERE id = $2", i, account);
+            await SendAsync("SELECT balance FROM accounts WHERE id = $1", account);
+            await SendAsync("UPDATE tellers SET balance = balance + $1 WHERE id = $2", i, teller);
+            await SendAsync("UPDATE branches SET balance = balance + $1 WHERE id = $2", i, 1);
+            await SendAsync("INSERT INTO history VALUES ($1, $2, $3, $4, CURRENT_TIMESTAMP)", teller, 1, account, i);
+            await SendAsync("END");
+        });
+        Assert.Equal(true, await SendAsync("SELECT balance > 0 AND balance = (SELECT sum(delta) FROM history) FROM branches"));
+
+        async Task<object?> SendAsync(string text, params int[] values)
+        {
+            await using var command = new NpgsqlCommand(text, connection);
+            Array.ForEach(values, value => command.Parameters.Add(new() { Value = value }));
+            return await command.ExecuteScalarAsync(Cancellation);
+        }
+    }
+
+    // The runtime optimises code after some use, and the node has work of its own. Both only add bytes, so the least round counts.
+    private static async Task AssertAllocatesAsync(PeerServers node, int bytesMax, int timesInRound, Func<int, Task> work)
+    {
         var least = long.MaxValue;
-        for (var round = 0; round < RoundsMax && least > PointSelectBytesMax; round++)
+        for (var round = 0; round < RoundsMax && least > bytesMax; round++)
         {
             var (first, before) = (await ReadAllocatedAsync(node), await ReadAllocatedAsync(node));
-            for (var i = 0; i < 4 * Rows; i++)
+            for (var i = 0; i < timesInRound; i++)
             {
-                select.Parameters[0].Value = 1 + (i % Rows);
-                Assert.Equal(select.Parameters[0].Value, await select.ExecuteScalarAsync(Cancellation));
+                await work(i);
             }
 
             var ofMetrics = before - first;
-            least = Math.Min(least, (await ReadAllocatedAsync(node) - before - ofMetrics) / (4 * Rows));
+            least = Math.Min(least, (await ReadAllocatedAsync(node) - before - ofMetrics) / timesInRound);
         }
 
         TestContext.Current.TestOutputHelper!.WriteLine($"{least} bytes");
-        Assert.InRange(least, 1_000, PointSelectBytesMax);
+        Assert.InRange(least, 1_000, bytesMax);
     }
 
     private static async Task<long> ReadAllocatedAsync(PeerServers node)

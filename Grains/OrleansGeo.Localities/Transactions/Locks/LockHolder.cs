@@ -81,15 +81,13 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
         left.Sort();
         while (left.Count > 0)
         {
-            var first = Enumerable.Range(0, Math.Min(left.Count, KeysPerCall));
-            var (parts, missing) = await KeysByRange.ByRangeAsync(core, scope, left, first);
-            if (parts is null)
+            var (range, asked, missing) = await NextPartAsync(scope, left);
+            if (missing is not null)
             {
                 return result with { Error = missing };
             }
 
-            var asked = parts[0].Of(left);
-            var end = await AskAsync(scope, parts[0].Range.Id, asked, readAt, waiting == LockWaiting.Wait);
+            var end = await AskAsync(scope, range, asked, readAt, waiting == LockWaiting.Wait);
             switch (end.Outcome)
             {
                 case RangeOutcome.Moved when !scope.IsOver:
@@ -194,6 +192,18 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
     // If the message is lost, the node asks for the transaction later.
     private Task<CallResult[]> UnlockAsync(RangeOperation.UnlockRows unlock, NodeId[] nodes) => Task.WhenAll(
         Array.ConvertAll(nodes, node => core.Host.CallAsync(node, SystemKeys.RangeId, unlock, s_unlockTimeout, CancellationToken.None)));
+
+    // Returns the range of the first key, and its keys for one call.
+    private async ValueTask<(RangeId Range, ImmutableArray<Key> Keys, GeoError? Error)> NextPartAsync(RequestState scope, List<Key> keys)
+    {
+        if (keys is [var only] && core.Router.Find(core.View, only) is { } range)
+        {
+            return (range.Id, [only], null);
+        }
+
+        var (parts, error) = await KeysByRange.ByRangeAsync(core, scope, keys, Enumerable.Range(0, Math.Min(keys.Count, KeysPerCall)));
+        return parts is null ? (default, [], error) : (parts[0].Range.Id, parts[0].Of(keys), null);
+    }
 
     private HashSet<Key> Skip(RangeOutcome.RowsLocked locked, HashSet<Key> skipped)
     {

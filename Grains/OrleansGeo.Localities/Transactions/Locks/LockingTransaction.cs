@@ -33,6 +33,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
 
     // In the order of the statements. READ COMMITTED may forget a row again that it had not read before it locked it.
     private readonly List<(Key Key, bool MayForget)> _kept = [];
+    private readonly StatementReads _statement = new(transaction);
     private GeoError? _lost;
     private WriteMark _before;
     private bool _isReadCommitted;
@@ -45,7 +46,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     public void BeginStatement(bool isReadCommitted)
     {
         (_isReadCommitted, _before, _lost) = (isReadCommitted, transaction.Mark, null);
-        transaction.Statement = new(transaction, isReadCommitted);
+        _statement.Begin(isReadCommitted);
         if (isReadCommitted && !PlantedBug.Is(BugKeepsSnapshot))
         {
             transaction.ForgetFirstReads();
@@ -112,7 +113,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     {
         transaction.Statement!.ForgetAll();
         transaction.ReturnTo(_before);
-        transaction.Statement = new(transaction, _isReadCommitted);
+        _statement.Begin(_isReadCommitted);
         _needed.Clear();
         _skipped.Clear();
         foreach (var key in _asked)

@@ -22,7 +22,7 @@ internal sealed class OpenBody : ITransactionBody
         Invariant.Holds(transaction.Writes.Unchecked.IsEmpty);
         Plan = transaction.Plan(anchor);
         Parents = transaction.Parents.Besides(Plan.Keys);
-        ReadOnlyKeys = [.. Plan.Checks.Select(check => check.Key).Except(Plan.Keys)];
+        ReadOnlyKeys = Plan.KeyCount == Plan.Keys.Length ? [] : [.. Plan.Checks.Select(static check => check.Key).Except(Plan.Keys)];
         Spans = transaction.SpansToCommit();
         _writesReadRow = Plan.Keys.Any(key => transaction.Rows.GetValueOrDefault(key) is { IsAssumed: false });
     }

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>A row that an open transaction has read.</summary>
@@ -388,17 +390,10 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <param name="anchor">A key without a row, beside which the record of the request is stored; null for the first written key.</param>
     public WritePlan Plan(Key? anchor = null)
     {
-        // Intents beside the first key are resolved one round earlier. The locked row that was changed last probably has the most waiters.
-        Key? busiest = _locked.Count == 0 ? null : _locked.MaxBy(key => (_rows[key].Version, Writes.Find(key)?.Order, key));
-        var writes = Writes.OrderBy(pair => pair.Key == busiest ? -1 : pair.Value.Order)
-            .Select(pair => WriteOf(pair.Key, pair.Value)).OfType<KeyWrite>();
-        var checks = Rows.OrderBy(static pair => pair.Key).Select(static pair => KeyCheck.AsFound(pair.Key, pair.Value.Version));
-        if (Patch is { } patch)
-        {
-            (writes, checks) = ([patch], [new(patch.Key, Precondition.Exists, null, false)]);
-        }
-
-        return new([.. anchor is { } first ? writes.Prepend(KeyWrite.Nothing(first)) : writes], [.. checks])
+        (ImmutableArray<KeyWrite> writes, ImmutableArray<KeyCheck> checks) = Patch is { } patch
+            ? ([patch], [new(patch.Key, Precondition.Exists, null, false)])
+            : (WritesInOrder(), ChecksInOrder());
+        return new(anchor is { } first ? writes.Insert(0, KeyWrite.Nothing(first)) : writes, checks)
         {
             IsSizeChecked = Writes.Bytes > GeoLimits.TransactionBytesMax / 2 && Limits.BytesMax > GeoLimits.TransactionBytesMax,
         };
@@ -452,6 +447,37 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         _locked.Clear();
         _released.Clear();
         _readBytes = 0;
+    }
+
+    // Intents beside the first key are resolved one round earlier. The locked row that was changed last probably has the most waiters.
+    private ImmutableArray<KeyWrite> WritesInOrder()
+    {
+        Key? busiest = _locked.Count == 0 ? null : _locked.MaxBy(key => (_rows[key].Version, Writes.Find(key)?.Order, key));
+        var (writes, order, count) = (new KeyWrite[Writes.Count], new (long Order, int Position)[Writes.Count], 0);
+        foreach (var (key, row) in Writes)
+        {
+            if (WriteOf(key, row) is { } write)
+            {
+                (writes[count], order[count]) = (write, (key == busiest ? -1 : row.Order, count));
+                count++;
+            }
+        }
+
+        Array.Sort(order, writes, 0, count);
+        Array.Resize(ref writes, count);
+        return ImmutableCollectionsMarshal.AsImmutableArray(writes);
+    }
+
+    private ImmutableArray<KeyCheck> ChecksInOrder()
+    {
+        var checks = ImmutableArray.CreateBuilder<KeyCheck>(_rows.Count);
+        foreach (var (key, row) in _rows)
+        {
+            checks.Add(KeyCheck.AsFound(key, row.Version));
+        }
+
+        checks.Sort(static (one, other) => one.Key.CompareTo(other.Key));
+        return checks.MoveToImmutable();
     }
 
     // Without a limit of their own, savepoints count only where they may hold writes that the transaction has replaced.

@@ -14,9 +14,7 @@ internal enum ReadPurpose
 }
 
 /// <summary>The reads that the running statement has added to an open transaction, so that they can be taken back. Pure.</summary>
-/// <param name="transaction">The transaction.</param>
-/// <param name="forgetsQueries">True for READ COMMITTED.</param>
-internal sealed class StatementReads(OpenTransaction transaction, bool forgetsQueries)
+internal sealed class StatementReads(OpenTransaction transaction)
 {
     /// <summary>Test builds only: READ COMMITTED also forgets the reads on which writes depend.</summary>
     public const string BugForgetsAll = "locks.forgets-all-reads";
@@ -24,16 +22,30 @@ internal sealed class StatementReads(OpenTransaction transaction, bool forgetsQu
     /// <summary>Test builds only: the commit checks a search with SKIP LOCKED.</summary>
     public const string BugChecksQueue = "locks.checks-skipped-rows";
 
-    private readonly (HlcTimestamp At, Key? Key) _expiryBefore = (transaction.ExpiresAt, transaction.FirstToExpire);
+    private const int KeptRows = 16;
+
     private readonly Dictionary<Key, bool> _staysByRow = [];
-    private (HlcTimestamp At, Key? Key) _stayingExpiry = (transaction.ExpiresAt, transaction.FirstToExpire);
+    private (HlcTimestamp At, Key? Key) _expiryBefore;
+    private (HlcTimestamp At, Key? Key) _stayingExpiry;
     private (ScannedSpans Before, List<(KeySpan Span, bool Stays)> Added)? _spans;
     private List<Key>? _written;
+    private bool _forgetsQueries;
 
     public ReadPurpose Purpose { get; set; }
 
-    private bool Stays => !(forgetsQueries && PlantedBug.Is(BugForgetsAll))
-        && (Purpose == ReadPurpose.Write || (!forgetsQueries && (Purpose == ReadPurpose.Query || PlantedBug.Is(BugChecksQueue))));
+    private bool Stays => !(_forgetsQueries && PlantedBug.Is(BugForgetsAll))
+        && (Purpose == ReadPurpose.Write || (!_forgetsQueries && (Purpose == ReadPurpose.Query || PlantedBug.Is(BugChecksQueue))));
+
+    /// <summary>Begins a statement, or another run of one.</summary>
+    /// <param name="forgetsQueries">True for READ COMMITTED.</param>
+    public void Begin(bool forgetsQueries)
+    {
+        _staysByRow.Clear();
+        _staysByRow.TrimExcess(KeptRows);
+        _stayingExpiry = _expiryBefore = (transaction.ExpiresAt, transaction.FirstToExpire);
+        (_spans, _written, _forgetsQueries, Purpose) = (null, null, forgetsQueries, ReadPurpose.Write);
+        transaction.Statement = this;
+    }
 
     /// <summary>Notes a row that is new among the reads of the transaction.</summary>
     public void NoteAdded(Key key) => _staysByRow[key] = Stays;

@@ -130,17 +130,11 @@ internal sealed class OutgoingCalls
         {
             _node.Send(call.To, request);
         }
-        else if (requests.TrySend(call.To, request, call.Task, out var answer))
-        {
-            _ = CompleteAsync(call.Id, answer);
-        }
-        else
+        else if (!requests.TrySend(call.To, request, call.Task))
         {
             Complete(call.Id, new(null, call.To, null, CallFailure.NotSent));
         }
     }
-
-    private async Task CompleteAsync(long id, Task<CallResult> answer) => Complete(id, await answer);
 
     private void Fail(long id)
     {

@@ -67,10 +67,12 @@ internal sealed class OperationAdmission(Node node, NodeScheduler scheduler)
         }
 
         // It has waited for intents, and must keep its timestamp. Its latches delay no write above that.
-        var term = replica.Core.Term;
-        scheduler.PostBulkStep(read.Caller.From, _ => node.Enter(replica, 0, (_, _) => Continue(replica, read, term)), null);
+        ContinueLater(replica, read, replica.Core.Term);
         return true;
     }
+
+    private void ContinueLater(RangeReplica replica, PendingRead read, Term term) =>
+        scheduler.PostBulkStep(read.Caller.From, _ => node.Enter(replica, 0, (_, _) => Continue(replica, read, term)), null);
 
     private static void Continue(RangeReplica replica, PendingRead read, Term term)
     {
