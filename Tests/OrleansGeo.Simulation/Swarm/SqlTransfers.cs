@@ -55,6 +55,9 @@ internal sealed class SqlTransfers : SwarmFeature
         }
 
         await ExecuteAsync($"INSERT INTO accounts (id, u, v, card) SELECT n, n, 0, n FROM generate_series(1, {Accounts}) n");
+
+        // The first optimistic transaction of a connection may be this old.
+        await DelayAsync(3_000, 3_000);
     }
 
     public override Task RunAsync() => Task.WhenAll(
