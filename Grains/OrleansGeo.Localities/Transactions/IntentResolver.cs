@@ -34,7 +34,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
 
     // The answer to a write is read only after those of its transaction's earlier parts, which may wait for the work that it carries.
     private const int CarriedTicksMax = 10;
-    
+
     // With one request in flight, new work would wait for its whole round trip, and the keys of that work would stay locked as long. With
     // many, nothing would ever be sent together.
     private const int InFlightMax = 2;

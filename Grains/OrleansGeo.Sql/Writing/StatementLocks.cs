@@ -45,7 +45,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
     /// <summary>Locks rows that the statement has seen. Returns for each whether it was not skipped.</summary>
     public ValueTask<(bool[] IsTaken, GeoError? Error)> LockAsync(RequestState scope, RowLocations[] rows, RowLocking locking) =>
         locking == RowLocking.Wait && rows is [{ Places: [var place] }] && Transaction.TryNeed(place)
-            ? new((new[] { true }, null))
+            ? new(([true], null))
             : FindAndLockAsync(scope, rows, locking);
 
     /// <summary>Locks the rows of writes before these are applied. A random key is taken as free instead.</summary>
