@@ -3,8 +3,9 @@ using OrleansGeo.Placement;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// Hands leases from time to time to nodes of the same region that carry clearly less load; see <see cref="LeaseBalance"/>. Does nothing if
-/// no leadership has changed here, nothing was written, and there were few requests since the last run.
+/// Hands leases from time to time to nodes of the same region that carry clearly less load; see <see cref="LeaseBalance"/>. A range with a
+/// main user goes to that node instead; see <see cref="RangeUsers"/>. Does nothing if no leadership has changed here, nothing was written,
+/// and there were few requests since the last run.
 /// </summary>
 internal sealed class LeaseRebalancer(Node node)
 {
@@ -33,18 +34,21 @@ internal sealed class LeaseRebalancer(Node node)
         }
 
         (_seen, _lastRun) = (counts, now);
-        var ranges = new List<WeighedRange>();
+        var (ranges, wanted) = (new List<WeighedRange>(), new List<(RangeId Range, NodeId To)>());
         foreach (var replica in node.Replicas.Values)
         {
             if (replica.Descriptor is { Configuration: { IsJoint: false } members } && members.Voters.Contains(node.Id)
                 && !replica.Stopped && IsHere(replica.Core.Leader))
             {
-                ranges.Add(new(replica.Id, WeightOf(replica, micros), replica.Core.Leader, HeirsOf(replica)));
+                var ((weight, user), heirs) = (Weigh(replica, micros), HeirsOf(replica));
+                var isWanted = heirs.Contains(user);
+                ranges.Add(new(replica.Id, weight, replica.Core.Leader, isWanted || user == node.Id ? [] : heirs));
+                wanted.AddRange(isWanted ? [(replica.Id, user)] : []);
             }
         }
 
         var requests = node.Peers.ToDictionary(static peer => peer, peer => node.Liveness.RequestsPerSecondOf(peer) / RequestsAsLease);
-        foreach (var (range, to) in LeaseBalance.Moves(node.Id, ranges, requests))
+        foreach (var (range, to) in wanted.Concat(LeaseBalance.Moves(node.Id, ranges, requests)))
         {
             node.Enter(node.Replicas[range], to, static (replica, to) =>
             {
@@ -67,13 +71,13 @@ internal sealed class LeaseRebalancer(Node node)
         }
     }
 
-    private static double WeightOf(RangeReplica replica, long micros)
+    private static (double Weight, NodeId MainUser) Weigh(RangeReplica replica, long micros)
     {
         var (applied, requests) = (replica.Applied, replica.Load.Requests);
         var (entriesBefore, requestsBefore) = replica.Placement.WeighedAt ?? (applied, requests);
         replica.Placement.WeighedAt = (applied, requests);
         var load = ((applied.Value - entriesBefore.Value) / EntriesAsLease) + ((requests - requestsBefore) / RequestsAsLease);
-        return 1 + (load * 1e6 / micros);
+        return (1 + (load * 1e6 / micros), replica.Placement.Users?.EndPeriod(requests - requestsBefore) ?? NodeId.None);
     }
 
     /// <summary>The nodes that could lead a range as well as this node, which leads it now.</summary>

@@ -18,6 +18,9 @@ internal sealed class PlacementSteps(Node node, RangeReplica replica)
     /// <summary>The applied index and the number of requests when the load was last measured; null before the first time.</summary>
     public (LogIndex Applied, long Requests)? WeighedAt { get; set; }
 
+    /// <summary>The nodes whose transactions have called this leader; null before the first call.</summary>
+    public RangeUsers? Users { get; private set; }
+
     // Voters that are to be removed do not get the lease.
     private ImmutableArray<NodeId> Unwanted => LastCheck?.Unwanted ?? [];
 
@@ -82,6 +85,20 @@ internal sealed class PlacementSteps(Node node, RangeReplica replica)
         };
         node.Turns.MarkDirty(replica);
         return outcome == ProposeOutcome.Accepted;
+    }
+
+    public void CountUser(Caller caller, RangeOperation operation)
+    {
+        var user = operation switch
+        {
+            RangeOperation.LockRows rows => rows.Owner.Node,
+            RangeOperation.WriteIntents intents when caller.Holding is not null => intents.Transaction.Coordinator,
+            _ => NodeId.None,
+        };
+        if (user.IsSome)
+        {
+            (Users ??= new()).Count(user);
+        }
     }
 
     public void HandleTransfer(Caller caller, RangeOperation.TransferLeader transfer)

@@ -35,7 +35,7 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
     public void Handle(Caller caller, RangeOperation operation)
     {
         node.Housekeeping.Queue(replica);
-        CountRequest(operation);
+        CountRequest(caller, operation);
         switch (operation)
         {
             case RangeOperation.Get get:
@@ -259,12 +259,13 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
         }
     }
 
-    private void CountRequest(RangeOperation operation)
+    private void CountRequest(Caller caller, RangeOperation operation)
     {
         if (replica.Core.IsLeader)
         {
             node.Counters.LeaderRequests++;
             node.Reporter.Count(replica);
+            replica.Placement.CountUser(caller, operation);
             if (replica.Load.Count())
             {
                 replica.Splits.SampleLoad(operation);

@@ -61,6 +61,23 @@ public sealed class CommitCostTests
         AssertTotals(Transactions);
     }
 
+    [Fact]
+    [Long]
+    public void Leases_go_to_the_node_of_all_transactions_and_stay_there()
+    {
+        CreateTables("ZONE");
+        var seen = new List<int>();
+        for (var second = 0; second < 32; second++)
+        {
+            Run(clients: 1, transactions: 12, static _ => 2);
+            Host.RunFor(1_000);
+            seen.Add(s_tables.Count(table => Host.LeaseholderOf(table) == new NodeId(2)));
+        }
+
+        Assert.NotEqual(s_tables.Length, seen[0]);
+        Assert.All(seen[20..], count => Assert.Equal(s_tables.Length, count));
+    }
+
     private void CreateTables(string goal)
     {
         Ok(Host.Query(1, string.Concat(s_tables.Select(table =>

@@ -1,0 +1,29 @@
+namespace OrleansGeo.Placement;
+
+/// <summary>
+/// Finds the node whose transactions are the main load of a range. A transaction with row locks stays on one node, and calls the
+/// leaseholder for every statement. Such a call costs that node more than the work of the leaseholder, so it should have the lease.
+/// </summary>
+internal sealed class RangeUsers
+{
+    private const int CallsMin = 100;
+    private const double ShareOfCallsMin = 0.8;
+
+    // The plain reads of the same transactions are among the other requests.
+    private const double ShareOfRequestsMin = 0.25;
+
+    private readonly SortedDictionary<NodeId, long> _calls = [];
+
+    /// <summary>Counts a call of a transaction that takes row locks.</summary>
+    public void Count(NodeId from) => _calls[from] = _calls.GetValueOrDefault(from) + 1;
+
+    /// <summary>Ends a period, and returns its main user; none if there is none.</summary>
+    /// <param name="requests">The number of all requests in the period.</param>
+    public NodeId EndPeriod(long requests)
+    {
+        var least = Math.Max(CallsMin, Math.Max(_calls.Values.Sum() * ShareOfCallsMin, requests * ShareOfRequestsMin));
+        var main = _calls.FirstOrDefault(one => one.Value >= least).Key;
+        _calls.Clear();
+        return main;
+    }
+}
