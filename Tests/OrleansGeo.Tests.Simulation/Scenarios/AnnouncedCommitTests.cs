@@ -85,6 +85,7 @@ public sealed class AnnouncedCommitTests
     }
 
     [Fact]
+    [Long]
     [ShowsPlantedBug(RangeData.BugAllPassAnnounced, "Expected: 1 Actual: 0")]
     public void A_read_of_many_keys_sees_an_announced_commit()
     {
@@ -97,6 +98,7 @@ public sealed class AnnouncedCommitTests
     }
 
     [Fact]
+    [Long]
     [ShowsPlantedBug(AnnouncedCommits.BugKeepsClock, "a strong read is below the commit")]
     public void A_strong_read_sees_a_commit_that_is_ahead_of_its_range()
     {
@@ -109,6 +111,7 @@ public sealed class AnnouncedCommitTests
     }
 
     [Fact]
+    [Long]
     [ShowsPlantedBug(ReadEvaluator.BugRefreshPassesAnnounced, "Expected: [True, False, True] Actual: [True, True, True]")]
     public void A_refresh_fails_only_if_it_crosses_an_announced_commit()
     {
@@ -124,6 +127,7 @@ public sealed class AnnouncedCommitTests
     }
 
     [Fact]
+    [Long]
     [ShowsPlantedBug(IntentTable.BugPassesCarried, "applies a request twice")]
     public void An_announced_intent_keeps_off_the_request_that_it_carries()
     {
@@ -140,6 +144,7 @@ public sealed class AnnouncedCommitTests
     }
 
     [Fact]
+    [Long]
     [ShowsPlantedBug(AnnouncedCommits.BugCleanupWaits, "the intents wait for their own cleanup")]
     public void A_cleanup_does_not_wait_with_the_intents_that_carry_it()
     {
@@ -154,6 +159,7 @@ public sealed class AnnouncedCommitTests
     }
 
     [Fact]
+    [Long]
     public void Transactions_are_finished_although_the_writes_that_carry_their_cleanup_are_refused()
     {
         var refused = AddOne("k", Near, Far) with { Conditions = [Is(Near, "k", -1), Is(Far, "k", -1)] };
@@ -165,6 +171,7 @@ public sealed class AnnouncedCommitTests
     }
 
     [Fact]
+    [Long]
     [ShowsPlantedBug(IntentResolver.BugWaitsForCarrier, "the cleanup has waited for its carrier")]
     public void A_transaction_does_not_wait_for_a_cleanup_that_its_other_part_has_not_delivered()
     {

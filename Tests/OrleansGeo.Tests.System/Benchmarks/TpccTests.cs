@@ -47,6 +47,7 @@ public sealed class TpccTests
             : null);
 
     [Fact]
+    [Long]
     public async Task Transactions_keep_the_conditions_and_each_condition_finds_a_difference()
     {
         using var cluster = await VirtualCluster.StartAsync(VirtualCluster.OneRegion);
