@@ -53,7 +53,7 @@ internal sealed class FieldCodings(INamedTypeSymbol codec)
             .Where(field => field.Since() > 0 || (field is { DeclaredAccessibility: Accessibility.Public, SetMethod.IsInitOnly: true }
                 && field.Attribute("NotEncoded") is null && !positional.Exists(one => one.Name == field.Name)))
             .OrderBy(static field => field.Since())
-            .Select(field => (field.Name, Coding: Versioned(field.Since(), Of(field, field.Type)))).ToList();
+            .Select(field => (field.Name, Coding: Versioned(field, Of(field, field.Type)))).ToList();
         var arguments = string.Join(", ", positional.Select(static field => field.Coding.Read));
         var initializers = string.Concat(named.Select(static field => $" {field.Name} = {field.Coding.Read},"));
         return new(
@@ -63,9 +63,10 @@ internal sealed class FieldCodings(INamedTypeSymbol codec)
 
     private static Coding Primitive(string name) => new(value => $"writer.Write{name}({value});", $"reader.Read{name}()");
 
-    private static Coding Versioned(int since, Coding coding) => since == 0 ? coding : new(
-        value => $"if (writer.FieldVersion >= {since}) {{ {coding.Write(value)} }}",
-        $"reader.FieldVersion >= {since} ? {coding.Read} : default!");
+    // A list that an older version lacks is empty, because the default of its type throws at every use.
+    private static Coding Versioned(IPropertySymbol field, Coding coding) => field.Since() == 0 ? coding : new(
+        value => $"if (writer.FieldVersion >= {field.Since()}) {{ {coding.Write(value)} }}",
+        $"reader.FieldVersion >= {field.Since()} ? {coding.Read} : {(field.Type.Name == "ImmutableArray" ? "[]" : "default!")}");
 
     private static Coding Calls(ITypeSymbol owner, string write, string read) =>
         new(value => $"{owner.FullName()}.{write}(writer, {value});", $"{owner.FullName()}.{read}(ref reader)");

@@ -28,7 +28,8 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
     private int _fills;
 
     /// <summary>Creates a cluster with the nodes of the topology. Nothing runs yet.</summary>
-    public SimCluster(SimWorld world, WanTopology topology, Func<NodeOptions, NodeOptions>? tune = null)
+    public SimCluster(
+        SimWorld world, WanTopology topology, Func<NodeOptions, NodeOptions>? tune = null, ClusterVersion version = ClusterVersions.Newest)
     {
         World = world;
         _prng = world.Prng.Fork(11);
@@ -51,6 +52,7 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
                 Nodes = records,
                 ClusterId = "sim",
                 TokenSecret = secret,
+                Version = version,
                 Events = this,
                 Starting = (record, gateway) => gateway.Log = Residency.LogOf(record),
                 OptionsOf = record =>

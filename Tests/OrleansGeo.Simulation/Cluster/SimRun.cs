@@ -36,7 +36,7 @@ internal sealed class SimRun : ISimulation, ITransactionSite
     {
         (World, Options) = (world, options);
         var topology = options.Fleet ? Fleet() : options.ThreeRegions ? WanTopology.Demo : OneRegion();
-        Cluster = new(World, topology with { JitterFraction = 0.1 }, Tune);
+        Cluster = new(World, topology with { JitterFraction = 0.1 }, Tune, version: options.FirstVersion);
         _watch = new(Cluster);
         Cluster.Carrier = options.CarriesRequests ? new(World, Cluster.Net) : null;
         if (options.DelaysMessages)

@@ -1,3 +1,4 @@
+using OrleansGeo.Protocol;
 using OrleansGeo.Simulation.Checkers.Transactions;
 using OrleansGeo.Simulation.Swarm;
 using OrleansGeo.Simulation.Workloads;
@@ -102,6 +103,9 @@ internal sealed record SimRunOptions
 
     /// <summary>How many bytes of a log are kept. A small value causes snapshots, a large one causes long replays after a crash.</summary>
     public int LogKeepBytes { get; init; } = 4 << 10;
+
+    /// <summary>The version with which the cluster is created.</summary>
+    internal ClusterVersion FirstVersion { get; init; } = ClusterVersions.Newest;
 
     /// <summary>How long old versions are kept; null for the default, which is longer than a run.</summary>
     public long? VersionRetentionMs { get; init; }

@@ -50,6 +50,11 @@ internal abstract class SwarmFeature
     /// <summary>Changes the options of the run. Returns null if the feature cannot be combined with those before it in the list.</summary>
     public virtual SimRunOptions? Configure(SimRunOptions options) => options;
 
+    /// <summary>Runs before the nodes start.</summary>
+    public virtual void BeforeStart()
+    {
+    }
+
     /// <summary>Changes the settings of a node, at each of its starts.</summary>
     public virtual NodeOptions Tune(NodeOptions options) => options;
 
@@ -72,6 +77,7 @@ internal abstract class SwarmFeature
     {
         Run = run;
         run.World.Count(Name);
+        BeforeStart();
     }
 
     /// <summary>Fails the run.</summary>

@@ -25,6 +25,16 @@ public sealed class VersionedFieldTests
     }
 
     [Fact]
+    public void A_list_that_an_older_version_lacks_is_empty()
+    {
+        var writer = new CodecWriter();
+        ProtocolCodec.Write(writer, new RangeOperation.Holding(new(1, 2), new RangeOperation.Status()));
+        var reader = new CodecReader(writer.Written);
+
+        Assert.Empty(((RangeOperation.Holding)ProtocolCodec.ReadRangeOperation(ref reader)).Locks);
+    }
+
+    [Fact]
     public void Older_envelopes_have_these_facts_in_their_texts()
     {
         var temporary = Send(RangeOutcome.Unsuitable.CreateTemporary("why"), ClusterVersion.Initial);
