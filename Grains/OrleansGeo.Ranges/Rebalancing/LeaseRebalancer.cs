@@ -52,7 +52,7 @@ internal sealed class LeaseRebalancer(Node node)
         {
             node.Enter(node.Replicas[range], to, static (replica, to) =>
             {
-                if (replica.MayServe() && replica.Placement.Situation().Heirs.Contains(to))
+                if (replica.MayServe() && replica.Locks.AreFew && replica.Placement.Situation().Heirs.Contains(to))
                 {
                     replica.Placement.Take(new RangeStep.HandOver([to]));
                 }

@@ -19,6 +19,9 @@ internal sealed class RangeLocks(Node node, RangeReplica replica)
     private long _loggedDrops;
     private Term _loggingIn;
 
+    /// <summary>True if one message hands over all its locks. Locks that arrive after the lease may count as lost.</summary>
+    public bool AreFew => Locks.FitOneStep(replica.Descriptor!.Span);
+
     private RowLocks Locks => node.IncomingRequests.RowLocks;
 
     /// <summary>Forgets the history, because the replica has not applied the entries before its state one by one.</summary>

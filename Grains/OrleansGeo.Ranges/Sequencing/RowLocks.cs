@@ -130,6 +130,8 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
         }
     }
 
+    public bool FitOneStep(KeySpan span) => Count < KeysPerStep || _table.Holders.Sum(holder => KeysOf(holder, span).Length) < KeysPerStep;
+
     /// <summary>Executes an <see cref="RangeOperation.AdoptLocks"/> or an <see cref="RangeOperation.UnlockRows"/>.</summary>
     public void Receive(RangeOperation operation)
     {

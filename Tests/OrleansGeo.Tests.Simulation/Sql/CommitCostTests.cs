@@ -78,6 +78,22 @@ public sealed class CommitCostTests
         Assert.All(seen[20..], count => Assert.Equal(s_tables.Length, count));
     }
 
+    [Fact]
+    [Long]
+    public void A_lease_stays_while_a_transaction_has_many_locks()
+    {
+        CreateTables("ZONE");
+        var (leaseholder, user) = (Host.LeaseholderOf(s_tables[0]), Host.LeaseholderOf(s_tables[0]) == new NodeId(2) ? 3 : 2);
+        var load = _story.Begin(user, LockStory.ReadCommitted);
+        for (var i = 1; i <= 220; i++)
+        {
+            Assert.Equal("", _story.Send(load, $"INSERT INTO accounts SELECT {1_000 * i} + n, 0 FROM generate_series(1, 20) n"));
+            Host.RunFor(i % 110 == 0 ? 10_000 : 0);
+        }
+
+        Assert.Equal((leaseholder, ""), (Host.LeaseholderOf(s_tables[0]), _story.Send(load, "COMMIT")));
+    }
+
     private void CreateTables(string goal)
     {
         Ok(Host.Query(1, string.Concat(s_tables.Select(table =>
