@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace OrleansGeo.Localities;
 
 /// <summary>A row that an open transaction has read.</summary>
@@ -384,21 +382,6 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     public FoundValue Seen(FoundValue found) =>
         Writes.Find(found.Key) is { } write ? new(found.Key, HlcTimestamp.Zero, write.Value) : found;
 
-    /// <summary>
-    /// Returns the plan of the commit: it writes the rows that the transaction changes, and checks that every row it has read is unchanged.
-    /// </summary>
-    /// <param name="anchor">A key without a row, beside which the record of the request is stored; null for the first written key.</param>
-    public WritePlan Plan(Key? anchor = null)
-    {
-        (ImmutableArray<KeyWrite> writes, ImmutableArray<KeyCheck> checks) = Patch is { } patch
-            ? ([patch], [new(patch.Key, Precondition.Exists, null, false)])
-            : (WritesInOrder(), ChecksInOrder());
-        return new(anchor is { } first ? writes.Insert(0, KeyWrite.Nothing(first)) : writes, checks)
-        {
-            IsSizeChecked = Writes.Bytes > GeoLimits.TransactionBytesMax / 2 && Limits.BytesMax > GeoLimits.TransactionBytesMax,
-        };
-    }
-
     /// <summary>Returns all reads, to check them at a later timestamp.</summary>
     public ReadSet AllReads() => new(
         [
@@ -408,30 +391,6 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         ],
         ScannedSpans.Cover(Spans.All, Limits.RefreshedSpansMax),
         null);
-
-    /// <summary>
-    /// Returns the spans that the commit has to check. Rows that it has also read on their own and writes are left out, unless they are
-    /// many: a conflict on such a row is then found by its write, which gives the next attempt a position in the queue.
-    /// </summary>
-    public ImmutableArray<KeySpan> SpansToCommit()
-    {
-        var pieces = new List<KeySpan>();
-        foreach (var span in Spans.All)
-        {
-            var start = span.Start;
-            foreach (var (key, _) in Writes.In(span)
-                .Where(write => Rows.ContainsKey(write.Key) && WriteOf(write.Key, write.Value) is not null))
-            {
-                pieces.Add(new(start, key));
-                start = key.Successor;
-            }
-
-            pieces.Add(new(start, span.End));
-        }
-
-        pieces.RemoveAll(static span => span.IsEmpty);
-        return pieces.Count <= Limits.RefreshedSpansMax ? [.. pieces] : ScannedSpans.Cover(Spans.All, Limits.RefreshedSpansMax);
-    }
 
     /// <summary>Releases all reads and writes, because the transaction has ended.</summary>
     public void Clear()
@@ -447,37 +406,6 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         _locked.Clear();
         _released.Clear();
         _readBytes = 0;
-    }
-
-    // Intents beside the first key are resolved one round earlier. The locked row that was changed last probably has the most waiters.
-    private ImmutableArray<KeyWrite> WritesInOrder()
-    {
-        Key? busiest = _locked.Count == 0 ? null : _locked.MaxBy(key => (_rows[key].Version, Writes.Find(key)?.Order, key));
-        var (writes, order, count) = (new KeyWrite[Writes.Count], new (long Order, int Position)[Writes.Count], 0);
-        foreach (var (key, row) in Writes)
-        {
-            if (WriteOf(key, row) is { } write)
-            {
-                (writes[count], order[count]) = (write, (key == busiest ? -1 : row.Order, count));
-                count++;
-            }
-        }
-
-        Array.Sort(order, writes, 0, count);
-        Array.Resize(ref writes, count);
-        return ImmutableCollectionsMarshal.AsImmutableArray(writes);
-    }
-
-    private ImmutableArray<KeyCheck> ChecksInOrder()
-    {
-        var checks = ImmutableArray.CreateBuilder<KeyCheck>(_rows.Count);
-        foreach (var (key, row) in _rows)
-        {
-            checks.Add(KeyCheck.AsFound(key, row.Version));
-        }
-
-        checks.Sort(static (one, other) => one.Key.CompareTo(other.Key));
-        return checks.MoveToImmutable();
     }
 
     // Without a limit of their own, savepoints count only where they may hold writes that the transaction has replaced.
