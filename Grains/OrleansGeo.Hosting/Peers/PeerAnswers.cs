@@ -18,8 +18,8 @@ internal sealed class PeerAnswers(Node node)
         : call.Messages.Count > 1 && call.Messages.All(static message => message is RangeRequest) ? AnswerSharedAsync(call, cancellation)
         : Task.FromResult(Refuse(call));
 
-    /// <summary>The answer that says that nothing was executed.</summary>
-    public byte[] Refuse(Envelope call) => Encode(call, []);
+    /// <summary>The answer that says that nothing was executed. A node that has stopped calls it on any thread.</summary>
+    public byte[] Refuse(Envelope call) => new PeerEnvelopes(node).Encode(call.From, [], call.FromIncarnation);
 
     private async Task<byte[]> AnswerOneAsync(Envelope call, RangeRequest request, CancellationToken cancellation)
     {

@@ -4,7 +4,7 @@ namespace OrleansGeo.Hosting;
 
 /// <summary>
 /// Encodes the calls between nodes. A call is an envelope with requests to ranges of a node, and its answer is one with their replies. An
-/// answer without a message says that no request was executed. A failed call leaves that open.
+/// answer without a message says that no request was executed. A failed call leaves that open. An instance serves one thread at a time.
 /// </summary>
 internal sealed class PeerEnvelopes(Node from)
 {

@@ -34,9 +34,13 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
             return true;
         }
 
-        var isSent = TryCall(record, request.Range, kind, [request], call, out var carried);
-        _ = isSent ? ReadAsync(to, request.CallId, carried!) : null;
-        return isSent;
+        if (!TryCall(record, request.Range, kind, [request], call, out var carried))
+        {
+            return false;
+        }
+
+        _ = ReadAsync(to, request.CallId, carried);
+        return true;
     }
 
     private void Share(NodeRecord to, RequestKind kind, RangeRequest write, Task call)
