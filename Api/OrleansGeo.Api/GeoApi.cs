@@ -42,6 +42,7 @@ public static class GeoApi
         services.TryAddSingleton<EndpointGuard>();
         services.TryAddSingleton(new PostgresLimits());
         services.TryAddSingleton<PostgresServer>();
+        PostgresSockets.AddTo(services);
         services.TryAddSingleton<ClusterSource>();
         services.TryAddSingleton<ClusterWatch>();
         services.TryAddSingleton<TrafficMeter>();

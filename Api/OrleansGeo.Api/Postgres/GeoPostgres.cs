@@ -28,6 +28,7 @@ public static class GeoPostgres
 
         // Its metrics must not wait for the first connection.
         listen.ApplicationServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(() => _ = server.Value);
+        listen.ApplicationServices.GetServices<IConnectionListenerFactory>().OfType<PostgresSockets>().Single().Add(listen.EndPoint);
         listen.Protocols = HttpProtocols.Http1;
         listen.Run(connection => server.Value.ServeAsync(connection, tls));
         return listen;

@@ -16,6 +16,8 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
     private static readonly GeoError s_stopped = new(
         GeoErrorKind.OutcomeUnknown, "node-stopped", "The node stopped while it handled the request; the request may have been executed.");
 
+    private static readonly Action<object?> s_start = static request => ((Pending)request!).Start();
+
     private readonly HashSet<Pending> _outstanding = [];
     private readonly Lock _lock = new();
     private TaskCompletionSource? _quiet;
@@ -76,6 +78,7 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
         {
             Caller = options.Source?.Caller,
             IsBulk = IsBulk(request),
+            MayUseCallersThread = request is ExecuteSqlBatch { Batch.Session.IsInProcess: true },
         });
 
     private Task<GeoResult<T>> PostAsync<T>(Pending<T> pending)
@@ -106,9 +109,13 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
         {
             PostBulk(pending);
         }
+        else if (pending.AwaitedHere is { } answer)
+        {
+            scheduler.RunRequest(pending.Caller ?? this, s_start, pending, answer);
+        }
         else
         {
-            scheduler.PostRequest(pending.Caller ?? this, isBulk: false, static request => ((Pending)request!).Start(), pending);
+            scheduler.PostRequest(pending.Caller ?? this, isBulk: false, s_start, pending);
         }
 
         return true;
@@ -153,6 +160,9 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
 
         public bool IsBulk { get; init; }
 
+        /// <summary>Its answer, if the calling thread may execute it.</summary>
+        public virtual Task? AwaitedHere => null;
+
         public abstract void Start();
 
         public abstract void Abandon();
@@ -165,6 +175,11 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
         private readonly Activity? _caller = NodeTraces.Ambient is null ? null : Activity.Current;
 
         public Task<GeoResult<T>> Task => _source.Task;
+
+        /// <summary>True for the connections of the SQL port. Other callers may hold locks, or run in the turn of a grain.</summary>
+        public bool MayUseCallersThread { get; init; }
+
+        public override Task? AwaitedHere => MayUseCallersThread ? Task : null;
 
         public override void Start() => _ = RunAsync();
 

@@ -4,7 +4,7 @@ using OrleansGeo.Ranges;
 namespace OrleansGeo.Hosting;
 
 /// <summary>
-/// Runs the work of a node on the thread pool, on one thread at a time. An idle node uses no thread.
+/// Runs the work of a node on the thread pool, on one thread at a time. An idle node uses no thread, and may borrow that of a caller.
 /// </summary>
 /// <param name="unhandled">Receives the exceptions of posted actions.</param>
 /// <param name="besideThreads">The threads for work beside the scheduler; null for all cores but one.</param>
@@ -36,6 +36,12 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     private long _busyNanos;
     private volatile bool _stopped;
 
+    // The empty context in which the pool runs a drain.
+    private ExecutionContext? _poolContext;
+
+    // Set while the thread of a caller drains. It returns to the caller as soon as this task is complete.
+    private Task? _answer;
+
     /// <summary>Measures each piece of work, or null.</summary>
     public TurnProfiler? Profiler { get; init; }
 
@@ -54,6 +60,20 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     public override Task<T> ScanBesideAsync<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _beside.Scans);
 
+    public override void RunRequest(object caller, Action<object?> action, object? state, Task answer)
+    {
+        if (Running is not null || !Thread.CurrentThread.IsThreadPoolThread || _stopped || _poolContext is not { } context
+            || Interlocked.Exchange(ref _active, 1) == 1)
+        {
+            base.RunRequest(caller, action, state, answer);
+            return;
+        }
+
+        _answer = answer;
+        _arrived.Enqueue(new(action, state, WorkKind.Request, caller));
+        ExecutionContext.Run(context, static self => ((SerialTaskScheduler)self!).Run(), this);
+    }
+
     public override void Stop()
     {
         _stopped = true;
@@ -70,36 +90,8 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
 
     void IThreadPoolWorkItem.Execute()
     {
-        if (_sampling.Below(DrainsPerSample) == 0)
-        {
-            var began = BootTimeProvider.ThreadNanos();
-            Enter();
-            Volatile.Write(ref _busyNanos, _busyNanos + ((BootTimeProvider.ThreadNanos() - began) * DrainsPerSample));
-        }
-        else
-        {
-            Enter();
-        }
-
-        if (_stopped)
-        {
-            _halted.TrySetResult();
-            return;
-        }
-
-        if (!_arrived.IsEmpty || _queues.Count > 0)
-        {
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-            return;
-        }
-
-        // The exchange is a full fence. If other work is enqueued now, either this thread sees it, or the other thread sees 0 and queues a
-        // drain.
-        Interlocked.Exchange(ref _active, 0);
-        if (!_arrived.IsEmpty || _stopped)
-        {
-            Wake();
-        }
+        _poolContext ??= ExecutionContext.Capture();
+        Run();
     }
 
     protected override void Enqueue(NodeWork work)
@@ -122,7 +114,7 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     {
         var began = TimeProvider.System.GetTimestamp();
         var until = began + (DrainMicrosMax * s_ticksPerMicro);
-        for (var i = 0; i < DrainMax && began < until && !_stopped && HasWork(); i++)
+        for (var i = 0; i < DrainMax && began < until && !_stopped && _answer is not { IsCompleted: true } && HasWork(); i++)
         {
             var work = _queues.Take();
             Profiler?.Begin();
@@ -147,6 +139,41 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     {
         var all = new ConcurrentExclusiveSchedulerPair(Default, threads, maxItemsPerTask: 1).ConcurrentScheduler;
         return (all, new ConcurrentExclusiveSchedulerPair(all, threads, maxItemsPerTask: 1).ConcurrentScheduler);
+    }
+
+    private void Run()
+    {
+        if (_sampling.Below(DrainsPerSample) == 0)
+        {
+            var began = BootTimeProvider.ThreadNanos();
+            Enter();
+            Volatile.Write(ref _busyNanos, _busyNanos + ((BootTimeProvider.ThreadNanos() - began) * DrainsPerSample));
+        }
+        else
+        {
+            Enter();
+        }
+
+        _answer = null;
+        if (_stopped)
+        {
+            _halted.TrySetResult();
+            return;
+        }
+
+        if (!_arrived.IsEmpty || _queues.Count > 0)
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            return;
+        }
+
+        // The exchange is a full fence. If other work is enqueued now, either this thread sees it, or the other thread sees 0 and queues a
+        // drain.
+        Interlocked.Exchange(ref _active, 0);
+        if (!_arrived.IsEmpty || _stopped)
+        {
+            Wake();
+        }
     }
 
     private bool HasWork()

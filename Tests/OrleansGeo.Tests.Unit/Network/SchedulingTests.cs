@@ -39,6 +39,38 @@ public sealed class SchedulingTests
     }
 
     [Fact]
+    public async Task An_idle_node_borrows_the_thread_of_a_request_but_not_its_context()
+    {
+        var scheduler = NewScheduler(out _);
+        var ambient = new AsyncLocal<string> { Value = "of the caller" };
+        using var isCalling = new ThreadLocal<bool>();
+
+        // The node is idle only some time after its last work, so a request may still be queued.
+        var (isBorrowed, seen) = (false, (string?)"nothing");
+        while (!isBorrowed)
+        {
+            var (answer, later) = (NewSignal(), new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously));
+            isBorrowed = await Task.Run(() =>
+            {
+                (isCalling.Value, var ranHere) = (true, false);
+                scheduler.RunRequest(this, Answer, null, answer.Task);
+                isCalling.Value = false;
+                return ranHere;
+
+                void Answer(object? state)
+                {
+                    (ranHere, seen) = (isCalling.Value, ambient.Value);
+                    scheduler.Post(_ => later.SetResult(isCalling.Value), null);
+                    answer.SetResult();
+                }
+            });
+            Assert.False(await later.Task.WaitAsync(s_timeout, Cancellation), "the caller has waited for work after its answer");
+            Assert.Null(seen);
+            Cancellation.ThrowIfCancellationRequested();
+        }
+    }
+
+    [Fact]
     public void The_longest_turn_is_forgotten_after_two_periods()
     {
         var longest = new RecentMaximum(period: 10);

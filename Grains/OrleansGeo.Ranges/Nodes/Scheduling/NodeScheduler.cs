@@ -77,6 +77,13 @@ internal abstract class NodeScheduler : TaskScheduler
         ? new(action, state, WorkKind.Bulk, caller, new Context(this, WorkKind.BulkStep, caller))
         : new(action, state, WorkKind.Request, caller));
 
+    /// <summary>
+    /// Like <see cref="PostRequest"/> for a small request. If the node is idle, the calling thread may do its work, until the task is
+    /// complete or the node is idle again. So the caller must hold no lock.
+    /// </summary>
+    public virtual void RunRequest(object caller, Action<object?> action, object? state, Task answer) =>
+        PostRequest(caller, isBulk: false, action, state);
+
     /// <summary>Until the result is disposed, awaits continue as urgent work. Later awaits of those continuations do not.</summary>
     public WorkScope EnterUrgent() => new(_urgent);
 
