@@ -114,7 +114,8 @@ internal sealed class SqlRequests(SqlServices sql)
             completed = part.Changes ? executed : completed;
 
             // The next part is a request of its own.
-            (scope.Tables, scope.ReliesOnSchema, scope.HasOpenWrite) = (null, false, false);
+            scope.HasOpenWrite = false;
+            scope.ForgetTables();
             scope.RestartAge();
         }
 

@@ -187,13 +187,14 @@ internal sealed class GatewayServices
     private async Task<bool> HaveTablesChangedAsync(RequestState scope)
     {
         var before = View.Tables;
-        (scope.Tables, scope.ReliesOnSchema) = (null, false);
+        scope.ForgetTables();
         return await RefreshSystemAsync(scope) is null && !ReferenceEquals(before, View.Tables);
     }
 
     private async Task<bool> CatchUpAsync(RequestState scope)
     {
-        (scope.Tables, scope.ReliesOnSchema, scope.NamesFrom) = (null, false, null);
+        scope.NamesFrom = null;
+        scope.ForgetTables();
         for (var round = 0; !scope.IsOver; round++)
         {
             await BackOffAsync(scope, round);

@@ -185,6 +185,12 @@ internal sealed class RequestState
         }
     }
 
+    /// <summary>Continues a transaction. Ranges refuse its versions of the tables if newer ones mean something else.</summary>
+    public void UseTablesOf(OpenTransaction transaction) => (Tables, ReliesOnSchema) = (transaction.Tables, true);
+
+    /// <summary>Lets the following calls go without versions of tables, until a table is added.</summary>
+    public void ForgetTables() => (Tables, ReliesOnSchema) = (null, false);
+
     /// <summary>
     /// Names a table. The log of slow requests shows the first, and an error about collected versions the one with the shortest history.
     /// </summary>

@@ -88,7 +88,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
                 block.State.Tables.KeepFirst(tables);
                 await RemoveExpiredAsync();
                 await (round < RoundsWithoutPause ? Task.CompletedTask : sql.Core.BackOffAsync(scope, round - RoundsWithoutPause));
-                (scope.Tables, scope.ReliesOnSchema) = (block.State.Tables, true);
+                scope.UseTablesOf(block.State);
                 error = await block.Locks.Transaction.RestartStatementAsync(scope);
             }
 

@@ -96,7 +96,7 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
         }
 
         // The reads come again after a step that has failed, and that step may have moved the timestamp.
-        (scope.Tables, scope.ReliesOnSchema) = (transaction.Tables, true);
+        scope.UseTablesOf(transaction);
         if (transaction.ReadAt is { } now && now > reads.At && await new OpenReads(sql.Core, sql.Rows.TransactionReads)
             .RefreshAsync(scope, transaction, new(keys, spans, null), reads.At, now, isNewest: false) is { } error)
         {
@@ -141,7 +141,7 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
         }
 
         var part = scope.Fork();
-        (part.Tables, part.ReliesOnSchema) = (read.Tables, true);
+        part.UseTablesOf(read);
         var refreshed = await sql.Rows.TransactionReads.RefreshAsync(part, read.AllReads(), at, read.ReadAt!.Value, isNewest: false);
         scope.Join([part]);
         return refreshed is { Holds: true, Error: null };

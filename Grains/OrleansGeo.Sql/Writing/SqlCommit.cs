@@ -19,7 +19,7 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
     /// <param name="anchor">The key beside which a named request is recorded.</param>
     public async Task<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> RunAsync(RequestName name, Key? anchor)
     {
-        (scope.Tables, scope.ReliesOnSchema) = (state.Tables, true);
+        scope.UseTablesOf(state);
         var (locked, error) = Locks is null ? ([], null) : await Locks.PrepareCommitAsync(scope);
         error ??= state.RandomKeys is { } random ? await random.ReadShownAsync(core, new(core, rows.TransactionReads), scope, state) : null;
         if (error is not null)

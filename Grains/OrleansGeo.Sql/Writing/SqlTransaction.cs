@@ -39,9 +39,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
         _mayFollowCascade = run.MayLeave && !run.Prepared.Plan.UsesSequences;
         IsBlind = state.MayAssume && run.Prepared.Plan.IsBlindUpdate;
         (_reads, _state, _truncated) = (new(_core, _rows.TransactionReads), state, run.Prepared.Plan.Truncated);
-
-        // The ranges refuse the versions to which the statements were bound, if newer ones mean something else.
-        (_scope.Tables, _scope.ReliesOnSchema) = (_state.Tables, true);
+        _scope.UseTablesOf(_state);
         foreach (var table in run.Prepared.Plan.Tables)
         {
             _scope.AddTable(table);
