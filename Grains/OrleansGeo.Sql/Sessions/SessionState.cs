@@ -194,7 +194,7 @@ internal sealed class SessionState(SqlSession session)
     public void NoteRollback() => Block = Block with { Transaction = null };
 
     /// <summary>Records the locks of tables that the block has, or may have.</summary>
-    public void NoteTableLocks(SqlTableLocks locks) => Block = Block with { TableLocks = locks };
+    public void NoteTableLocks(SqlTableLocks? locks) => Block = Block with { TableLocks = locks };
 
     /// <summary>Records the outcome of the commit before a change of the schema. No savepoint can undo a commit that has failed.</summary>
     public void NoteCommitBeforeDefinition(bool isCommitted, bool hadWritten)

@@ -23,17 +23,16 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
     private readonly GatewayServices _core = sql.Core;
 
-    /// <summary>True once only a commit can follow in the batch, so that an error may still follow the rows of a result.</summary>
-    public bool MayStream { get; set; }
+    // See SessionAction.Run.
+    private bool _mayStream;
 
     private TimeSpan? StatementTimeout => SessionSettings.DurationOf(state.Changed, SessionSettings.StatementTimeout);
 
     /// <summary>Executes statements in the block, and then perhaps commits it.</summary>
-    /// <param name="queries">The statements.</param>
-    /// <param name="commits">True to commit after them.</param>
-    /// <param name="isLast">True if the end of the batch commits them.</param>
-    public async ValueTask<QueryOutcomes> RunAsync(SessionQuery[] queries, bool commits, bool isLast)
+    public async ValueTask<QueryOutcomes> RunAsync(SessionAction.Run run)
     {
+        var (queries, commits, isLast) = (run.Queries, run.Commit != CommitCause.None, run.Commit == CommitCause.EndOfBatch);
+        _mayStream = run.MayStream;
         if (commits && state.Block.TableLocks is { Held.IsEmpty: false } locks
             && await sql.TableLocks.ConfirmAsync(scope, locks) is { } lost)
         {
@@ -163,7 +162,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             return new(done.Value.Items, null);
         }
 
-        if (MayStream && !query.Writes && SqlErrors.State(done.Error) == SqlStates.LimitExceeded
+        if (_mayStream && !query.Writes && SqlErrors.State(done.Error) == SqlStates.LimitExceeded
             && await sql.Streams.TryBeginAsync(alone, StatementTimeout) is { } first)
         {
             // A stream is a request of its own. The clock is above its timestamp.
@@ -266,7 +265,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             GlobalReads = state.Block.GlobalReads,
 
             // An error within the pieces would hide that writes have committed.
-            MayStream = MayStream && end != SqlStepEnd.Commit,
+            MayStream = _mayStream && end != SqlStepEnd.Commit,
             Caller = request.Batch.Caller,
             CallerOpenMax = request.Batch.CallerOpenMax,
         });

@@ -1,0 +1,313 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Decides what one batch of a connection does. <see cref="Next"/> returns an action, and the node reports its outcome before it asks
+/// again. Consecutive queries and writes are collected, and executed together with the commit that follows them, so they cost one round
+/// trip. Any other statement first has the collected ones executed, and is then looked at again. Pure. See docs/adr/0045.
+/// </summary>
+/// <param name="batch">The commands, and the session before them.</param>
+/// <param name="region">The region of this node.</param>
+internal sealed class BatchMachine(SqlBatch batch, string region)
+{
+    private readonly BatchCursor _at = new(batch);
+    private readonly BatchResults _results = new(batch);
+    private readonly List<SessionQuery> _queued = new(1);
+
+    // The error of the current statement. It counts only if the collected statements before it succeed.
+    private GeoError? _failure;
+
+    // Set while the block ends: true after a commit.
+    private bool? _ending;
+    private bool _hasRunLast;
+    private bool _hadWritten;
+
+    public SessionState State { get; } = new(batch.Session);
+
+    private SqlBlock Block => State.Block;
+
+    private bool HasStatement => !_results.HasEnded && !_at.IsAtEnd;
+
+    /// <summary>Returns the next action; null when the batch has ended.</summary>
+    public SessionAction? Next(long nowUnixMs)
+    {
+        while (HasStatement || _ending is not null)
+        {
+            try
+            {
+                if (Step(nowUnixMs) is { } action)
+                {
+                    return action;
+                }
+            }
+            catch (SqlException refusal)
+            {
+                Failed(ErrorOf(refusal)!);
+            }
+        }
+
+        return EndBatch();
+    }
+
+    /// <summary>Returns the error of the current statement for an exception of an action; null if the exception is a bug.</summary>
+    public GeoError? ErrorOf(Exception failure) => HasStatement && _ending is null ? SqlErrors.OfFailure(failure, _at.Command.Text) : null;
+
+    /// <summary>Takes the error of any action.</summary>
+    public void Failed(GeoError error) => _failure = error;
+
+    /// <summary>Takes the statements of a text.</summary>
+    public void Parsed(ScriptPart part)
+    {
+        if (_at.Parsed is null && part.Statements.Length > 1 && !_at.Command.IsSimple)
+        {
+            Failed(ErrorOf(SqlErrors.SeveralStatements())!);
+            return;
+        }
+
+        _results.Reach(_at.Index);
+        _at.Take(part);
+    }
+
+    /// <summary>Takes the reason why a statement may not change anything, or null. As in PostgreSQL, READ ONLY comes first.</summary>
+    public void Admitted(GeoError? refusal) =>
+        (_at.IsAdmitted, _failure) = (true, State.IsReadOnly ? ErrorOf(SqlErrors.ReadOnly(_at.Statement.Offset)) : refusal);
+
+    /// <summary>Takes the outcomes of statements, and of their commit.</summary>
+    public void Ran(SessionAction.Run run, QueryOutcomes outcomes)
+    {
+        var (results, error) = outcomes;
+        int? commitIn = run.Commit switch { CommitCause.None => null, CommitCause.EndOfBatch => BatchResults.AtEnd, _ => _at.Index };
+        _results.Add(run.Queries, results, error is null ? null : Reported(error), commitIn);
+        if (run.Commit == CommitCause.Definition)
+        {
+            // The block continues, so it must fail if this commit does.
+            _at.HasCommittedBefore = true;
+            State.NoteCommitBeforeDefinition(isCommitted: error is null, _hadWritten);
+        }
+        else if (error is null)
+        {
+            _ending = run.Commit == CommitCause.Statement ? true : null;
+        }
+        else if (commitIn is not null && (results.Length == run.Queries.Length || SqlErrors.State(error) == SqlStates.OutcomeUnknown))
+        {
+            _ending = false;
+        }
+    }
+
+    /// <summary>Ends the batch at a COPY, which continues with the batch that has its data.</summary>
+    public void AskForData(SqlCopyRequest form) => _results.Copy = form;
+
+    /// <summary>Takes the result of a statement about the catalog, and the position in the log of the catalog after it.</summary>
+    public void Defined(SqlResult result, long catalogIndex)
+    {
+        if (_at.Statement is DefinitionStatement { Changes: true })
+        {
+            State.NoteDefinition(catalogIndex);
+        }
+
+        Completed(ConnectionRows.Of(result, _at.Command.BinaryColumns));
+    }
+
+    /// <summary>Takes the result of the current statement.</summary>
+    public void Completed(SqlResult result)
+    {
+        _results.Add(_at.Index, result);
+        _at.Advance();
+    }
+
+    /// <summary>Returns the answer, after the last action.</summary>
+    public SqlBatchAnswer ToAnswer(int node) => _results.ToAnswer(State, node);
+
+    // Returns null if it has made progress without an action.
+    private SessionAction? Step(long nowUnixMs)
+    {
+        if (_ending is { } isCommitted)
+        {
+            return EndBlock(isCommitted);
+        }
+
+        if (_failure is { } error)
+        {
+            return _queued.Count > 0 ? Run(CommitCause.None) : Fail(error);
+        }
+
+        if (_at.Parsed is null)
+        {
+            return new SessionAction.Parse(_at.Command.Text);
+        }
+
+        State.Enter(_at.Statement, nowUnixMs);
+        return _at.Statement switch
+        {
+            QueryStatement or ExplainStatement => _at.Alone is { } part ? Queue(part) : new SessionAction.Parse(_at.Text),
+            TransactionStatement control => Control(control),
+            DefinitionStatement definition => Define(definition),
+            _ when _queued.Count > 0 => Run(CommitCause.None),
+            SessionStatement.LockTable locking => new SessionAction.LockTables(TextOf(""), locking),
+            var other => Complete(ConnectionRows.Of(State.Execute((SessionStatement)other), _at.Command.BinaryColumns)),
+        };
+    }
+
+    private SessionAction? Queue(ScriptPart part)
+    {
+        if (_results.IsFull)
+        {
+            throw RequestRun.ResultTooLarge();
+        }
+
+        State.CheckOptimistic();
+        var query = _at.Query ??= new(_at.Index, _at.Start, TextOf(_at.Text), State.IsReadOnly ? part with { IsReadOnly = true } : part);
+        if (query.Writes && !_at.IsAdmitted)
+        {
+            return new SessionAction.AdmitWrite(query);
+        }
+
+        if (_at.Statement is QueryStatement { Copy.IsFrom: true })
+        {
+            if (_at.Command.CopyData is not { } data || !_at.IsFirstOfCommand)
+            {
+                return _queued.Count > 0 ? Run(CommitCause.None) : new SessionAction.DescribeCopy(query);
+            }
+
+            query = query with { Sql = query.Sql with { Connection = query.Sql.Connection! with { CopyData = data } } };
+        }
+
+        _queued.Add(query);
+        _at.Advance();
+        return null;
+    }
+
+    private SessionAction? Control(TransactionStatement control)
+    {
+        var commits = control.Command == TransactionCommand.Commit && !Block.HasFailed;
+        var mayStream = _at.IsLast && control.Command != TransactionCommand.Begin;
+        if (commits ? HasWorkToCommit() : _queued.Count > 0)
+        {
+            return Run(commits ? CommitCause.Statement : CommitCause.None, mayStream);
+        }
+
+        if (control.Command == TransactionCommand.Begin)
+        {
+            return Complete(State.Begin(control));
+        }
+
+        _ending = commits;
+        return null;
+    }
+
+    // A statement that cannot run must not commit the writes before it. A transaction cannot commit after its tables have changed.
+    private SessionAction Define(DefinitionStatement definition)
+    {
+        var define = new SessionAction.Define(TextOf(_at.Command.Text), _at.Parsed!, definition);
+        if (!definition.Changes || _at.HasCommittedBefore)
+        {
+            return _queued.Count > 0 ? Run(CommitCause.None) : define;
+        }
+
+        if (!_at.IsAdmitted)
+        {
+            return new SessionAction.AdmitDefinition(define);
+        }
+
+        var wouldDivide = Block.IsExplicit || Block.HasWritten || _queued.Exists(static query => query.Writes);
+        if (wouldDivide && State[SessionSettings.CommitsBeforeDefinition] == "off")
+        {
+            throw new SqlException(
+                SqlStates.ActiveTransaction, $"{definition.Command} is not transactional, and autocommit_before_ddl is off");
+        }
+
+        _hadWritten = Block.HasWritten;
+        if (HasWorkToCommit())
+        {
+            return Run(_queued.Count > 0 ? CommitCause.None : CommitCause.Definition);
+        }
+
+        State.NoteCommitBeforeDefinition(isCommitted: true, _hadWritten);
+        return define;
+    }
+
+    private SessionAction? EndBlock(bool isCommitted)
+    {
+        if (Block.Transaction is not null)
+        {
+            return new SessionAction.RollBack();
+        }
+
+        if (Block.TableLocks is { } locks)
+        {
+            State.NoteTableLocks(null);
+            return new SessionAction.ReleaseTables(locks);
+        }
+
+        var result = State.ResultOfEnd(isCommitted);
+        State.End(isCommitted);
+        _ending = null;
+        return _results.HasEnded ? null : Complete(result);
+    }
+
+    private SessionAction? EndBatch()
+    {
+        var commits = batch is { EndsImplicitBlock: true, EndsWithError: false } && State.Session.Block is { IsExplicit: false };
+        if (!_results.HasEnded && !_hasRunLast && (commits ? HasWorkToCommit() : _queued.Count > 0))
+        {
+            _hasRunLast = true;
+            return Run(commits ? CommitCause.EndOfBatch : CommitCause.None, mayStream: true);
+        }
+
+        if (commits && !_results.HasEnded)
+        {
+            State.End(isCommitted: true);
+        }
+        else if ((_results.HasFailed || batch.EndsWithError) && State.Session.Block is { } block)
+        {
+            State.Fail();
+
+            // Only a savepoint can continue a failed block. Otherwise its memory and its locks are released now.
+            if (block is { Savepoints.IsEmpty: true, Transaction: not null })
+            {
+                return new SessionAction.RollBack();
+            }
+
+            if (!block.IsExplicit)
+            {
+                State.End(isCommitted: false);
+            }
+        }
+
+        return null;
+    }
+
+    private bool HasWorkToCommit() => _queued.Count > 0 || Block is not { Transaction: null, TableLocks: null };
+
+    private SessionAction.Run Run(CommitCause commit, bool mayStream = false)
+    {
+        SessionQuery[] queries = [.. _queued];
+        _queued.Clear();
+        return new(queries, commit, mayStream);
+    }
+
+    private SessionAction? Complete(SqlResult result)
+    {
+        Completed(result);
+        return null;
+    }
+
+    private SessionAction? Fail(GeoError error)
+    {
+        _results.Fail(_at.Index, Reported(error));
+        return null;
+    }
+
+    private GeoError Reported(GeoError error) => State.Session.Block?.Report(error, SqlErrors.State(SqlErrors.WithState(error))!) ?? error;
+
+    private SqlText TextOf(string text) => new(text, _at.Command.Parameters)
+    {
+        Rights = batch.Rights,
+        GatewayRegion = region,
+        Connection = new(State.Session.User, State.Changed, Block.BeganUnixMs, _at.Command.ParameterTypes, _at.Command.BinaryColumns)
+        {
+            ResultTypes = _at.Command.ResultTypes,
+        },
+    };
+}

@@ -1,0 +1,57 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>The reason for a commit.</summary>
+internal enum CommitCause
+{
+    /// <summary>There is no commit.</summary>
+    None,
+
+    /// <summary>The statement COMMIT.</summary>
+    Statement,
+
+    /// <summary>A change of the schema follows. The block continues with a new transaction.</summary>
+    Definition,
+
+    /// <summary>The batch ends, and with it a block without BEGIN.</summary>
+    EndOfBatch,
+}
+
+/// <summary>Work that a <see cref="BatchMachine"/> asks of its node. Each names the method that takes its outcome.</summary>
+internal abstract record SessionAction
+{
+    private SessionAction()
+    {
+    }
+
+    /// <summary>Parse a text; see <see cref="BatchMachine.Parsed"/>.</summary>
+    public sealed record Parse(string Text) : SessionAction;
+
+    /// <summary>Check that the caller may write, and that all nodes can; see <see cref="BatchMachine.Admitted"/>.</summary>
+    public sealed record AdmitWrite(SessionQuery Query) : SessionAction;
+
+    /// <summary>The same for a change of the schema.</summary>
+    public sealed record AdmitDefinition(Define Definition) : SessionAction;
+
+    /// <summary>Execute queries and writes in the block; see <see cref="BatchMachine.Ran"/>.</summary>
+    /// <param name="Queries">The statements, perhaps none.</param>
+    /// <param name="Commit">Why the transaction commits after them.</param>
+    /// <param name="MayStream">True if only a commit can follow in the batch, so that an error may still follow the rows of a result.</param>
+    public sealed record Run(SessionQuery[] Queries, CommitCause Commit, bool MayStream) : SessionAction;
+
+    /// <summary>Find the form of the data that a COPY needs; see <see cref="BatchMachine.AskForData"/>.</summary>
+    public sealed record DescribeCopy(SessionQuery Query) : SessionAction;
+
+    /// <summary>Execute a statement about the catalog; see <see cref="BatchMachine.Defined"/>.</summary>
+    public sealed record Define(SqlText Sql, ScriptPart Part, DefinitionStatement Statement) : SessionAction;
+
+    /// <summary>Execute LOCK TABLE; see <see cref="BatchMachine.Completed"/>.</summary>
+    public sealed record LockTables(SqlText Sql, SessionStatement.LockTable Statement) : SessionAction;
+
+    /// <summary>Discard the open transaction; see <see cref="SessionState.NoteRollback"/>.</summary>
+    public sealed record RollBack : SessionAction;
+
+    /// <summary>Release the locks of tables. It has no outcome.</summary>
+    public sealed record ReleaseTables(SqlTableLocks Locks) : SessionAction;
+}

@@ -1,0 +1,167 @@
+using OrleansGeo.Sql;
+
+namespace OrleansGeo.Tests.Sql.Store;
+
+/// <summary>
+/// Transcripts of a connection without a store. A line with "&gt;" is a simple query. The next has the actions that it asks of its node,
+/// and after the arrow its results and the status of the session. The name of a table tells how the node answers; see <see cref="Run"/>.
+/// </summary>
+public sealed class BatchMachineTests
+{
+    private static readonly SqlBlockHandle s_handle = new(1, [1]);
+
+    private readonly List<string> _written = [];
+    private SqlSession _session = new("geo", SqlSession.NoSettings);
+
+    [Fact]
+    public void Statements_run_together_with_the_commit_that_follows_them() => Play("""
+        > SELECT FROM a; DELETE FROM b
+        admit, run a b and commit -> a, b; Idle
+        > BEGIN; DELETE FROM a; SELECT FROM b; COMMIT
+        admit, run a b and commit -> BEGIN, a, b, COMMIT; Idle
+        > BEGIN; SELECT FROM a; SET lock_timeout = 5; SELECT FROM b
+        run a, run b -> BEGIN, a, SET, b; InBlock
+        > COMMIT
+        commit -> COMMIT; Idle
+        """);
+
+    [Fact]
+    public void A_block_without_queries_asks_for_nothing() => Play("""
+        > BEGIN; SAVEPOINT a; ROLLBACK TO a; COMMIT; DISCARD ALL
+        -> BEGIN, SAVEPOINT, ROLLBACK, COMMIT, DISCARD ALL; Idle
+        """);
+
+    [Fact]
+    public void A_failed_block_is_discarded_at_once_unless_it_has_a_savepoint() => Play("""
+        > BEGIN; SELECT FROM a; SELECT FROM failing; SELECT FROM b; COMMIT
+        run a failing b and commit, roll back -> BEGIN, a, 23505; Failed
+        > SELECT FROM a
+        -> 25P02; Failed
+        > COMMIT
+        -> ROLLBACK; Idle
+        > BEGIN; SAVEPOINT s; SELECT FROM failing
+        run failing -> BEGIN, SAVEPOINT, 23505; Failed
+        > ROLLBACK
+        roll back -> ROLLBACK; Idle
+        """);
+
+    [Fact]
+    public void The_error_of_an_earlier_statement_comes_first() => Play("""
+        > SELECT FROM a; DELETE FROM forbidden
+        admit, run a, roll back -> a, 42501; Idle
+        > SELECT FROM failing; DELETE FROM forbidden
+        admit, run failing, roll back -> 23505; Idle
+        > BEGIN READ ONLY; DELETE FROM forbidden
+        admit -> BEGIN, 25006; Failed
+        """);
+
+    [Fact]
+    public void A_failed_commit_ends_the_block_and_hides_the_last_result() => Play("""
+        > BEGIN; DELETE FROM conflicting; COMMIT; SELECT FROM a
+        admit, run conflicting and commit -> BEGIN, conflicting, 40001; Idle
+        > SELECT FROM a; DELETE FROM conflicting
+        admit, run a conflicting and commit -> a, 40001; Idle
+        """);
+
+    [Fact]
+    public void A_change_of_the_schema_commits_the_block_only_if_it_can_run() => Play("""
+        > BEGIN; DELETE FROM a; DROP TABLE b; ROLLBACK
+        admit, admit, run a, commit, define -> BEGIN, a, DROP TABLE, ROLLBACK; Idle
+        > BEGIN; DELETE FROM a; DROP TABLE forbidden
+        admit, admit, run a, roll back -> BEGIN, a, 42501; Failed
+        > ROLLBACK; BEGIN; SAVEPOINT s; DELETE FROM conflicting; DROP TABLE b
+        admit, admit, run conflicting, commit -> ROLLBACK, BEGIN, SAVEPOINT, conflicting, 40001; Failed
+        > ROLLBACK TO s
+        -> 3B001; Failed
+        > ROLLBACK; SET autocommit_before_ddl = off; DELETE FROM a; DROP TABLE b
+        admit, admit, run a, roll back -> ROLLBACK, SET, a, 25001; Idle
+        """);
+
+    [Fact]
+    public void Locks_of_tables_are_released_after_the_transaction() => Play("""
+        > BEGIN; SELECT FROM a; LOCK TABLE b; ROLLBACK
+        run a, lock, roll back, release -> BEGIN, a, LOCK TABLE, ROLLBACK; Idle
+        > BEGIN; LOCK TABLE b; COMMIT
+        lock, commit, release -> BEGIN, LOCK TABLE, COMMIT; Idle
+        """);
+
+    private static GeoError Error(string state) => SqlErrors.Of(new SqlException(state, "as the transcript asks"), "");
+
+    private static SqlResult Result(string tag) => new([], []) { Command = tag };
+
+    private static string TableOf(string statement) => statement.Split(' ')[^1];
+
+    private void Play(string transcript)
+    {
+        foreach (var lines in transcript.Split('\n').Chunk(2))
+        {
+            Assert.Equal($"{lines[0]}\n{lines[1]}", $"{lines[0]}\n{Execute(lines[0][2..])}");
+        }
+    }
+
+    private string Execute(string text)
+    {
+        var machine = new BatchMachine(new(_session, [new(text, [], []) { IsSimple = true }]) { EndsImplicitBlock = true }, "eu");
+        var actions = new List<string?>();
+        while (machine.Next(nowUnixMs: 0) is { } action)
+        {
+            actions.Add(Perform(machine, action));
+        }
+
+        var answer = machine.ToAnswer(node: 1);
+        _session = answer.Session;
+        string?[] results =
+            [.. answer.Commands[0].Items.Select(static one => one.Command), answer.Error is { } error ? SqlErrors.State(error) : null];
+        return $"{string.Join(", ", actions.OfType<string>())} -> {string.Join(", ", results.OfType<string>())}; {_session.Status}".Trim();
+    }
+
+    // Returns null for an action that a transcript leaves out.
+    private string? Perform(BatchMachine machine, SessionAction action)
+    {
+        switch (action)
+        {
+            case SessionAction.Parse parse:
+                machine.Parsed(Script.ParsePart(parse.Text)[0]);
+                return null;
+            case SessionAction.AdmitWrite or SessionAction.AdmitDefinition:
+                var sql = (action as SessionAction.AdmitWrite)?.Query.Sql ?? ((SessionAction.AdmitDefinition)action).Definition.Sql;
+                machine.Admitted(TableOf(sql.Text) == "forbidden" ? Error("42501") : null);
+                return "admit";
+            case SessionAction.Run run:
+                return Run(machine, run);
+            case SessionAction.Define:
+                machine.Defined(Result("DROP TABLE"), catalogIndex: 1);
+                return "define";
+            case SessionAction.LockTables:
+                machine.State.NoteTableLocks(new([1], [1], [1]));
+                machine.Completed(Result("LOCK TABLE"));
+                return "lock";
+            case SessionAction.RollBack:
+                _written.Clear();
+                machine.State.NoteRollback();
+                return "roll back";
+            default:
+                Assert.IsType<SessionAction.ReleaseTables>(action);
+                return "release";
+        }
+    }
+
+    // A statement on the table "failing" fails, and so does the commit after one on "conflicting".
+    private string Run(BatchMachine machine, SessionAction.Run run)
+    {
+        string[] tables = [.. run.Queries.Select(static query => TableOf(query.Sql.Text))];
+        ImmutableArray<SqlResult> results = [.. tables.TakeWhile(static table => table != "failing").Select(Result)];
+        var commits = run.Commit != CommitCause.None;
+        var isOpen = !commits || results.Length < tables.Length;
+        _written.AddRange(tables);
+        var error = results.Length < tables.Length ? Error("23505") : commits && _written.Contains("conflicting") ? Error("40001") : null;
+        if (!isOpen)
+        {
+            _written.Clear();
+        }
+
+        machine.State.NoteStep(s_handle, new(results, error, isOpen), run.Queries.Any(static query => query.Writes));
+        machine.Ran(run, new(results, error));
+        return tables.Length == 0 ? "commit" : $"run {string.Join(' ', tables)}{(commits ? " and commit" : "")}";
+    }
+}
