@@ -22,7 +22,7 @@ internal sealed class PostgresSockets(IOptionsFactory<SocketTransportOptions> co
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConnectionListenerFactory, PostgresSockets>());
     }
 
-    /// <summary>Takes over an endpoint. Call it before the server starts.</summary>
+    /// <summary>Takes over an endpoint. Call it before the server starts. Those of ListenLocalhost keep the default.</summary>
     public void Add(EndPoint endpoint) => _endpoints.Add(endpoint);
 
     public bool CanBind(EndPoint endpoint) => endpoint is IPEndPoint && _endpoints.Contains(endpoint);

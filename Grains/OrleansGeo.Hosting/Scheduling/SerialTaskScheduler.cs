@@ -20,6 +20,9 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     // To read the processor time takes over a microsecond, which is a tenth of a get. So it is estimated from random drains.
     private const int DrainsPerSample = 32;
 
+    // A client that sends without waiting would keep its thread, and the pool may have no other.
+    private const int BorrowedInSuccessionMax = 32;
+
     private static readonly long s_ticksPerMicro = Math.Max(1, TimeProvider.System.TimestampFrequency / 1_000_000);
 
     private readonly TaskCompletionSource _halted = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -34,6 +37,7 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     // 1 from when a drain is queued on the pool until it finds no more work.
     private int _active;
     private long _busyNanos;
+    private int _borrowed;
     private volatile bool _stopped;
 
     // The empty context in which the pool runs a drain.
@@ -63,13 +67,13 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     public override void RunRequest(object caller, Action<object?> action, object? state, Task answer)
     {
         if (Running is not null || !Thread.CurrentThread.IsThreadPoolThread || _stopped || _poolContext is not { } context
-            || Interlocked.Exchange(ref _active, 1) == 1)
+            || _borrowed >= BorrowedInSuccessionMax || Interlocked.Exchange(ref _active, 1) == 1)
         {
             base.RunRequest(caller, action, state, answer);
             return;
         }
 
-        _answer = answer;
+        (_answer, _borrowed) = (answer, _borrowed + 1);
         _arrived.Enqueue(new(action, state, WorkKind.Request, caller));
         ExecutionContext.Run(context, static self => ((SerialTaskScheduler)self!).Run(), this);
     }
@@ -91,6 +95,7 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     void IThreadPoolWorkItem.Execute()
     {
         _poolContext ??= ExecutionContext.Capture();
+        _borrowed = 0;
         Run();
     }
 

@@ -151,7 +151,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
 
     private SessionAction? Queue(ScriptPart part)
     {
-        if (_results.IsFull)
+        if (_at.Query is null && _results.IsFull)
         {
             throw RequestRun.ResultTooLarge();
         }

@@ -97,7 +97,8 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         return refusal;
     }
 
-    private async ValueTask AdmitAsync(GeoError? refusal) => _machine.Admitted(refusal ?? await sql.RefusalOfVersionAsync(scope));
+    private async ValueTask AdmitAsync(GeoError? refusal) =>
+        _machine.Admitted(refusal is not null || _machine.State.IsReadOnly ? refusal : await sql.RefusalOfVersionAsync(scope));
 
     private async ValueTask DescribeAsync(SessionQuery copy)
     {

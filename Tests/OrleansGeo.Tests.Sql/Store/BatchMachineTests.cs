@@ -85,9 +85,19 @@ public sealed class BatchMachineTests
         lock, commit, release -> BEGIN, LOCK TABLE, COMMIT; Idle
         """);
 
+    [Fact]
+    public void Copy_asks_for_its_data_after_the_statements_before_it() => Play("""
+        > SELECT FROM large; COPY a FROM STDIN
+        admit, run large, ask for data -> large; Idle
+        """);
+
     private static GeoError Error(string state) => SqlErrors.Of(new SqlException(state, "as the transcript asks"), "");
 
-    private static SqlResult Result(string tag) => new([], []) { Command = tag };
+    private static SqlResult Result(string tag) => new([], [])
+    {
+        Command = tag,
+        Encoded = tag == "large" ? new([[.. new byte[RequestRun.ResultBytesMax + 1]]], null) : null,
+    };
 
     private static string TableOf(string statement) => statement.Split(' ')[^1];
 
@@ -129,6 +139,9 @@ public sealed class BatchMachineTests
                 return "admit";
             case SessionAction.Run run:
                 return Run(machine, run);
+            case SessionAction.DescribeCopy:
+                machine.AskForData(new(Columns: 1, IsBinary: false));
+                return "ask for data";
             case SessionAction.Define:
                 machine.Defined(Result("DROP TABLE"), catalogIndex: 1);
                 return "define";

@@ -71,6 +71,27 @@ public sealed class SchedulingTests
     }
 
     [Fact]
+    public async Task A_caller_that_never_waits_cannot_keep_the_work_on_its_thread()
+    {
+        var scheduler = NewScheduler(out _);
+        var longest = await Task.Run(async () =>
+        {
+            var (inSuccession, most) = (0, 0);
+            for (var i = 0; i < 1000; i++)
+            {
+                var (answer, caller, ranOn) = (NewSignal(), Thread.CurrentThread, default(Thread));
+                scheduler.RunRequest(this, _ => (ranOn, _) = (Thread.CurrentThread, answer.TrySetResult()), null, answer.Task);
+                inSuccession = answer.Task.IsCompleted && ranOn == caller ? inSuccession + 1 : 0;
+                most = Math.Max(most, inSuccession);
+                await answer.Task;
+            }
+
+            return most;
+        });
+        Assert.InRange(longest, 0, 32);
+    }
+
+    [Fact]
     public void The_longest_turn_is_forgotten_after_two_periods()
     {
         var longest = new RecentMaximum(period: 10);
