@@ -20,6 +20,7 @@ internal readonly record struct QueryOutcome(bool HasFailed = false, PendingCopy
 internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, MessageWriter writer)
 {
     private readonly List<Portal> _batch = [];
+    private readonly List<Portal> _streaming = [];
     private int _answered;
 
     /// <summary>Runs and removes all steps.</summary>
@@ -40,7 +41,22 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         outcome = outcome.IsDone ? await RunUntilAsync(steps.Count, endsImplicitBlock) : outcome;
         steps.Clear(_answered);
         _batch.Clear();
+        EndStreams(ofDroppedOnly: true);
         return outcome;
+    }
+
+    /// <summary>Ends the queries of suspended portals, because a node runs only a few of them at once.</summary>
+    public void EndStreams(bool ofDroppedOnly)
+    {
+        for (var index = _streaming.Count - 1; index >= 0; index--)
+        {
+            var portal = _streaming[index];
+            if (!ofDroppedOnly || portal.Stream!.HasEnded || !steps.Has(portal))
+            {
+                portal.Stream!.End();
+                _streaming.RemoveAt(index);
+            }
+        }
     }
 
     /// <summary>Executes a COPY whose data has arrived.</summary>
@@ -236,9 +252,9 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         {
             writer.EmptyQueryResponse();
         }
-        else if (portal.IsCutOff)
+        else if (portal.HasFailed)
         {
-            return await RefuseAsync(PostgresError.Of(PostgresError.LimitExceeded, "a result above 16 MiB must be read with one Execute"));
+            return await RefuseAsync(CannotRun(portal));
         }
         else if (portal.SentRows is not { } sent)
         {
@@ -250,11 +266,9 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
             return Failed(PostgresError.Of(
                 PostgresError.InFailedTransaction, "current transaction is aborted, commands ignored until end of transaction block"));
         }
-        else if (result.Encoded is { Rest.IsEmpty: false })
+        else if (portal.Stream is not null || result.Encoded is { Rest.IsEmpty: false })
         {
-            portal.SentRows = null;
-            (portal.IsCutOff, var error) = await writer.WriteStreamAsync(session, result, rowsMax);
-            return error is null ? default : await RefuseAsync(error);
+            return await WriteStreamAsync(portal, result, rowsMax) is { } error ? await RefuseAsync(error) : default;
         }
         else
         {
@@ -264,6 +278,28 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         }
 
         return default;
+    }
+
+    private async Task<GeoError?> WriteStreamAsync(Portal portal, SqlResult result, int rowsMax)
+    {
+        var keptBytes = portal.Stream?.Bytes ?? 0;
+        if (portal.Stream is null)
+        {
+            portal.Stream = new(session, result);
+            portal.Results = new([result with { Encoded = result.Encoded! with { Messages = [] } }]);
+            _streaming.Add(portal);
+        }
+        else
+        {
+            session.ForgetCancel();
+        }
+
+        var error = await portal.Stream.WriteAsync(writer, rowsMax);
+        steps.Grow(portal, portal.Stream.Bytes - keptBytes);
+
+        // After an error the portal must not seem complete, also after a return to a savepoint.
+        (portal.SentRows, portal.HasFailed) = (portal.Stream.HasEnded ? null : 1, error is not null);
+        return error;
     }
 
     private void KeepRows(Portal portal, SqlResult result, bool isFirst)

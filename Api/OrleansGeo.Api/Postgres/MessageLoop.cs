@@ -5,7 +5,7 @@ using OrleansGeo.Sql;
 namespace OrleansGeo.Api.Postgres;
 
 /// <summary>Handles the messages of a session in their order: simple queries, extended queries, and the data of COPY.</summary>
-internal sealed class MessageLoop
+internal sealed class MessageLoop : IDisposable
 {
     private readonly MessageReader _reader;
     private readonly MessageWriter _writer;
@@ -58,6 +58,9 @@ internal sealed class MessageLoop
             }
         }
     }
+
+    /// <summary>Ends the queries of suspended portals.</summary>
+    public void Dispose() => _extended.EndStreams(ofDroppedOnly: false);
 
     private ValueTask HandleAsync(FrontendMessage message)
     {
@@ -168,7 +171,7 @@ internal sealed class MessageLoop
 
             if (result.Encoded is { Rest.IsEmpty: false })
             {
-                if ((await _writer.WriteStreamAsync(_session, result)).Error is { } interruption)
+                if (await new StreamedResult(_session, result).WriteAsync(_writer) is { } interruption)
                 {
                     await _extended.RefuseAsync(interruption);
                     await ReadyAsync();
@@ -245,6 +248,7 @@ internal sealed class MessageLoop
             _steps.DropPortals();
         }
 
+        _extended.EndStreams(ofDroppedOnly: true);
         (_skipsToSync, _isReady) = (false, true);
         _writer.ReadyForQuery(_session.Status);
         return _writer.FlushAsync();

@@ -99,6 +99,9 @@ internal sealed class PendingSteps(PostgresLimits limits)
     /// <summary>Drops the portals, at the end of a transaction.</summary>
     public void DropPortals() => _portals.RemoveConfirmed();
 
+    /// <summary>True until a portal is closed, replaced or dropped.</summary>
+    public bool Has(Portal portal) => _portals.Find(portal.Name) == portal;
+
     /// <summary>Counts the rows that a portal keeps.</summary>
     public void Grow(Portal portal, long bytes) => _portals.Grow(portal, bytes);
 

@@ -161,7 +161,8 @@ internal sealed partial class PostgresServer
         try
         {
             transport.Writer.BackendKeyData(key.ProcessId, key.Secret);
-            await new MessageLoop(transport.Reader, transport.Writer, session, caller, _limits).RunAsync(stopping, stopped);
+            using var messages = new MessageLoop(transport.Reader, transport.Writer, session, caller, _limits);
+            await messages.RunAsync(stopping, stopped);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {

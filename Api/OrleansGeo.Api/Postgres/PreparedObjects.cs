@@ -38,7 +38,7 @@ internal sealed class PreparedStatement(string name, string text, ImmutableArray
         ResultTypes = ResultTypes.IsEmpty ? ImmutableArray.CreateRange(columns, static column => column.TypeOid) : ResultTypes;
 }
 
-/// <summary>The result of Bind. After its first Execute, it has all rows.</summary>
+/// <summary>The result of Bind. After its first Execute, it has all rows, or their stream.</summary>
 internal sealed class Portal(FrontendMessage.Bind bind, PreparedStatement statement)
     : PreparedObject(bind.Portal, SizeOf(bind) + statement.Bytes)
 {
@@ -54,11 +54,14 @@ internal sealed class Portal(FrontendMessage.Bind bind, PreparedStatement statem
     /// <summary>The results of its command; null if that has not run, or has failed.</summary>
     public SqlResults? Results { get; set; }
 
-    /// <summary>The number of rows that the client has got; null after the end of the result.</summary>
+    /// <summary>The number of rows that the client has got, or 1 within a stream; null after the end of the result.</summary>
     public int? SentRows { get; set; } = 0;
 
-    /// <summary>True if it was suspended in a result that the store does not keep.</summary>
-    public bool IsCutOff { get; set; }
+    /// <summary>Set if the store returns its rows in pieces.</summary>
+    public StreamedResult? Stream { get; set; }
+
+    /// <summary>True if that stream has ended with an error.</summary>
+    public bool HasFailed { get; set; }
 
     /// <summary>Returns whether a parameter is binary and has no type, so that its bytes have no meaning yet.</summary>
     public bool NeedsTypes()

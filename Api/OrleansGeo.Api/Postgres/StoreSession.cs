@@ -144,6 +144,9 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
         }
     }
 
+    /// <summary>Drops a cancel request that arrived while the connection was idle.</summary>
+    public void ForgetCancel() => _isCancelled = false;
+
     /// <summary>Cancels the running request, and prevents further ones. Any thread may call it.</summary>
     public void Abandon()
     {

@@ -8,6 +8,9 @@ namespace OrleansGeo.Tests.Api.Postgres;
 /// <summary>Simple and extended queries, message by message.</summary>
 public sealed class QueryProtocolTests(ShopCluster shop) : IClassFixture<ShopCluster>, IAsyncLifetime
 {
+    private const int LargeChars = 100_000;
+    private const string Large = "SELECT n, repeat('x', 100000) FROM generate_series(1, 180) n";
+
     private PostgresHost _host = null!;
     private RawClient _client = null!;
 
@@ -101,11 +104,54 @@ public sealed class QueryProtocolTests(ShopCluster shop) : IClassFixture<ShopClu
     }
 
     [Fact]
-    [Long]
-    public async Task Suspended_portal_of_a_large_result_does_not_seem_complete()
+    public async Task Portal_of_a_large_result_continues_without_the_later_writes()
     {
-        _client.Parse("SELECT n, repeat('x', 10000) FROM generate_series(1, 2000) n").Bind().Execute("", 1).Execute().Sync();
-        Assert.EndsWith("suspended, ERROR 54000, ready I", await _client.ReadAsync(), StringComparison.Ordinal);
+        var t = await shop.NewTableAsync();
+        await ExpectAsync("BEGIN, INSERT 0 1, ready T", _client.Query($"BEGIN; INSERT INTO {t} VALUES (1, 'a')"));
+        _client.Parse($"{Large} UNION ALL SELECT -id, name FROM {t}").Bind(portal: "p").Execute("p", 1).Sync();
+        Assert.Equal("parsed, bound, row 1, suspended, ready T", await ReadShortAsync());
+        await ExpectAsync("INSERT 0 1, ready T", _client.Query($"INSERT INTO {t} VALUES (2, 'b')"));
+
+        _client.Execute("p", 100).Execute("p", 100).Execute("p").Sync();
+        Assert.Equal($"{Rows(2)}, suspended, {Rows(102, 79)}, row -1 a, SELECT 80, SELECT 0, ready T", await ReadShortAsync());
+
+        static string Rows(int first, int count = 100) => string.Join(", ", Enumerable.Range(first, count).Select(static n => $"row {n}"));
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("close")]
+    [InlineData("commit")]
+    [InlineData("disconnect")]
+    public async Task Dropped_portal_ends_the_query_of_its_large_result(string how)
+    {
+        await ExpectAsync("BEGIN, ready T", _client.Query("BEGIN"));
+        await _client.Parse(Large).Bind(portal: "p").Execute("p", 1).Sync().ReadAsync();
+        Assert.False(HasEnded());
+
+        _ = how switch
+        {
+            "close" => _client.Message('C', 'P', "p").Sync(),
+            "commit" => _client.Query("COMMIT"),
+            _ => _client.Message('X'),
+        };
+        await _client.ReadAsync();
+        await Eventually.HoldsAsync("the query has ended", () => Task.FromResult(HasEnded()));
+
+        bool HasEnded() => _host.Requests.Any(static one => one.Request is FetchSqlRows { Ends: true });
+    }
+
+    [Fact]
+    [Long]
+    public async Task Interrupted_portal_does_not_seem_complete_after_a_savepoint()
+    {
+        await ExpectAsync("BEGIN, SAVEPOINT, ready T", _client.Query("BEGIN; SAVEPOINT s"));
+        _host.Intercept = static (request, _) =>
+            Task.FromResult<GeoError?>(request is FetchSqlRows { Ends: false } ? new(GeoErrorKind.Overloaded, "overloaded", "full") : null);
+        _client.Parse(Large).Bind(portal: "p").Execute("p").Sync();
+        Assert.EndsWith("ERROR 53000, ready E", await ReadShortAsync(), StringComparison.Ordinal);
+        await ExpectAsync("ROLLBACK, ready T", _client.Query("ROLLBACK TO s"));
+        await ExpectAsync("ERROR 55000, ready E", _client.Execute("p").Sync());
     }
 
     [Fact]
@@ -291,4 +337,7 @@ public sealed class QueryProtocolTests(ShopCluster shop) : IClassFixture<ShopClu
         await using var canceller = await RawClient.OpenAsync(at.Port);
         await ExpectAsync("closed", canceller.Packet(RawClient.CancelCode, _client.Key.ProcessId, secret));
     }
+
+    private async Task<string> ReadShortAsync() =>
+        (await _client.ReadAsync()).Replace($" {new string('x', LargeChars)}", "", StringComparison.Ordinal);
 }

@@ -67,7 +67,7 @@ internal static class ResultMessages
     }
 
     /// <summary>Writes the messages after the last row. The rows that an earlier Execute has sent do not count.</summary>
-    public static void WriteEnd(this MessageWriter writer, SqlResult result, int sent)
+    public static void WriteEnd(this MessageWriter writer, SqlResult result, long sent)
     {
         if (result.Encoded?.Copy is not null)
         {
