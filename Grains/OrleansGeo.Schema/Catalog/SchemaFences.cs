@@ -15,6 +15,9 @@ internal sealed class SchemaFences(GatewayServices core)
     /// <summary>Test builds only: the same for the tables of a dropped database.</summary>
     public const string BugReusesDatabaseName = "dropping.reuses-database-name-early";
 
+    /// <summary>Test builds only: a repeated change waits for the ranges of a table that was removed since.</summary>
+    public const string BugAwaitsRemoved = "schema.awaits-removed-ranges";
+
     private const int TablesAtOnce = 64;
     private static readonly TimeSpan s_shortTime = TimeSpan.FromSeconds(2);
 
@@ -119,9 +122,16 @@ internal sealed class SchemaFences(GatewayServices core)
     /// <summary>Does the same for any version, and asks the ranges each time. Reports the version that each range enforces.</summary>
     public async Task<GeoError?> EnforceAsync(RequestState scope, TableInfo table, int version, Action<int>? report = null)
     {
+        // A repeated request has the table as it was then. Partitions that a current view does not know were removed since.
+        if (table.Partitions.Any(IsUnknown) && await core.RefreshSystemAsync(scope) is { } late)
+        {
+            return late;
+        }
+
         var isDone = true;
         var error = await SpansByRange.AskAsync(
-            core, scope, table.Partitions.Select(static partition => TableKeys.Span(partition.Id)),
+            core, scope,
+            table.Partitions.Where(one => !IsUnknown(one) || PlantedBug.Is(BugAwaitsRemoved)).Select(static one => TableKeys.Span(one.Id)),
             span => new RangeOperation.Fence(span, version),
             end =>
             {
@@ -131,6 +141,9 @@ internal sealed class SchemaFences(GatewayServices core)
             });
         return error ?? (isDone ? null : GatewayServices.Deadline($"a range of {table.Spec.Name} lost its leader before it answered"));
     }
+
+    private bool IsUnknown(TablePartition partition) =>
+        core.View.TableOf(partition.Id) is null && !core.Router.KnowsTableOf(core.View, TableKeys.Span(partition.Id).Start);
 
     // Returns null when the ranges of a dropped table reject every version that it had in use, or are gone.
     private async Task<GeoError?> CloseAsync(RequestState scope, TableInfo dropped)

@@ -1,4 +1,5 @@
 using OrleansGeo.Rights;
+using OrleansGeo.Schema;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
 using OrleansGeo.Tests.Simulation.Seeds;
@@ -34,6 +35,23 @@ public sealed class RepeatedDefinitionTests
         Assert.Equal(first.Items.SelectMany(static one => one.Notices), again.Value.Items.SelectMany(static one => one.Notices));
         Assert.Equal((table.Id, table.SchemaVersion), (_host.TableOf("t").Id, _host.TableOf("t").SchemaVersion));
         Assert.Equal(GeoErrorKind.IdempotencyMismatch, _host.Define("DROP TABLE t", options: options, node: 4).Error?.Kind);
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(SchemaFences.BugAwaitsRemoved, "the repeat has no answer")]
+    public void A_repeat_is_answered_after_its_table_was_purged()
+    {
+        Ok(_host.Define("CREATE TABLE t (a int PRIMARY KEY); ALTER TABLE t ADD b int DEFAULT 2"));
+        Ok(_host.Define("ALTER TABLE t RENAME TO u", options: s_keyed));
+        Ok(_host.Ask(1, store => store.PurgeTableAsync(new(SqlHost.Database, "u"), SqlHost.Patient, default)));
+        _host.Crash([new(8)]);
+        _host.Restart([new(8)]);
+        _host.RunFor(15_000);
+
+        var again = _host.Define("ALTER TABLE t RENAME TO u", options: s_keyed, node: 8);
+
+        Assert.True(again.IsOk, $"the repeat has no answer: {again.Error}");
     }
 
     [Fact]
