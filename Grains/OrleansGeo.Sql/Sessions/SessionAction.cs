@@ -37,7 +37,8 @@ internal abstract record SessionAction
     /// <summary>Execute queries and writes in the block; see <see cref="BatchMachine.Ran"/>.</summary>
     /// <param name="Queries">The statements, perhaps none.</param>
     /// <param name="Commit">Why the transaction commits after them.</param>
-    /// <param name="MayStream">True if only a commit can follow in the batch, so that an error may still follow the rows of a result.</param>
+    /// <param name="MayStream">True if only a commit can follow in the batch, so that an error may still follow the rows of a
+    /// result.</param>
     public sealed record Run(SessionQuery[] Queries, CommitCause Commit, bool MayStream) : SessionAction;
 
     /// <summary>Find the form of the data that a COPY needs; see <see cref="BatchMachine.AskForData"/>.</summary>

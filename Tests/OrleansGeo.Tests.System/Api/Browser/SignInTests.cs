@@ -29,6 +29,10 @@ public sealed class SignInTests(BrowserFixture browser) : IDisposable
         });
         var (page, url) = (window.Page, $"http://127.0.0.1:{settings.HttpPort}/");
         await node.UntilAsync("it listens", async () => !await FreePorts.RefusesAsync(new(url)));
+
+        // The first request of a starting silo to its provider may time out. The silo repeats it after a pause.
+        await node.UntilAsync("its console knows the provider", async () =>
+            (await (await page.APIRequest.GetAsync(url)).TextAsync()).Contains("data-authorization", StringComparison.Ordinal));
         var button = page.GetByRole(AriaRole.Button, new() { Name = "Sign in with your identity provider" });
         Task FailsAsync(string reason) => Assertions.Expect(page.Locator(".toast")).ToContainTextAsync(reason);
 
