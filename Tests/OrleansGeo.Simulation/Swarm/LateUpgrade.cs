@@ -18,11 +18,7 @@ internal sealed class LateUpgrade : SwarmFeature
             ? null
             : options with { FirstVersion = ClusterVersions.Newest - 1 };
 
-    public override void BeforeStart()
-    {
-        var others = Cluster.Net.Loses;
-        Cluster.Net.Loses = (envelope, message) => others?.Invoke(envelope, message) == true || (message is VersionReport && !_isUpgraded);
-    }
+    public override void BeforeStart() => AlsoLose((_, message) => message is VersionReport && !_isUpgraded);
 
     public override async Task RunAsync()
     {

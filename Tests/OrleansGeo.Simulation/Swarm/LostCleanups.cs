@@ -17,8 +17,8 @@ internal sealed class LostCleanups : SwarmFeature
 
     public override Task RunAsync()
     {
-        var (others, lostShare) = (Cluster.Net.Loses, Pick([0, 0.02, 0.3]));
-        Cluster.Net.Loses = (envelope, message) => others?.Invoke(envelope, message) == true || (!Run.IsOver && message switch
+        var lostShare = Pick([0, 0.02, 0.3]);
+        AlsoLose((_, message) => !Run.IsOver && message switch
         {
             RangeRequest { Operation: RangeOperation.AnnounceCommit } => Prng.Chance(lostShare),
             RangeRequest { Operation: RangeOperation.Finish } => _isLosing,

@@ -62,9 +62,8 @@ internal sealed class RoomBookings : SwarmFeature
     // A leaseholder drops the locks of a node that does not answer, and a new one gets no locks with its lease.
     private Task SilenceHoldersAsync()
     {
-        var others = Cluster.Net.Loses;
         _silentUntil = Run.World.NowMicros + Prng.Between(6_000_000, 9_000_000);
-        Cluster.Net.Loses = (envelope, message) => others?.Invoke(envelope, message) == true || (Run.World.NowMicros < _silentUntil
+        AlsoLose((envelope, message) => Run.World.NowMicros < _silentUntil
             && message is RangeRequest { Operation: RangeOperation.FindLockOwners or RangeOperation.AdoptLocks });
         return DelayAsync(9_000, 12_000);
     }

@@ -104,8 +104,8 @@ internal sealed class MissedSplits : BulkFeature
         }
 
         var (late, until) = (Prng.Chance(0.7) ? parts[0].Id : Pick(parts).Id, Run.World.NowMicros + Prng.Between(1_000_000, 3_000_000));
-        Cluster.Net.Loses = (envelope, message) =>
-            envelope.From == node && message is SnapshotFetch fetch && fetch.Range.Value == late && Run.World.NowMicros < until;
+        AlsoLose((envelope, message) =>
+            envelope.From == node && message is SnapshotFetch fetch && fetch.Range.Value == late && Run.World.NowMicros < until);
         Cluster.Network.Heal(cut);
         Run.Note($"{node} is connected again");
     }

@@ -86,6 +86,13 @@ internal abstract class SwarmFeature
     /// <summary>Picks one of some items.</summary>
     protected T Pick<T>(IReadOnlyList<T> items) => items[Prng.Below(items.Count)];
 
+    /// <summary>Loses some messages, in addition to those that other features lose.</summary>
+    protected void AlsoLose(Func<Envelope, NodeMessage, bool> isLost)
+    {
+        var others = Cluster.Net.Loses;
+        Cluster.Net.Loses = (envelope, message) => others?.Invoke(envelope, message) == true || isLost(envelope, message);
+    }
+
     /// <summary>Waits for a random time.</summary>
     protected Task DelayAsync(long fromMs, long toMs) => Task.Delay(TimeSpan.FromMilliseconds(Prng.Between(fromMs, toMs)), Run.Time);
 
