@@ -84,7 +84,7 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
     private Task<GeoResult<T>> PostAsync<T>(Pending<T> pending)
         where T : class
     {
-        if (!TryPost(pending))
+        if (!TryPost(pending, pending.MayUseCallersThread ? pending.Task : null))
         {
             pending.Abandon();
         }
@@ -92,7 +92,8 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
         return pending.Task;
     }
 
-    private bool TryPost(Pending pending)
+    // With its answer, the request may run on the calling thread.
+    private bool TryPost(Pending pending, Task? answer = null)
     {
         lock (_lock)
         {
@@ -109,7 +110,7 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
         {
             PostBulk(pending);
         }
-        else if (pending.AwaitedHere is { } answer)
+        else if (answer is not null)
         {
             scheduler.RunRequest(pending.Caller ?? this, s_start, pending, answer);
         }
@@ -160,9 +161,6 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
 
         public bool IsBulk { get; init; }
 
-        /// <summary>Its answer, if the calling thread may execute it.</summary>
-        public virtual Task? AwaitedHere => null;
-
         public abstract void Start();
 
         public abstract void Abandon();
@@ -178,8 +176,6 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
 
         /// <summary>True for the connections of the SQL port. Other callers may hold locks, or run in the turn of a grain.</summary>
         public bool MayUseCallersThread { get; init; }
-
-        public override Task? AwaitedHere => MayUseCallersThread ? Task : null;
 
         public override void Start() => _ = RunAsync();
 

@@ -66,8 +66,8 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
 
     public override void RunRequest(object caller, Action<object?> action, object? state, Task answer)
     {
-        if (Running is not null || !Thread.CurrentThread.IsThreadPoolThread || _stopped || _poolContext is not { } context
-            || _borrowed >= BorrowedInSuccessionMax || Interlocked.Exchange(ref _active, 1) == 1)
+        if (Running is not null || _stopped || _poolContext is not { } context || _borrowed >= BorrowedInSuccessionMax
+            || Interlocked.Exchange(ref _active, 1) == 1)
         {
             base.RunRequest(caller, action, state, answer);
             return;
