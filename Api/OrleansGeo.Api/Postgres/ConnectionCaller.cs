@@ -120,7 +120,7 @@ internal sealed class ConnectionCaller : IDisposable
         {
             foreach (var result in command.Items)
             {
-                bytes += ResultMessages.SizeOf(result);
+                bytes += ResultCursor.SizeOf(result);
             }
         }
 

@@ -51,9 +51,13 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         for (var index = _streaming.Count - 1; index >= 0; index--)
         {
             var portal = _streaming[index];
-            if (!ofDroppedOnly || portal.Stream!.HasEnded || !steps.Has(portal))
+            if (!ofDroppedOnly || !steps.Has(portal))
             {
-                portal.Stream!.End();
+                portal.Cursor!.Close();
+            }
+
+            if (!portal.Cursor!.IsStreaming)
+            {
                 _streaming.RemoveAt(index);
             }
         }
@@ -211,7 +215,7 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
                 writer.ParseComplete();
                 break;
             case { Message: FrontendMessage.Bind, Portal: { } portal }:
-                portal.IsConfirmed = true;
+                steps.Confirm(portal);
                 writer.BindComplete();
                 break;
             case { Message: FrontendMessage.Close }:
@@ -251,68 +255,48 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         if (portal.Results!.Items is not [var result])
         {
             writer.EmptyQueryResponse();
-        }
-        else if (portal.HasFailed)
-        {
-            return await RefuseAsync(CannotRun(portal));
-        }
-        else if (portal.SentRows is not { } sent)
-        {
-            // An error would look like a rollback, but the batch of this message may have committed.
-            writer.CommandComplete(result.Command, 0);
-        }
-        else if (sent > 0 && _batch.Count == 0 && session.Status == SqlSessionStatus.Failed)
-        {
-            return Failed(PostgresError.Of(
-                PostgresError.InFailedTransaction, "current transaction is aborted, commands ignored until end of transaction block"));
-        }
-        else if (portal.Stream is not null || result.Encoded is { Rest.IsEmpty: false })
-        {
-            return await WriteStreamAsync(portal, result, rowsMax) is { } error ? await RefuseAsync(error) : default;
-        }
-        else
-        {
-            portal.SentRows = await writer.WriteResultAsync(result, sent, rowsMax);
-            steps.Follow(result);
-            KeepRows(portal, result, isFirst: sent == 0);
+            return default;
         }
 
-        return default;
+        switch (portal.Cursor?.State)
+        {
+            case CursorState.Failed:
+                return await RefuseAsync(CannotRun(portal));
+            case CursorState.Ended:
+                // An error would look like a rollback, but the batch of this message may have committed.
+                writer.CommandComplete(result.Command, 0);
+                return default;
+            case CursorState.Suspended when _batch.Count == 0 && session.Status == SqlSessionStatus.Failed:
+                return Failed(PostgresError.Of(
+                    PostgresError.InFailedTransaction, "current transaction is aborted, commands ignored until end of transaction block"));
+            case CursorState.Suspended:
+                session.ForgetCancel();
+                break;
+        }
+
+        var cursor = portal.Cursor ??= OpenCursor(portal, result);
+        var keptBytes = cursor.Bytes;
+        var error = await cursor.WriteAsync(writer, rowsMax);
+        steps.Grow(portal, cursor.Bytes - keptBytes);
+        steps.Follow(result);
+        return error is null ? default : await RefuseAsync(error);
     }
 
-    private async Task<GeoError?> WriteStreamAsync(Portal portal, SqlResult result, int rowsMax)
+    // The portal may live long, so it gives its rows to the cursor. One row of the unnamed portal is not worth the allocations.
+    private ResultCursor OpenCursor(Portal portal, SqlResult result)
     {
-        var keptBytes = portal.Stream?.Bytes ?? 0;
-        if (portal.Stream is null)
+        var cursor = new ResultCursor(session, result);
+        if (cursor.IsStreaming)
         {
-            portal.Stream = new(session, result);
-            portal.Results = new([result with { Encoded = result.Encoded! with { Messages = [] } }]);
             _streaming.Add(portal);
         }
-        else
-        {
-            session.ForgetCancel();
-        }
 
-        var error = await portal.Stream.WriteAsync(writer, rowsMax);
-        steps.Grow(portal, portal.Stream.Bytes - keptBytes);
-
-        // After an error the portal must not seem complete, also after a return to a savepoint.
-        (portal.SentRows, portal.HasFailed) = (portal.Stream.HasEnded ? null : 1, error is not null);
-        return error;
-    }
-
-    private void KeepRows(Portal portal, SqlResult result, bool isFirst)
-    {
-        if (portal.SentRows is not null)
+        if (result.Encoded is { } rows && (portal.Name.Length > 0 || rows.Messages.Length > 1))
         {
-            steps.Grow(portal, isFirst ? ResultMessages.SizeOf(result) : 0);
-        }
-        else if (result.Encoded is { } rows && (portal.Name.Length > 0 || !isFirst || rows.Messages.Length > 1))
-        {
-            steps.Grow(portal, isFirst ? 0 : -ResultMessages.SizeOf(result));
             portal.Results = new([result with { Encoded = rows with { Messages = [] } }]);
         }
+
+        return cursor;
     }
 
     private static GeoError CannotRun(Portal portal) =>

@@ -169,19 +169,13 @@ internal sealed class MessageLoop : IDisposable
                 _writer.RowDescription(result.Columns, []);
             }
 
-            if (result.Encoded is { Rest.IsEmpty: false })
+            if (await new ResultCursor(_session, result).WriteAsync(_writer) is { } interruption)
             {
-                if (await new StreamedResult(_session, result).WriteAsync(_writer) is { } interruption)
-                {
-                    await _extended.RefuseAsync(interruption);
-                    await ReadyAsync();
-                    return;
-                }
-
-                continue;
+                await _extended.RefuseAsync(interruption);
+                await ReadyAsync();
+                return;
             }
 
-            await _writer.WriteResultAsync(result);
             _steps.Follow(result);
         }
 

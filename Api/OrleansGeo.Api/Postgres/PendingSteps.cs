@@ -23,6 +23,7 @@ internal sealed class PendingSteps(PostgresLimits limits)
     private readonly PreparedObjects<PreparedStatement> _statements = new();
     private readonly PreparedObjects<Portal> _portals = new();
     private long _pendingBytes;
+    private int _savepoints;
 
     public int Count => _steps.Count;
 
@@ -70,6 +71,9 @@ internal sealed class PendingSteps(PostgresLimits limits)
         _pendingBytes = 0;
     }
 
+    /// <summary>Records that the client is told of a portal. All statements before it have run.</summary>
+    public void Confirm(Portal portal) => (portal.IsConfirmed, portal.Savepoints) = (true, _savepoints);
+
     /// <summary>Drops the statements and portals that an executed statement has ended.</summary>
     public void Follow(SqlResult result)
     {
@@ -78,9 +82,19 @@ internal sealed class PendingSteps(PostgresLimits limits)
             _statements.RemoveConfirmed();
         }
 
-        if (result.Command is "DISCARD ALL" or "CLOSE CURSOR ALL" or "COMMIT")
+        if (result.Command is "DISCARD ALL" or "CLOSE CURSOR ALL")
         {
             _portals.RemoveConfirmed();
+        }
+
+        if (result.Command is "COMMIT")
+        {
+            DropPortals();
+        }
+
+        if (result.Savepoints is { } savepoints)
+        {
+            FollowSavepoints(savepoints, isRollback: result.Command == "ROLLBACK");
         }
 
         if (result is { Command: "DEALLOCATE", Subject: { } name } && _statements.Find(name) is { IsConfirmed: true })
@@ -97,10 +111,14 @@ internal sealed class PendingSteps(PostgresLimits limits)
     }
 
     /// <summary>Drops the portals, at the end of a transaction.</summary>
-    public void DropPortals() => _portals.RemoveConfirmed();
+    public void DropPortals()
+    {
+        _portals.RemoveConfirmed();
+        _savepoints = 0;
+    }
 
     /// <summary>True until a portal is closed, replaced or dropped.</summary>
-    public bool Has(Portal portal) => _portals.Find(portal.Name) == portal;
+    public bool Has(Portal portal) => _portals.Has(portal);
 
     /// <summary>Counts the rows that a portal keeps.</summary>
     public void Grow(Portal portal, long bytes) => _portals.Grow(portal, bytes);
@@ -108,6 +126,20 @@ internal sealed class PendingSteps(PostgresLimits limits)
     private static GeoError NoStatement(string name) => PostgresError.Of(
         PostgresError.UndefinedStatement,
         name.Length == 0 ? "unnamed prepared statement does not exist" : $"prepared statement \"{name}\" does not exist");
+
+    // The portals of a released savepoint belong to the one before it.
+    private void FollowSavepoints(int count, bool isRollback)
+    {
+        _savepoints = count;
+        foreach (var portal in _portals.Confirmed().Where(portal => portal.Savepoints >= count))
+        {
+            portal.Savepoints = count;
+            if (isRollback)
+            {
+                _portals.Replace(portal.Name, null);
+            }
+        }
+    }
 
     private GeoError? AddParse(FrontendMessage.Parse parse)
     {

@@ -38,7 +38,7 @@ internal sealed class PreparedStatement(string name, string text, ImmutableArray
         ResultTypes = ResultTypes.IsEmpty ? ImmutableArray.CreateRange(columns, static column => column.TypeOid) : ResultTypes;
 }
 
-/// <summary>The result of Bind. After its first Execute, it has all rows, or their stream.</summary>
+/// <summary>The result of Bind. After its first Execute, its cursor has the rows.</summary>
 internal sealed class Portal(FrontendMessage.Bind bind, PreparedStatement statement)
     : PreparedObject(bind.Portal, SizeOf(bind) + statement.Bytes)
 {
@@ -54,14 +54,11 @@ internal sealed class Portal(FrontendMessage.Bind bind, PreparedStatement statem
     /// <summary>The results of its command; null if that has not run, or has failed.</summary>
     public SqlResults? Results { get; set; }
 
-    /// <summary>The number of rows that the client has got, or 1 within a stream; null after the end of the result.</summary>
-    public int? SentRows { get; set; } = 0;
+    /// <summary>Writes its rows; null before its first Execute.</summary>
+    public ResultCursor? Cursor { get; set; }
 
-    /// <summary>Set if the store returns its rows in pieces.</summary>
-    public StreamedResult? Stream { get; set; }
-
-    /// <summary>True if that stream has ended with an error.</summary>
-    public bool HasFailed { get; set; }
+    /// <summary>The number of savepoints before it. A return to one of them closes it.</summary>
+    public int Savepoints { get; set; }
 
     /// <summary>Returns whether a parameter is binary and has no type, so that its bytes have no meaning yet.</summary>
     public bool NeedsTypes()
@@ -103,6 +100,9 @@ internal sealed class PreparedObjects<T>
 
     public T? Find(string name) => _byName.GetValueOrDefault(name);
 
+    /// <summary>True until an object is closed, replaced or dropped.</summary>
+    public bool Has(T item) => Find(item.Name) == item;
+
     /// <summary>Sets or removes the object of a name, and returns the earlier one.</summary>
     public T? Replace(string name, T? item)
     {
@@ -120,10 +120,13 @@ internal sealed class PreparedObjects<T>
     public void Grow(T item, long bytes)
     {
         item.Bytes += bytes;
-        Bytes += Find(item.Name) == item ? bytes : 0;
+        Bytes += Has(item) ? bytes : 0;
     }
 
-    /// <summary>Removes all objects that were created before the running statement.</summary>
+    /// <summary>Returns the objects that were created before the running statement.</summary>
+    public IEnumerable<T> Confirmed() => _byName.Values.Where(static item => item.IsConfirmed);
+
+    /// <summary>Removes those objects.</summary>
     public void RemoveConfirmed()
     {
         foreach (var (name, item) in _byName)

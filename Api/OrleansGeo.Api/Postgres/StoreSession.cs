@@ -190,7 +190,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<SqlBatchAnswer> SendAsync(SqlBatch batch)
     {
-        _isCancelled = false;
+        ForgetCancel();
         var cancellation = BeginCall();
         var result = EndCall(await store.ExecuteSqlBatchAsync(database, batch, _options, cancellation));
 

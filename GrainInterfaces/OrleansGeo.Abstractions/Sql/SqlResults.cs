@@ -34,6 +34,10 @@ internal sealed record SqlResult(ImmutableArray<SqlResultColumn> Columns, Immuta
 
     /// <summary>The name of the prepared statement of a DEALLOCATE.</summary>
     public string? Subject { get; init; }
+
+    /// <summary>The number of savepoints after SAVEPOINT, RELEASE or any ROLLBACK; else null.</summary>
+    [Since(3)]
+    public int? Savepoints { get; init; }
 }
 
 /// <summary>Rows in the format of PostgreSQL's protocol.</summary>

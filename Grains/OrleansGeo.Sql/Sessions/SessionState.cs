@@ -102,9 +102,13 @@ internal sealed class SessionState(SqlSession session)
     }
 
     /// <summary>Returns the result of the statement that ends the block.</summary>
-    public SqlResult ResultOfEnd(bool isCommitted) => Done(
-        isCommitted ? "COMMIT" : "ROLLBACK",
-        !Block.IsExplicit ? "there is no transaction in progress" : !isCommitted && Block.HasDefined ? DefinitionsStay : null);
+    public SqlResult ResultOfEnd(bool isCommitted)
+    {
+        var notice = Block.IsExplicit ? null : "there is no transaction in progress";
+        return isCommitted
+            ? Done("COMMIT", notice)
+            : Done("ROLLBACK", notice ?? (Block.HasDefined ? DefinitionsStay : null)) with { Savepoints = 0 };
+    }
 
     /// <summary>Ends the block, after its transaction has ended.</summary>
     public void End(bool isCommitted) => Session = Session with
@@ -259,7 +263,7 @@ internal sealed class SessionState(SqlSession session)
             case SessionStatement.Cleanup cleanup:
                 return Done(statement.Tag) with { Subject = cleanup.Subject };
             default:
-                return ChangeSavepoints(statement);
+                return ChangeSavepoints(statement) with { Savepoints = Block.Savepoints.Length };
         }
     }
 

@@ -103,6 +103,23 @@ public sealed class QueryProtocolTests(ShopCluster shop) : IClassFixture<ShopClu
         await ExpectAsync("ERROR 34000, ready I", _client.Execute("p").Sync());
     }
 
+    [Theory]
+    [InlineData("SAVEPOINT a", "ROLLBACK TO a", false)]
+    [InlineData("SAVEPOINT a; SAVEPOINT b", "RELEASE b; ROLLBACK TO a", false)]
+    [InlineData("SAVEPOINT a", "ROLLBACK; BEGIN", false)]
+    [InlineData("SAVEPOINT a", "SAVEPOINT b; ROLLBACK TO b", true)]
+    [InlineData("SAVEPOINT a", "RELEASE a; SAVEPOINT b; ROLLBACK TO b", true)]
+    [InlineData("SAVEPOINT a; COMMIT; BEGIN", "SAVEPOINT b; ROLLBACK TO b", true)]
+    public async Task Rollback_closes_the_portals_that_were_opened_after_its_savepoint(string before, string after, bool staysOpen)
+    {
+        await _client.Query($"BEGIN; {before}").ReadAsync();
+        _client.Parse("SELECT * FROM generate_series(1, 2)").Bind(portal: "p").Execute("p", 1).Sync();
+        Assert.Equal("parsed, bound, row 1, suspended, ready T", await _client.ReadAsync());
+        Assert.EndsWith("ready T", await _client.Query(after).ReadAsync(), StringComparison.Ordinal);
+
+        await ExpectAsync(staysOpen ? "row 2, SELECT 1, ready T" : "ERROR 34000, ready E", _client.Execute("p").Sync());
+    }
+
     [Fact]
     public async Task Portal_of_a_large_result_continues_without_the_later_writes()
     {
@@ -145,10 +162,11 @@ public sealed class QueryProtocolTests(ShopCluster shop) : IClassFixture<ShopClu
     [Long]
     public async Task Interrupted_portal_does_not_seem_complete_after_a_savepoint()
     {
-        await ExpectAsync("BEGIN, SAVEPOINT, ready T", _client.Query("BEGIN; SAVEPOINT s"));
+        await ExpectAsync("BEGIN, ready T", _client.Query("BEGIN"));
+        await ExpectAsync("parsed, bound, SAVEPOINT, ready T", _client.Parse(Large).Bind(portal: "p").Query("SAVEPOINT s"));
         _host.Intercept = static (request, _) =>
             Task.FromResult<GeoError?>(request is FetchSqlRows { Ends: false } ? new(GeoErrorKind.Overloaded, "overloaded", "full") : null);
-        _client.Parse(Large).Bind(portal: "p").Execute("p").Sync();
+        _client.Execute("p").Sync();
         Assert.EndsWith("ERROR 53000, ready E", await ReadShortAsync(), StringComparison.Ordinal);
         await ExpectAsync("ROLLBACK, ready T", _client.Query("ROLLBACK TO s"));
         await ExpectAsync("ERROR 55000, ready E", _client.Execute("p").Sync());

@@ -1,0 +1,140 @@
+using System.Runtime.CompilerServices;
+using OrleansGeo.Api.Postgres.Messages;
+using OrleansGeo.Sql;
+
+namespace OrleansGeo.Api.Postgres;
+
+/// <summary>How much of a result the client has got.</summary>
+internal enum CursorState
+{
+    NotBegun,
+    Suspended,
+    Ended,
+
+    /// <summary>It has ended before its last row.</summary>
+    Failed,
+}
+
+/// <summary>Writes the result of a statement as messages, at once or in parts. It fetches the further pieces of a large result.</summary>
+/// <param name="session">Fetches the pieces.</param>
+/// <param name="piece">The result, or its first piece.</param>
+internal sealed class ResultCursor(StoreSession session, SqlResult piece)
+{
+    private static readonly SqlResult s_none = new([], []);
+
+    private int _sentOfPiece;
+    private long _sent;
+
+    public CursorState State { get; private set; }
+
+    /// <summary>The size of the rows that it keeps while it is suspended; else 0.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>True while the store runs the query for further pieces.</summary>
+    public bool IsStreaming => piece.Encoded is { Rest.IsEmpty: false };
+
+    /// <summary>Returns the size of the rows of a result.</summary>
+    public static long SizeOf(SqlResult result)
+    {
+        var bytes = 0L;
+        foreach (var row in result.Encoded?.Messages ?? [])
+        {
+            bytes += row.Length;
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Writes the next rows, and the message that ends them. The caller must write an error instead of that message.</summary>
+    /// <param name="writer">The connection.</param>
+    /// <param name="rowsMax">The number of rows after which the portal is suspended; 0 for no limit.</param>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<GeoError?> WriteAsync(MessageWriter writer, int rowsMax = 0)
+    {
+        var sentBefore = _sent;
+        var end = piece.Encoded is { Copy: null } && rowsMax > 0 ? _sent + rowsMax : long.MaxValue;
+        WriteStart(writer);
+        State = CursorState.Failed;
+        try
+        {
+            await WriteRowsAsync(writer, end);
+            while (_sent < end && IsStreaming)
+            {
+                var next = await session.FetchAsync(piece.Encoded!.Rest);
+                if (!next.IsOk)
+                {
+                    return next.Error;
+                }
+
+                (piece, _sentOfPiece, Bytes) = (next.Value, 0, 0);
+                await WriteRowsAsync(writer, end);
+            }
+
+            State = _sent == end ? Suspend(writer) : Complete(writer, sentBefore);
+            return null;
+        }
+        finally
+        {
+            if (State != CursorState.Suspended)
+            {
+                Close();
+            }
+        }
+    }
+
+    /// <summary>Drops the rows, and ends the query in the background if it still runs.</summary>
+    public void Close()
+    {
+        if (IsStreaming)
+        {
+            _ = session.EndStreamAsync(piece.Encoded!.Rest);
+        }
+
+        (State, Bytes, piece) = (State == CursorState.Ended ? State : CursorState.Failed, 0, s_none);
+    }
+
+    private void WriteStart(MessageWriter writer)
+    {
+        foreach (var notice in State == CursorState.NotBegun ? piece.Notices : [])
+        {
+            writer.NoticeResponse(notice);
+        }
+
+        if (piece.Encoded?.Copy is { } copy)
+        {
+            writer.CopyOutResponse(copy);
+        }
+    }
+
+    private async ValueTask WriteRowsAsync(MessageWriter writer, long end)
+    {
+        var (rows, kind) = (piece.Encoded?.Messages ?? [], piece.Encoded?.Copy is null ? 'D' : 'd');
+        for (; _sentOfPiece < rows.Length && _sent < end; _sentOfPiece++, _sent++)
+        {
+            writer.Write(kind, rows[_sentOfPiece].AsSpan());
+            if (writer.IsFull)
+            {
+                await writer.FlushAsync();
+            }
+        }
+    }
+
+    private CursorState Suspend(MessageWriter writer)
+    {
+        writer.PortalSuspended();
+        Bytes = Bytes > 0 ? Bytes : SizeOf(piece);
+        return CursorState.Suspended;
+    }
+
+    // The rows that an earlier Execute has sent do not count.
+    private CursorState Complete(MessageWriter writer, long sentBefore)
+    {
+        if (piece.Encoded?.Copy is not null)
+        {
+            writer.CopyDone();
+        }
+
+        writer.CommandComplete(piece.Command, piece.RowCount - sentBefore);
+        return CursorState.Ended;
+    }
+}
