@@ -26,8 +26,7 @@ internal sealed record PeerOptions(BenchOptions Bench)
           --pgbench-scale N    branches of pgbench, each with 100000 accounts (1)
           --tpcc-warehouses N  warehouses of tpcc (6)
           --tpcc-percent N     the share of TPC-C's items, customers and orders that is loaded (5)
-          --tpcc-isolation L   read-committed or serializable (read-committed)
-          --tpcc-setup SQL     a statement that each client of OrleansGeo executes first, such as SET
+          --tpcc-isolation L   read-committed, serializable, or optimistic, for which PostgreSQL runs serializable (read-committed)
           --tpcc-demo A,B,...  instead of all else, count the round trips of tpcc on a running demo, given a SQL port of each region;
                                each client executes 23 transactions for each of the --rounds
           --plot FILE          also write a bar chart as SVG

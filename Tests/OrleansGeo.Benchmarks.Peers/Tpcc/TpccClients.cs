@@ -41,9 +41,9 @@ internal sealed class TpccClients(TpccOptions options)
         async Task<List<TpccSample>> RunClientAsync(int warehouse, ulong seed)
         {
             await using var session = await TpccSession.OpenAsync(addressOf(warehouse), cancellation);
-            if (options.Setup is { } setup)
+            if (options.IsOptimistic)
             {
-                await session.QueryAsync(setup);
+                await session.QueryAsync("SET geo.optimistic_transactions = on");
             }
 
             var (random, own) = (new TpccRandom(options, seed), new List<TpccSample>());

@@ -25,7 +25,7 @@ internal sealed class TpccComparison(BenchOptions bench, TpccOptions options)
             await servers.LeadOnFirstAsync(table.Name, cancellation);
         }
 
-        var clients = new TpccClients(system == PeerInterface.OrleansGeo ? options : options with { Setup = null });
+        var clients = new TpccClients(system == PeerInterface.OrleansGeo ? options : options with { IsOptimistic = false });
         var (from, to) = (TimeSpan.FromSeconds(bench.WarmupSeconds), TimeSpan.FromSeconds(bench.WarmupSeconds + bench.Seconds));
         foreach (var count in bench.Clients)
         {
@@ -46,7 +46,7 @@ internal sealed class TpccComparison(BenchOptions bench, TpccOptions options)
 
         output.WriteLine();
         output.WriteLine(
-            $"| derived from TPC-C, {options.Warehouses} warehouses at {options.Percent}%, {options.Isolation} | clients | system "
+            $"| derived from TPC-C, {options.Warehouses} warehouses at {options.Percent}%, {options.IsolationName} | clients | system "
             + "| per second | p50 ms | retries each | × PostgreSQL |");
         output.WriteLine("|---|---:|---|---:|---:|---:|---:|");
         foreach (var load in _results.GroupBy(static one => one.Clients))

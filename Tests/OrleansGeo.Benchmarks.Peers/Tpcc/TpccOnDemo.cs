@@ -71,8 +71,8 @@ internal sealed class TpccOnDemo(TpccOptions options, int decks)
         await new TpccConsistency(options, clients.All).CheckAsync(session, "the demo");
 
         await output.WriteLineAsync(
-            $"| derived from TPC-C, {options.Warehouses} warehouses in {regions.Length} regions, {options.Isolation} | from | committed "
-            + "| statements | round trips, median | average | p50 ms | retries each |");
+            $"| derived from TPC-C, {options.Warehouses} warehouses in {regions.Length} regions, {options.IsolationName} | from "
+            + "| committed | statements | round trips, median | average | p50 ms | retries each |");
         await output.WriteLineAsync("|---|---|---:|---:|---:|---:|---:|---:|");
         WriteRows(output, "home", home);
         WriteRows(output, "afar", afar);

@@ -12,8 +12,10 @@ internal sealed record TpccOptions(int Warehouses = 6, int Percent = 5)
     /// <summary>At SERIALIZABLE, PostgreSQL repeats most transactions on small tables, since it notes reads by page or table.</summary>
     public IsolationLevel Isolation { get; init; } = IsolationLevel.ReadCommitted;
 
-    /// <summary>The statements that each client of OrleansGeo executes first, such as SET.</summary>
-    public string? Setup { get; init; }
+    /// <summary>True if the clients ask for optimistic transactions, which only OrleansGeo has. They are serializable.</summary>
+    public bool IsOptimistic { get; init; }
+
+    public string IsolationName => IsOptimistic ? "Optimistic" : $"{Isolation}";
 
     /// <summary>A SQL port of each region of a running demo; empty to start servers.</summary>
     public ImmutableArray<int> DemoPorts { get; init; } = [];
@@ -33,9 +35,11 @@ internal sealed record TpccOptions(int Warehouses = 6, int Percent = 5)
     {
         "--tpcc-warehouses" when int.TryParse(value, out var count) && count is > 0 and <= 1_000 => this with { Warehouses = count },
         "--tpcc-percent" when int.TryParse(value, out var percent) && percent is > 0 and <= 100 => this with { Percent = percent },
-        "--tpcc-isolation" when value == "serializable" => this with { Isolation = IsolationLevel.Serializable },
-        "--tpcc-isolation" when value == "read-committed" => this with { Isolation = IsolationLevel.ReadCommitted },
-        "--tpcc-setup" when value.Length > 0 => this with { Setup = value },
+        "--tpcc-isolation" when value is "read-committed" or "serializable" or "optimistic" => this with
+        {
+            Isolation = value == "read-committed" ? IsolationLevel.ReadCommitted : IsolationLevel.Serializable,
+            IsOptimistic = value == "optimistic",
+        },
         "--tpcc-demo" when Array.ConvertAll(value.Split(','), PortOf) is [_, _, ..] ports && !ports.Contains(0) =>
             this with { DemoPorts = [.. ports] },
         _ => null,

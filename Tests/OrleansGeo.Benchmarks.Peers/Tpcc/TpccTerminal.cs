@@ -25,7 +25,7 @@ internal sealed class TpccTerminal(TpccSession session, TpccOptions options, int
     public Task<TpccCost> RunAsync(TpccKind kind)
     {
         var district = random.District();
-        var level = kind == TpccKind.StockLevel ? IsolationLevel.ReadCommitted : options.Isolation;
+        var level = kind == TpccKind.StockLevel && !options.IsOptimistic ? IsolationLevel.ReadCommitted : options.Isolation;
         return session.TransactAsync(level, kind switch
         {
             TpccKind.NewOrder => DrawNewOrder(district),

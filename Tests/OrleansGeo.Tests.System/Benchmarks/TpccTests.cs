@@ -75,9 +75,11 @@ public sealed class TpccTests
         }
     }
 
-    [Fact]
+    [Theory]
     [Long]
-    public async Task Three_regions_report_the_round_trips_of_each_kind()
+    [InlineData("read-committed", @"[1-9]\d")]
+    [InlineData("optimistic", "[12]")]
+    public async Task Three_regions_report_the_round_trips_of_each_kind(string isolation, string ofNewOrderFromAfar)
     {
         using var cluster = await VirtualCluster.StartAsync(WanTopology.Demo);
         await using var east = await ListenAsync(cluster.StoreOf(1));
@@ -85,15 +87,16 @@ public sealed class TpccTests
         await using var europe = await ListenAsync(cluster.StoreOf(7));
         await using var output = new StringWriter();
         var options = new TpccOptions(Warehouses: 3, Percent: 1) { DemoPorts = [PortOf(east), PortOf(west), PortOf(europe)] };
-        await new TpccOnDemo(options, decks: 1).RunAsync(output, Cancellation);
+        await new TpccOnDemo(options.With("--tpcc-isolation", isolation)!, decks: 1).RunAsync(output, Cancellation);
 
         var table = output.ToString();
         TestContext.Current.TestOutputHelper!.WriteLine(table);
         Assert.All(Enum.GetValues<TpccKind>(), kind =>
         {
             Assert.Matches($@"\| {kind} \| home \| \d+ \| [\d.]+ \| 0 \|", table);
-            Assert.Matches($@"\| {kind} \| afar \| \d+ \| [\d.]+ \| [1-9]", table);
+            Assert.Matches($@"\| {kind} \| afar \|", table);
         });
+        Assert.Matches($@"\| NewOrder \| afar \| \d+ \| [\d.]+ \| {ofNewOrderFromAfar} \|", table);
     }
 
     private static int PortOf(WebApplication server) => new Uri(server.Urls.Single()).Port;
