@@ -22,7 +22,7 @@ internal sealed class ResultStreams(SqlServices sql)
 
     /// <summary>Begins a query, and returns its first piece. Returns null if the statement does more than read.</summary>
     /// <param name="request">The statement.</param>
-    /// <param name="timeout">The time for the whole result. Tables keep their old versions for at least the default.</param>
+    /// <param name="timeout">The time for which the connection waits for all pieces together. The pauses of its client do not count.</param>
     public async Task<GeoResult<SqlResult>?> TryBeginAsync(PartRequest request, TimeSpan? timeout)
     {
         PreparedPart prepared;
@@ -50,11 +50,14 @@ internal sealed class ResultStreams(SqlServices sql)
 
         var node = new byte[sizeof(int)];
         BinaryPrimitives.WriteInt32BigEndian(node, sql.Core.Host.Self.Id.Value);
-        var stream = new Stream([.. node, .. sql.Core.RandomId()], request.Whole.Database, share) { Block = block };
-        var options = request.Scope.Options with
+        var stream = new Stream([.. node, .. sql.Core.RandomId()], request.Whole.Database, share)
         {
-            Timeout = timeout < GeoLimits.KeepVersionsMin ? timeout.Value : GeoLimits.KeepVersionsMin,
+            Block = block,
+            TimeLeft = timeout ?? GeoLimits.KeepVersionsMin,
         };
+
+        // Tables keep their old versions for at least this time.
+        var options = request.Scope.Options with { Timeout = GeoLimits.KeepVersionsMin };
         _byId.Add(new([.. stream.Id]), stream);
         _ = RunAsync(stream, request with { Scope = new(sql.Core.Host, options, request.Scope.Session, stream.Ending.Token) }, prepared);
         return await TakeAsync(request.Scope, stream);
@@ -85,9 +88,13 @@ internal sealed class ResultStreams(SqlServices sql)
 
     private async Task<GeoResult<SqlResult>> TakeAsync(RequestState scope, Stream stream)
     {
+        var (time, remaining) = (sql.Core.Host.Time, scope.Remaining.Duration());
+        var began = time.GetTimestamp();
         try
         {
-            var (piece, error) = await stream.Piece.Task.WaitAsync(scope.Remaining.Duration(), sql.Core.Host.Time, scope.Cancellation);
+            var limit = TimeSpan.FromTicks(Math.Clamp(stream.TimeLeft.Ticks, 0, remaining.Ticks));
+            var (piece, error) = await stream.Piece.Task.WaitAsync(limit, time, scope.Cancellation);
+            stream.TimeLeft -= time.GetElapsedTime(began);
             return error is null ? scope.Ok(piece!) : scope.Fail<SqlResult>(SqlErrors.WithState(error));
         }
         catch (Exception late) when (late is TimeoutException or OperationCanceledException)
@@ -152,6 +159,9 @@ internal sealed class ResultStreams(SqlServices sql)
         public SharedLimit.Share Share => share;
 
         public StreamedBlock? Block { get; init; }
+
+        /// <summary>The rest of <c>statement_timeout</c>.</summary>
+        public TimeSpan TimeLeft { get; set; }
 
         // It has no timer and no wait handle, so it needs no disposal.
         public CancellationTokenSource Ending { get; } = new();

@@ -73,6 +73,15 @@ public sealed class LargeResultTests
     }
 
     [Fact]
+    public void Statement_timeout_does_not_count_the_pauses_of_the_client()
+    {
+        var first = Begin(_story.Begin(1, Serializable, "SET LOCAL statement_timeout = '5s'"), Large);
+        _story.Host.RunFor(6_000);
+
+        Assert.Equal(Rows, Count(1, first));
+    }
+
+    [Fact]
     public void The_loss_of_its_node_ends_a_result_with_an_error()
     {
         var far = _story.Begin(Europe, Serializable);
