@@ -4,7 +4,7 @@ namespace OrleansGeo.Storage.RocksDb;
 /// Finds out whether memtables have anything in a span. Before RocksDB ingests a table there, it would write them to the disk, and all
 /// writes would wait for that.
 /// </summary>
-internal sealed unsafe class MemtableProbe(NativeHandle db, HandleCount count)
+internal sealed class MemtableProbe(NativeHandle db, HandleCount count)
 {
     // Constants of rocksdb/c.h.
     private const int MemtableTier = 3;
@@ -33,21 +33,17 @@ internal sealed unsafe class MemtableProbe(NativeHandle db, HandleCount count)
 
     private bool HasKeys(byte[] start, byte[] end)
     {
-        using var bounds = new NativeBytes(start, end, count);
-        using var options = new NativeHandle(
-            RocksDbNative.ReadOptionsCreate(), static (_, value) => RocksDbNative.ReadOptionsDestroy(value), count, bounds);
-        RocksDbNative.ReadOptionsUpperBound(options.Value, (byte*)bounds.Value + start.Length, (nuint)end.Length);
-        RocksDbNative.ReadOptionsTier(options.Value, MemtableTier);
-        RocksDbNative.ReadOptionsMaxSkipped(options.Value, 1);
-        using var iterator = new NativeHandle(
-            RocksDbNative.CreateIterator(db.Value, options.Value), static (_, value) => RocksDbNative.IteratorDestroy(value), count, db);
+        var options = RocksDbNative.ReadOptionsCreate();
+        RocksDbNative.ReadOptionsTier(options, MemtableTier);
+        RocksDbNative.ReadOptionsMaxSkipped(options, 1);
+        using var iterator = new NativeIterator(db, options, start, end, count);
 
         // A cursor shows no deleted keys either, but the counters of this thread do.
         using var counters = new NativeHandle(
             RocksDbNative.CountersCreate(), static (_, value) => RocksDbNative.CountersDestroy(value), count);
         RocksDbNative.SetCountersLevel(CountingLevel);
         var skipped = RocksDbNative.Counter(counters.Value, SkippedDeletesMetric);
-        RocksDbNative.IteratorSeek(iterator.Value, (byte*)bounds.Value, (nuint)start.Length);
+        iterator.SeekToStart();
         return RocksDbNative.IteratorValid(iterator.Value) != 0 || RocksDbNative.Counter(counters.Value, SkippedDeletesMetric) != skipped;
     }
 }

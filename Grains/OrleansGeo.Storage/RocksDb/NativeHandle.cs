@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace OrleansGeo.Storage.RocksDb;
@@ -49,17 +48,5 @@ internal class NativeHandle : SafeHandleZeroOrMinusOneIsInvalid
         _count.Add(-1);
         _owner?.DangerousRelease();
         return true;
-    }
-}
-
-/// <summary>Unmanaged memory for bytes to which a native object refers while it lives.</summary>
-internal sealed unsafe class NativeBytes : NativeHandle
-{
-    internal NativeBytes(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second, HandleCount count)
-        : base((nint)NativeMemory.Alloc((nuint)(first.Length + second.Length + 1)),
-            static (_, value) => NativeMemory.Free((void*)value), count)
-    {
-        first.CopyTo(new Span<byte>((void*)handle, first.Length));
-        second.CopyTo(new Span<byte>((byte*)handle + first.Length, second.Length));
     }
 }

@@ -20,21 +20,17 @@ internal sealed unsafe class RangeDeletes(NativeHandle db, HandleCount count)
     /// <summary>Lists the stored keys from start up to, not including, end; false if there are too many or listing fails.</summary>
     internal bool TryList(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, [NotNullWhen(true)] out List<byte[]>? keys)
     {
-        using var bounds = new NativeBytes(start, end, count);
-        if (BytesInTables((byte*)bounds.Value, (nuint)start.Length, (nuint)end.Length) > BytesMax)
+        if (BytesInTables(start, end) > BytesMax)
         {
             keys = null;
             return false;
         }
 
-        using var options = new NativeHandle(
-            RocksDbNative.ReadOptionsCreate(), static (_, value) => RocksDbNative.ReadOptionsDestroy(value), count, bounds);
-        RocksDbNative.ReadOptionsUpperBound(options.Value, (byte*)bounds.Value + start.Length, (nuint)end.Length);
-        RocksDbNative.ReadOptionsMaxSkipped(options.Value, SkippedMax);
-        using var iterator = new NativeHandle(
-            RocksDbNative.CreateIterator(db.Value, options.Value), static (_, value) => RocksDbNative.IteratorDestroy(value), count, db);
+        var options = RocksDbNative.ReadOptionsCreate();
+        RocksDbNative.ReadOptionsMaxSkipped(options, SkippedMax);
+        using var iterator = new NativeIterator(db, options, start, end, count);
         keys = [];
-        RocksDbNative.IteratorSeek(iterator.Value, (byte*)bounds.Value, (nuint)start.Length);
+        iterator.SeekToStart();
         while (RocksDbNative.IteratorValid(iterator.Value) != 0 && keys.Count < KeysMax)
         {
             nuint length;
@@ -54,11 +50,10 @@ internal sealed unsafe class RangeDeletes(NativeHandle db, HandleCount count)
         return false;
     }
 
-    private ulong BytesInTables(byte* start, nuint startLength, nuint endLength)
+    private ulong BytesInTables(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
-        byte* end = start + startLength, error = null;
-        ulong bytes = 0;
-        RocksDbNative.ApproximateSizes(db.Value, 1, &start, &startLength, &end, &endLength, &bytes, &error);
+        byte* error = null;
+        var bytes = RocksDbNative.ApproximateSize(db.Value, start, end, &error);
         return RocksDbError.Take(error) is null ? bytes : ulong.MaxValue;
     }
 }

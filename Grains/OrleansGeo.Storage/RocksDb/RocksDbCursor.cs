@@ -8,11 +8,8 @@ internal sealed unsafe class RocksDbCursor : IOrderedCursor
     // One system call for many blocks.
     private const int ReadAheadBytes = 128 << 10;
     private readonly RocksDbEngine _engine;
-    private readonly byte[] _end;
     private readonly bool _isEmpty;
-    private readonly NativeHandle _bounds;
-    private readonly NativeHandle _options;
-    private readonly NativeHandle _iterator;
+    private readonly NativeIterator _iterator;
     private bool _isValid;
 
     // Readers ask for the key of a position several times.
@@ -24,26 +21,21 @@ internal sealed unsafe class RocksDbCursor : IOrderedCursor
         HandleCount count)
     {
         _engine = engine;
-        _end = end.ToArray();
         _isEmpty = start.SequenceCompareTo(end) >= 0;
-        // The options refer to the bounds, and the iterator refers to the options, until they are freed.
-        _bounds = new NativeBytes(start, end, count);
-        _options = new(RocksDbNative.ReadOptionsCreate(), static (_, value) => RocksDbNative.ReadOptionsDestroy(value), count, _bounds);
-        RocksDbNative.ReadOptionsVerifyChecksums(_options.Value, 1);
-        RocksDbNative.ReadOptionsFillCache(_options.Value, isBulk ? (byte)0 : (byte)1);
+        var options = RocksDbNative.ReadOptionsCreate();
+        RocksDbNative.ReadOptionsVerifyChecksums(options, 1);
         if (isBulk)
         {
-            RocksDbNative.ReadOptionsReadAhead(_options.Value, ReadAheadBytes);
+            RocksDbNative.ReadOptionsFillCache(options, 0);
+            RocksDbNative.ReadOptionsReadAhead(options, ReadAheadBytes);
         }
 
-        RocksDbNative.ReadOptionsLowerBound(_options.Value, (byte*)_bounds.Value, (nuint)start.Length);
-        RocksDbNative.ReadOptionsUpperBound(_options.Value, (byte*)_bounds.Value + start.Length, (nuint)end.Length);
         if (snapshot != 0)
         {
-            RocksDbNative.ReadOptionsSnapshot(_options.Value, snapshot);
+            RocksDbNative.ReadOptionsSnapshot(options, snapshot);
         }
 
-        _iterator = new IteratorHandle(RocksDbNative.CreateIterator(db.Value, _options.Value), count, db, _options);
+        _iterator = new(db, options, start, end, count);
     }
 
     public bool IsValid => _isValid;
@@ -90,7 +82,7 @@ internal sealed unsafe class RocksDbCursor : IOrderedCursor
             return false;
         }
 
-        var target = key.SequenceCompareTo(_end) > 0 ? _end : key;
+        var target = key.SequenceCompareTo(_iterator.End) > 0 ? _iterator.End : key;
         fixed (byte* bytes = Pinnable(target))
         {
             RocksDbNative.IteratorSeekForPrevious(_iterator.Value, bytes, (nuint)target.Length);
@@ -125,8 +117,6 @@ internal sealed unsafe class RocksDbCursor : IOrderedCursor
     {
         _isValid = false;
         _iterator.Dispose();
-        _options.Dispose();
-        _bounds.Dispose();
         _engine.Forget(this);
     }
 
@@ -166,27 +156,6 @@ internal sealed unsafe class RocksDbCursor : IOrderedCursor
         if (!_isValid)
         {
             throw new InvalidOperationException("The cursor is not positioned on a pair.");
-        }
-    }
-
-    // An iterator must be freed before its database, which the base class ensures, and before its options.
-    private sealed class IteratorHandle : NativeHandle
-    {
-        private readonly NativeHandle _options;
-
-        internal IteratorHandle(nint value, HandleCount count, NativeHandle db, NativeHandle options)
-            : base(value, static (_, iterator) => RocksDbNative.IteratorDestroy(iterator), count, db)
-        {
-            var added = false;
-            options.DangerousAddRef(ref added);
-            _options = options;
-        }
-
-        protected override bool ReleaseHandle()
-        {
-            var released = base.ReleaseHandle();
-            _options.DangerousRelease();
-            return released;
         }
     }
 }

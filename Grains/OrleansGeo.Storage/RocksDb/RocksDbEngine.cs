@@ -218,15 +218,8 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         }
 
         byte* error = null;
-        ulong inFiles = 0;
         ulong inMemory = 0;
-        fixed (byte* startBytes = start, endBytes = end)
-        {
-            byte* first = startBytes, last = endBytes;
-            nuint firstLength = (nuint)start.Length, lastLength = (nuint)end.Length;
-            RocksDbNative.ApproximateSizes(_db.Value, 1, &first, &firstLength, &last, &lastLength, &inFiles, &error);
-        }
-
+        var inFiles = RocksDbNative.ApproximateSize(_db.Value, start, end, &error);
         ThrowOnRead(error);
         // The data in memory was written last, so the latest samples show how it is distributed.
         _ = RocksDbNative.PropertyInt(_db.Value, "rocksdb.cur-size-all-mem-tables", &inMemory);

@@ -54,6 +54,20 @@ internal static unsafe partial class RocksDbNative
     internal static partial void ApproximateSizes(
         nint db, int count, byte** starts, nuint* startLengths, byte** ends, nuint* endLengths, ulong* sizes, byte** error);
 
+    /// <summary>Returns the bytes that the tables have of one span.</summary>
+    internal static ulong ApproximateSize(nint db, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, byte** error)
+    {
+        ulong bytes = 0;
+        fixed (byte* startBytes = start, endBytes = end)
+        {
+            byte* first = startBytes, last = endBytes;
+            nuint firstLength = (nuint)start.Length, lastLength = (nuint)end.Length;
+            ApproximateSizes(db, 1, &first, &firstLength, &last, &lastLength, &bytes, error);
+        }
+
+        return bytes;
+    }
+
     [LibraryImport(Library, EntryPoint = "rocksdb_writebatch_create_from")]
     internal static partial nint BatchCreateFrom(byte* representation, nuint length);
 
