@@ -148,7 +148,8 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         {
             result = (await statement.RunAsync()).Items[0];
         }
-        catch (SqlException) when (MayStream && statement.ResultBytes > RequestRun.ResultBytesMax && !run.Prepared.Plan.NeedsPresent)
+        catch (SqlException)
+            when (MayStream && statement.ResultBytes > RequestRun.ResultBytesMax && LargeResult.CanRunTwice(run.Prepared.Plan))
         {
             result = await LargeResult.BeginAsync(sql, block, run);
         }

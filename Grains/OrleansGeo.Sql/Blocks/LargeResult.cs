@@ -1,15 +1,20 @@
 using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Returns the result of a query of a block in pieces. The query first runs to its end in the block, which drops its rows. So its reads
-/// are checked like any others, and it can still begin again or fail. It then runs as a stream on a copy of the transaction.
+/// are checked and locked like any others, and it can still begin again or fail. It then runs as a stream on a copy of the transaction.
 /// </summary>
 internal static class LargeResult
 {
     /// <summary>Test builds only: the block knows only the reads for the first 16 MiB.</summary>
     public const string BugSkipsReads = "large-results.skip-reads";
+
+    /// <summary>False if the statement changes something, or if its second run could show rows that the first has not locked.</summary>
+    public static bool CanRunTwice(PartPlan plan) => plan is { FirstWritten: null, UsesSequences: false }
+        && !(plan.LocksRows && plan.Queries.Any(static query => MayReadOtherRows(query.Plan)));
 
     /// <summary>Returns the first piece.</summary>
     /// <exception cref="SqlException">The query has failed.</exception>
@@ -41,6 +46,6 @@ internal static class LargeResult
         return first.Value ?? throw new StoreFailedException(first.Error!);
     }
 
-    private static bool MayReadOtherRows(PlanNode plan) =>
-        plan.Descendants().Any(static node => node is LimitNode || node.Expressions().Any(static value => value.IsVolatile));
+    private static bool MayReadOtherRows(PlanNode plan) => plan.Descendants().Any(static node =>
+        node is LimitNode or LockNode { Locking: RowLocking.SkipLocked } || node.Expressions().Any(static value => value.IsVolatile));
 }

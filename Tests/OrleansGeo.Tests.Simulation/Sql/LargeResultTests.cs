@@ -63,6 +63,27 @@ public sealed class LargeResultTests
         Assert.Equal((2_000, "40001"), (Count(Europe, first), _story.Send(far, "COMMIT")));
     }
 
+    [Theory]
+    [InlineData(Serializable)]
+    [InlineData(ReadCommitted)]
+    public void A_large_result_locks_all_its_rows_and_shows_their_newest_versions(string level)
+    {
+        var (holder, far) = (_story.Begin(1, level, $"UPDATE items SET n = 7 WHERE id = {Rows}"), _story.Begin(Europe, level));
+        var waiting = _story.Start(far, "SELECT repeat('x', 10000) FROM items WHERE n IS DISTINCT FROM 7 FOR UPDATE");
+        _story.Host.RunFor(1_000);
+        Assert.Equal("", _story.Send(holder, "COMMIT"));
+        var first = _story.Finish(waiting).Results.Single();
+
+        Assert.Equal("55P03", _story.Send(holder, $"SELECT id FROM items WHERE id = {Rows - 1} FOR UPDATE NOWAIT"));
+        Assert.Equal((Rows - 1, ""), (Count(Europe, first), _story.Send(far, "COMMIT")));
+    }
+
+    [Theory]
+    [InlineData("FOR UPDATE SKIP LOCKED")]
+    [InlineData("LIMIT 3000 FOR UPDATE")]
+    public void A_result_is_limited_if_it_might_show_rows_that_are_not_locked(string clauses) =>
+        Assert.Equal("54000", _story.Send(_story.Begin(Europe, Serializable), $"{Large} {clauses}"));
+
     [Fact]
     public void A_result_is_limited_if_it_is_sent_with_a_commit_of_writes()
     {
