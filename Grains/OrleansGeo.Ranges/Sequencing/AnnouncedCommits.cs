@@ -14,6 +14,9 @@ internal sealed class AnnouncedCommits(Node node, RangeReplica replica)
     /// <summary>Test builds only: a cleanup waits together with its intents, also for the transaction that it would finish.</summary>
     public const string BugCleanupWaits = "transactions.cleanup-waits";
 
+    /// <summary>Test builds only: an announced intent that no request waits for stays until its record is committed.</summary>
+    public const string BugKeepsUnawaited = "transactions.keeps-unawaited-announced";
+
     private static readonly TimeSpan s_timeout = TimeSpan.FromMilliseconds(TransactionWatcher.WatchTimeoutMs);
 
     private bool _isResolving;
@@ -38,6 +41,15 @@ internal sealed class AnnouncedCommits(Node node, RangeReplica replica)
         if (_isAwaited && !_isResolving)
         {
             _ = node.Supervisor.WatchAsync(replica, ResolveAsync());
+        }
+    }
+
+    /// <summary>Notes that the cleanup of a transaction is late. Only this replica knows the announcement, and only in memory.</summary>
+    public void NoteOverdue(TransactionId id)
+    {
+        if (!PlantedBug.Is(BugKeepsUnawaited))
+        {
+            NoteAwaited(id);
         }
     }
 

@@ -43,6 +43,7 @@ internal sealed class TransactionWatcher(Node node, RangeReplica replica)
         var longAgo = node.Clock.Peek().AddMillis(-LongestLockMs);
         foreach (var intent in replica.Data.Intents.LockedBefore(node.Clock.Peek().AddMillis(-AbandonedMs)))
         {
+            replica.Announced.NoteOverdue(intent.By.Id);
             if (intent.Timestamp < longAgo || !node.IsLive(intent.By.Coordinator))
             {
                 Watch(intent.By, mustEnd: false);

@@ -86,6 +86,23 @@ public sealed class AnnouncedCommitTests
 
     [Fact]
     [Long]
+    [ShowsPlantedBug(AnnouncedCommits.BugKeepsUnawaited, "a committed row is closed again")]
+    public void An_announced_commit_outlasts_its_leaseholder_while_its_record_is_unavailable()
+    {
+        CommitWithoutCleanup();
+        Host.Crash(Host.RangeOf(Near).Configuration.Voters.Take(2));
+        Host.RunFor(2_500);
+        Host.Crash([Host.LeaseholderOf(Far)]);
+        Host.RunFor(3_000);
+
+        var read = Host.Read(Coordinator, Far, "k");
+
+        Assert.True(read.IsOk, "a committed row is closed again");
+        Assert.Equal(1, read.Value.Row["v"].AsInt64());
+    }
+
+    [Fact]
+    [Long]
     [ShowsPlantedBug(RangeData.BugAllPassAnnounced, "Expected: 1 Actual: 0")]
     public void A_read_of_many_keys_sees_an_announced_commit()
     {
