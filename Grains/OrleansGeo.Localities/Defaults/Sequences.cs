@@ -164,6 +164,12 @@ internal sealed class Sequences(GatewayServices core)
                     ? (supply.Take(caller.Count), null, scope.Path)
                     : (null, error ?? counter.Exhausted(), scope.Path));
             }
+
+            // The last values of a sequence were too few for their caller. They must not outlast a setval through another node.
+            if (counter.Block == 1)
+            {
+                supply.Values.Clear();
+            }
         }
 
         supply.IsBusy = false;

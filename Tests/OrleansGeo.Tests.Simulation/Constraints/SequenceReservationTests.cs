@@ -1,6 +1,7 @@
 using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
 using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Sql;
 using OrleansGeo.Tests.Simulation.Seeds;
 using OrleansGeo.Tests.Simulation.Sql;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
@@ -47,6 +48,19 @@ public sealed class SequenceReservationTests
         _host.Restart([new(_holder)]);
         _host.RunFor(10_000);
         Assert.Equal(35, Next(_holder));
+    }
+
+    [Fact]
+    [Long]
+    public void Setval_ends_the_values_that_were_too_few_for_a_statement()
+    {
+        Ok(_host.Query(_other, $"SELECT setval('orders_id_seq', {int.MaxValue - 3})"));
+        var refused = _host.Query(_other, "INSERT INTO orders VALUES (DEFAULT), (DEFAULT), (DEFAULT), (DEFAULT), (DEFAULT)");
+        Assert.Equal("2200H", refused.Error?.Facts?[SqlFacts.State]);
+
+        Ok(_host.Query(_other, "SELECT setval('orders_id_seq', 100)"));
+
+        Assert.Equal([101, 102], [Next(_other), Next(_holder)]);
     }
 
     [Fact]
