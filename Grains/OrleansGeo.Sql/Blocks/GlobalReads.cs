@@ -18,6 +18,9 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
     /// <summary>Test builds only: a table is read here although the block writes it.</summary>
     public const string BugMissesWrites = "global-reads.miss-own-writes";
 
+    /// <summary>Test builds only: an index is read here although it is newer than the block.</summary>
+    public const string BugTrustsNewIndex = "global-reads.trust-new-index";
+
     /// <summary>The block is not told of these queries for this share of its idle timeout, so its node waits that much longer.</summary>
     public const double SilentShare = 0.1;
 
@@ -116,7 +119,9 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
         return null;
     }
 
+    // A newer index has no entries of the rows that were deleted before its build, so a check of its spans would miss them.
     private static bool Fits(TableInfo table, SqlRemoteState remote) => table.Spec is { Locality: TableLocality.Global, Expiry: null }
+        && (table.IndexStates.All(index => index.ReadableFrom <= remote.ReadAt) || PlantedBug.Is(BugTrustsNewIndex))
         && (!remote.WrittenTables.Contains(table.Id) || PlantedBug.Is(BugMissesWrites));
 
     private static bool IsOfTables(Key key, RequestSchemaVersions tables) =>

@@ -69,6 +69,19 @@ public sealed class GlobalReadTests
 
     [Fact]
     [Long]
+    [ShowsPlantedBug(GlobalReads.BugTrustsNewIndex, "a block has seen half of a transaction")]
+    public void A_query_does_not_trust_an_index_that_is_newer_than_its_block()
+    {
+        var far = _story.Begin(Europe, Serializable, "SELECT n FROM items WHERE id = 1");
+        Must($"{Add}; DELETE FROM prices WHERE id = 1");
+        Must("CREATE INDEX ON prices (price)");
+        _story.Host.RunFor(1_000);
+
+        Assert.True(_story.Send(far, "SELECT id FROM prices WHERE price = 10") == "40001", "a block has seen half of a transaction");
+    }
+
+    [Fact]
+    [Long]
     [ShowsPlantedBug(GlobalReads.BugMissesWrites, "a block has missed its own write")]
     public void A_query_sees_the_writes_of_its_block()
     {
