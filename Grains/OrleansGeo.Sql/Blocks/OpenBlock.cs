@@ -9,8 +9,8 @@ namespace OrleansGeo.Sql;
 /// <param name="MayLeave">True if it may end with a <see cref="RowsElsewhereException"/>.</param>
 internal sealed record BlockStep(StepSqlBlock Request, ScriptPart[]? Parts, bool MayLeave)
 {
-    /// <summary>Null unless it begins an optimistic transaction: its timestamp, and the commits that it sees on top.</summary>
-    public (HlcTimestamp At, KeptWrites Kept)? Optimistic { get; init; }
+    /// <summary>Null unless it begins an optimistic transaction: the arguments of <see cref="RecentCommits.Begin"/>.</summary>
+    public (HlcTimestamp SeenAt, HlcTimestamp CommittedAt, bool IsReadOnly)? Optimistic { get; init; }
 }
 
 /// <summary>The transaction of a connection, from its first statement to its end. It executes one step at a time.</summary>
@@ -68,8 +68,9 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         (scope.Began, _holder.IsRepeatable) = (began, request.Step is { Number: 0, End: not SqlStepEnd.None });
         var random = State.RandomKeys ??= new();
         random.AreResultsHeld = request.Step.End == SqlStepEnd.Commit;
-        if (step.Optimistic is var (at, kept))
+        if (step.Optimistic is var (seenAt, committedAt, isReadOnly))
         {
+            var (at, kept) = sql.RecentCommits.Begin(seenAt, committedAt, isReadOnly);
             (State.ReadAt, State.Nearby) = (at, new(sql.Core, sql.Rows, kept));
         }
 
@@ -134,6 +135,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     public void End()
     {
         _holder.ReleaseAll();
+        sql.RecentCommits.End(State.Nearby?.Kept ?? KeptWrites.None);
         State.Clear();
     }
 

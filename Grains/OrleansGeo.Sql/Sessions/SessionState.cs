@@ -166,6 +166,11 @@ internal sealed class SessionState(SqlSession session)
         {
             throw SessionSettings.NotOptimistic(Session.IsInProcess ? "READ COMMITTED" : "a SQL port in a process without a node");
         }
+
+        if (WantsOptimistic && Block.TableLocks is not null)
+        {
+            throw SessionSettings.NotOptimistic("LOCK TABLE");
+        }
     }
 
     /// <summary>Records the reads that the next step must carry.</summary>
@@ -191,8 +196,9 @@ internal sealed class SessionState(SqlSession session)
         }
     }
 
-    /// <summary>Records a commit with an unknown outcome. Only the newest rows can tell its client what has happened.</summary>
-    public void NoteUnknownOutcome() => Session = Session with { NeedsLocks = true };
+    /// <summary>Records a commit with an unknown outcome. Only rows from the present on can tell its client what has happened.</summary>
+    public void NoteUnknownOutcome(HlcTimestamp now) =>
+        Session = Session with { NeedsLocks = true, SeenAt = HlcTimestamp.Later(Session.SeenAt, now) };
 
     /// <summary>Records that the open transaction was discarded.</summary>
     public void NoteRollback() => Block = Block with { Transaction = null };

@@ -74,7 +74,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
         if (outcomes.Error is { Kind: GeoErrorKind.OutcomeUnknown })
         {
-            state.NoteUnknownOutcome();
+            state.NoteUnknownOutcome(_core.Host.Clock);
         }
 
         state.NoteQueries(hasQueried: queries.Length > 0 && !isLast, scope.RoundTrips);
@@ -225,8 +225,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         var first = new BlockStep(StepOf(handle, queries, end), PartsOf(queries), MayLeave: true);
         if (end == SqlStepEnd.None && state.TryBeginOptimistic())
         {
-            var start = sql.RecentCommits.Begin(state.Session.SeenAt, state.Session.CommittedAt, state.IsReadOnly);
-            first = first with { MayLeave = false, Optimistic = start };
+            first = first with { MayLeave = false, Optimistic = (state.Session.SeenAt, state.Session.CommittedAt, state.IsReadOnly) };
         }
 
         RequestHome home;

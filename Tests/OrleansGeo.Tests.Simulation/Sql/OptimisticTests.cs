@@ -179,6 +179,59 @@ public sealed class OptimisticTests
 
     [Fact]
     [Long]
+    [ShowsPlantedBug(RecentCommits.BugKeepsWithNewerParents, "a block has seen a child without its parent")]
+    public void A_recent_commit_is_seen_only_with_its_parents()
+    {
+        Must("CREATE TABLE parts (id int PRIMARY KEY, item bigint REFERENCES items)");
+        Settled(Story);
+        Must("INSERT INTO items (id) VALUES (5)");
+        Assert.Equal("", Send("BEGIN; INSERT INTO parts VALUES (1, 5)"));
+        Must("INSERT INTO items (id) VALUES (6)");
+        Assert.Equal("", Send("INSERT INTO parts VALUES (2, 6); COMMIT"));
+
+        var parents = Send("BEGIN; SELECT items.id FROM parts LEFT JOIN items ON items.id = item ORDER BY parts.id");
+
+        Assert.True(parents == "5; 6", "a block has seen a child without its parent");
+    }
+
+    [Fact]
+    [Long]
+    public void Open_blocks_hold_a_limited_amount_of_old_commits()
+    {
+        Must("CREATE TABLE notes (id int PRIMARY KEY, body text)");
+        var idle = new List<SimSqlConnection>();
+        while (idle.Count < 12 && IsKept(rows: 20))
+        {
+            idle.Add(Connect(Europe));
+            Story.Send(idle[^1], $"BEGIN; {Read}");
+        }
+
+        Assert.InRange(idle.Count, 4, 8);
+        idle.ForEach(connection => Story.Send(connection, "ROLLBACK"));
+        Assert.True(IsKept(rows: 1));
+
+        // The next block of the session must ask the leaseholder for a commit that is not kept.
+        bool IsKept(int rows)
+        {
+            Story.Host.RunFor(4_000);
+            Assert.Equal("", Commit($"UPSERT INTO notes SELECT i, repeat('x', 500000) FROM generate_series(1, {rows}) i"));
+            return Far.Session.SeenAt < Far.Session.CommittedAt;
+        }
+    }
+
+    [Fact]
+    [Long]
+    public void A_block_sees_a_commit_of_its_session_whose_outcome_was_unknown()
+    {
+        Assert.Equal("", Send($"BEGIN; {Add}; SET LOCAL statement_timeout = 40"));
+        Assert.Equal(("40003", ""), (Send("COMMIT"), Send("BEGIN; COMMIT")));
+        Story.Host.RunFor(200);
+
+        Assert.Equal("1", Send($"BEGIN; {Read}"));
+    }
+
+    [Fact]
+    [Long]
     public void A_block_that_only_reads_is_validated_only_after_recent_commits()
     {
         const string Both = "SELECT n FROM items WHERE id <= 2";
@@ -298,6 +351,7 @@ public sealed class OptimisticTests
             Assert.Null(Story.Finish(Story.Start(Far, $"BEGIN; SET LOCAL {Name} = off; {statement}; ROLLBACK")).Error);
         }
 
+        Assert.Equal(("0A000", ""), (Send($"BEGIN; SET LOCAL {Name} = off; LOCK items; SET LOCAL {Name} = on; {Read}"), Send("ROLLBACK")));
         Assert.Equal("on; on", Send($"SHOW {Name}; SELECT setting FROM pg_settings WHERE name = '{Name}'"));
         Assert.Equal("300000 ms", Send("SELECT setting, unit FROM pg_settings WHERE name LIKE 'idle_in%'"));
         Assert.Equal(("22023", "25001"), (Send($"SET {Name} = sometimes"), Send($"BEGIN; {Read}; SET {Name} = off")));

@@ -24,6 +24,9 @@ internal sealed class KeptWrites(ImmutableSortedSet<KeptWrite> all, HlcTimestamp
 
     public static KeptWrites None { get; } = new(Empty, HlcTimestamp.Zero);
 
+    /// <summary>Counts the transactions of a node that have got kept writes, from 1.</summary>
+    public long Number { get; init; }
+
     /// <summary>The timestamp of the newest commit that it has shown on top of stored rows; zero for none.</summary>
     public HlcTimestamp NewestShown { get; private set; }
 

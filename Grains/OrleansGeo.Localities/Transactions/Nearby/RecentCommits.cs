@@ -12,20 +12,29 @@ internal sealed class RecentCommits(GatewayServices core)
     /// <summary>Test builds only: rows are kept outside of their super region.</summary>
     public const string BugKeepsAnywhere = "optimistic.keeps-anywhere";
 
+    /// <summary>Test builds only: a commit is kept although it has read parents above its timestamp.</summary>
+    public const string BugKeepsWithNewerParents = "optimistic.keeps-with-newer-parents";
+
     private const int KeysOfCommitMax = 1_000;
     private const long BytesMax = 16L << 20;
 
+    // Forgotten writes stay in memory until all transactions have ended that began while they were kept.
+    private const long HeldBytesMax = 64L << 20;
+
     private readonly HashSet<HlcTimestamp> _commits = [];
+    private readonly SortedSet<long> _open = [];
     private ImmutableSortedSet<KeptWrite> _writes = KeptWrites.Empty;
     private HlcTimestamp _forgottenUpTo;
+    private long _lastNumber;
     private long _bytes;
+    private long _heldBytes;
 
     // A leader closes timestamps some time behind its clock, and the news must travel.
     private long LagMs => core.Host.ClosedTargetMs * 3 / 2;
 
     private long AgeMsMax => 4 * LagMs;
 
-    /// <summary>Chooses the timestamp of a new transaction, and the commits that it sees on top.</summary>
+    /// <summary>Chooses the timestamp of a new transaction, and the commits that it sees on top until <see cref="End"/>.</summary>
     /// <param name="seenAt">The lowest timestamp that its session allows.</param>
     /// <param name="committedAt">The newest optimistic commit that its session has made or seen, which it must see.</param>
     /// <param name="isReadOnly">It gets no commits on top, so that its own commit has nothing to check.</param>
@@ -40,14 +49,29 @@ internal sealed class RecentCommits(GatewayServices core)
         }
 
         at = isReadOnly || !_commits.Contains(committedAt) ? HlcTimestamp.Later(at, committedAt) : at;
-        return (at, isReadOnly ? KeptWrites.None : new(_writes, at));
+        if (isReadOnly)
+        {
+            return (at, KeptWrites.None);
+        }
+
+        _open.Add(++_lastNumber);
+        return (at, new(_writes, at) { Number = _lastNumber });
     }
 
-    /// <summary>Keeps the writes of a transaction that has committed. Returns false if they are too large, or must not be here.</summary>
+    /// <summary>Notes that a transaction needs its kept writes no longer.</summary>
+    public void End(KeptWrites kept) => _open.Remove(kept.Number);
+
+    /// <summary>Keeps the writes of a transaction that has committed. Returns false if they must not or cannot be kept.</summary>
     public bool TryKeep(OpenTransaction transaction, HlcTimestamp at)
     {
+        // The leaseholders show the newest parents, whatever the timestamp of the transaction is.
+        if (transaction.Nearby!.HasEnded && !PlantedBug.Is(BugKeepsWithNewerParents))
+        {
+            return false;
+        }
+
         var buffer = transaction.Writes;
-        if (buffer.Count > KeysOfCommitMax || _bytes + buffer.HeapBytes > BytesMax
+        if (buffer.Count > KeysOfCommitMax || _bytes + buffer.HeapBytes > BytesMax || _heldBytes > HeldBytesMax
             || !buffer.All(write => MayBeHere(write.Value.Table, write.Key)) || !core.Host.TryObserve(at) || !_commits.Add(at))
         {
             return false;
@@ -76,8 +100,17 @@ internal sealed class RecentCommits(GatewayServices core)
 
     private async Task ForgetLaterAsync(HlcTimestamp at, KeptWrite[] writes, long bytes)
     {
-        await Task.Delay(TimeSpan.FromMilliseconds(AgeMsMax), core.Host.Time);
+        var (age, firstHolder) = (TimeSpan.FromMilliseconds(AgeMsMax), _lastNumber + 1);
+        await Task.Delay(age, core.Host.Time);
         _commits.Remove(at);
         (_writes, _bytes, _forgottenUpTo) = (_writes.Except(writes), _bytes - bytes, HlcTimestamp.Later(_forgottenUpTo, at));
+
+        _heldBytes += bytes;
+        for (var lastHolder = _lastNumber; lastHolder >= firstHolder && _open.GetViewBetween(firstHolder, lastHolder).Min > 0;)
+        {
+            await Task.Delay(age, core.Host.Time);
+        }
+
+        _heldBytes -= bytes;
     }
 }
