@@ -14,14 +14,18 @@ internal readonly record struct QueryOutcome(bool HasFailed = false, PendingCopy
 }
 
 /// <summary>
-/// Executes the collected messages of extended queries, and answers them in their order. All executed portals are one batch. Only a message
-/// that needs a description divides the batch, because the statements before it may change the schema.
+/// Executes the collected messages of extended queries, and answers them in their order. The executed portals are one batch. A message
+/// that needs a description divides the batch, because the statements before it may change the schema. So does a portal that was not bound
+/// right before its Execute: those statements may close it, and its next rows may fail before later statements run.
 /// </summary>
 internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, MessageWriter writer)
 {
     private readonly List<Portal> _batch = [];
     private readonly List<Portal> _streaming = [];
     private int _answered;
+
+    // The portal that the steps so far have bound or executed last.
+    private Portal? _current;
 
     /// <summary>Runs and removes all steps.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -31,16 +35,13 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         _answered = 0;
         for (var index = 0; index < steps.Count && outcome.IsDone; index++)
         {
-            if (StatementToDescribe(index) is { } statement)
-            {
-                outcome = await RunUntilAsync(index, endsImplicitBlock: false);
-                outcome = outcome.IsDone ? await DescribeAsync(statement) : outcome;
-            }
+            outcome = await DivideAsync(index);
         }
 
         outcome = outcome.IsDone ? await RunUntilAsync(steps.Count, endsImplicitBlock) : outcome;
         steps.Clear(_answered);
         _batch.Clear();
+        _current = null;
         EndStreams(ofDroppedOnly: true);
         return outcome;
     }
@@ -84,6 +85,34 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         return Failed(reported);
     }
 
+    // Runs the steps before one, or up to it, if later ones depend on their outcome.
+    private async ValueTask<QueryOutcome> DivideAsync(int index)
+    {
+        var (message, _, portal, _) = steps[index];
+        var isEarlier = NeedsResults(index) && portal != _current;
+        var statement = StatementToDescribe(index);
+        _current = isEarlier || message is FrontendMessage.Bind ? portal : _current;
+        if ((isEarlier || statement is not null) && await RunUntilAsync(index, endsImplicitBlock: false) is { IsDone: false } before)
+        {
+            return before;
+        }
+
+        if (statement is not null)
+        {
+            return await DescribeAsync(statement);
+        }
+
+        if (isEarlier && portal!.IsDropped)
+        {
+            return await RefuseAsync(PendingSteps.NoPortal(portal.Name));
+        }
+
+        return message is FrontendMessage.Execute && portal!.IsSent ? await RunUntilAsync(index + 1, endsImplicitBlock: false) : default;
+    }
+
+    private bool NeedsResults(int index) =>
+        steps[index].Message is FrontendMessage.Execute || (steps[index].Message is FrontendMessage.Describe && IsExecutedNext(index));
+
     private PreparedStatement? StatementToDescribe(int index)
     {
         var (message, statement, portal, _) = steps[index];
@@ -117,9 +146,7 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         for (; _answered < end; _answered++)
         {
             var step = steps[_answered];
-            var needsResults = step.Message is FrontendMessage.Execute
-                || (step.Message is FrontendMessage.Describe && IsExecutedNext(_answered));
-            if (needsResults && step.Portal is { Results: null } portal)
+            if (NeedsResults(_answered) && step.Portal is { Results: null } portal)
             {
                 return await StopAtAsync(portal, answer);
             }

@@ -123,6 +123,8 @@ internal sealed class PendingSteps(PostgresLimits limits)
     /// <summary>Counts the rows that a portal keeps.</summary>
     public void Grow(Portal portal, long bytes) => _portals.Grow(portal, bytes);
 
+    public static GeoError NoPortal(string name) => PostgresError.Of(PostgresError.UndefinedPortal, $"portal \"{name}\" does not exist");
+
     private static GeoError NoStatement(string name) => PostgresError.Of(
         PostgresError.UndefinedStatement,
         name.Length == 0 ? "unnamed prepared statement does not exist" : $"prepared statement \"{name}\" does not exist");
@@ -136,7 +138,7 @@ internal sealed class PendingSteps(PostgresLimits limits)
             portal.Savepoints = count;
             if (isRollback)
             {
-                _portals.Replace(portal.Name, null);
+                _portals.Drop(portal);
             }
         }
     }
@@ -176,7 +178,7 @@ internal sealed class PendingSteps(PostgresLimits limits)
     {
         if (_portals.Find(name) is not { } portal)
         {
-            return PostgresError.Of(PostgresError.UndefinedPortal, $"portal \"{name}\" does not exist");
+            return NoPortal(name);
         }
 
         portal.Statement.IsExecuted |= message is FrontendMessage.Execute;

@@ -14,6 +14,9 @@ internal abstract class PreparedObject(string name, long bytes)
 
     /// <summary>True once the client was told that it exists. Statements that were sent before it do not drop it.</summary>
     public bool IsConfirmed { get; set; }
+
+    /// <summary>True once a statement has ended it. Steps that were collected before still refer to it.</summary>
+    public bool IsDropped { get; set; }
 }
 
 /// <summary>The result of Parse. The node keeps the plan by the text.</summary>
@@ -129,12 +132,15 @@ internal sealed class PreparedObjects<T>
     /// <summary>Removes those objects.</summary>
     public void RemoveConfirmed()
     {
-        foreach (var (name, item) in _byName)
+        foreach (var (_, item) in _byName)
         {
             if (item.IsConfirmed)
             {
-                Replace(name, null);
+                Drop(item);
             }
         }
     }
+
+    /// <summary>Removes an object that a statement has ended.</summary>
+    public void Drop(T item) => Replace(item.Name, null)!.IsDropped = true;
 }

@@ -17,11 +17,12 @@ internal enum CursorState
 
 /// <summary>Writes the result of a statement as messages, at once or in parts. It fetches the further pieces of a large result.</summary>
 /// <param name="session">Fetches the pieces.</param>
-/// <param name="piece">The result, or its first piece.</param>
-internal sealed class ResultCursor(StoreSession session, SqlResult piece)
+/// <param name="first">The result, or its first piece.</param>
+internal sealed class ResultCursor(StoreSession session, SqlResult first)
 {
     private static readonly SqlResult s_none = new([], []);
 
+    private SqlResult _piece = first;
     private int _sentOfPiece;
     private long _sent;
 
@@ -31,7 +32,7 @@ internal sealed class ResultCursor(StoreSession session, SqlResult piece)
     public long Bytes { get; private set; }
 
     /// <summary>True while the store runs the query for further pieces.</summary>
-    public bool IsStreaming => piece.Encoded is { Rest.IsEmpty: false };
+    public bool IsStreaming => _piece.Encoded is { Rest.IsEmpty: false };
 
     /// <summary>Returns the size of the rows of a result.</summary>
     public static long SizeOf(SqlResult result)
@@ -52,7 +53,7 @@ internal sealed class ResultCursor(StoreSession session, SqlResult piece)
     public async ValueTask<GeoError?> WriteAsync(MessageWriter writer, int rowsMax = 0)
     {
         var sentBefore = _sent;
-        var end = piece.Encoded is { Copy: null } && rowsMax > 0 ? _sent + rowsMax : long.MaxValue;
+        var end = _piece.Encoded is { Copy: null } && rowsMax > 0 ? _sent + rowsMax : long.MaxValue;
         WriteStart(writer);
         State = CursorState.Failed;
         try
@@ -60,13 +61,13 @@ internal sealed class ResultCursor(StoreSession session, SqlResult piece)
             await WriteRowsAsync(writer, end);
             while (_sent < end && IsStreaming)
             {
-                var next = await session.FetchAsync(piece.Encoded!.Rest);
+                var next = await session.FetchAsync(_piece.Encoded!.Rest);
                 if (!next.IsOk)
                 {
                     return next.Error;
                 }
 
-                (piece, _sentOfPiece, Bytes) = (next.Value, 0, 0);
+                (_piece, _sentOfPiece, Bytes) = (next.Value, 0, 0);
                 await WriteRowsAsync(writer, end);
             }
 
@@ -87,20 +88,20 @@ internal sealed class ResultCursor(StoreSession session, SqlResult piece)
     {
         if (IsStreaming)
         {
-            _ = session.EndStreamAsync(piece.Encoded!.Rest);
+            _ = session.EndStreamAsync(_piece.Encoded!.Rest);
         }
 
-        (State, Bytes, piece) = (State == CursorState.Ended ? State : CursorState.Failed, 0, s_none);
+        (State, Bytes, _piece) = (State == CursorState.Ended ? State : CursorState.Failed, 0, s_none);
     }
 
     private void WriteStart(MessageWriter writer)
     {
-        foreach (var notice in State == CursorState.NotBegun ? piece.Notices : [])
+        foreach (var notice in State == CursorState.NotBegun ? _piece.Notices : [])
         {
             writer.NoticeResponse(notice);
         }
 
-        if (piece.Encoded?.Copy is { } copy)
+        if (_piece.Encoded?.Copy is { } copy)
         {
             writer.CopyOutResponse(copy);
         }
@@ -108,7 +109,7 @@ internal sealed class ResultCursor(StoreSession session, SqlResult piece)
 
     private async ValueTask WriteRowsAsync(MessageWriter writer, long end)
     {
-        var (rows, kind) = (piece.Encoded?.Messages ?? [], piece.Encoded?.Copy is null ? 'D' : 'd');
+        var (rows, kind) = (_piece.Encoded?.Messages ?? [], _piece.Encoded?.Copy is null ? 'D' : 'd');
         for (; _sentOfPiece < rows.Length && _sent < end; _sentOfPiece++, _sent++)
         {
             writer.Write(kind, rows[_sentOfPiece].AsSpan());
@@ -122,19 +123,19 @@ internal sealed class ResultCursor(StoreSession session, SqlResult piece)
     private CursorState Suspend(MessageWriter writer)
     {
         writer.PortalSuspended();
-        Bytes = Bytes > 0 ? Bytes : SizeOf(piece);
+        Bytes = Bytes > 0 ? Bytes : SizeOf(_piece);
         return CursorState.Suspended;
     }
 
     // The rows that an earlier Execute has sent do not count.
     private CursorState Complete(MessageWriter writer, long sentBefore)
     {
-        if (piece.Encoded?.Copy is not null)
+        if (_piece.Encoded?.Copy is not null)
         {
             writer.CopyDone();
         }
 
-        writer.CommandComplete(piece.Command, piece.RowCount - sentBefore);
+        writer.CommandComplete(_piece.Command, _piece.RowCount - sentBefore);
         return CursorState.Ended;
     }
 }

@@ -120,6 +120,39 @@ public sealed class QueryProtocolTests(ShopCluster shop) : IClassFixture<ShopClu
         await ExpectAsync(staysOpen ? "row 2, SELECT 1, ready T" : "ERROR 34000, ready E", _client.Execute("p").Sync());
     }
 
+    [Theory]
+    [InlineData("ROLLBACK TO a", "ROLLBACK", 'E')]
+    [InlineData("COMMIT", "COMMIT", 'I')]
+    public async Task Portal_does_not_run_after_a_statement_before_it_has_closed_it(string end, string tag, char status)
+    {
+        var t = await shop.NewTableAsync();
+        await _client.Query("BEGIN; SAVEPOINT a").ReadAsync();
+        await ExpectAsync("parsed, bound, ready T", _client.Parse($"INSERT INTO {t} VALUES (1, 'a')").Bind(portal: "p").Sync());
+
+        _client.Run(end).Describe('P', "p").Execute("p").Sync();
+
+        await ExpectAsync($"parsed, bound, no data, {tag}, ERROR 34000, ready {status}", _client);
+        await _client.Query("ROLLBACK").ReadAsync();
+        await ExpectRowsAsync(t, 0);
+    }
+
+    [Fact]
+    [Long]
+    public async Task Commit_does_not_run_after_a_portal_before_it_has_failed()
+    {
+        var t = await shop.NewTableAsync();
+        await _client.Query($"BEGIN; INSERT INTO {t} VALUES (1, 'a')").ReadAsync();
+        await _client.Parse(Large).Bind(portal: "p").Execute("p", 1).Sync().ReadAsync();
+        _host.Intercept = static (request, _) =>
+            Task.FromResult<GeoError?>(request is FetchSqlRows { Ends: false } ? new(GeoErrorKind.Overloaded, "overloaded", "full") : null);
+
+        _client.Execute("p").Run("COMMIT").Sync();
+
+        Assert.EndsWith("ERROR 53000, ready E", await ReadShortAsync(), StringComparison.Ordinal);
+        await ExpectAsync("ROLLBACK, ready I", _client.Query("ROLLBACK"));
+        await ExpectRowsAsync(t, 0);
+    }
+
     [Fact]
     public async Task Portal_of_a_large_result_continues_without_the_later_writes()
     {
