@@ -66,9 +66,10 @@ internal sealed class OpenBlocks(SqlServices sql)
             _registry.Remove(entry);
         }
 
+        // The connection must keep its handle. Otherwise a return to a savepoint would let it commit without its writes.
         if (entry is not { HasEnded: false } && _dropped.TryGet(id, out _))
         {
-            return Ended(DatabaseUse.Dropped(request.Database));
+            return new(s_lost with { Error = DatabaseUse.Dropped(request.Database) });
         }
 
         return entry is not null && step.Number >= entry.NextNumber ? RunAsync(scope, entry, blockStep) : new(s_lost);

@@ -76,6 +76,17 @@ public sealed class DatabaseInUseTests
 
     [Fact]
     [Long]
+    public void No_savepoint_lets_a_block_commit_after_a_forced_drop()
+    {
+        var writer = _host.Connect(7, "d");
+        writer("BEGIN; INSERT INTO t VALUES ('a'); SAVEPOINT s");
+        Ok(_host.Define("DROP DATABASE d WITH (FORCE)"));
+
+        Assert.Equal(("57P01", "ROLLBACK", "57P01"), (writer("TABLE t"), writer("ROLLBACK TO s"), writer("COMMIT")));
+    }
+
+    [Fact]
+    [Long]
     public void A_silent_node_does_not_prevent_the_drop_and_its_commits_come_back()
     {
         var session = _host.Connect(4, "d");
