@@ -296,9 +296,9 @@ internal sealed class SessionState(SqlSession session)
         foreach (var (name, given) in changes)
         {
             var value = SessionSettings.Read(name, given);
-            if (name == SessionSettings.Optimistic && Block is { IsExplicit: true, HasQueried: true } && value != this[name])
+            if (name == SessionSettings.Optimistic && Block.IsExplicit)
             {
-                throw new SqlException(SqlStates.ActiveTransaction, $"{name} must be set before any query of the transaction");
+                CheckModeMayChange(name, value);
             }
 
             if (isLocal || IsMode(name))
@@ -317,13 +317,21 @@ internal sealed class SessionState(SqlSession session)
 
     private void SetLocal(string name, string? value)
     {
-        if (Block.HasQueried && value != this[name]
-            && (name == SessionSettings.Isolation || (name, value) is (SessionSettings.ReadOnly, "off")))
+        if (name == SessionSettings.Isolation || (name, value) is (SessionSettings.ReadOnly, "off"))
         {
-            throw new SqlException(SqlStates.ActiveTransaction, $"{name} must be set before any query of the transaction");
+            CheckModeMayChange(name, value);
         }
 
         Block = Block with { LocalSettings = With(Block.LocalSettings, name, value) };
+    }
+
+    // A return to a savepoint would change the mode again, after queries.
+    private void CheckModeMayChange(string name, string? value)
+    {
+        if ((Block.HasQueried || !Block.Savepoints.IsEmpty) && value != this[name])
+        {
+            throw new SqlException(SqlStates.ActiveTransaction, $"{name} must be set before any query or savepoint of the transaction");
+        }
     }
 
     // The open transaction learns of savepoints with its next step, so these statements cost no round trip.

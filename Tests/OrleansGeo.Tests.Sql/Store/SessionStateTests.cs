@@ -39,6 +39,19 @@ public sealed class SessionStateTests
         """);
 
     [Fact]
+    public void Modes_cannot_be_changed_after_a_savepoint() => Play("""
+        BEGIN READ ONLY                                 -> InBlock, read only
+        SAVEPOINT a                                     -> InBlock, a at 0, read only
+        SET TRANSACTION READ WRITE                      -> 25001
+        roll back                                       -> Idle
+        BEGIN                                           -> InBlock
+        SAVEPOINT a                                     -> InBlock, a at 0
+        SET TRANSACTION ISOLATION LEVEL READ COMMITTED  -> 25001
+        ROLLBACK TO a                                   -> InBlock, back to 0, a at 0
+        SET LOCAL geo.optimistic_transactions = on      -> 25001
+        """);
+
+    [Fact]
     public void Settings_return_with_a_rollback_and_modes_end_with_their_block() => Play("""
         BEGIN READ ONLY                                 -> InBlock, read only
         SET lock_timeout = 5                            -> InBlock, read only, waits 5ms
