@@ -77,6 +77,22 @@ public sealed class LockedRowTests
 
     [Fact]
     [Long]
+    public void Locks_of_unique_values_do_not_count_as_rows_after_a_restart()
+    {
+        const int Last = 110_000;
+        var first = _story.Begin(1, ReadCommitted, $"INSERT INTO items (id, u) VALUES ({Last}, {Last})");
+        var insert = $"INSERT INTO items (id, u) SELECT i, i FROM generate_series(5, {Last}) i ON CONFLICT DO NOTHING";
+        var waiting = _story.Start(_story.Begin(1, ReadCommitted), insert);
+        _story.Host.RunFor(10_000);
+        Assert.Equal((false, ""), (waiting.IsCompleted, _story.Send(first, "COMMIT")));
+
+        var answer = _story.Finish(waiting);
+
+        Assert.Equal((null, Last - 5L), (answer.State, answer.Results.FirstOrDefault()?.RowCount));
+    }
+
+    [Fact]
+    [Long]
     public void A_transaction_locks_no_more_rows_than_it_may_write()
     {
         var rows = TransactionLimits.OfStatements.RowsMax - 2;

@@ -48,6 +48,9 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
     /// <summary>How long it may wait for one lock; null for as long as its request lasts.</summary>
     public TimeSpan? Timeout { get; set; }
 
+    /// <summary>The most index entries that its transaction has written. Their locks outlast a restart of their statement.</summary>
+    public int MostEntries { get; set; }
+
     public int Count => _locks.Count;
 
     public IEnumerable<Key> Keys => _locks.Keys;

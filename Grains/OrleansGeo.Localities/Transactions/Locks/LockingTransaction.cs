@@ -273,7 +273,8 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     // The index entries that the transaction writes have a limit of their own.
     private ValueTask<GeoError?> RefusalOfAsync(RequestState scope, IReadOnlyList<Key> keys)
     {
-        var (rowsMax, held) = (transaction.Limits.RowsMax, holder.Count - (transaction.Writes.Count - transaction.Writes.Rows));
+        holder.MostEntries = Math.Max(holder.MostEntries, transaction.Writes.Count - transaction.Writes.Rows);
+        var (rowsMax, held) = (transaction.Limits.RowsMax, holder.Count - holder.MostEntries);
         return held + keys.Count > rowsMax && held + keys.Count - keys.Count(holder.Needs) > rowsMax
             ? new(OpenTransactionErrors.TooMany("writes", "the transaction locks or writes too many rows", rowsMax))
             : core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, "a statement of SQL locks rows", "sql");
