@@ -47,5 +47,6 @@ internal static class LargeResult
     }
 
     private static bool MayReadOtherRows(PlanNode plan) => plan.Descendants().Any(static node =>
-        node is LimitNode or LockNode { Locking: RowLocking.SkipLocked } || node.Expressions().Any(static value => value.IsVolatile));
+        node is (LimitNode and not LimitNode { Count: null, Offset: null }) or LockNode { Locking: RowLocking.SkipLocked }
+        || node.Expressions().Any(static value => value.IsVolatile));
 }
