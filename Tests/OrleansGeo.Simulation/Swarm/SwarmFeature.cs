@@ -44,8 +44,9 @@ internal abstract class SwarmFeature
     /// <summary>True if the answer to a repeated write may say only that it was committed.</summary>
     protected virtual bool RepetitionsMayLackResults => CollectsVersions;
 
-    // With LongScansAndCounts, a scan in a transaction takes a round trip for every row or two. So a timeout that passes is doubled.
-    private TimeSpan TimeoutMax => s_firstTimeout * (Run.Options.Features.OfType<LongScansAndCounts>().Any() ? 8 : 1);
+    // With these features, a scan or a commit takes a round trip for every row or two. So a timeout that passes is doubled.
+    private TimeSpan TimeoutMax =>
+        s_firstTimeout * (Run.Options.Features.Any(static one => one is LongScansAndCounts or DividedTransactions) ? 8 : 1);
 
     /// <summary>Changes the options of the run. Returns null if the feature cannot be combined with those before it in the list.</summary>
     public virtual SimRunOptions? Configure(SimRunOptions options) => options;
