@@ -22,8 +22,7 @@ internal sealed class ResultStreams(SqlServices sql)
 
     /// <summary>Begins a query, and returns its first piece. Returns null if the statement does more than read.</summary>
     /// <param name="request">The statement.</param>
-    /// <param name="timeout">The time for which the connection waits for all pieces together. The pauses of its client do not
-    /// count.</param>
+    /// <param name="timeout">The time for all pieces together, without the pauses of the client.</param>
     public async Task<GeoResult<SqlResult>?> TryBeginAsync(PartRequest request, TimeSpan? timeout)
     {
         PreparedPart prepared;
