@@ -77,9 +77,9 @@ public sealed class TpccTests
 
     [Theory]
     [Long]
-    [InlineData("read-committed", @"[1-9]\d")]
-    [InlineData("optimistic", "[12]")]
-    public async Task Three_regions_report_the_round_trips_of_each_kind(string isolation, string ofNewOrderFromAfar)
+    [InlineData("read-committed", "[1-9]", @"[1-9]\d")]
+    [InlineData("optimistic", @"\d", "[12]")]
+    public async Task Three_regions_report_the_round_trips_of_each_kind(string isolation, string ofAllFromAfar, string ofNewOrderFromAfar)
     {
         using var cluster = await VirtualCluster.StartAsync(WanTopology.Demo);
         await using var east = await ListenAsync(cluster.StoreOf(1));
@@ -94,7 +94,7 @@ public sealed class TpccTests
         Assert.All(Enum.GetValues<TpccKind>(), kind =>
         {
             Assert.Matches($@"\| {kind} \| home \| \d+ \| [\d.]+ \| 0 \|", table);
-            Assert.Matches($@"\| {kind} \| afar \|", table);
+            Assert.Matches($@"\| {kind} \| afar \| \d+ \| [\d.]+ \| {ofAllFromAfar}", table);
         });
         Assert.Matches($@"\| NewOrder \| afar \| \d+ \| [\d.]+ \| {ofNewOrderFromAfar} \|", table);
     }
