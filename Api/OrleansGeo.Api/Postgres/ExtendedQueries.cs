@@ -14,9 +14,9 @@ internal readonly record struct QueryOutcome(bool HasFailed = false, PendingCopy
 }
 
 /// <summary>
-/// Executes the collected messages of extended queries, and answers them in their order. The executed portals are one batch. A message
-/// that needs a description divides the batch, because the statements before it may change the schema. So does a portal that was not bound
-/// right before its Execute: those statements may close it, and its next rows may fail before later statements run.
+/// Executes the collected messages of extended queries, and answers them in their order. It sends the executed portals as one batch.
+/// It divides the batch where a message needs a description, because earlier statements may change the schema. It also divides it at a
+/// portal that was not bound right before its Execute, because earlier statements may close that portal, and its next fetch may fail.
 /// </summary>
 internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, MessageWriter writer)
 {

@@ -71,7 +71,7 @@ internal sealed class PendingSteps(PostgresLimits limits)
         _pendingBytes = 0;
     }
 
-    /// <summary>Records that the client is told of a portal. All statements before it have run.</summary>
+    /// <summary>Marks a portal as confirmed when the server answers its Bind, and stores the current number of savepoints.</summary>
     public void Confirm(Portal portal) => (portal.IsConfirmed, portal.Savepoints) = (true, _savepoints);
 
     /// <summary>Drops the statements and portals that an executed statement has ended.</summary>
