@@ -20,11 +20,11 @@ public partial interface IGeoStore
         string database, ImmutableArray<SqlText> statements, SqlStep step, RequestOptions options, CancellationToken cancellation) =>
         AskAsync(new StepSqlBlock(database, statements, step), options, cancellation);
 
-    /// <summary>Does the same with <see cref="SqlStep.GlobalReads"/> and <see cref="SqlStep.MayStream"/>.</summary>
+    /// <summary>Does the same with the properties of the step that are not encoded.</summary>
     internal sealed Task<GeoResult<SqlStepAnswer>> StepSqlBlockWithReadsAsync(
-        string database, ImmutableArray<SqlText> statements, SqlStep step, SqlReadSet? globalReads, bool mayStream, RequestOptions options,
-        CancellationToken cancellation) =>
-        AskAsync(new StepSqlBlockWithReads(database, statements, step, globalReads, mayStream), options, cancellation);
+        string database, ImmutableArray<SqlText> statements, SqlStep step, SqlReadSet? globalReads, bool mayStream, bool mayPause,
+        RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new StepSqlBlockWithReads(database, statements, step, globalReads, mayStream, mayPause), options, cancellation);
 
     /// <summary>Cancels the running batch of the connection with a cancel key, on the node with an id.</summary>
     internal sealed Task<GeoResult<SqlCancelAnswer>> CancelSqlAsync(

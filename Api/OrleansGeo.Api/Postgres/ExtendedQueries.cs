@@ -146,6 +146,11 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         for (; _answered < end; _answered++)
         {
             var step = steps[_answered];
+            if (answer is { IsPaused: true } && NeedsResults(_answered) && step.Portal!.Results is null)
+            {
+                answer = await SendAsync(end, endsImplicitBlock);
+            }
+
             if (NeedsResults(_answered) && step.Portal is { Results: null } portal)
             {
                 return await StopAtAsync(portal, answer);
@@ -166,6 +171,7 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
             }
         }
 
+        answer = answer is { IsPaused: true } ? await SendAsync(end, endsImplicitBlock) : answer;
         return answer?.Error is { } error ? Failed(error) : default;
     }
 
@@ -199,6 +205,11 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         for (var index = 0; index < completed; index++)
         {
             _batch[index].Results = answer.Commands[index];
+        }
+
+        for (var index = completed; answer.IsPaused && index < _batch.Count; index++)
+        {
+            _batch[index].IsSent = false;
         }
 
         return answer;

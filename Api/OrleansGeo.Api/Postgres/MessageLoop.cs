@@ -160,6 +160,16 @@ internal sealed class MessageLoop : IDisposable
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask ExecuteSimpleAsync(SqlCommand command)
     {
+        while (await ExecuteUntilPauseAsync(command) is { } rest)
+        {
+            command = rest;
+        }
+    }
+
+    // Returns the rest of the query after a pause; else null.
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<SqlCommand?> ExecuteUntilPauseAsync(SqlCommand command)
+    {
         var answer = await _session.ExecuteAsync([command], endsImplicitBlock: true);
         var results = answer.Commands is [var only] ? only.Items : [];
         foreach (var result in results)
@@ -173,7 +183,7 @@ internal sealed class MessageLoop : IDisposable
             {
                 await _extended.RefuseAsync(interruption);
                 await ReadyAsync();
-                return;
+                return null;
             }
 
             _steps.Follow(result);
@@ -183,19 +193,27 @@ internal sealed class MessageLoop : IDisposable
         {
             _writer.ErrorResponse(error);
         }
+        else if (answer.IsPaused)
+        {
+            return RestOf(command, results.Length);
+        }
         else if (answer.Copy is { } copy)
         {
             _writer.CopyInResponse(copy);
-            await FollowAsync(new(Copy: new(command with { Skipped = command.Skipped + results.Length, CopyData = null }, null)));
-            return;
+            await FollowAsync(new(Copy: new(RestOf(command, results.Length), null)));
+            return null;
         }
-        else if (results.IsEmpty)
+        else if (results.IsEmpty && command.Skipped == 0)
         {
             _writer.EmptyQueryResponse();
         }
 
         await ReadyAsync();
+        return null;
     }
+
+    private static SqlCommand RestOf(SqlCommand command, int executed) =>
+        command with { Skipped = command.Skipped + executed, CopyData = null };
 
     private ValueTask ContinueCopyAsync(PendingCopy copy, FrontendMessage message)
     {

@@ -163,6 +163,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     private SqlBatch NewBatch(ImmutableArray<SqlCommand> commands, bool endsImplicitBlock = true) => new(_session, commands)
     {
         EndsImplicitBlock = endsImplicitBlock,
+        MayPause = true,
         Rights = caller.Rights,
         Caller = caller.QuotaName,
         CallerOpenMax = caller.OpenTransactionsMax,

@@ -16,7 +16,7 @@ internal sealed record SqlCommand(string Text, ImmutableArray<Datum> Parameters,
     /// <summary>True for a simple query. Other commands must not have several statements.</summary>
     public bool IsSimple { get; init; }
 
-    /// <summary>The number of its statements that an earlier batch has executed, before it asked for the data of a COPY.</summary>
+    /// <summary>The number of its statements that earlier batches have executed, before a pause or the data of a COPY.</summary>
     public int Skipped { get; init; }
 
     /// <summary>The data of the COPY FROM STDIN that is its first statement after <see cref="Skipped"/>; else null.</summary>
@@ -50,6 +50,10 @@ internal sealed record SqlBatch(SqlSession Session, ImmutableArray<SqlCommand> C
     public string? Caller { get; init; }
 
     public int? CallerOpenMax { get; init; }
+
+    /// <summary>True if the connection follows <see cref="SqlBatchAnswer.IsPaused"/>.</summary>
+    [NotEncoded]
+    public bool MayPause { get; init; }
 }
 
 /// <summary>The answer to a batch.</summary>
@@ -66,6 +70,13 @@ internal sealed record SqlBatchAnswer(SqlSession Session, ImmutableArray<SqlResu
 
     /// <summary>The next statement of the last of <see cref="Commands"/> is a COPY that needs its data; else null.</summary>
     public SqlCopyRequest? Copy { get; init; }
+
+    /// <summary>
+    /// True if the batch has stopped after a large result, and its block is still open. The connection writes that result, and then sends
+    /// the rest of the batch. It does so even if no statement is left, because the end of the batch may commit.
+    /// </summary>
+    [NotEncoded]
+    public bool IsPaused { get; init; }
 
     /// <summary>The id of the node that has executed the batch.</summary>
     public int Node { get; init; }

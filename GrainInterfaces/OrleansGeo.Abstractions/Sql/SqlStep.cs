@@ -68,6 +68,13 @@ internal sealed record SqlStep(ImmutableArray<byte> Id, int Number, int From, Sq
     /// <summary>True if the result of the last statement may be returned in pieces.</summary>
     [NotEncoded]
     public bool MayStream { get; init; }
+
+    /// <summary>
+    /// True if any result may be returned in pieces. The step then stops after it, without its later statements and its end. It also stops
+    /// before a statement for whose result the answer has no room.
+    /// </summary>
+    [NotEncoded]
+    public bool MayPause { get; init; }
 }
 
 /// <summary>The answer to a step.</summary>

@@ -68,19 +68,15 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         (scope.Began, _holder.IsRepeatable) = (began, request.Step is { Number: 0, End: not SqlStepEnd.None });
         var random = State.RandomKeys ??= new();
         random.AreResultsHeld = request.Step.End == SqlStepEnd.Commit;
-        if (step.Optimistic is var (seenAt, committedAt, isReadOnly))
-        {
-            var (at, kept) = sql.RecentCommits.Begin(seenAt, committedAt, isReadOnly);
-            (State.ReadAt, State.Nearby) = (at, new(sql.Core, sql.Rows, kept));
-        }
-
+        BeginIfOptimistic(step);
         if (!request.Step.Savepoints.IsEmpty || State.Savepoints.Count > 0)
         {
             ApplySavepoints(request.Step);
         }
 
         var error = refusal ?? await CatchUpAsync(scope, request);
-        for (var i = 0; i < request.Statements.Length && error is null; i++)
+        var isPaused = false;
+        for (var i = 0; i < request.Statements.Length && error is null && !isPaused; i++)
         {
             _settings = request.Statements[i].Connection?.Settings ?? _settings;
             _holder.Timeout = SessionSettings.DurationOf(_settings, SessionSettings.LockTimeout);
@@ -88,7 +84,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             var statement = new BlockStatement(sql, this, scope, request.Statements[i])
             {
                 MayLeave = mayLeave,
-                MayStream = request.Step.MayStream && i == request.Statements.Length - 1,
+                MayStream = request.Step.MayPause || (request.Step.MayStream && i == request.Statements.Length - 1),
                 EarlierBytes = bytes,
             };
             (var result, error) = await statement.RunAsync(step.Parts?[i]);
@@ -96,12 +92,13 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             if (result is not null)
             {
                 results.Add(result);
+                isPaused = request.Step.MayPause && LargeResult.PausesStep(result, bytes, isLast: i == request.Statements.Length - 1);
             }
         }
 
-        if (error is not null)
+        if (error is not null || isPaused)
         {
-            random.NoteError();
+            random.NoteAllShown();
         }
 
         // The block can continue only at a savepoint, so other transactions need not wait for its client.
@@ -110,7 +107,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             RollBackTo(last.Name);
         }
 
-        if (error is not null || request.Step.End == SqlStepEnd.None)
+        if (error is not null || isPaused || request.Step.End == SqlStepEnd.None)
         {
             return new(results.DrainToImmutable(), error, IsOpen: request.Step.Number > 0 || !IsEmpty)
             {
@@ -137,6 +134,15 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         _holder.ReleaseAll();
         sql.RecentCommits.End(State.Nearby?.Kept ?? KeptWrites.None);
         State.Clear();
+    }
+
+    private void BeginIfOptimistic(BlockStep step)
+    {
+        if (step.Optimistic is var (seenAt, committedAt, isReadOnly))
+        {
+            var (at, kept) = sql.RecentCommits.Begin(seenAt, committedAt, isReadOnly);
+            (State.ReadAt, State.Nearby) = (at, new(sql.Core, sql.Rows, kept));
+        }
     }
 
     // Learns of the changes of the schema and of the reads that the connection has made elsewhere.

@@ -28,7 +28,9 @@ internal sealed class OpenBlocks(SqlServices sql)
     /// <inheritdoc cref="AnswerAsync"/>
     public Task<GeoResult<SqlStepAnswer>> AnswerWithReadsAsync(RequestState scope, StepSqlBlockWithReads request) => AnswerAsync(
         scope,
-        new(request.Database, request.Statements, request.Step with { GlobalReads = request.GlobalReads, MayStream = request.MayStream }));
+        new(
+            request.Database, request.Statements,
+            request.Step with { GlobalReads = request.GlobalReads, MayStream = request.MayStream, MayPause = request.MayPause }));
 
     /// <summary>Executes a step.</summary>
     public ValueTask<SqlStepAnswer> StepAsync(RequestState scope, BlockStep blockStep)

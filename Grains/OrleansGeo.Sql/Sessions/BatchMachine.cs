@@ -79,7 +79,11 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         var (results, error) = outcomes;
         int? commitIn = run.Commit switch { CommitCause.None => null, CommitCause.EndOfBatch => BatchResults.AtEnd, _ => _at.Index };
         _results.Add(run.Queries, results, error is null ? null : Reported(error), commitIn);
-        if (run.Commit == CommitCause.Definition)
+        if (outcomes.IsPaused)
+        {
+            _results.Pause();
+        }
+        else if (run.Commit == CommitCause.Definition)
         {
             // The block continues, so it must fail if this commit does.
             _at.HasCommittedBefore = true;
@@ -153,7 +157,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     {
         if (_at.Query is null && _results.IsFull)
         {
-            throw RequestRun.ResultTooLarge();
+            return batch.MayPause ? Pause() : throw RequestRun.ResultTooLarge();
         }
 
         State.CheckOptimistic();
@@ -290,6 +294,12 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     private SessionAction? Complete(SqlResult result)
     {
         Completed(result);
+        return null;
+    }
+
+    private SessionAction? Pause()
+    {
+        _results.Pause();
         return null;
     }
 

@@ -12,6 +12,7 @@ internal sealed class BatchResults(SqlBatch batch)
     private GeoError? _error;
     private int _reached;
     private long _bytes;
+    private bool _isPaused;
 
     public bool HasFailed => _error is not null;
 
@@ -19,7 +20,7 @@ internal sealed class BatchResults(SqlBatch batch)
     public SqlCopyRequest? Copy { get; set; }
 
     /// <summary>True if no further statement is executed.</summary>
-    public bool HasEnded => HasFailed || Copy is not null;
+    public bool HasEnded => HasFailed || Copy is not null || _isPaused;
 
     /// <summary>True if the results so far leave no room for others.</summary>
     public bool IsFull => _bytes > RequestRun.ResultBytesMax;
@@ -72,6 +73,9 @@ internal sealed class BatchResults(SqlBatch batch)
         }
     }
 
+    /// <summary>Ends the answer with the last result. The connection sends all later statements again.</summary>
+    public void Pause() => (_isPaused, _reached) = (true, _results[^1].Command + 1);
+
     public void Fail(int command, GeoError error)
     {
         _reached = command + 1;
@@ -97,6 +101,7 @@ internal sealed class BatchResults(SqlBatch batch)
         {
             Error = _error,
             Copy = Copy,
+            IsPaused = _isPaused,
             Node = node,
             Reported = ReportedBy(after),
         };

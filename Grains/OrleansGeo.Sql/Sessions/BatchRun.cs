@@ -77,7 +77,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private async ValueTask RunAsync(SessionAction.Run run)
     {
         var outcomes = await Transaction.RunAsync(run);
-        for (var i = 0; i < run.Queries.Length; i++)
+        for (var i = 0; i < (outcomes.IsPaused ? outcomes.Results.Length : run.Queries.Length); i++)
         {
             var hasSucceeded = i < outcomes.Results.Length && run.Commit == CommitCause.None;
             sql.Truncations.Add(scope, request.Database, run.Queries[i].Part, hasSucceeded ? null : outcomes.Error);

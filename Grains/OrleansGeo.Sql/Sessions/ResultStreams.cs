@@ -7,7 +7,8 @@ namespace OrleansGeo.Sql;
 /// <summary>The block of a query whose result is sent in pieces.</summary>
 /// <param name="Copy">A copy of its transaction, which only the query uses.</param>
 /// <param name="OnPiece">Called for each piece.</param>
-internal sealed record StreamedBlock(OpenTransaction Copy, Action? OnPiece);
+/// <param name="LockedRows">See <see cref="SqlTransaction.LockedRows"/>.</param>
+internal sealed record StreamedBlock(OpenTransaction Copy, Action? OnPiece, HashSet<Key>? LockedRows);
 
 /// <summary>
 /// The queries of connections whose results are too large for one answer. Such a query runs at one timestamp, on the called node or on that
@@ -20,25 +21,11 @@ internal sealed class ResultStreams(SqlServices sql)
     private readonly Dictionary<Key, Stream> _byId = [];
     private readonly SharedLimit _limit = SharedLimit.OfStreams();
 
-    /// <summary>Begins a query, and returns its first piece. Returns null if the statement does more than read.</summary>
+    /// <summary>Begins a query that only reads, and returns its first piece.</summary>
     /// <param name="request">The statement.</param>
+    /// <param name="prepared">Its plan.</param>
     /// <param name="timeout">The time for all pieces together, without the pauses of the client.</param>
-    public async Task<GeoResult<SqlResult>?> TryBeginAsync(PartRequest request, TimeSpan? timeout)
-    {
-        PreparedPart prepared;
-        try
-        {
-            prepared = await sql.Preparer.PrepareAsync(request);
-        }
-        catch (Exception failure) when (failure is SqlException or StoreFailedException)
-        {
-            return null;
-        }
-
-        return prepared.Plan.NeedsPresent ? null : await BeginAsync(request, prepared, timeout, block: null);
-    }
-
-    /// <summary>Does the same for a query that only reads, and that may belong to a block.</summary>
+    /// <param name="block">Its block; null if it has none.</param>
     public async Task<GeoResult<SqlResult>> BeginAsync(PartRequest request, PreparedPart prepared, TimeSpan? timeout, StreamedBlock? block)
     {
         var share = _limit.Open(request.Scope);
@@ -113,7 +100,7 @@ internal sealed class ResultStreams(SqlServices sql)
             var run =
                 new PartRun(sql.Core, sql.Rows, request, prepared, memory) { Emit = piece => EmitAsync(stream, request.Scope, piece) };
             var results = stream.Block is { } block
-                ? await new RequestRun(run, new SqlTransaction(run, block.Copy)).RunAsync()
+                ? await new RequestRun(run, new SqlTransaction(run, block.Copy) { LockedRows = block.LockedRows }).RunAsync()
                 : (await new QueryAttempts(run).ReadAsync(isOneCall: false)).Value!;
             last = (results.Items[0], null);
             last = await sql.Rows.Removal.RemoveFoundAsync(request.Scope) is { } error ? (null, error) : last;

@@ -13,4 +13,8 @@ internal sealed record SessionQuery(int Command, int Start, SqlText Sql, ScriptP
 /// <summary>The outcome of statements that were executed together.</summary>
 /// <param name="Results">The results of those that have succeeded.</param>
 /// <param name="Error">The error of the next one, or after all that of the commit. Its position counts in its own text.</param>
-internal readonly record struct QueryOutcomes(ImmutableArray<SqlResult> Results, GeoError? Error);
+internal readonly record struct QueryOutcomes(ImmutableArray<SqlResult> Results, GeoError? Error)
+{
+    /// <summary>True if the other statements and the commit were left out. See <see cref="SqlBatchAnswer.IsPaused"/>.</summary>
+    public bool IsPaused { get; init; }
+}

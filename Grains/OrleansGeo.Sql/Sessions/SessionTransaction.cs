@@ -28,6 +28,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
     private TimeSpan? StatementTimeout => SessionSettings.DurationOf(state.Changed, SessionSettings.StatementTimeout);
 
+    private bool MayPause => request.Batch.MayPause;
+
     /// <summary>Executes statements in the block, and then perhaps commits it.</summary>
     public async ValueTask<QueryOutcomes> RunAsync(SessionAction.Run run)
     {
@@ -49,9 +51,9 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         var isAlone = commits && state.Block.Transaction is null && queries.Length == 1;
         var part = isLast && StatementTimeout is null ? scope : BeginPart();
         QueryOutcomes outcomes;
-        if (isAlone)
+        if (isAlone && await TryAloneAsync(part, queries[0]) is { } alone)
         {
-            outcomes = await RunAloneAsync(part, queries[0]);
+            outcomes = alone;
         }
         else if (await TryReadGlobalAsync(part, queries, commits) is { } near)
         {
@@ -61,7 +63,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         {
             var isWhole = commits && state.Block.Transaction is null;
             var answer = await (isWhole ? RepeatWholeAsync(part, queries) : StepAsync(part, queries, commits));
-            outcomes = new(answer.Results, answer.Error);
+            outcomes = new(answer.Results, answer.Error) { IsPaused = HasPaused(answer, run) };
         }
 
         scope.Join(part == scope ? [] : [part]);
@@ -152,26 +154,48 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     }
 
     // Only a query that has met a limit runs again as a stream, because that is neither forwarded nor repeated after a conflict.
-    private async ValueTask<QueryOutcomes> RunAloneAsync(RequestState part, SessionQuery query)
+    // Returns null if the query needs a block, which keeps its locks until the client has all rows.
+    private async ValueTask<QueryOutcomes?> TryAloneAsync(RequestState part, SessionQuery query)
     {
         var alone = new PartRequest(part, new(request.Database, query.Sql, ReadBound.Strong), query.Part, RequestName.None);
         var done = await sql.Transactions.RunAsync(alone);
         if (done.IsOk)
         {
             part.AddTimestamp(done.Meta.ReadTimestamp ?? HlcTimestamp.Zero);
-            return new(done.Value.Items, null);
+            return new QueryOutcomes(done.Value.Items, null);
         }
 
-        if (_mayStream && !query.Writes && SqlErrors.State(done.Error) == SqlStates.LimitExceeded
-            && await sql.Streams.TryBeginAsync(alone, StatementTimeout) is { } first)
+        var mayBeLarge = (_mayStream || MayPause) && !query.Writes && SqlErrors.State(done.Error) == SqlStates.LimitExceeded;
+        var prepared = mayBeLarge ? await TryPrepareAsync(alone) : null;
+        if (prepared is { Plan.NeedsPresent: false })
         {
+            var first = await sql.Streams.BeginAsync(alone, prepared, StatementTimeout, block: null);
+
             // A stream is a request of its own. The clock is above its timestamp.
             part.AddTimestamp(_core.Host.Clock);
-            return new(first.IsOk ? [first.Value] : [], first.Error);
+            return new QueryOutcomes(first.IsOk ? [first.Value] : [], first.Error) { IsPaused = first.IsOk && !_mayStream };
         }
 
-        return new([], SqlErrors.InText(done.Error, query.Sql.Text, query.Part.Offset));
+        return MayPause && prepared is not null && LargeResult.CanRunTwice(prepared.Plan) ? null
+            : new QueryOutcomes([], SqlErrors.InText(done.Error, query.Sql.Text, query.Part.Offset));
     }
+
+    private async Task<PreparedPart?> TryPrepareAsync(PartRequest alone)
+    {
+        try
+        {
+            return await sql.Preparer.PrepareAsync(alone);
+        }
+        catch (Exception failure) when (failure is SqlException or StoreFailedException)
+        {
+            return null;
+        }
+    }
+
+    // The batch need not pause if the step has left nothing out, and at most a rollback follows.
+    private bool HasPaused(SqlStepAnswer answer, SessionAction.Run run) => MayPause && answer is { Error: null, Results: [.., var last] }
+        && (answer.Results.Length < run.Queries.Length
+            || (LargeResult.HasRest(last) && run is not { MayStream: true, Commit: CommitCause.None }));
 
     // The client has seen nothing of this transaction, so it need not see its conflicts.
     private async ValueTask<SqlStepAnswer?> TryWholeAsync(RequestState part, SessionQuery[] queries)
@@ -265,6 +289,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
             // An error within the pieces would hide that writes have committed.
             MayStream = _mayStream && end != SqlStepEnd.Commit,
+            MayPause = MayPause,
             Caller = request.Batch.Caller,
             CallerOpenMax = request.Batch.CallerOpenMax,
         });
@@ -285,7 +310,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
         // A step has global reads only from that version on.
         StoreRequest<SqlStepAnswer> sent = _core.View.Version < ClusterVersion.Third ? step
-            : new StepSqlBlockWithReads(step.Database, step.Statements, step.Step, step.Step.GlobalReads, step.Step.MayStream);
+            : new StepSqlBlockWithReads(
+                step.Database, step.Statements, step.Step, step.Step.GlobalReads, step.Step.MayStream, step.Step.MayPause);
         var timeout = _core.Forwarder.TimeoutFor(part, node);
         return timeout <= TimeSpan.Zero || part.IsOver
             ? Task.FromResult(new GeoResult<SqlStepAnswer>(null, SqlErrors.OutOfTime, ResponseMeta.Local()))

@@ -52,6 +52,12 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     /// <summary>The locks of the transaction, whose statement has begun; null if it takes none.</summary>
     public StatementLocks? Locks { get; init; }
 
+    /// <summary>
+    /// Set only for a <see cref="LargeResult"/>. The run with <see cref="Locks"/> adds the rows that it locks. The run without skips all
+    /// others.
+    /// </summary>
+    public HashSet<Key>? LockedRows { get; init; }
+
     /// <summary>True if it executes a <see cref="BlindUpdate"/>, and so reads nothing.</summary>
     public bool IsBlind { get; }
 
@@ -88,8 +94,18 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
         Locks is null ? this : new LockingReads(this, Locks, read.Locking, read.Spans.Count == 1);
 
     /// <summary>Locks rows that the statement has seen, if it takes locks. Returns for each whether it was not skipped.</summary>
-    public Task<bool[]> LockAsync(TableInfo table, ImmutableArray<Datum>[] keys, RowLocking locking) =>
-        LockAsync(LocationsOf(table, keys), locking).AsTask();
+    public async Task<bool[]> LockAsync(TableInfo table, ImmutableArray<Datum>[] keys, RowLocking locking)
+    {
+        var rows = LocationsOf(table, keys);
+        if (Locks is null && LockedRows is { } locked)
+        {
+            return [.. rows.Select(static row => row!.Name).Select(locked.Contains)];
+        }
+
+        var isTaken = await LockAsync(rows, locking);
+        LockedRows?.UnionWith(rows.Zip(isTaken).Where(static one => one.Second).Select(static one => one.First!.Name));
+        return isTaken;
+    }
 
     /// <summary>Locks rows that the statement has seen, and returns the stored form of each, or null.</summary>
     public async ValueTask<FoundValue?[]> FindToUpdateAsync(TableInfo table, ImmutableArray<Datum>[] keys)

@@ -78,14 +78,80 @@ public sealed class LargeResultTests
         Assert.Equal((Rows - 1, ""), (Count(Europe, first), _story.Send(far, "COMMIT")));
     }
 
+    [Fact]
+    [ShowsPlantedBug(LargeResult.BugShowsUnlocked, "a result shows rows that it has not locked")]
+    public void Two_workers_of_a_queue_get_different_rows_and_both_commit()
+    {
+        const string Take = "SELECT id, repeat('x', 10000) FROM items WHERE n IS DISTINCT FROM 7 ORDER BY id";
+        var (one, other) = (_story.Begin(1, Serializable), _story.Begin(Europe, Serializable));
+        var first = Begin(one, $"{Take} LIMIT 1900 FOR UPDATE SKIP LOCKED");
+        var second = Begin(other, $"{Take} FOR UPDATE SKIP LOCKED");
+
+        Assert.Equal(1_900, Count(1, first));
+        Assert.True(Count(Europe, second) == Rows - 1_900, "a result shows rows that it has not locked");
+        Assert.Equal("", _story.Send(one, "UPDATE items SET n = 7 WHERE id = 1; COMMIT"));
+        Assert.Equal("", _story.Send(other, $"UPDATE items SET n = 7 WHERE id = {Rows}; COMMIT"));
+    }
+
+    [Fact]
+    public void A_limit_locks_only_the_rows_that_it_shows_or_passes()
+    {
+        var (far, other) = (_story.Begin(Europe, ReadCommitted), _story.Connect(1));
+        var first = Begin(far, $"{Large} ORDER BY id LIMIT 2000 OFFSET 10 FOR UPDATE");
+
+        Assert.Equal("2011", _story.Send(other, "SELECT id FROM items ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED"));
+        Assert.Equal(2_000, Count(Europe, first));
+    }
+
     [Theory]
-    [InlineData("FOR UPDATE SKIP LOCKED")]
-    [InlineData("LIMIT 3000 FOR UPDATE")]
-    public void A_result_is_limited_if_it_might_show_rows_that_are_not_locked(string clauses) =>
+    [InlineData("WHERE random() < 0.9 FOR UPDATE")]
+    [InlineData("WHERE id IN (SELECT id FROM items LIMIT 3000) FOR UPDATE")]
+    [InlineData("WHERE id IN (SELECT id FROM items FOR UPDATE SKIP LOCKED)")]
+    public void A_result_is_limited_if_it_might_need_rows_that_are_not_locked(string clauses) =>
         Assert.Equal("54000", _story.Send(_story.Begin(Europe, Serializable), $"{Large} {clauses}"));
 
     [Fact]
-    public void A_result_is_limited_if_it_is_sent_with_a_commit_of_writes()
+    public void A_step_on_another_node_pauses_before_its_later_statements_and_commit()
+    {
+        const string Text = $"UPDATE items SET n = 1 WHERE id = 1; {Large}; UPDATE items SET n = 2 WHERE id = 2";
+        var far = _story.Connect(Europe);
+        var paused = SendPausing(far, Text, skipped: 0);
+
+        Assert.Equal((true, 2), (paused.Batch.IsPaused, paused.Results.Count()));
+        Assert.Equal((Rows, "0"), (Count(Europe, paused.Results.Last()), SumOfValues()));
+        Assert.Equal(("UPDATE 1", "3"), ($"{SendPausing(far, Text, skipped: 2)}", SumOfValues()));
+
+        string SumOfValues() => _story.Host.Query(1, "SELECT sum(n) FROM items").Text();
+    }
+
+    [Fact]
+    public void A_query_without_a_block_keeps_its_locks_until_its_last_piece()
+    {
+        const string Probe = "SELECT id FROM items WHERE id = 4000 FOR UPDATE NOWAIT";
+        var (far, other) = (_story.Connect(Europe), _story.Connect(1));
+        var paused = SendPausing(far, $"{Large} FOR UPDATE", skipped: 0);
+
+        Assert.Equal((Rows, "55P03"), (Count(Europe, paused.Results.Single()), _story.Send(other, Probe)));
+        Assert.Null(SendPausing(far, $"{Large} FOR UPDATE", skipped: 1).Error);
+        _story.Host.RunFor(500);
+        Assert.Equal((null, "4000"), (far.Session.Block, _story.Send(other, Probe)));
+    }
+
+    [Fact]
+    public void The_commit_checks_a_random_key_that_a_pause_has_shown()
+    {
+        const string Text = $"INSERT INTO tokens (n) VALUES (1) RETURNING id; {Large}";
+        Must("CREATE TABLE tokens (id uuid PRIMARY KEY DEFAULT gen_random_uuid(), n int)");
+        var far = _story.Connect(Europe);
+        var paused = SendPausing(far, Text, skipped: 0);
+        Must($"INSERT INTO tokens VALUES ('{paused.Rows.First()[0]}', 2)");
+
+        Assert.Equal("40001", SendPausing(far, Text, skipped: 2).State);
+        Assert.Equal("2", _story.Send(far, "SELECT n FROM tokens"));
+    }
+
+    [Fact]
+    public void Without_pauses_a_result_is_limited_before_a_commit_of_writes()
     {
         var far = _story.Connect(Europe);
         Assert.Equal(Rows, Count(Europe, Begin(far, $"BEGIN; SELECT 1; {Large}; COMMIT")));
@@ -117,6 +183,12 @@ public sealed class LargeResultTests
         var answer = _story.Finish(_story.Start(connection, text));
         Assert.Null(answer.Error);
         return answer.Results.Single(static result => result.Encoded is { Rest.IsEmpty: false });
+    }
+
+    private SimSqlAnswer SendPausing(SimSqlConnection connection, string text, int skipped)
+    {
+        var command = SimSqlConnection.Command(text) with { IsSimple = true, Skipped = skipped };
+        return _story.Finish(_story.Start(() => connection.SendAsync(new(connection.Session, [command]) { MayPause = true })));
     }
 
     private int Count(int node, SqlResult piece)

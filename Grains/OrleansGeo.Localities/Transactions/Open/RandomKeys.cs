@@ -41,8 +41,8 @@ internal sealed class RandomKeys
         }
     }
 
-    /// <summary>Notes an error. Its text may have the values of any row, and the results before it are not held.</summary>
-    public void NoteError()
+    /// <summary>Notes a pause or an error. The results before it are not held, and an error may show the values of any row.</summary>
+    public void NoteAllShown()
     {
         _shown.AddRange(_secretByTable.Values.SelectMany(static keys => keys));
         _secretByTable.Clear();
