@@ -12,6 +12,14 @@ public static class TableKeys
     /// <summary>The index that contains the rows themselves.</summary>
     public const long PrimaryIndex = 1;
 
+    private const int KeptBytesMax = 4_096;
+
+    [ThreadStatic]
+    private static CodecWriter? s_output;
+
+    [ThreadStatic]
+    private static List<Datum>? s_values;
+
     /// <summary>The span of all keys of all tables.</summary>
     public static KeySpan All
     {
@@ -23,7 +31,7 @@ public static class TableKeys
     }
 
     /// <summary>The common prefix of all keys of a table.</summary>
-    public static Key Prefix(long tableId) => new(Begin(tableId).ToArray());
+    public static Key Prefix(long tableId) => End(Begin(tableId));
 
     /// <summary>The common prefix of all keys of an index.</summary>
     public static Key IndexPrefix(long tableId, long indexId) => Row(tableId, indexId);
@@ -52,7 +60,7 @@ public static class TableKeys
             KeyEncoding.Encode(output, column);
         }
 
-        return new(output.ToArray());
+        return End(output);
     }
 
     /// <summary>
@@ -115,7 +123,8 @@ public static class TableKeys
             var rest = key[1..];
             KeyEncoding.DecodeUnsigned(ref rest, out var table);
             KeyEncoding.DecodeUnsigned(ref rest, out var index);
-            var values = new List<Datum>(4);
+            var values = s_values ??= [];
+            values.Clear();
             while (rest.Length > 0)
             {
                 KeyEncoding.Decode(ref rest, out var value);
@@ -133,9 +142,16 @@ public static class TableKeys
 
     private static CodecWriter Begin(long tableId)
     {
-        var output = new CodecWriter(64);
+        var output = s_output ??= new(64);
+        output.Clear();
         output.WriteByte(UserSpace);
         KeyEncoding.EncodeUnsigned(output, tableId);
         return output;
+    }
+
+    private static Key End(CodecWriter output)
+    {
+        s_output = output.Length > KeptBytesMax ? null : output;
+        return new(output.ToArray());
     }
 }

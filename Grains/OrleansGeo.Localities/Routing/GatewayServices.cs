@@ -80,11 +80,11 @@ internal sealed class GatewayServices
     /// Asks the leaseholder of the range that holds a key. A read of a global range asks the replica that serves this region first.
     /// </summary>
     public Task<CallEnd> AskAsync(RequestState scope, Key route, RangeOperation operation) =>
-        new RangeRequestSender(this, scope, route, before: false, operation).RunAsync();
+        new RangeRequestSender(this, scope, route, before: false, operation).RunAsync().AsTask();
 
     /// <summary>Asks the leaseholder of the range that holds the last keys before an end.</summary>
     public Task<CallEnd> AskBeforeAsync(RequestState scope, Key end, RangeOperation operation) =>
-        new RangeRequestSender(this, scope, end, before: true, operation).RunAsync();
+        new RangeRequestSender(this, scope, end, before: true, operation).RunAsync().AsTask();
 
     /// <summary>
     /// Returns the timestamp at which a transaction writes keys. It is above everything that this node has read, because a key is never

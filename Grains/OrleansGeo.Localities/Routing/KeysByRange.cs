@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>The keys of a request that one range holds, as far as is known.</summary>
@@ -67,7 +69,8 @@ internal static class KeysByRange
     /// error, after all calls have ended. Only the hops of the slowest call count. With <paramref name="large"/>, only its keys are sent,
     /// a range may get several calls, and only some calls run at a time.
     /// </summary>
-    public static async Task<GeoError?> AskAsync(
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public static async ValueTask<GeoError?> AskAsync(
         GatewayServices core, RequestState scope, IReadOnlyList<Key> keys, Func<KeyPart, RangeOperation> ask,
         Action<KeyPart, CallEnd> answered, LargePlan? large = null)
     {

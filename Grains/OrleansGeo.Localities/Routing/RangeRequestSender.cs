@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 
 namespace OrleansGeo.Localities;
 
@@ -77,7 +78,8 @@ internal sealed class RangeRequestSender
 
     private IGatewayHost Host => _core.Host;
 
-    public async Task<CallEnd> RunAsync()
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<CallEnd> RunAsync()
     {
         while (true)
         {

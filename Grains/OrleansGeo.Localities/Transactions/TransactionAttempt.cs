@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Localities;
@@ -86,7 +87,8 @@ internal sealed class TransactionAttempt(
     /// <param name="at">The timestamp to commit at.</param>
     /// <param name="mayMove">The record may be staged for a later one.</param>
     /// <param name="stages">The record is staged together with the intents in its range.</param>
-    public async Task<bool> WriteIntentsAsync(HlcTimestamp at, bool mayMove, bool stages)
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<bool> WriteIntentsAsync(HlcTimestamp at, bool mayMove, bool stages)
     {
         IEnumerable<LargePlan?> waves = [_large];
         foreach (var wave in _spans is null || _large is null ? waves : _large.Waves(core.Host.ListedKeysMax))

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Localities;
@@ -117,7 +118,8 @@ internal sealed class TransactionCoordinator(
     }
 
     // Null when another attempt is needed.
-    private async Task<GeoResult<TransactionResult>?> AttemptAsync()
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<GeoResult<TransactionResult>?> AttemptAsync()
     {
         if (_isHeavy || !body.Spans.IsEmpty || body.Plan.Keys.IsEmpty || body.Plan.Requests is not null || body.Parents is not null
             || LargePlan.Of(body.Plan, core.Host.TransactionPartBytes) is not null)
@@ -270,7 +272,7 @@ internal sealed class TransactionCoordinator(
         var locks = new TransactionAttempt(core, resolver, parts[0], asFound, attempt.Tag, Request);
         var stage = new RangeOperation.UpdateTransactionRecord(
             attempt.Tag, TransactionVerdict.StageLater, attempt.Latest, [.. attempt.Keys, .. locks.Keys], Request);
-        var locking = parts[0].FinishAsync(locks.WriteIntentsAsync(attempt.Latest, mayMove: false, stages: false));
+        var locking = parts[0].FinishAsync(locks.WriteIntentsAsync(attempt.Latest, mayMove: false, stages: false).AsTask());
         var staging = parts[1].FinishAsync(_recovery.UpdateRecordAsync(parts[1], stage));
         var (isLocked, record) = (await locking, await staging);
         scope.Join(parts);

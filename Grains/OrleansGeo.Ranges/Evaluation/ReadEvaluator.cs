@@ -122,8 +122,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
             case RangeOperation.Scan scan:
                 return Scan(scan, at, strong, record);
             case RangeOperation.TransactionalGet get:
-                return new RangeOutcome.TransactionalRows(
-                    [.. get.Keys.Select(key => ReadForTransaction(key, at))], null, at, SettledAround(get.Keys[0]))
+                return new RangeOutcome.TransactionalRows(ReadForTransaction(get.Keys, at), null, at, SettledAround(get.Keys[0]))
                 {
                     Clock = clock.Now(),
                 };
@@ -301,6 +300,9 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
 
     private static RangeOperation.Scan PlainScanOf(RangeOperation.TransactionalScan scan) =>
         new(scan.Span, null, scan.Descending, scan.RowsMax, scan.BytesMax);
+
+    private ImmutableArray<FoundValue> ReadForTransaction(ImmutableArray<Key> keys, HlcTimestamp at) =>
+        ImmutableArray.CreateRange(keys, static (key, read) => read.Self.ReadForTransaction(key, read.At), (Self: this, At: at));
 
     private FoundValue ReadForTransaction(Key key, HlcTimestamp at)
     {

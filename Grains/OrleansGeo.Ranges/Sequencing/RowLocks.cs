@@ -91,14 +91,7 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
             return true;
         }
 
-        var (earlier, waiting) = (holder.Request, new PostponedOperation(caller.From, range, caller, request));
-        holder.Request = waiting;
-        node.Timers.At(node.Clock.Mono().AddMicros(request.WaitMs * 1_000L), () => EndWait(holder, waiting));
-        if (earlier is not null)
-        {
-            node.Reply(earlier.Caller, OutcomeOfWait(holder));
-        }
-
+        BeginWait(holder, new(caller.From, range, caller, request), request.WaitMs);
         return false;
     }
 
@@ -215,6 +208,17 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
                 next.Request = null;
                 scheduler.Post(_ => node.Guard(request, static (node, request) => request.Enter(node)), null);
             }
+        }
+    }
+
+    private void BeginWait(RowLockTable.Holder holder, PostponedOperation request, int waitMs)
+    {
+        var earlier = holder.Request;
+        holder.Request = request;
+        node.Timers.At(node.Clock.Mono().AddMicros(waitMs * 1_000L), () => EndWait(holder, request));
+        if (earlier is not null)
+        {
+            node.Reply(earlier.Caller, OutcomeOfWait(holder));
         }
     }
 

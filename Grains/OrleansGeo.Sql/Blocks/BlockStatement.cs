@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
@@ -27,6 +28,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
 
     /// <summary>Returns the result or the error, whose position counts in the text.</summary>
     /// <param name="parsed">The statement, if it is parsed already.</param>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<(SqlResult? Result, GeoError? Error)> RunAsync(ScriptPart? parsed)
     {
         try
@@ -67,6 +69,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     }
 
     // A statement can begin again as long as the reads and the tables of the earlier ones are unchanged.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResult> RepeatAsync(PartRequest request)
     {
         var tables = block.State.Tables.All.Count;
@@ -101,6 +104,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
 
     private bool IsCurrent(TableInfo table) => sql.Core.View.TableOf(table.Id)?.Info.SchemaVersion == table.SchemaVersion;
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResult> AttemptAsync(PartRequest request)
     {
         var prepared = await sql.Preparer.PrepareAsync(request);
@@ -140,6 +144,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         }
     }
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResult> ExecuteAsync(PartRun run)
     {
         var statement = new RequestRun(run, new SqlTransaction(run, block.State) { Locks = block.Locks });

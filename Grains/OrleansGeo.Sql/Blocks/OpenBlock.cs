@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using OrleansGeo.Requests;
 using OrleansGeo.Transactions;
 
@@ -62,6 +63,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <param name="scope">The state of the request.</param>
     /// <param name="step">The step.</param>
     /// <param name="refusal">The error of its first statement if it must not be executed; else null.</param>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<SqlStepAnswer> StepAsync(RequestState scope, BlockStep step, GeoError? refusal)
     {
         var (request, results, bytes) = (step.Request, ImmutableArray.CreateBuilder<SqlResult>(step.Request.Statements.Length), 0L);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using OrleansGeo.Requests;
 
 namespace OrleansGeo.Sql;
@@ -79,6 +80,7 @@ internal sealed class OpenBlocks(SqlServices sql)
 
     private static ValueTask<SqlStepAnswer> Ended(GeoError? error) => new(new SqlStepAnswer([], error, IsOpen: false));
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlStepAnswer> RunAsync(RequestState scope, Entry entry, BlockStep step)
     {
         // The connection has stopped waiting for an earlier step that still runs, or that arrives only now.

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using OrleansGeo.Sql.Execution;
 
 namespace OrleansGeo.Sql;
@@ -32,6 +33,7 @@ internal sealed class KeyCursor(TableRead read, RowIndex? index, QueryThread thr
             : null;
     }
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<IReadOnlyList<SqlValue[]>?> NextAsync()
     {
         if (_hasEnded || CreateSearch() is not { } search)

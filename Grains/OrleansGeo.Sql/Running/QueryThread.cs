@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>
@@ -11,16 +13,22 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
 {
     private Queue<(SendOrPostCallback Callback, object? State)>? _continuations;
     private SynchronizationContext? _outer;
-    private Func<Task>? _call;
+    private INodeCall? _call;
     private bool _staysOnNode = isLight;
 
+    private interface INodeCall
+    {
+        ValueTask RunAsync();
+    }
+
     /// <summary>Runs a query to its end. Call it on the node's thread.</summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<T> RunAsync<TState, T>(TState state, Func<TState, ValueTask<T>> query)
     {
         var running = _staysOnNode ? Begin(state, query) : await BeginBesideAsync(state, query);
         for (var call = _call; call is not null; call = _staysOnNode ? RunPiece() : await host.ScanBesideAsync(RunPiece))
         {
-            await call();
+            await call.RunAsync();
         }
 
         Invariant.Holds(running.IsCompleted);
@@ -28,24 +36,7 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
     }
 
     /// <summary>Runs work on the node's thread. The query must await the result before it calls again.</summary>
-    public Task<T> OnNodeAsync<T>(Func<Task<T>> work)
-    {
-        Invariant.Holds(_call is null);
-        var answer = new TaskCompletionSource<T>();
-        _call = async () =>
-        {
-            try
-            {
-                var result = await work();
-                Post(_ => answer.SetResult(result), null);
-            }
-            catch (Exception failure)
-            {
-                Post(_ => answer.SetException(failure), null);
-            }
-        };
-        return answer.Task;
-    }
+    public Task<T> OnNodeAsync<T>(Func<Task<T>> work) => CallAsync(work, static work => new ValueTask<T>(work()));
 
     /// <summary>Does the same. While the node's thread runs the query, work that ends at once does not end the piece.</summary>
     public ValueTask<T> OnNodeAsync<TState, T>(TState state, Func<TState, ValueTask<T>> work)
@@ -59,7 +50,7 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
         try
         {
             var result = work(state);
-            return result.IsCompleted ? result : new(WaitAsync(result.AsTask()));
+            return result.IsCompleted ? result : new(CallAsync(result, static running => running));
         }
         finally
         {
@@ -74,9 +65,13 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
 
     public override SynchronizationContext CreateCopy() => this;
 
-    private Task<T> CallAsync<TState, T>(TState state, Func<TState, ValueTask<T>> work) => OnNodeAsync(() => work(state).AsTask());
-
-    private Task<T> WaitAsync<T>(Task<T> running) => OnNodeAsync(() => running);
+    private Task<T> CallAsync<TState, T>(TState state, Func<TState, ValueTask<T>> work)
+    {
+        Invariant.Holds(_call is null);
+        var call = new NodeCall<TState, T>(this, state, work);
+        _call = call;
+        return call.Task;
+    }
 
     private Task<ValueTask<T>> BeginBesideAsync<TState, T>(TState state, Func<TState, ValueTask<T>> query) =>
         host.ScanBesideAsync(() => Begin(state, query));
@@ -107,7 +102,7 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
     }
 
     // Returns what the query waits for; null if it has ended.
-    private Func<Task>? RunPiece()
+    private INodeCall? RunPiece()
     {
         _outer = Current;
         SetSynchronizationContext(this);
@@ -122,5 +117,28 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
         {
             SetSynchronizationContext(_outer);
         }
+    }
+
+    // Its task completes in the next piece of the query.
+    private sealed class NodeCall<TState, T>(QueryThread thread, TState state, Func<TState, ValueTask<T>> work)
+        : TaskCompletionSource<T>, INodeCall
+    {
+        private T? _result;
+
+        [AsyncMethodBuilder(typeof(PooledBuilder))]
+        public async ValueTask RunAsync()
+        {
+            try
+            {
+                _result = await work(state);
+                thread.Post(static call => ((NodeCall<TState, T>)call!).Complete(), this);
+            }
+            catch (Exception failure)
+            {
+                thread.Post(failure => SetException((Exception)failure!), failure);
+            }
+        }
+
+        private void Complete() => SetResult(_result!);
     }
 }

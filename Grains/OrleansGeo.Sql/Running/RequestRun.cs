@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using OrleansGeo.Sql.Execution;
 
@@ -61,6 +62,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         return Obstacle() is { } error ? throw new StoreFailedException(error) : true;
     });
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResults> CollectAllAsync()
     {
         run.Taken.BeginAttempt();
@@ -76,6 +78,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
     private uint ShowRowVersion() => _transaction!.ShowRowVersion(_context.Random);
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResult> CollectAsync(PreparedQuery query, ResultShape shape)
     {
         if (run.Request.Whole.Sql.Connection is { ResultTypes: [_, ..] described } && !shape.Has(described))

@@ -10,6 +10,11 @@ internal sealed class RunningRequests
     /// <param name="isAdmitted">Tells if it continues an open transaction, for which the running requests may be waiting.</param>
     public Func<RequestState, TRequest, Task<GeoResult<T>>> Limit<TRequest, T>(
         Func<RequestState, TRequest, Task<GeoResult<T>>> execute, Func<TRequest, bool>? isAdmitted = null)
+        where T : class => Limit<TRequest, T>((scope, request) => new ValueTask<GeoResult<T>>(execute(scope, request)), isAdmitted);
+
+    /// <summary>Does the same for a handler that allocates no task.</summary>
+    public Func<RequestState, TRequest, Task<GeoResult<T>>> Limit<TRequest, T>(
+        Func<RequestState, TRequest, ValueTask<GeoResult<T>>> execute, Func<TRequest, bool>? isAdmitted = null)
         where T : class => async (scope, request) =>
     {
         using var share = _limit.Open(scope);

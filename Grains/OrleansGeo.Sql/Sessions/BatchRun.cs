@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using OrleansGeo.Requests;
 using OrleansGeo.Transactions;
 
@@ -10,7 +11,8 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
     private SessionTransaction Transaction => field ??= new(sql, scope, request, _machine.State);
 
-    public async Task<GeoResult<SqlBatchAnswer>> RunAsync()
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<GeoResult<SqlBatchAnswer>> RunAsync()
     {
         using var cancelable = sql.Batches.Add(scope);
         scope.OmitsToken = true;
@@ -74,6 +76,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
     private async ValueTask ParseAsync(string text) => _machine.Parsed((await sql.Scripts.ParseAsync(text, isPart: true))[0]);
 
+    [AsyncMethodBuilder(typeof(PooledBuilder))]
     private async ValueTask RunAsync(SessionAction.Run run)
     {
         var outcomes = await Transaction.RunAsync(run);

@@ -96,8 +96,7 @@ internal sealed class SessionState(SqlSession session)
 
         // The defaults that hold now decide, also if they change within the block.
         var readOnly = FlagOf(begin.Modes.IsReadOnly) ?? this[SessionSettings.ReadOnly];
-        SetLocal(SessionSettings.Isolation, begin.Modes.Isolation ?? this[SessionSettings.Isolation]);
-        SetLocal(SessionSettings.ReadOnly, readOnly);
+        SetModes(begin.Modes.Isolation ?? this[SessionSettings.Isolation], readOnly);
         return Done(begin.Tag, wasExplicit ? "there is already a transaction in progress" : null);
     }
 
@@ -313,6 +312,21 @@ internal sealed class SessionState(SqlSession session)
         }
 
         return Done(tag);
+    }
+
+    // Most blocks have the modes of the previous one. With the same object, Changed need not merge the settings again.
+    private void SetModes(string? level, string? readOnly)
+    {
+        if (Block is { LocalSettings.IsEmpty: true, HasQueried: false, Savepoints.IsEmpty: true }
+            && Session.Merged?.Local is Settings { Count: 2 } last
+            && (last.GetValueOrDefault(SessionSettings.Isolation), last.GetValueOrDefault(SessionSettings.ReadOnly)) == (level, readOnly))
+        {
+            Block = Block with { LocalSettings = last };
+            return;
+        }
+
+        SetLocal(SessionSettings.Isolation, level);
+        SetLocal(SessionSettings.ReadOnly, readOnly);
     }
 
     private void SetLocal(string name, string? value)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using OrleansGeo.Requests;
 using OrleansGeo.Sql.Planning.Syntax;
@@ -31,6 +32,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     private bool MayPause => request.Batch.MayPause;
 
     /// <summary>Executes statements in the block, and then perhaps commits it.</summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<QueryOutcomes> RunAsync(SessionAction.Run run)
     {
         var (queries, commits, isLast) = (run.Queries, run.Commit != CommitCause.None, run.Commit == CommitCause.EndOfBatch);
@@ -228,6 +230,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         return null;
     }
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlStepAnswer> StepAsync(RequestState part, SessionQuery[] queries, bool commits)
     {
         var writes = Writes(queries);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Sql;
@@ -17,7 +18,8 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
     /// <summary>Commits. If an attempt of the request has committed before, the result has its timestamp and its recorded answer.</summary>
     /// <param name="name">The name of the request, with its answer; or none.</param>
     /// <param name="anchor">The key beside which a named request is recorded.</param>
-    public async Task<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> RunAsync(RequestName name, Key? anchor)
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> RunAsync(RequestName name, Key? anchor)
     {
         scope.UseTablesOf(state);
         var (locked, error) = Locks is null ? ([], null) : await Locks.PrepareCommitAsync(scope);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
@@ -117,6 +118,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
 
     public bool FindsStoredRows(TableInfo table, bool isOnlyCall) => true;
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<FoundValue?> FindAsync(RowSearch search)
     {
         var (table, index, values, name) = search;
@@ -240,7 +242,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     }
 
     /// <summary>See <see cref="SqlCommit.RunAsync"/>.</summary>
-    public Task<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> CommitAsync(RequestName name, Key? anchor) =>
+    public ValueTask<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> CommitAsync(RequestName name, Key? anchor) =>
         new SqlCommit(_core, _rows, _scope, _state) { Locks = Locks?.Transaction }.RunAsync(name, anchor);
 
     // A key is cheaper to check at the commit than a span.
@@ -275,6 +277,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
         return isTaken;
     }
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<FoundValue?[]> FindAsync(TableInfo table, RowLocations?[] rows)
     {
         NoteRead(table);
@@ -321,7 +324,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
 
     // Null unless the running read locks the rows that it finds by a unique value.
     private Func<Dictionary<Key, (string Table, ImmutableArray<Datum> Key)>, Task<GeoError?>>? CandidateLocker() =>
-        Locks is { LocksWhileReading: true } ? rows => Locks.LockCandidatesAsync(_scope, rows) : null;
+        Locks is { LocksWhileReading: true } ? rows => Locks.LockCandidatesAsync(_scope, rows).AsTask() : null;
 
     private async Task ContinueAsync(FragmentScan scan, HlcTimestamp readableFrom)
     {

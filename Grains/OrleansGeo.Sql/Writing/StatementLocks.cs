@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -24,11 +25,13 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
     }
 
     /// <summary>Locks and reads keys in one call, before it is known whether their rows match.</summary>
-    public async Task<GeoError?> LockCandidatesAsync(RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows) =>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<GeoError?> LockCandidatesAsync(
+        RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows) =>
         (await Transaction.LockAsync(scope, rows, LockWaiting.Wait, isNeeded: false)).Error;
 
     /// <summary>Does the same for rows. It leaves out those with several places, whose absent keys would cause deadlocks.</summary>
-    public Task<GeoError?> LockCandidatesAsync(RequestState scope, RowLocations[] rows)
+    public ValueTask<GeoError?> LockCandidatesAsync(RequestState scope, RowLocations[] rows)
     {
         var named = new Dictionary<Key, (string Table, ImmutableArray<Datum> Key)>(rows.Length);
         foreach (var row in rows)
@@ -152,6 +155,7 @@ internal sealed class LockingReads(SqlTransaction reads, StatementLocks locks, R
 {
     public bool FindsStoredRows(TableInfo table, bool isOnlyCall) => reads.FindsStoredRows(table, isOnlyCall);
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<FoundValue?> FindAsync(RowSearch search)
     {
         using var read = locks.BeginRead(locking, isOneSpan);

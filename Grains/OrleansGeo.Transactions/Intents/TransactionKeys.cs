@@ -11,7 +11,7 @@ internal sealed class TransactionKeys(MonoTime since) : IReadOnlyCollection<Key>
     private const int SearchedMax = 32;
 
     // A removed key leaves a null.
-    private readonly List<Key?> _keys = [];
+    private readonly List<Key?> _keys = new(1);
     private Dictionary<Key, int>? _positions;
     private int _first;
 

@@ -31,7 +31,7 @@ public sealed class SqlAllocationTests
         select.Parameters.Add(new() { Value = 1 });
         await select.PrepareAsync(Cancellation);
 
-        await AssertAllocatesAsync(node, PointSelectBytesMax, 4 * Rows, async i =>
+        await AssertAllocatesAsync(node, PointSelectBytesMax, 4 * Rows, clients: 1, async (_, i) =>
         {
             select.Parameters[0].Value = 1 + (i % Rows);
             Assert.Equal(select.Parameters[0].Value, await select.ExecuteScalarAsync(Cancellation));
@@ -39,13 +39,21 @@ public sealed class SqlAllocationTests
     }
 
     [Fact]
-    public async Task A_prepared_transaction_of_TPC_B_allocates_at_most_120_kB()
+    public Task A_prepared_transaction_of_TPC_B_allocates_at_most_120_kB() => AssertTransfersAllocateAsync(clients: 1, Rows / 4);
+
+    [Theory]
+    [Long]
+    [InlineData(8)]
+    [InlineData(64)]
+    public Task TPC_B_allocates_at_most_120_kB_when_clients_wait_for_locks(int clients) => AssertTransfersAllocateAsync(clients, 640);
+
+    private static async Task AssertTransfersAllocateAsync(int clients, int timesInRound)
     {
         using var folder = new BenchFolder(null);
         using var node = await PeerServers.StartAsync(new GeoDevServer(), Directory.CreateDirectory(folder.Path).FullName, Cancellation);
-        await using var connection = new NpgsqlConnection($"{node.SqlConnection};Pooling=false;Max Auto Prepare=10");
-        await connection.OpenAsync(Cancellation);
-        await SendAsync($"""
+        await using var source = NpgsqlDataSource.Create($"{node.SqlConnection};Max Auto Prepare=10");
+        var connections = await Task.WhenAll(Enumerable.Range(0, clients).Select(_ => source.OpenConnectionAsync(Cancellation).AsTask()));
+        await SendAsync(0, $"""
             CREATE TABLE accounts (id int PRIMARY KEY, branch int, balance int, filler char(84));
             CREATE TABLE tellers (id int PRIMARY KEY, branch int, balance int, filler char(84));
             CREATE TABLE branches (id int PRIMARY KEY, balance int, filler char(88));
@@ -55,45 +63,50 @@ public sealed class SqlAllocationTests
             INSERT INTO branches VALUES (1, 0)
             """);
 
-        await AssertAllocatesAsync(node, TransferBytesMax, Rows / 4, async i =>
+        await AssertAllocatesAsync(node, TransferBytesMax, timesInRound, clients, async (client, i) =>
         {
             var (account, teller) = (1 + (i % Rows), 1 + (i % 10));
-            await SendAsync("BEGIN");
-            await SendAsync("UPDATE accounts SET balance = balance + $1 WHERE id = $2", i, account);
-            await SendAsync("SELECT balance FROM accounts WHERE id = $1", account);
-            await SendAsync("UPDATE tellers SET balance = balance + $1 WHERE id = $2", i, teller);
-            await SendAsync("UPDATE branches SET balance = balance + $1 WHERE id = $2", i, 1);
-            await SendAsync("INSERT INTO history VALUES ($1, $2, $3, $4, CURRENT_TIMESTAMP)", teller, 1, account, i);
-            await SendAsync("END");
+            await SendAsync(client, "BEGIN");
+            await SendAsync(client, "UPDATE accounts SET balance = balance + $1 WHERE id = $2", i, account);
+            await SendAsync(client, "SELECT balance FROM accounts WHERE id = $1", account);
+            await SendAsync(client, "UPDATE tellers SET balance = balance + $1 WHERE id = $2", i, teller);
+            await SendAsync(client, "UPDATE branches SET balance = balance + $1 WHERE id = $2", i, 1);
+            await SendAsync(client, "INSERT INTO history VALUES ($1, $2, $3, $4, CURRENT_TIMESTAMP)", teller, 1, account, i);
+            await SendAsync(client, "END");
         });
-        Assert.Equal(true, await SendAsync("SELECT balance > 0 AND balance = (SELECT sum(delta) FROM history) FROM branches"));
+        Assert.Equal(true, await SendAsync(0, "SELECT balance > 0 AND balance = (SELECT sum(delta) FROM history) FROM branches"));
+        Array.ForEach(connections, static connection => connection.Dispose());
 
-        async Task<object?> SendAsync(string text, params int[] values)
+        async Task<object?> SendAsync(int client, string text, params int[] values)
         {
-            await using var command = new NpgsqlCommand(text, connection);
+            await using var command = new NpgsqlCommand(text, connections[client]);
             Array.ForEach(values, value => command.Parameters.Add(new() { Value = value }));
             return await command.ExecuteScalarAsync(Cancellation);
         }
     }
 
     // The runtime optimises code after some use, and the node has work of its own. Both only add bytes, so the least round counts.
-    private static async Task AssertAllocatesAsync(PeerServers node, int bytesMax, int timesInRound, Func<int, Task> work)
+    private static async Task AssertAllocatesAsync(PeerServers node, int bytesMax, int timesInRound, int clients, Func<int, int, Task> work)
     {
         var least = long.MaxValue;
         for (var round = 0; round < RoundsMax && least > bytesMax; round++)
         {
             var (first, before) = (await ReadAllocatedAsync(node), await ReadAllocatedAsync(node));
-            for (var i = 0; i < timesInRound; i++)
-            {
-                await work(i);
-            }
-
+            await Task.WhenAll(Enumerable.Range(0, clients).Select(WorkAsync));
             var ofMetrics = before - first;
             least = Math.Min(least, (await ReadAllocatedAsync(node) - before - ofMetrics) / timesInRound);
         }
 
         TestContext.Current.TestOutputHelper!.WriteLine($"{least} bytes");
         Assert.InRange(least, 1_000, bytesMax);
+
+        async Task WorkAsync(int client)
+        {
+            for (var i = client; i < timesInRound; i += clients)
+            {
+                await work(client, i);
+            }
+        }
     }
 
     private static async Task<long> ReadAllocatedAsync(PeerServers node)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Localities;
@@ -78,6 +79,7 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
     }
 
     /// <summary>Locks keys, and reads their newest versions if a lowest timestamp is given.</summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<LockResult> LockAsync(RequestState scope, IEnumerable<Key> keys, HlcTimestamp? readAt, LockWaiting waiting)
     {
         var (left, result) = (keys.ToList(), new LockResult(new(1), null, null));
@@ -236,6 +238,7 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
         }
     }
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<CallEnd> AskAsync(
         RequestState scope, RangeId range, ImmutableArray<Key> keys, HlcTimestamp? readAt, bool waits)
     {
@@ -251,7 +254,7 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
                 var leftMs = (Timeout - core.Host.Time.GetElapsedTime(started))?.TotalMilliseconds ?? int.MaxValue;
                 var waitMs = waits ? (int)Math.Clamp(Math.Ceiling(leftMs), 1, met is null ? FirstWaitMs : LaterWaitMs) : 0;
                 var request = new RangeOperation.LockRows(Owner, keys, waitMs, readAt) { Serial = ++_serial };
-                var end = await core.AskAsync(scope, keys[0], request);
+                var end = await new RangeRequestSender(core, scope, keys[0], before: false, request).RunAsync();
                 if ((end.Outcome is null ? core.LeaseholderHint(range) : scope.ServedBy) is { IsSome: true } node)
                 {
                     _nodes.Add(node);

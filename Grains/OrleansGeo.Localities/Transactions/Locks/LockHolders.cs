@@ -37,11 +37,19 @@ internal sealed class LockHolders(GatewayServices core)
     public void Remove(TransactionId id) => _holders.Remove(id);
 
     /// <inheritdoc cref="RangeOperation.FindLockOwners"/>
-    public RangeOutcome.LockOwnersFound Find(RangeOperation.FindLockOwners find) => new(
-    [
-        .. find.Owners.Select(id => _holders.GetValueOrDefault(id)).OfType<LockHolder>()
-            .Where(holder => find.Key is not { } key || holder.Needs(key)).Select(static holder => holder.State),
-    ]);
+    public RangeOutcome.LockOwnersFound Find(RangeOperation.FindLockOwners find)
+    {
+        var found = ImmutableArray.CreateBuilder<LockOwnerState>(find.Owners.Length);
+        foreach (var id in find.Owners)
+        {
+            if (_holders.TryGetValue(id, out var holder) && (find.Key is not { } key || holder.Needs(key)))
+            {
+                found.Add(holder.State);
+            }
+        }
+
+        return new(found.DrainToImmutable());
+    }
 
     /// <summary>True if a transaction must give up to end a deadlock. It also releases a lock that its holder no longer needs.</summary>
     /// <param name="waiter">The transaction.</param>

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Runtime.CompilerServices;
 
 namespace OrleansGeo.Localities;
 
@@ -64,6 +65,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     /// <param name="waiting">The reaction to a locked row.</param>
     /// <param name="isNeeded">False for rows that may not match. They stay locked only if a later call needs them.</param>
     /// <returns>The keys that were skipped; or an error, which is a conflict if the statement has seen an older version.</returns>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<(IReadOnlySet<Key> Skipped, GeoError? Error)> LockAsync(
         RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows, LockWaiting waiting, bool isNeeded)
     {
@@ -227,6 +229,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         return keys;
     }
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<GeoError?> AskAsync(
         RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows, List<Key> keys, LockWaiting waiting)
     {

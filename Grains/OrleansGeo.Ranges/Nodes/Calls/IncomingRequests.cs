@@ -86,7 +86,7 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         }
         else if (operation is RangeOperation.AskGateway ask)
         {
-            _ = AnswerAsync(caller, gateway => gateway.AnswerPeerAsync(ask.Request));
+            _ = AnswerAsync(caller, ask.Request, static (gateway, request) => gateway.AnswerPeerAsync(request));
         }
         else if (operation is RangeOperation.Forward forward)
         {
@@ -98,7 +98,7 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         }
         else if (operation is RangeOperation.BackupWork work)
         {
-            _ = AnswerAsync(caller, gateway => gateway.WorkOnBackupAsync(work.Request));
+            _ = AnswerAsync(caller, work.Request, static (gateway, request) => gateway.WorkOnBackupAsync(request));
         }
         else if (node.Replicas.TryGetValue(range, out var replica) && !replica.Stopped)
         {
@@ -189,12 +189,13 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
     }
 
     // This can take long. The encoded request has its own timeout.
-    private async Task AnswerAsync(Caller caller, Func<INodeGateway, Task<byte[]>> ask)
+    private async Task AnswerAsync(Caller caller, ImmutableArray<byte> request, Func<INodeGateway, ImmutableArray<byte>, Task<byte[]>> ask)
     {
         RangeOutcome outcome;
         try
         {
-            outcome = node.Gateway is null ? new RangeOutcome.NoReplica() : new RangeOutcome.GatewayAnswered([.. await ask(node.Gateway)]);
+            outcome = node.Gateway is null ? new RangeOutcome.NoReplica()
+                : new RangeOutcome.GatewayAnswered([.. await ask(node.Gateway, request)]);
         }
         catch (CodecException unreadable)
         {
