@@ -141,13 +141,15 @@ public sealed class LargeResultTests
     public void The_commit_checks_a_random_key_that_a_pause_has_shown()
     {
         const string Text = $"INSERT INTO tokens (n) VALUES (1) RETURNING id; {Large}";
-        Must("CREATE TABLE tokens (id uuid PRIMARY KEY DEFAULT gen_random_uuid(), n int)");
-        var far = _story.Connect(Europe);
-        var paused = SendPausing(far, Text, skipped: 0);
-        Must($"INSERT INTO tokens VALUES ('{paused.Rows.First()[0]}', 2)");
+        ImmutableArray<ColumnSpec> columns =
+            [new("id", DatumType.Uuid, DefaultFunction: "gen_random_uuid()"), new("n", DatumType.Int64), new("region", DatumType.String)];
+        _story.Host.Create(new("tokens", columns, ["id"], new TableLocality.RegionalByRow("region")));
+        var near = _story.Connect(1);
+        var paused = SendPausing(near, Text, skipped: 0);
+        Ok(_story.Host.Query(Europe, $"INSERT INTO tokens (id, n) VALUES ('{paused.Rows.First()[0]}', 2)"));
 
-        Assert.Equal("40001", SendPausing(far, Text, skipped: 2).State);
-        Assert.Equal("2", _story.Send(far, "SELECT n FROM tokens"));
+        Assert.Equal("40001", SendPausing(near, Text, skipped: 2).State);
+        Assert.Equal("2", _story.Send(near, "SELECT n FROM tokens"));
     }
 
     [Fact]
