@@ -169,6 +169,9 @@ public sealed record RequestOptions(TimeSpan Timeout, string? IdempotencyKey = n
     /// <summary>The foreign keys that were removed for the drop of a table. This value is not sent to other processes.</summary>
     internal IReadOnlyList<RemovedForeignKey>? RemovedForeignKeys { get; init; }
 
+    /// <summary>How long a change may wait for a transaction that holds its table, or null. It is not sent to other processes.</summary>
+    internal TimeSpan? LockTimeout { get; init; }
+
     /// <summary>The connection that has sent a batch of SQL, or null. This value is not sent to other processes.</summary>
     internal Sql.SqlCancelTarget? CancelTarget { get; init; }
 

@@ -340,6 +340,12 @@ public sealed record TableInfo(
     /// <summary>When the table was dropped, if the later drop of its database has rewritten its record; else null.</summary>
     internal HlcTimestamp? DroppedAt { get; init; }
 
+    /// <summary>Null unless an open transaction changes the table.</summary>
+    internal TableHold? Hold { get; init; }
+
+    /// <summary>The schema version that requests carry. A job may change the record of a closed table, which must not open it.</summary>
+    internal int VersionInRequests => Hold is { IsClosed: true } hold ? Math.Min(SchemaVersion, hold.Fence - 1) : SchemaVersion;
+
     /// <summary>True while an operation tests the existing rows for a new constraint.</summary>
     internal bool IsBeingValidated =>
         !PendingChecks.IsEmpty || PendingType is not null || ColumnHistories.Any(static column => column.NullCheck is not null)

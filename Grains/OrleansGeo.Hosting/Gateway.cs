@@ -76,7 +76,9 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
 
     Task<RangeOutcome> INodeGateway.AnswerSequenceAsync(RangeOperation operation) => _core.Sequences.AnswerAsync(operation);
 
-    RangeOutcome INodeGateway.FindLockOwners(RangeOperation.FindLockOwners find) => _core.Locks.Find(find);
+    RangeOutcome INodeGateway.FindTransactions(RangeOperation question) => question is RangeOperation.FindLockOwners owners
+        ? _core.Locks.Find(owners)
+        : _core.TableUsers.FindHere((RangeOperation.FindTableUsers)question);
 
     Task<byte[]> INodeGateway.WorkOnBackupAsync(ImmutableArray<byte> task) => _operations.Backups.Worker.AnswerAsync(task);
 

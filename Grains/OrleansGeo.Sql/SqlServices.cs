@@ -1,4 +1,5 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -20,10 +21,10 @@ internal sealed class SqlServices
         (Core, Rows, _gateway, _log) = (core, rows, gateway, log);
         Scripts = new(core.Host);
         Preparer = new(core, Scripts, rows.Catalog, rows.FixedReads);
-        (_definitions, Discards, Streams) = (new(core), new(core), new(this));
+        (_definitions, Discards, Streams) = (new(this), new(core), new(this));
         (Transactions, Blocks, TableLocks) = (new(core, rows, Preparer, Memory), new(this), new(core, rows.Catalog));
         (Connections, Batches, Truncations) = (new(core), new(core), new(core, log));
-        RecentCommits = new(core);
+        (RecentCommits, Drafts, Descriptions) = (new(core), new(core, rows), new(this));
         core.DatabaseUse.AddHolder(Connections.AreAnyIn);
     }
 
@@ -55,6 +56,10 @@ internal sealed class SqlServices
 
     public ResultStreams Streams { get; }
 
+    public DraftServices Drafts { get; }
+
+    public Descriptions Descriptions { get; }
+
     public void AddTo(RequestHandlers handlers)
     {
         var running = new RunningRequests();
@@ -67,7 +72,7 @@ internal sealed class SqlServices
         handlers.Add("sql-step", running.Limit<StepSqlBlock, SqlStepAnswer>(Blocks.AnswerAsync, static request => request.Step.Number > 0));
         handlers.Add("sql-step", running.Limit<StepSqlBlockWithReads, SqlStepAnswer>(
             Blocks.AnswerWithReadsAsync, static request => request.Step.Number > 0));
-        handlers.Add("sql-describe", running.Limit<DescribeSql, SqlDescription>(new Descriptions(this).DescribeAsync));
+        handlers.Add("sql-describe", running.Limit<DescribeSql, SqlDescription>(Descriptions.DescribeAsync));
     }
 
     /// <summary>
@@ -80,7 +85,24 @@ internal sealed class SqlServices
     {
         var store = new CallerStore(_gateway, request.Whole, request.Scope.Options.Source, _log());
         var key = request.Name.IsSome ? Convert.ToHexStringLower(request.Name.Id.AsSpan()) : null;
-        return new(store, request.Scope, request.Whole.Database, key);
+        return new(store, request.Scope, request.Whole.Database, key) { Connection = request.Whole.Sql.Connection };
+    }
+
+    /// <summary>Adds changes that were made in a draft to the audit log, with the error of their statement or null.</summary>
+    public void Audit(ImmutableArray<AuditName> changes, GeoError? error, RequestState scope)
+    {
+        foreach (var (operation, target) in changes)
+        {
+            _log()?.Changed(new(operation, target, error?.Code ?? ChangeEntry.Ok, scope.Options.Source));
+        }
+    }
+
+    /// <summary>True if all nodes understand drafts.</summary>
+    /// <exception cref="StoreFailedException">The version of the cluster could not be read.</exception>
+    public async ValueTask<bool> HasDraftsAsync(RequestState scope)
+    {
+        var refusal = await Core.RequireVersionAsync(scope, ClusterVersion.Third, "a transaction changes the schema", "sql");
+        return refusal is null || (refusal.Kind == GeoErrorKind.Unprocessable ? false : throw new StoreFailedException(refusal));
     }
 
     /// <summary>Returns null if all nodes understand the writes of SQL.</summary>

@@ -23,8 +23,9 @@ public sealed partial class SubjectTests
         ["Operations"] = ["Jobs"],
         ["Backups"] = ["Jobs", "Operations"],
         ["QuorumRecovery"] = ["Jobs", "Operations"],
+        ["Drafts"] = ["Jobs", "Operations"],
         ["Verification"] = ["Jobs"],
-        ["Services"] = ["Jobs", "Cluster", "Explain", "Expiry", "Operations", "Backups", "QuorumRecovery", "Verification"],
+        ["Services"] = ["Jobs", "Cluster", "Explain", "Expiry", "Operations", "Backups", "QuorumRecovery", "Verification", "Drafts"],
     };
 
     [Fact]

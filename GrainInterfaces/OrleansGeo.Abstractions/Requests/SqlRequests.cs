@@ -40,7 +40,8 @@ internal sealed partial record StepSqlBlock(string Database, ImmutableArray<SqlT
 /// <summary>A <see cref="StepSqlBlock"/> with the properties of its step that are not encoded. From cluster version 3.</summary>
 [StoreOperation(105, StoreArea.Read, RightLevel.Read)]
 internal sealed partial record StepSqlBlockWithReads(
-    string Database, ImmutableArray<SqlText> Statements, SqlStep Step, SqlReadSet? GlobalReads, bool MayStream, bool MayPause)
+    string Database, ImmutableArray<SqlText> Statements, SqlStep Step, SqlReadSet? GlobalReads, bool MayStream, bool MayPause,
+    bool MayOutlastCall)
     : DatabaseRequest<SqlStepAnswer>(Database)
 {
     public override bool Changes => Step.End == SqlStepEnd.Commit;

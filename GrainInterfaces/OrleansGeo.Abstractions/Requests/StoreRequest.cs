@@ -1,3 +1,4 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.Rights;
 
 namespace OrleansGeo.Requests;
@@ -92,4 +93,5 @@ internal abstract record TableRequest<T>(TableRef Table) : StoreRequest<T>
 /// <summary>A change as the audit log names it.</summary>
 /// <param name="Operation">The name of the REST operation with the same effect.</param>
 /// <param name="Target">The changed object.</param>
+[Encoded]
 internal readonly record struct AuditName(string Operation, string Target);

@@ -103,4 +103,9 @@ internal sealed record SqlCopyRequest(int Columns, bool IsBinary);
 /// <param name="Columns">The columns of the result.</param>
 /// <param name="ReturnsRows">False for a statement whose answer has no description of rows.</param>
 [Encoded]
-internal sealed record SqlDescription(ImmutableArray<int> ParameterTypes, ImmutableArray<SqlResultColumn> Columns, bool ReturnsRows);
+internal sealed record SqlDescription(ImmutableArray<int> ParameterTypes, ImmutableArray<SqlResultColumn> Columns, bool ReturnsRows)
+{
+    /// <summary>The form of the data if the statement is a COPY; else null.</summary>
+    [Since(3)]
+    public SqlCopyRequest? Copy { get; init; }
+}

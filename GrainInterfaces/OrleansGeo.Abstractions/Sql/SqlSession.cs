@@ -54,6 +54,9 @@ internal sealed record SqlSession(string User, ImmutableSortedDictionary<string,
     [NotEncoded]
     public MergedSettings? Merged { get; init; }
 
+    /// <summary>False if its block certainly sees the same tables as other sessions.</summary>
+    public bool MayHaveDraft => Block is { Transaction: not null } block && (IsInProcess ? block.HasDraft : block.HasWritten);
+
     public SqlSessionStatus Status => Block switch
     {
         { IsExplicit: true, HasFailed: true } => SqlSessionStatus.Failed,
@@ -94,6 +97,10 @@ internal sealed record SqlBlock(long BeganUnixMs, ImmutableSortedDictionary<stri
     /// <summary>The <see cref="SqlStepAnswer.HasOnlyRead"/> of the last step.</summary>
     [Since(3)]
     public bool HasOnlyRead { get; init; }
+
+    /// <summary>The <see cref="SqlStepAnswer.HasDraft"/> of the last step.</summary>
+    [NotEncoded]
+    public bool HasDraft { get; init; }
 
     /// <summary>True if its open transaction reads nearby and takes no locks before its commit.</summary>
     [NotEncoded]

@@ -1,3 +1,5 @@
+using OrleansGeo.Requests;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>The properties of a connection that a statement needs on any node.</summary>
@@ -75,6 +77,12 @@ internal sealed record SqlStep(ImmutableArray<byte> Id, int Number, int From, Sq
     /// </summary>
     [NotEncoded]
     public bool MayPause { get; init; }
+
+    /// <summary>
+    /// True for a change of the schema, which may outlast the call. The same step is then sent again, until it has ended.
+    /// </summary>
+    [NotEncoded]
+    public bool MayOutlastCall { get; init; }
 }
 
 /// <summary>The answer to a step.</summary>
@@ -99,4 +107,16 @@ internal sealed record SqlStepAnswer(ImmutableArray<SqlResult> Results, GeoError
     /// <summary>The ids of the tables that the open transaction writes. Only another node is told.</summary>
     [Since(3)]
     public ImmutableArray<long> WrittenTables { get; init; } = [];
+
+    /// <summary>True if the transaction has executed a change of the schema, so that only its node can bind its statements.</summary>
+    [Since(3)]
+    public bool HasDraft { get; init; }
+
+    /// <summary>The changes of the schema that the step has made or tried. The node of the connection adds them to its audit log.</summary>
+    [Since(3)]
+    public ImmutableArray<AuditName> Changes { get; init; } = [];
+
+    /// <summary>True if a step with <see cref="SqlStep.MayOutlastCall"/> has not ended yet.</summary>
+    [Since(3)]
+    public bool IsRunning { get; init; }
 }

@@ -10,6 +10,9 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
     /// <summary>Test builds only: a window is read with a catalog that is older than its end.</summary>
     public const string BugOldCatalog = "changes.old-catalog";
 
+    /// <summary>Test builds only: a window is read although a draft may have committed rows in it without their tables.</summary>
+    public const string BugIgnoresDrafts = "drafts.feed-ignores-announcement";
+
     // A closed timestamp needs this long to be published and to cross an ocean.
     private const long ClosedDelayMs = 250;
 
@@ -186,7 +189,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
             content);
         var at = page.Cursor.UpTo;
         var isDue = !page.Cursor.IsBetweenWindows && at <= core.Host.Clock;
-        var error = isDue ? await AwaitCatalogAsync(scope, at) : null;
+        var error = isDue ? await AwaitCatalogAsync(scope, at) ?? await AwaitDraftsAsync(scope, feed) : null;
         if (isDue && error is null)
         {
             at = cursor.IsBetweenWindows ? feed.EndOfWindow(core.Host, page.Cursor) : at;
@@ -212,6 +215,10 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
     private async ValueTask<GeoError?> AwaitCatalogAsync(RequestState scope, HlcTimestamp at) =>
         core.Host.LocalReplica(SystemKeys.RangeId)?.Resolved >= at || PlantedBug.Is(BugOldCatalog) ? null
             : await core.RefreshSystemAsync(scope);
+
+    // Only the rows of a draft are older than the records of their tables.
+    private ValueTask<GeoError?> AwaitDraftsAsync(RequestState scope, ChangeSource feed) =>
+        PlantedBug.Is(BugIgnoresDrafts) ? default : TableWait.AwaitPublicationAsync(core, scope, feed.Database.Spec.Name);
 
     private async Task<GeoError?> FillAsync(RequestState scope, ChangeSource feed, ChangePageBuilder page)
     {

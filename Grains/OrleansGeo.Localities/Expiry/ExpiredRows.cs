@@ -31,7 +31,9 @@ internal static class ExpiredRows
             return row;
         }
 
-        if (strong is not null && table.Spec.Locality is TableLocality.Global && !PlantedBug.Is(BugLeavesGlobal))
+        // A removal commits by itself, so it must not use the indexes of a draft.
+        if (strong is not null && table.Spec.Locality is TableLocality.Global && strong.Draft?.Has(table.Id) != true
+            && !PlantedBug.Is(BugLeavesGlobal))
         {
             (strong.RowsToRemove ??= []).Add((table, row.Key));
         }

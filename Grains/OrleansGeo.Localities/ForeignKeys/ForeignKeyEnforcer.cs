@@ -52,7 +52,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
             return null;
         }
 
-        if (NearCascade.TryBegin(core.View, transaction.Writes, core.Host.Self.Region) is { } near)
+        if (NearCascade.TryBegin(scope.View, transaction.Writes, core.Host.Self.Region) is { } near)
         {
             var before = transaction.Mark;
             var fault = await RunAsync(scope, transaction, caller, isStatement, near);
@@ -97,7 +97,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
                 await Task.Yield();
             }
 
-            var view = core.View;
+            var view = scope.View;
             foreach (var (key, parents) in await core.RunAsync(step.Effects.Length > RowsOnThreadMax, () => LossesOf(view, step.Effects)))
             {
                 key.AddTo(scope);
@@ -225,7 +225,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
 
     private async Task<ForeignKeyFault?> RequireParentsAsync(RequestState scope, OpenTransaction transaction, List<RowEffect> effects)
     {
-        var view = core.View;
+        var view = scope.View;
         var wanted = await core.RunAsync(effects.Count > RowsOnThreadMax, () => WantedParent.Of(view, effects));
         return wanted is null ? new(GatewayServices.Outdated) : await _parents.RequireAsync(scope, transaction, wanted);
     }

@@ -34,6 +34,9 @@ internal sealed class FixedTimestampReads(GatewayServices core)
     /// <summary>Test builds only: a read of the past trusts this node's record of the table, however old the record is.</summary>
     public const string BugTrustsOldRecord = "locality.reads-past-with-old-record";
 
+    /// <summary>Test builds only: rows that a draft has committed are read with the earlier definition of their table.</summary>
+    public const string BugIgnoresAnnouncement = "drafts.stale-read-ignores-announcement";
+
     /// <summary>True if no node outside this region may be asked.</summary>
     public static bool IsLocalOnly(ReadBound bound) =>
         bound is ReadBound.Bounded { LocalOnly: true } or ReadBound.Exact { LocalOnly: true } or ReadBound.At { LocalOnly: true };
@@ -45,7 +48,8 @@ internal sealed class FixedTimestampReads(GatewayServices core)
     public void RequireSchemaAt(RequestState scope, TableInfo table, HlcTimestamp at)
     {
         var isKnown = core.Host.LocalReplica(SystemKeys.RangeId)?.Resolved >= at
-            && core.View.TableOf(table.Id)?.Info.SchemaVersion == table.SchemaVersion;
+            && core.View.TableOf(table.Id) is { } record && record.Info.SchemaVersion == table.SchemaVersion
+            && (record.Info.Hold?.Next is null || PlantedBug.Is(BugIgnoresAnnouncement));
         if (!isKnown && !PlantedBug.Is(BugTrustsOldRecord))
         {
             (scope.Tables ??= new()).Add(table);

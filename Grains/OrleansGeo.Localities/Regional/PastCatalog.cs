@@ -21,6 +21,9 @@ internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixe
     /// <summary>Test builds only: the name of a table means none from the timestamp of its drop on.</summary>
     public const string BugFreesDroppedName = "past.frees-dropped-name";
 
+    /// <summary>Test builds only: the rows of a draft are read with the definitions from before it.</summary>
+    public const string BugIgnoresDrafts = "drafts.past-ignores-commit";
+
     private const int DroppedTablesMax = 64;
 
     /// <summary>Returns the definition that a table had then, or an error if the name did not mean this table.</summary>
@@ -33,6 +36,12 @@ internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixe
         var part = scope.Fork();
         var pin = new FixedReadTimestamp(when.Timestamp, when.LocalOnly, string.Empty, 0, when.Timestamp.WallMillis);
         var found = await FindAsync(part, name, table.Id, pin);
+        if (found.Error is not { Kind: >= GeoErrorKind.Overloaded } && DraftCommit.IsAnyBetween(core.View, pin.At)
+            && !PlantedBug.Is(BugIgnoresDrafts))
+        {
+            found = await FindInDraftAsync(part, name, table.Id, pin) ?? found;
+        }
+
         scope.AddHops(part.Path);
         return found;
     }
@@ -78,6 +87,26 @@ internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixe
         // The last writes of a dropped table can have later timestamps than its drop. So its name is not unused until it is given again.
         meant ??= PlantedBug.Is(BugFreesDroppedName) ? null : others.Select(Decode).FirstOrDefault(static table => table is not null)?.Id;
         return then?.Id == id ? new(then, null) : new(null, OtherTable(name, meant, pin.At)) { WasUnused = meant is null };
+    }
+
+    // Null unless a draft had committed its rows and not yet published its definition of the table.
+    private async Task<PastTable?> FindInDraftAsync(RequestState scope, TableRef name, long id, FixedReadTimestamp pin)
+    {
+        var key = SystemKeys.Dropped(id);
+        var end = await fixedReads.AskAsync(scope, key, before: false, pin, new RangeOperation.Get([key], pin.At));
+        if (end.Outcome is not RangeOutcome.Found { Values: [var hidden] })
+        {
+            return new(null, end.Error ?? CatalogReader.Unexpected(end.Outcome));
+        }
+
+        var then = Decode(hidden) is { } created ? new(created, null) : await SearchAsync(scope, name.Database, id, pin);
+        if (then.Then is not { Hold.Next: { } next } record || !ReferenceEquals(DraftCommit.DefinitionAt(core.View, record, pin.At), next))
+        {
+            return then.Error is null ? null : then;
+        }
+
+        var hasName = next.Spec.Name == name.Table || next.FormerNames.Contains(name.Table);
+        return hasName ? new(next, null) : new(null, OtherTable(name, meant: null, pin.At));
     }
 
     private IEnumerable<long> DroppedWithName(TableRef name) => core.View.Dropped.Values.Select(static record => record.Info)

@@ -23,6 +23,18 @@ internal sealed class RequestSchemaVersions
     /// <summary>Removes all but the first tables. The request must not depend on anything that it has read from the others.</summary>
     public void KeepFirst(int count) => _tables.RemoveRange(count, _tables.Count - count);
 
+    /// <summary>Returns the table with an id; null if the request does not use it.</summary>
+    public TableInfo? Find(long id) => _tables.Find(table => table.Id == id);
+
+    /// <summary>Lets the request continue with another version of a table, if it uses that table.</summary>
+    public void Replace(TableInfo table)
+    {
+        if (_tables.FindIndex(one => one.Id == table.Id) is >= 0 and var position)
+        {
+            _tables[position] = table;
+        }
+    }
+
     /// <summary>Returns the table of a stored key if its rows expire, else null. The key may be that of an index entry.</summary>
     public TableInfo? ExpiringTableOf(Key key)
     {
@@ -58,7 +70,7 @@ internal sealed class RequestSchemaVersions
             if (table.HomeOf(range.PartitionId) is not null)
             {
                 return isReliedOn || (table.MinSchemaVersion > 0 && !isStale)
-                    ? new RangeOperation.Versioned(table.SchemaVersion, operation)
+                    ? new RangeOperation.Versioned(table.VersionInRequests, operation)
                     : operation;
             }
         }

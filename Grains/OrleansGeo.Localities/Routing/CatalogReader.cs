@@ -150,7 +150,8 @@ internal sealed class CatalogReader(GatewayServices core)
             _ => HlcTimestamp.Max,
         };
         var known = core.Host.LocalReplica(SystemKeys.RangeId)?.Resolved ?? HlcTimestamp.Zero;
-        return known > HlcTimestamp.Zero && known >= HlcTimestamp.Later(oldest, scope.Session) ? NoTable(name)
+        var isComplete = known > HlcTimestamp.Zero && core.View.AnnouncedDraftIn(name.Database) is null;
+        return isComplete && known >= HlcTimestamp.Later(oldest, scope.Session) ? NoTable(name)
             : FixedTimestampReads.IsLocalOnly(bound) ? new FixedTimestampReads(core).TooFresh(known)
             : null;
 
@@ -165,6 +166,14 @@ internal sealed class CatalogReader(GatewayServices core)
         if (found is null)
         {
             return (null, error);
+        }
+
+        // An announcement writes the record of the database. If the view has that, it shows whether the table may exist after all.
+        if (found.Values is [{ Value: not null } database, { Value: null }, _] && (!core.View.Drafts.IsEmpty
+            || core.View.Databases.GetValueOrDefault(name.Database)?.Version != database.Version))
+        {
+            error = await core.RefreshSystemAsync(scope) ?? await TableWait.AwaitPublicationAsync(core, scope, name.Database);
+            return error is null ? Use(scope, name, core.View.FindTable(name)) : (null, error);
         }
 
         if (found.Values[1].Value is null && found.Values[2].Value is not null)

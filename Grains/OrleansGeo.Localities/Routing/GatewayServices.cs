@@ -19,7 +19,7 @@ internal sealed class GatewayServices
         (Distances, Locks) = (new(this), new(this));
         (Homes, Forwarder) = (new(this), new(this));
         (Sequences, Reservations, Defaults) = (new(this), new(this), new(this));
-        (DatabaseUse, Transactions) = (new(this), new(this));
+        (DatabaseUse, Transactions, TableUsers) = (new(this), new(this), new(this));
     }
 
     public IGatewayHost Host { get; }
@@ -53,6 +53,8 @@ internal sealed class GatewayServices
     public DatabaseUse DatabaseUse { get; }
 
     public TransactionRegistry Transactions { get; }
+
+    public TableUsers TableUsers { get; }
 
     public SmallStatements SmallStatements { get; } = new();
 
@@ -193,11 +195,13 @@ internal sealed class GatewayServices
 
     private async Task<bool> CatchUpAsync(RequestState scope)
     {
+        // The ranges of a closed table refuse every version until its draft has ended.
+        var mayBeClosed = !View.Drafts.IsEmpty && ReferenceEquals(scope.NamesFrom ?? View.Tables, View.Tables);
         scope.NamesFrom = null;
         scope.ForgetTables();
         for (var round = 0; !scope.IsOver; round++)
         {
-            await BackOffAsync(scope, round);
+            await (mayBeClosed ? TableWait.PauseAsync(this, scope) : BackOffAsync(scope, round));
             if (await RefreshSystemAsync(scope) is null)
             {
                 return true;
@@ -211,7 +215,7 @@ internal sealed class GatewayServices
     public static GeoError Outdated { get; } = new(
         GeoErrorKind.DeadlineExceeded,
         OutdatedCode,
-        "the table was changed, and this node did not receive its new schema in time; nothing was done",
+        "the table was changed, or a transaction is changing it, and this node did not receive its new schema in time; nothing was done",
         RetryAfterMs: 500);
 
     private const string OutdatedCode = "schema-changed";

@@ -30,7 +30,7 @@ internal sealed class RequestState
     {
         (_whole, _timeout, Seen, Cancellation) = (whole._whole, timeout, whole.Session, whole.Cancellation);
         (Span, Began, Tables, ReliesOnSchema) = (whole.Span, whole.Began, whole.Tables, whole.ReliesOnSchema);
-        (Holder, PassesLocks) = (whole.Holder, whole.PassesLocks);
+        (Holder, PassesLocks, Draft) = (whole.Holder, whole.PassesLocks, whole.Draft);
     }
 
     /// <summary>The trace span of the request; null when it is not traced. All parts share it.</summary>
@@ -55,6 +55,14 @@ internal sealed class RequestState
     /// The tables that the request uses, if their schema versions matter; null for none. A fork shares the tables found before it.
     /// </summary>
     public RequestSchemaVersions? Tables { get; set; }
+
+    /// <summary>
+    /// The changes of the schema by the transaction of the request; null for none. A fork shares one that was set before it.
+    /// </summary>
+    public ICatalogDraft? Draft { get; set; }
+
+    /// <summary>The catalog in which the request finds the definitions of tables.</summary>
+    public SystemView View => Draft?.View ?? Host.System;
 
     /// <summary>
     /// When the request began. Its retries keep this time: if two requests need the same rows, the earlier one goes first. No two requests
@@ -186,7 +194,8 @@ internal sealed class RequestState
     }
 
     /// <summary>Continues a transaction. Ranges refuse its versions of the tables if newer ones mean something else.</summary>
-    public void UseTablesOf(OpenTransaction transaction) => (Tables, ReliesOnSchema) = (transaction.Tables, true);
+    public void UseTablesOf(OpenTransaction transaction) =>
+        (Tables, ReliesOnSchema, Draft) = (transaction.Tables, true, transaction.Draft);
 
     /// <summary>Lets the following calls go without versions of tables, until a table is added.</summary>
     public void ForgetTables() => (Tables, ReliesOnSchema) = (null, false);

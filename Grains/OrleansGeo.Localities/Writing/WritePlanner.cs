@@ -109,6 +109,18 @@ internal sealed class WritePlanner(OpenTransaction transaction, StepWrite[] writ
         }
     }
 
+    /// <summary>
+    /// Finds the entries of rows that the transaction has written before they had their indexes, in place of <see cref="ApplyRows"/>.
+    /// </summary>
+    public void AddRowsToIndexes()
+    {
+        _entries = new();
+        foreach (var (position, (row, write, _)) in writes.Index())
+        {
+            _entries.Add(position, (row.Table, row.Key), write.Key, null, write.Value.ToArray());
+        }
+    }
+
     /// <summary>Writes the index entries. Returns null, or the fault of a write whose unique values another row has.</summary>
     /// <param name="found">The <see cref="NeededEntries"/> as they are stored. An entry that is missing here counts as absent.</param>
     public WriteFault? ApplyEntries(IReadOnlyDictionary<Key, FoundValue> found)

@@ -26,8 +26,8 @@ internal interface INodeGateway : IGeoStore
     /// <summary>Answers <see cref="RangeOperation.TakeSequenceValues"/> and <see cref="RangeOperation.ReturnSequenceValues"/>.</summary>
     Task<RangeOutcome> AnswerSequenceAsync(RangeOperation operation);
 
-    /// <inheritdoc cref="RangeOperation.FindLockOwners"/>
-    RangeOutcome FindLockOwners(RangeOperation.FindLockOwners find);
+    /// <summary>Answers <see cref="RangeOperation.FindLockOwners"/> and <see cref="RangeOperation.FindTableUsers"/>.</summary>
+    RangeOutcome FindTransactions(RangeOperation question);
 
     /// <summary>Executes a task of a backup or restore, and returns the encoded result.</summary>
     Task<byte[]> WorkOnBackupAsync(ImmutableArray<byte> task);

@@ -100,4 +100,10 @@ internal abstract partial record RangeOutcome
     /// <summary>The answer to <see cref="RangeOperation.FindLockOwners"/>. It leaves out the others.</summary>
     [Encoded(161)]
     public sealed record LockOwnersFound(ImmutableArray<LockOwnerState> Owners) : RangeOutcome;
+
+    /// <summary>
+    /// The answer to <see cref="RangeOperation.FindTableUsers"/>, with the position that the node has reached in the catalog.
+    /// </summary>
+    [Encoded(166)]
+    public sealed record TableUsersFound(ImmutableArray<TableUser> Users, LogIndex Applied) : RangeOutcome;
 }

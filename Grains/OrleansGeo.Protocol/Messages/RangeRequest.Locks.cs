@@ -44,6 +44,18 @@ internal readonly record struct HeldLock(int Position, LockGrant Grant);
 [Encoded]
 internal sealed record LockOwnerState(TransactionId Id, HlcTimestamp Began, bool IsRepeatable, RowLock? WaitsFor);
 
+/// <summary>The versions of a table that are about to be refused.</summary>
+/// <param name="Table">The id of the table.</param>
+/// <param name="Fence">The lowest version that stays.</param>
+[Encoded]
+internal readonly record struct TableFence(long Table, int Fence);
+
+/// <summary>An open transaction that uses such a version.</summary>
+/// <param name="Table">The id of the table.</param>
+/// <param name="Waiter">The transaction if it waits for a lock; else null.</param>
+[Encoded]
+internal sealed record TableUser(long Table, LockOwner? Waiter);
+
 // The operations of row locks, from ClusterVersion.TaggedFields. See docs/adr/0042.
 internal abstract partial record RangeOperation
 {
@@ -106,4 +118,11 @@ internal abstract partial record RangeOperation
     /// </summary>
     [Encoded(165)]
     public sealed record CheckLocks(TransactionId Owner, ImmutableArray<Key> Keys, ImmutableArray<LockGrant> Grants) : RangeOperation;
+
+    /// <summary>
+    /// Asks the gateway of the receiving node for its open transactions that some fences would abort. From
+    /// <see cref="ClusterVersion.Third"/>.
+    /// </summary>
+    [Encoded(166)]
+    public sealed record FindTableUsers(ImmutableArray<TableFence> Tables) : RangeOperation;
 }

@@ -130,6 +130,18 @@ internal sealed record SystemView(
         : FormerTableNames.TryGetValue((name.Database, name.Table), out var id) && !Dropped.ContainsKey(id) ? TableOf(id)
         : null;
 
+    /// <summary>The open transactions that hold tables, by the ids of their drafts.</summary>
+    public ImmutableSortedDictionary<string, DraftRecord> Drafts { get; init; } =
+        ImmutableSortedDictionary<string, DraftRecord>.Empty.WithComparers(StringComparer.Ordinal);
+
+    /// <summary>The recent drafts that have committed rows, by their ids.</summary>
+    public ImmutableSortedDictionary<string, DraftCommit> DraftCommits { get; init; } =
+        ImmutableSortedDictionary<string, DraftCommit>.Empty.WithComparers(StringComparer.Ordinal);
+
+    /// <summary>Returns a draft of a database whose rows may have committed without its definitions; null if there is none.</summary>
+    public DraftRecord? AnnouncedDraftIn(string database) =>
+        Drafts.IsEmpty ? null : Drafts.Values.FirstOrDefault(draft => draft.IsAnnounced && draft.Database == database);
+
     /// <summary>The last recovery of the system range; null if it never lost its majority.</summary>
     internal SystemRecoveryRecord? Recovery { get; init; }
 
@@ -174,7 +186,7 @@ internal sealed record SystemView(
 /// node still has of it · 'z' table id: a dropped table · 'v' the last recovery of the system range.
 /// 'a' database name 0x00 former name of a table: the id of the table · 'b' name: a schedule of backups · 'e' the cluster version ·
 /// 'u' the instance id · 'g' table id: the trace of a removed table · 'p' the restart permit · 's' the latest DDL of SQL ·
-/// 'k' table id: the holder of LOCK TABLE · 'q' database id: a dropped database.
+/// 'k' table id: the holder of LOCK TABLE · 'q' database id: a dropped database · 'h' id: a draft · 'j' id: its commit.
 /// </summary>
 internal static class SystemKeys
 {
@@ -223,6 +235,12 @@ internal static class SystemKeys
     /// <summary>The lock of a table.</summary>
     public static Key TableLock(long table) => WithNumber('k', table);
 
+    /// <summary>The record of a draft.</summary>
+    public static Key Draft(string id) => WithText('h', id);
+
+    /// <summary>The trace of a draft whose rows have committed.</summary>
+    public static Key DraftCommit(string id) => WithText('j', id);
+
     /// <summary>The highest node id ever assigned by a join. Ids are never reused.</summary>
     public static Key LastNode { get; } = new([0x10, (byte)'l']);
 
@@ -266,6 +284,9 @@ internal static class SystemKeys
 
     /// <summary>A dropped table that still has ranges.</summary>
     public static Key Dropped(long table) => WithNumber('z', table);
+
+    /// <summary>Every record of <see cref="Dropped"/>.</summary>
+    public static KeySpan DroppedTables { get; } = new(new([0x10, (byte)'z']), new([0x10, (byte)'z' + 1]));
 
     /// <summary>A dropped database that can be brought back.</summary>
     public static Key DroppedDatabase(long database) => WithNumber('q', database);

@@ -141,9 +141,16 @@ internal sealed class SystemViewBuilder
             case 'z' when rest.Length == 8:
                 return ApplyDropped(view, SystemKeys.NumberOf(change.Key), change);
             default:
-                return view;
+                return ApplyDraft(view, (char)key[1], Encoding.UTF8.GetString(rest), change);
         }
     }
+
+    private static SystemView ApplyDraft(SystemView view, char kind, string id, SystemChange change) => kind switch
+    {
+        'h' => view with { Drafts = change.ApplyTo(view.Drafts, id, value => DraftRecord.Decode(value, change.Version)) },
+        'j' => view with { DraftCommits = change.ApplyTo(view.DraftCommits, id, value => DraftCommit.Decode(value, change.Version)) },
+        _ => view,
+    };
 
     private static SystemView ApplyVersion(SystemView view, SystemChange change)
     {

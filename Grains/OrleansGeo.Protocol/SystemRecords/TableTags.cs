@@ -41,6 +41,7 @@ internal static class TableTags
         VersionRetention.Tag,
         .. ConstraintTags.All,
         .. UndoTags.All,
+        HeldTables.Tag,
     ];
 
     /// <summary>True if a table has at least one of the fields.</summary>

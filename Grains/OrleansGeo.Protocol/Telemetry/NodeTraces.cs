@@ -95,6 +95,7 @@ internal static class NodeTraces
         RangeOperation.UnlockRows => "unlock-rows",
         RangeOperation.AdoptLocks => "adopt-locks",
         RangeOperation.FindLockOwners => "find-lock-owners",
+        RangeOperation.FindTableUsers => "find-table-users",
         RangeOperation.TakeSequenceValues => "take-sequence-values",
         RangeOperation.ReturnSequenceValues => "return-sequence-values",
         RangeOperation.Refresh => "refresh",

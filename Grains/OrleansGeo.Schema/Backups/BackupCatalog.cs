@@ -9,6 +9,9 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
     /// <summary>Test builds only: the clock of the called node is the moment, although other nodes may have written later.</summary>
     public const string BugTrustsClock = "backups.trusts-clock";
 
+    /// <summary>Test builds only: a backup has the rows of a draft without its new tables.</summary>
+    public const string BugIgnoresDrafts = "drafts.backup-ignores-commit";
+
     /// <summary>
     /// Reads the schema at a given moment, or at one that includes all acknowledged writes to some tables. The view must be up to date.
     /// </summary>
@@ -62,8 +65,11 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
         }
 
         var (rows, error) = await reader.ScanAsync(scope, SystemKeys.TablesOf(database), at);
-        var tables = rows.Select(static row => SystemRecords.DecodeTable(row.Value, row.Version).Info)
-            .Where(static table => !UnfinishedTables.IsName(table.Spec.Name));
+        error ??= await AddNewTablesAsync(scope, database, owner.Version, at, rows);
+        var tables = rows.Select(row => DraftCommit.DefinitionAt(core.View, SystemRecords.DecodeTable(row.Value, row.Version).Info, at))
+            .Where(table => table.Database == database)
+            .Where(static table => !UnfinishedTables.IsName(table.Spec.Name) && !DroppedTables.IsKeptName(table.Spec.Name))
+            .OrderBy(static table => table.Spec.Name, StringComparer.Ordinal);
         return (error is null ? new(at, SystemRecords.DecodeDatabase(owner.Value, owner.Version), [.. tables]) : null, error);
     }
 
@@ -121,6 +127,23 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
     public static GeoError NoTable(string table, SchemaAtMoment schema) => new(
         GeoErrorKind.NotFound, "table-not-found",
         $"there was no table {DatumText.Quote(table)} in the database {schema.Database.Spec.Name} at {schema.At}", "table");
+
+    // The rows of a draft may have committed at the moment, while the catalog still hid its new tables. Its announcement has written the
+    // record of the database.
+    private async Task<GeoError?> AddNewTablesAsync(
+        RequestState scope, string database, HlcTimestamp databaseVersion, HlcTimestamp at, List<FoundValue> tables)
+    {
+        var isKnown = core.View.Databases.GetValueOrDefault(database)?.Version >= databaseVersion;
+        var error = isKnown ? null : await core.RefreshSystemAsync(scope);
+        error ??= PlantedBug.Is(BugIgnoresDrafts) ? null : await TableWait.AwaitPublicationAsync(core, scope, database);
+        if (error is null && DraftCommit.IsAnyBetween(core.View, at) && !PlantedBug.Is(BugIgnoresDrafts))
+        {
+            (var dropped, error) = await reader.ScanAsync(scope, SystemKeys.DroppedTables, at);
+            tables.AddRange(dropped.Where(static row => SystemRecords.DecodeTable(row.Value, row.Version).Info.Hold?.Next is not null));
+        }
+
+        return error;
+    }
 
     // The system range may keep its versions for longer than the tables do.
     private async Task<(SchemaAtMoment? Schema, GeoError? Error)> ReadGivenAsync(

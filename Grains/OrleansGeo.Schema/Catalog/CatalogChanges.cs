@@ -89,7 +89,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
 
             var table = SystemRecords.DecodeTable(bytes, found[0].Version);
             var changed = table.Info;
-            return (UnfinishedTables.Check(name) ?? TryChange(scope, change, ref changed)
+            var inputs = new DefaultInputs(core.Host.WallTime, scope.Region ?? core.Host.Self.Region, 0);
+            return (UnfinishedTables.Check(name) ?? TableEdits.TryAddColumns(change, inputs, ref changed)
                 ?? await DefinitionErrors.CheckVersionAsync(core, scope, changed.Spec)) is { } invalid
                 ? (null, invalid)
                 : (new([IndexRequests.Write(table, changed)]), null);
@@ -210,10 +211,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
             return (null, taken);
         }
 
-        var table = NewTable(NextId(found[2]), owner, normal);
-        var next = table.Id + table.Partitions.Length;
-        table = table with { IndexStates = [.. normal.Indexes.Select(_ => new IndexState(next++, IndexPhase.Ready))] };
-        (table, var validation) = ForeignKeyValidations.OfNew(core, table);
+        var next = NextId(found[2]);
+        var (table, validation) = ForeignKeyValidations.OfNew(core, TableEdits.Create(owner, normal, ref next));
         var writes = ImmutableArray.CreateBuilder<KeyWrite>();
         writes.Add(new(WriteKind.Put, found[0].Key, SystemRecords.Encode(table), Precondition.Absent));
         writes.AddRange(validation);
@@ -257,36 +256,6 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
     {
         IsGlobal = table.Spec.Locality is TableLocality.Global,
     };
-
-    private GeoError? TryChange(RequestState scope, TableChange change, ref TableInfo table)
-    {
-        if (CatalogRules.Check(change, table, out var added) is { } invalid)
-        {
-            return invalid;
-        }
-
-        var (firstId, defaults) = (table.NextColumnId(), table.AddedDefaults);
-        var inputs = new DefaultInputs(core.Host.WallTime, scope.Region ?? core.Host.Self.Region, 0);
-        foreach (var (i, column) in added.Index())
-        {
-            if (ColumnDefinitions.TryValueOfExistingRows(column, inputs, out var value) is { } unknown)
-            {
-                return unknown;
-            }
-
-            // Without an entry, a column that is not nullable has its constant default.
-            var needsEntry = !value.IsNull && (column.Nullable || column.DefaultFunction is not null);
-            defaults = needsEntry ? defaults.Add(new(firstId + i, value)) : defaults;
-        }
-
-        table = IndexSteps.Newer(table) with
-        {
-            Spec = table.Spec with { Columns = table.Spec.Columns.AddRange(added) },
-            ColumnIds = table.ColumnIds.AddRange(Enumerable.Range(firstId, added.Length)),
-            AddedDefaults = defaults,
-        };
-        return ConstraintRules.Check(table);
-    }
 
     private SortedSet<string> Regions() => new(core.View.Nodes.Values.Select(node => node.Region), StringComparer.Ordinal);
 

@@ -11,7 +11,13 @@ internal sealed record CatalogPlan(ImmutableArray<KeyWrite> Writes);
 /// <param name="Body">A hash of the content of the request.</param>
 /// <param name="Everywhere">Whether to answer only after every live node has applied the change.</param>
 internal sealed record CatalogRequest(
-    string Database, Key Anchor, string? IdempotencyKey, ImmutableArray<byte> Body, bool Everywhere = true);
+    string Database, Key Anchor, string? IdempotencyKey, ImmutableArray<byte> Body, bool Everywhere = true)
+{
+    /// <summary>
+    /// True if it publishes a draft, or only raises a version. It waits for no draft, and its foreign keys agree already.
+    /// </summary>
+    public bool PassesDrafts { get; init; }
+}
 
 /// <summary>The end of a change: the record that it wrote or removed at the anchor, or the error.</summary>
 internal readonly record struct CatalogEnd(byte[]? Record, HlcTimestamp Version, GeoError? Error);
@@ -37,11 +43,13 @@ internal sealed class CatalogCommit(GatewayServices core)
     private static readonly Precondition s_contradiction = new([], true, true, []);
     private readonly IdempotencyTable _idempotency = new(core.Host.Time);
     private readonly CatalogReader _reader = new(core);
+    private readonly DraftGate _drafts = new(core);
 
     public async Task<CatalogEnd> RunAsync(
         RequestState scope, CatalogRequest request, Func<Task<(CatalogPlan? Plan, GeoError? Error)>> decide)
     {
-        if (request.IdempotencyKey is not { } key)
+        // The attempts of a statement with a draft outlast their requests, so several may run on this node.
+        if (request is not { IdempotencyKey: { } key, PassesDrafts: false })
         {
             return await DecideAsync(scope, request, decide);
         }
@@ -98,13 +106,7 @@ internal sealed class CatalogCommit(GatewayServices core)
     {
         for (var decision = 0; !scope.IsOver; decision++)
         {
-            var (plan, error) = await decide();
-            if (plan is { Writes: var writes } && ForeignKeyRecords.AreConcerned(core.View, writes))
-            {
-                var late = await core.RefreshSystemAsync(scope);
-                (plan, error) = late is null ? ForeignKeyRecords.Follow(core.View, writes) : (null, late);
-            }
-
+            var (plan, error) = await (request.PassesDrafts ? decide() : DecideForClientAsync(scope, request, decide));
             if (plan is null)
             {
                 return request.IdempotencyKey is not null
@@ -129,6 +131,26 @@ internal sealed class CatalogCommit(GatewayServices core)
         }
 
         return new(null, default, GatewayServices.Deadline("the catalog kept changing; nothing was changed"));
+    }
+
+    private async Task<(CatalogPlan? Plan, GeoError? Error)> DecideForClientAsync(
+        RequestState scope, CatalogRequest request, Func<Task<(CatalogPlan? Plan, GeoError? Error)>> decide)
+    {
+        while (true)
+        {
+            var (plan, error) = await decide();
+            if (plan is { Writes: var writes } && ForeignKeyRecords.AreConcerned(core.View, writes))
+            {
+                var late = await core.RefreshSystemAsync(scope);
+                (plan, error) = late is null ? ForeignKeyRecords.Follow(core.View, writes) : (null, late);
+            }
+
+            var (hasWaited, blocked) = await _drafts.WaitAsync(scope, request.Database, plan);
+            if (blocked is not null || !hasWaited)
+            {
+                return blocked is null ? (plan, error) : (null, blocked);
+            }
+        }
     }
 
     private async Task<CatalogEnd> ReplayAsync(RequestState scope, CatalogRequest request, GeoError error)

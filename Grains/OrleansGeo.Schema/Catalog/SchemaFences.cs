@@ -20,6 +20,7 @@ internal sealed class SchemaFences(GatewayServices core)
 
     private const int TablesAtOnce = 64;
     private static readonly TimeSpan s_shortTime = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_usersTime = TimeSpan.FromSeconds(5);
 
     // Only avoids asking a range twice. A node without an entry asks again, and is answered at once.
     private readonly Dictionary<long, int> _enforced = [];
@@ -117,6 +118,15 @@ internal sealed class SchemaFences(GatewayServices core)
         }
 
         return error;
+    }
+
+    /// <summary>Does the same after the open transactions of SQL that use an older version have ended. For jobs, which can wait.</summary>
+    public async Task<GeoError?> RaiseWhenUnusedAsync(RequestState scope, TableInfo table)
+    {
+        // The other jobs of this kind get their turn meanwhile.
+        var used = AreRaised(table) || core.View.Version < ClusterVersion.Third ? null
+            : await core.TableUsers.AwaitNoneAsync(scope.Fork(s_usersTime), [new(table.Id, table.MinSchemaVersion)], holder: null);
+        return used ?? await RaiseAsync(scope, table);
     }
 
     /// <summary>Does the same for any version, and asks the ranges each time. Reports the version that each range enforces.</summary>

@@ -35,7 +35,7 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
         }
 
         // Take turns, so that a table whose cleanup is blocked does not delay the others.
-        var due = core.View.Dropped.Values.Where(table => !IsKept(table) || !fences.AreRaised(table.Info));
+        var due = core.View.Dropped.Values.Where(table => table.Info.Hold is null && (!IsKept(table) || !fences.AreRaised(table.Info)));
         var next = due.FirstOrDefault(table => table.Info.Id > _last) ?? due.FirstOrDefault();
         return next is null ? Task.CompletedTask : StepAsync(next);
     }

@@ -152,6 +152,11 @@ internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader cata
             if (ForeignKeyStates.AfterLoss(table.Info, key => hit.Contains(table.Info.Id) || hit.Contains(key.Link!.Parent)) is { } next)
             {
                 yield return IndexRequests.Write(table, next);
+                if (table.Info.Hold is { } hold)
+                {
+                    // Its definition has the valid key.
+                    yield return core.View.Drafts[hold.Draft].Abandon();
+                }
             }
         }
     }

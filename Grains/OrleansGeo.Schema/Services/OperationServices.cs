@@ -1,5 +1,6 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Schema.Backups;
+using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Schema.Expiry;
 using OrleansGeo.Schema.Jobs;
 using OrleansGeo.Schema.Operations;
@@ -22,11 +23,13 @@ internal sealed class OperationServices
         _partitions = new(core, reader, commit, fences, catalog.Placement, store);
         Backups = new(core, catalog, rows.FixedReads, _operations, handlers);
         var deletion = new RowDeletionJob(core, reader, commit, rows.Scans, rows.Removal);
+        var backfill = new IndexBackfill(core, rows.TransactionReads, rows.Resolver, rows.Removal);
+        var tests = new RowTests(core, rows.FixedReads, rows.Reads);
         IOperationJob[] jobs =
         [
-            new IndexJob(
-                core, fences, new(core, rows.TransactionReads, rows.Resolver, rows.Removal), new(core, rows.Reads, rows.FixedReads)),
-            .. ValidationKinds.All.Select(kind => new ValidationJob(kind, core, fences, rows.FixedReads, rows.Reads, new(store))),
+            new IndexJob(core, fences, backfill, new(core, rows.Reads, rows.FixedReads)),
+            new EntryRemovalJob(core, fences, backfill),
+            .. ValidationKinds.All.Select(kind => new ValidationJob(kind, core, fences, tests, new(store))),
             .. Backups.Jobs,
             deletion,
         ];
@@ -37,6 +40,7 @@ internal sealed class OperationServices
             .. jobs.Select(job => new JobTurns(core, commit, job)),
             new QuorumRecoveryJob(core, reader, commit),
             Backups.Scheduler,
+            new DraftRecovery(core, commit),
             new DroppedDatabaseCleanup(core, commit),
             new DroppedTableCleanup(core, reader, commit, fences),
             new OperationCleanup(core, commit, progress),

@@ -8,7 +8,11 @@ internal static class BlockErrors
         Detail = "the commit was sent, and its outcome is not known; read the rows to find out",
     };
 
-    public static GeoError TableChanged { get; } = OpenTransactionErrors.Conflict("a table that the transaction uses was changed");
+    /// <summary>Adds advice to an error in a transaction that has changed the schema, such as the restore of a dump.</summary>
+    public static GeoError? InDraft(GeoError? error) => error is not { Kind: GeoErrorKind.TooLarge } ? error : error with
+    {
+        Detail = $"{error.Detail}; with autocommit_before_ddl = on, each change of the schema commits the rows before it",
+    };
 
     public static GeoError Lost(string why) =>
         new(GeoErrorKind.Conflict, "transaction-lost", $"the transaction is lost, because {why}; nothing was written: begin it again");

@@ -26,6 +26,9 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     /// <summary>The memory of its result.</summary>
     public long ResultBytes { get; private set; }
 
+    /// <summary>Null unless it is a statement about the catalog.</summary>
+    public BlockDefinition? Definition { get; private set; }
+
     /// <summary>Returns the result or the error, whose position counts in the text.</summary>
     /// <param name="parsed">The statement, if it is parsed already.</param>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -35,6 +38,12 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         {
             var part = parsed ?? (await sql.Scripts.ParseAsync(text.Text, isPart: true))[0];
             var request = Check(part);
+            if (part.Statements[0] is DefinitionStatement definition)
+            {
+                Definition = new(sql, block, request);
+                return (await Definition.RunAsync(definition), null);
+            }
+
             SqlResult? result = null;
             block.Locks.Transaction.BeginStatement(block.IsReadCommitted);
             try
@@ -54,9 +63,10 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
 
     private PartRequest Check(ScriptPart part)
     {
-        if (part.Statements is not [QueryStatement or ExplainStatement] || text.Connection is not { Settings: var settings })
+        if (part.Statements is not [QueryStatement or ExplainStatement or DefinitionStatement]
+            || text.Connection is not { Settings: var settings })
         {
-            throw new SqlException(SqlStates.ProtocolViolation, "a step must consist of single queries and writes of a connection");
+            throw new SqlException(SqlStates.ProtocolViolation, "a step must consist of single statements of a connection");
         }
 
         part = SessionSettings.ValueOf(settings, SessionSettings.ReadOnly) == "on" ? part with { IsReadOnly = true } : part;
@@ -85,6 +95,8 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
                 error = failure.Error;
             }
 
+            await (GatewayServices.IsOutdated(error) ? new BlockTables(sql, block, scope).AwaitOpenAsync() : Task.CompletedTask);
+
             if (SqlTransaction.IsConflict(error) ? !scope.IsOver
                 : await sql.Core.FollowSchemaAsync(scope, error) && block.State.Tables.All.Take(tables).All(IsCurrent))
             {
@@ -97,12 +109,12 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
 
             if (error is not null)
             {
-                throw new StoreFailedException(GatewayServices.IsOutdated(error) ? BlockErrors.TableChanged : error);
+                throw new StoreFailedException(GatewayServices.IsOutdated(error) ? OpenTransactionErrors.TableChanged : error);
             }
         }
     }
 
-    private bool IsCurrent(TableInfo table) => sql.Core.View.TableOf(table.Id)?.Info.SchemaVersion == table.SchemaVersion;
+    private bool IsCurrent(TableInfo table) => scope.View.TableOf(table.Id)?.Info.SchemaVersion == table.SchemaVersion;
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResult> AttemptAsync(PartRequest request)
@@ -129,6 +141,11 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         if (mayLeave && sql.Core.Homes.OfTables(plan.Tables) is { } home)
         {
             throw new RowsElsewhereException(home);
+        }
+
+        if ((block.Draft is not null || !sql.Core.View.Drafts.IsEmpty) && !await new BlockTables(sql, block, scope).AdmitAsync(plan))
+        {
+            return await AttemptAsync(request);
         }
 
         using var memory = sql.Memory.Open(scope);

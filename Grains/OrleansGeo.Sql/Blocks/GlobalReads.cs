@@ -84,7 +84,7 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
             if (sql.Core.View.TableOf(id)?.Info is not { } table || table.SchemaVersion != version
                 || table.Database != transaction.Database)
             {
-                return BlockErrors.TableChanged;
+                return OpenTransactionErrors.TableChanged;
             }
 
             transaction.Tables.Add(table);
@@ -95,7 +95,7 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
 
         if (!keys.Concat(spans.Select(static span => span.Start)).All(key => IsOfTables(key, transaction.Tables)))
         {
-            return BlockErrors.TableChanged;
+            return OpenTransactionErrors.TableChanged;
         }
 
         // The reads come again after a step that has failed, and that step may have moved the timestamp.
@@ -103,7 +103,7 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
         if (transaction.ReadAt is { } now && now > reads.At && await new OpenReads(sql.Core, sql.Rows.TransactionReads)
             .RefreshAsync(scope, transaction, new(keys, spans, null), reads.At, now, isNewest: false) is { } error)
         {
-            return GatewayServices.IsOutdated(error) ? BlockErrors.TableChanged : error;
+            return GatewayServices.IsOutdated(error) ? OpenTransactionErrors.TableChanged : error;
         }
 
         foreach (var (key, row) in PlantedBug.Is(BugNotChecked) ? [] : keys.Zip(reads.Rows))
@@ -120,7 +120,8 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
     }
 
     // A newer index has no entries of the rows that were deleted before its build, so a check of its spans would miss them.
-    private static bool Fits(TableInfo table, SqlRemoteState remote) => table.Spec is { Locality: TableLocality.Global, Expiry: null }
+    private static bool Fits(TableInfo table, SqlRemoteState remote) =>
+        table is { Spec: { Locality: TableLocality.Global, Expiry: null }, Hold: null }
         && (table.IndexStates.All(index => index.ReadableFrom <= remote.ReadAt) || PlantedBug.Is(BugTrustsNewIndex))
         && (!remote.WrittenTables.Contains(table.Id) || PlantedBug.Is(BugMissesWrites));
 

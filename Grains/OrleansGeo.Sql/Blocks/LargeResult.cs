@@ -52,7 +52,7 @@ internal static class LargeResult
         }
 
         var copy = SqlTransaction.Begin(sql.Core, block.Database, mayAssume: false);
-        (copy.ReadAt, copy.Writes, copy.Stamp) = (state.ReadAt, state.Writes, state.Stamp);
+        (copy.ReadAt, copy.Writes, copy.Stamp, copy.Draft) = (state.ReadAt, state.Writes, state.Stamp, state.Draft);
         copy.Nearby = new(sql.Core, sql.Rows, state.Nearby?.Kept ?? KeptWrites.None) { IsRepetition = true };
         var timeout = SessionSettings.DurationOf(run.Request.Whole.Sql.Connection!.Settings, SessionSettings.StatementTimeout);
         var first = await sql.Streams.BeginAsync(run.Request, run.Prepared, timeout, new(copy, block.OnUsed, locked));

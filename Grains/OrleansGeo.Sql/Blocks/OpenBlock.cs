@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using OrleansGeo.Requests;
+using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Sql;
@@ -29,7 +30,6 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <summary>Test builds only: a block that has only locked rows commits without a check of its locks.</summary>
     public const string BugLocksCountAsReads = "locks.count-as-reads";
 
-    private readonly LockHolder _holder = new(sql.Core, began);
     private ImmutableSortedDictionary<string, string> _settings = SqlSession.NoSettings;
     private HlcTimestamp _committedAt;
 
@@ -37,7 +37,15 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
     public OpenTransaction State { get; } = SqlTransaction.Begin(sql.Core, database, mayAssume: false);
 
-    public StatementLocks Locks => field ??= new(sql.Core, sql.Rows, State, _holder);
+    public LockHolder Holder => field ??= new(sql.Core, began) { Tables = State.Tables };
+
+    /// <summary>Its changes of the schema; null until the first.</summary>
+    public CatalogDraft? Draft { get; set; }
+
+    /// <summary>Completes when the tables of its draft are free again, or when that is left to a later recovery.</summary>
+    public Task DraftEnded { get; private set; } = Task.CompletedTask;
+
+    public StatementLocks Locks => field ??= new(sql.Core, sql.Rows, State, Holder);
 
     /// <summary>Called while its client reads a large result, which is no idle time.</summary>
     public Action? OnUsed { get; set; }
@@ -46,7 +54,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     public bool HasTriedToChange { get; set; }
 
     /// <summary>True while no statement has used a table.</summary>
-    public bool IsEmpty => State.Tables.All.Count == 0;
+    public bool IsEmpty => State.Tables.All.Count == 0 && Draft is null;
 
     public bool IsReadCommitted => SessionSettings.IsReadCommitted(_settings);
 
@@ -67,7 +75,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     public async ValueTask<SqlStepAnswer> StepAsync(RequestState scope, BlockStep step, GeoError? refusal)
     {
         var (request, results, bytes) = (step.Request, ImmutableArray.CreateBuilder<SqlResult>(step.Request.Statements.Length), 0L);
-        (scope.Began, _holder.IsRepeatable) = (began, request.Step is { Number: 0, End: not SqlStepEnd.None });
+        (scope.Began, Holder.IsRepeatable) = (began, request.Step is { Number: 0, End: not SqlStepEnd.None });
         var random = State.RandomKeys ??= new();
         random.AreResultsHeld = request.Step.End == SqlStepEnd.Commit;
         BeginIfOptimistic(step);
@@ -76,12 +84,11 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             ApplySavepoints(request.Step);
         }
 
-        var error = refusal ?? await CatchUpAsync(scope, request);
-        var isPaused = false;
+        var (error, changes, isPaused) = (refusal ?? await CatchUpAsync(scope, request), ImmutableArray<AuditName>.Empty, false);
         for (var i = 0; i < request.Statements.Length && error is null && !isPaused; i++)
         {
             _settings = request.Statements[i].Connection?.Settings ?? _settings;
-            _holder.Timeout = SessionSettings.DurationOf(_settings, SessionSettings.LockTimeout);
+            Holder.Timeout = SessionSettings.DurationOf(_settings, SessionSettings.LockTimeout);
             var mayLeave = step.MayLeave && State.Tables.All.All(static table => table.Spec.Locality is TableLocality.Global);
             var statement = new BlockStatement(sql, this, scope, request.Statements[i])
             {
@@ -89,8 +96,9 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
                 MayStream = request.Step.MayPause || (request.Step.MayStream && i == request.Statements.Length - 1),
                 EarlierBytes = bytes,
             };
+            scope.Draft = Draft;
             (var result, error) = await statement.RunAsync(step.Parts?[i]);
-            bytes += statement.ResultBytes;
+            (bytes, changes) = (bytes + statement.ResultBytes, changes.AddRange(statement.Definition?.Changes ?? []));
             if (result is not null)
             {
                 results.Add(result);
@@ -111,13 +119,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
         if (error is not null || isPaused || request.Step.End == SqlStepEnd.None)
         {
-            return new(results.DrainToImmutable(), error, IsOpen: request.Step.Number > 0 || !IsEmpty)
-            {
-                HasOnlyRead = State.Writes.Count == 0 && (_holder.Count == 0 || PlantedBug.Is(BugLocksCountAsReads)),
-                ReadAt = State.ReadAt ?? HlcTimestamp.Zero,
-                CommittedAt = NewestCommit,
-                WrittenTables = request.Step.From == sql.Core.Host.Self.Id.Value ? [] : WrittenTables(),
-            };
+            return AnswerOf(request.Step, results.DrainToImmutable(), error, changes);
         }
 
         // A commit with an unknown outcome may still be on its way, so its random keys must stay secret.
@@ -127,15 +129,28 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         {
             ReadAt = State.ReadAt ?? HlcTimestamp.Zero,
             CommittedAt = NewestCommit,
+            Changes = changes,
         };
+    }
+
+    /// <summary>Undoes the statements after a savepoint, if this node knows it.</summary>
+    public void RollBackTo(string savepoint)
+    {
+        if (!PlantedBug.Is(BugKeepsWritesAfterSavepoint) && State.TryRollBackTo(savepoint) && !PlantedBug.Is(BugKeepsLocksAfterSavepoint))
+        {
+            Locks.Transaction.ReleaseAfter(State.Savepoints[^1].Locks);
+        }
+
+        Draft?.UpdateTransaction();
     }
 
     /// <summary>Called once, when the transaction has ended in any way and no step runs.</summary>
     public void End()
     {
-        _holder.ReleaseAll();
+        Holder.ReleaseAll();
         sql.RecentCommits.End(State.Nearby?.Kept ?? KeptWrites.None);
         State.Clear();
+        DraftEnded = Draft is null ? DraftEnded : sql.Drafts.Recovery.EndAsync(Draft.Record.Id);
     }
 
     private void BeginIfOptimistic(BlockStep step)
@@ -146,6 +161,17 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             (State.ReadAt, State.Nearby) = (at, new(sql.Core, sql.Rows, kept));
         }
     }
+
+    private SqlStepAnswer AnswerOf(SqlStep step, ImmutableArray<SqlResult> results, GeoError? error, ImmutableArray<AuditName> changes) =>
+        new(results, Draft is null ? error : BlockErrors.InDraft(error), IsOpen: step.Number > 0 || !IsEmpty)
+        {
+            HasOnlyRead = State.Writes.Count == 0 && Draft is null && (Holder.Count == 0 || PlantedBug.Is(BugLocksCountAsReads)),
+            ReadAt = State.ReadAt ?? HlcTimestamp.Zero,
+            CommittedAt = NewestCommit,
+            WrittenTables = step.From == sql.Core.Host.Self.Id.Value ? [] : WrittenTables(),
+            HasDraft = Draft is not null,
+            Changes = changes,
+        };
 
     // Learns of the changes of the schema and of the reads that the connection has made elsewhere.
     private async ValueTask<GeoError?> CatchUpAsync(RequestState scope, StepSqlBlock request)
@@ -181,19 +207,21 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         }
     }
 
-    private void RollBackTo(string savepoint)
-    {
-        if (!PlantedBug.Is(BugKeepsWritesAfterSavepoint) && State.TryRollBackTo(savepoint) && !PlantedBug.Is(BugKeepsLocksAfterSavepoint))
-        {
-            Locks.Transaction.ReleaseAfter(State.Savepoints[^1].Locks);
-        }
-    }
-
     private async Task<GeoError?> CommitAsync(RequestState scope)
     {
-        scope.Holder = _holder;
+        scope.Holder = Holder;
         var commit = new SqlCommit(sql.Core, sql.Rows, scope, State) { Locks = Locks.Transaction, HasTriedToChange = HasTriedToChange };
-        var (at, _, error) = await commit.RunAsync(RequestName.None, anchor: null);
+        HlcTimestamp at;
+        GeoError? error;
+        if (Draft is null)
+        {
+            (at, _, error) = await commit.RunAsync(RequestName.None, anchor: null);
+        }
+        else
+        {
+            (at, error) = await new DraftRun(sql, Draft).CommitAsync(scope, commit, idempotencyKey: null);
+        }
+
         scope.AddTimestamp(at);
         _committedAt = error is null && State.Writes.Count > 0 ? at : HlcTimestamp.Zero;
 
@@ -205,7 +233,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
         return error is null ? null
             : error.Kind == GeoErrorKind.OutcomeUnknown ? BlockErrors.CommitUnknown
-            : GatewayServices.IsOutdated(error) ? BlockErrors.TableChanged
+            : GatewayServices.IsOutdated(error) ? OpenTransactionErrors.TableChanged
             : SqlErrors.OfRefusal(error);
     }
 }

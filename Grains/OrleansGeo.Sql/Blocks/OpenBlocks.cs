@@ -11,6 +11,7 @@ internal sealed class OpenBlocks(SqlServices sql)
 {
     private const int OvertakenMin = 1_000;
 
+    private static readonly TimeSpan s_longStepPatience = TimeSpan.FromSeconds(10);
     private static readonly SqlStepAnswer s_lost =
         new([], BlockErrors.Lost("it was idle for too long, or its node has restarted"), IsOpen: true);
 
@@ -24,14 +25,38 @@ internal sealed class OpenBlocks(SqlServices sql)
 
     /// <summary>Executes a step that another node has sent.</summary>
     public async Task<GeoResult<SqlStepAnswer>> AnswerAsync(RequestState scope, StepSqlBlock request) =>
-        scope.Ok(await StepAsync(scope, new(request, Parts: null, MayLeave: false)));
+        scope.Ok(await (request.Step.MayOutlastCall ? StepBeyondCallAsync(scope, request) : StepAsync(scope, new(request, null, false))));
 
     /// <inheritdoc cref="AnswerAsync"/>
     public Task<GeoResult<SqlStepAnswer>> AnswerWithReadsAsync(RequestState scope, StepSqlBlockWithReads request) => AnswerAsync(
         scope,
         new(
-            request.Database, request.Statements,
-            request.Step with { GlobalReads = request.GlobalReads, MayStream = request.MayStream, MayPause = request.MayPause }));
+            request.Database,
+            request.Statements,
+            request.Step with
+            {
+                GlobalReads = request.GlobalReads,
+                MayStream = request.MayStream,
+                MayPause = request.MayPause,
+                MayOutlastCall = request.MayOutlastCall,
+            }));
+
+    /// <summary>Returns the draft that the next statement of a block would see; null if this node has none for it.</summary>
+    public async ValueTask<ICatalogDraft?> DraftOfAsync(string database, SqlBlock block)
+    {
+        if (Find(database, block.Transaction!.Id) is not { Block.Draft: { } draft } entry)
+        {
+            return null;
+        }
+
+        await entry.InterruptAsync();
+        if (block.RollBackTo is { } savepoint && entry is { HasEnded: false, Running: null })
+        {
+            entry.Block.RollBackTo($"{savepoint}");
+        }
+
+        return draft;
+    }
 
     /// <summary>Executes a step.</summary>
     public ValueTask<SqlStepAnswer> StepAsync(RequestState scope, BlockStep blockStep)
@@ -51,7 +76,7 @@ internal sealed class OpenBlocks(SqlServices sql)
                 _registry.Remove(entry);
             }
 
-            return Ended(null);
+            return entry is { Block.Draft: not null } ? AwaitDraftAsync(entry) : Ended(null);
         }
 
         if (known is null && step.Number == 0 && !_overtaken.TryGet(id, out _))
@@ -79,6 +104,51 @@ internal sealed class OpenBlocks(SqlServices sql)
     }
 
     private static ValueTask<SqlStepAnswer> Ended(GeoError? error) => new(new SqlStepAnswer([], error, IsOpen: false));
+
+    // After ROLLBACK, the next statement of the client must not meet an index that the draft has prepared.
+    private static async ValueTask<SqlStepAnswer> AwaitDraftAsync(Entry entry)
+    {
+        await entry.InterruptAsync();
+        await entry.Block.DraftEnded;
+        return await Ended(null);
+    }
+
+    private Entry? Find(string database, ImmutableArray<byte> id) =>
+        _registry.Find(new([.. id])) is Entry entry && entry.Database == database ? entry : null;
+
+    // The step has a deadline of its own. It ends early if a later step arrives, or if its connection stops asking for it.
+    private async ValueTask<SqlStepAnswer> StepBeyondCallAsync(RequestState scope, StepSqlBlock request)
+    {
+        if (Find(request.Database, request.Step.Id) is not { } entry || request.Step.End != SqlStepEnd.None)
+        {
+            return s_lost;
+        }
+
+        if (entry.LongStep?.Number != request.Step.Number)
+        {
+            var own = DefinitionRunner.BeyondRequest(sql.Core, scope);
+            entry.LongStep = (request.Step.Number, own, StepAsync(own, new(request, Parts: null, MayLeave: false)).AsTask());
+        }
+
+        var ((_, part, running), call) = (entry.LongStep.Value, ++entry.LongCalls);
+        try
+        {
+            var answer = await running.WaitAsync(scope.Remaining.Duration(), sql.Core.Host.Time, scope.Cancellation);
+            scope.Join([part]);
+            return answer;
+        }
+        catch (Exception late) when (late is TimeoutException or OperationCanceledException)
+        {
+            _ = InterruptUnlessAskedAsync(entry, call, running);
+            return new([], null, IsOpen: true) { IsRunning = true };
+        }
+    }
+
+    private async Task InterruptUnlessAskedAsync(Entry entry, int call, Task running)
+    {
+        await Task.Delay(s_longStepPatience, sql.Core.Host.Time);
+        await (entry.LongCalls == call && !running.IsCompleted ? entry.InterruptAsync() : Task.CompletedTask);
+    }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlStepAnswer> RunAsync(RequestState scope, Entry entry, BlockStep step)
@@ -141,6 +211,12 @@ internal sealed class OpenBlocks(SqlServices sql)
 
         public CancellationTokenSource? Running { get; set; }
 
+        /// <summary>The last step that may outlast its call; null if there was none.</summary>
+        public (int Number, RequestState Scope, Task<SqlStepAnswer> Answer)? LongStep { get; set; }
+
+        /// <summary>The number of calls for such steps.</summary>
+        public int LongCalls { get; set; }
+
         public bool HasEnded { get; private set; }
 
         public override (int Open, long Bytes) Needed => (1, block.State.Bytes);
@@ -152,6 +228,9 @@ internal sealed class OpenBlocks(SqlServices sql)
 
         public override bool IsAbandoned(TimeSpan idle) =>
             blocks._registry.IsDatabaseDropped(this) || (Running is null && (idle > IdleMax || IsConnectionLost));
+
+        public override TableUser? UseBelow(TableFence fence) =>
+            block.State.Tables.Find(fence.Table)?.VersionInRequests < fence.Fence ? new(fence.Table, block.Holder.Waiter) : null;
 
         // A step that still runs ends the block when it returns.
         public override void OnRemoved()

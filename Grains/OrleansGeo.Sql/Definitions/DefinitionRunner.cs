@@ -10,14 +10,38 @@ namespace OrleansGeo.Sql;
 /// <param name="Scope">The state of the request.</param>
 /// <param name="Database">The database of the request. It need not exist for statements about databases and the cluster.</param>
 /// <param name="IdempotencyKey">A key that no other statement has, or null.</param>
-internal sealed record DefinitionRequest(IGeoStore Store, RequestState Scope, string Database, string? IdempotencyKey);
-
-/// <summary>
-/// Executes DDL and SHOW. A change is first checked as a whole and planned as a list of calls of the store. These are then made one after
-/// the other, so the statement is not atomic.
-/// </summary>
-internal sealed class DefinitionRunner(GatewayServices core)
+internal sealed record DefinitionRequest(IGeoStore Store, RequestState Scope, string Database, string? IdempotencyKey)
 {
+    /// <summary>The connection that has sent the statement; null for a request of REST.</summary>
+    public SqlConnection? Connection { get; init; }
+
+    public TimeSpan? LockTimeout => SessionSettings.DurationOf(Connection?.Settings ?? SqlSession.NoSettings, SessionSettings.LockTimeout);
+}
+
+/// <summary>Executes SHOW, and DDL that is not part of a longer transaction. A change is first checked and planned as a whole.</summary>
+internal sealed class DefinitionRunner(SqlServices sql)
+{
+    /// <summary>The longest time of one statement, which may build a large index.</summary>
+    public static TimeSpan TimeMax { get; } = TimeSpan.FromHours(12);
+
+    /// <summary>
+    /// True if a change can be part of a transaction. Those of databases and of placement move data, which no rollback undoes.
+    /// </summary>
+    public static bool IsTransactional(DefinitionStatement statement) => statement is not DatabaseStatement
+        && (statement as AlterTableStatement)?.Actions.Any(static one => one is TableAction.SetLocality or TableAction.SetSurvival) != true;
+
+    /// <summary>Returns the state for a statement that continues when its request has ended.</summary>
+    public static RequestState BeyondRequest(GatewayServices core, RequestState scope)
+    {
+        var own = new RequestState(core.Host, scope.Options, scope.Session, CancellationToken.None);
+        own.SetRemaining(TimeMax);
+        return own;
+    }
+
+    /// <summary>Returns the context in which the expressions of a definition are evaluated.</summary>
+    public static EvaluationContext ContextOf(HlcTimestamp now, string region) =>
+        new() { NowUnixMicroseconds = now.WallMillis * 1_000, TimeZones = SystemTimeZones.Instance, GatewayRegion = region };
+
     /// <summary>Returns null if the caller has the right for a change, so that no statement is refused after its first steps.</summary>
     public static GeoError? RefusalOf(DefinitionRequest request, DefinitionStatement statement)
     {
@@ -31,31 +55,35 @@ internal sealed class DefinitionRunner(GatewayServices core)
     /// <exception cref="StoreFailedException">The store has refused or failed. After a change, the outcome is unknown.</exception>
     public async Task<SqlResult> RunAsync(DefinitionRequest request, DefinitionStatement statement)
     {
-        var calls = new StoreCalls(core, request);
+        var core = sql.Core;
         if (!statement.Changes)
         {
-            return await new CatalogQueries(core, calls, request.Database).RunAsync(statement) with { Command = statement.Command };
+            return await new CatalogQueries(core, request).RunAsync(statement) with { Command = statement.Command };
         }
 
-        if (RefusalOf(request, statement) is { } refusal)
-        {
-            throw new StoreFailedException(refusal);
-        }
-
-        var origin = await new StatementOrigins(core, request).FindAsync(statement, DatabaseOf(request, statement));
-        var context = new EvaluationContext
-        {
-            NowUnixMicroseconds = origin.At.WallMillis * 1_000,
-            TimeZones = SystemTimeZones.Instance,
-            GatewayRegion = origin.Region,
-        };
-        var version = core.View.Version;
+        StepErrors.Require(RefusalOf(request, statement));
+        var hasDrafts = statement is not DatabaseStatement && await sql.HasDraftsAsync(request.Scope);
+        var origin = await new StatementOrigins(core, request).FindAsync(statement, DatabaseOf(request, statement), hasDrafts);
+        var (context, version) = (ContextOf(origin.At, origin.Region), core.View.Version);
         var plan = await core.Host.ScanBesideAsync(
             () => DefinitionPlanner.Plan(statement, origin.Database, origin.Tables, context, version));
-        await new PlanRun(core, calls, request.Scope, plan).RunAsync();
+        if (request.IdempotencyKey is null && HeldTableOf(plan) is { } held)
+        {
+            // The other transaction may give the name to another table, so the statement is planned again.
+            var wait = new TableWait(core, holder: null) { Timeout = request.LockTimeout };
+            StepErrors.Require(await wait.AwaitEndAsync(request.Scope, held));
+            return await RunAsync(request, statement);
+        }
+
+        await new PlanRun(sql, request, plan, origin).RunAsync();
         return new([], []) { Command = statement.Command, Notices = [.. plan.Notices] };
     }
 
     private static string DatabaseOf(DefinitionRequest request, DefinitionStatement statement) =>
         (statement as DatabaseStatement)?.Name.Text ?? request.Database;
+
+    private TableInfo? HeldTableOf(DefinitionPlan plan) => plan.Steps
+        .Select(static step => (step.Request as TableRequest<TableInfo>)?.Table ?? (step.Request as TableRequest<OperationInfo>)?.Table)
+        .Select(name => name is { } table ? sql.Core.View.FindTable(table)?.Info : null)
+        .FirstOrDefault(static table => table?.Hold is not null);
 }

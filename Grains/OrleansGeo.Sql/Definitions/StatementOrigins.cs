@@ -9,7 +9,11 @@ namespace OrleansGeo.Sql;
 /// <param name="Region">The region of the called node.</param>
 /// <param name="Database">The database that the statement is about; null if it does not exist.</param>
 /// <param name="Tables">Its tables.</param>
-internal sealed record StatementOrigin(HlcTimestamp At, string Region, DatabaseRecord? Database, IReadOnlyList<TableInfo> Tables);
+internal sealed record StatementOrigin(HlcTimestamp At, string Region, DatabaseRecord? Database, IReadOnlyList<TableInfo> Tables)
+{
+    /// <summary>True if the cluster could read a draft then. A repetition must take the same way, to find what was done.</summary>
+    public bool MayDraft { get; init; }
+}
 
 /// <summary>
 /// Finds the catalog on which a statement is planned. With an idempotency key, it is the catalog at the first attempt. So every attempt
@@ -21,38 +25,36 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
     /// <summary>Test builds only: a repeated statement is planned on the present catalog.</summary>
     public const string BugPlansAgain = "sql.plans-definition-again";
 
+    // Follows the region in the mark of a statement that may use a draft.
+    private const char DraftSuffix = '\0';
+
     private readonly RequestState _scope = request.Scope;
 
-    public async Task<StatementOrigin> FindAsync(DefinitionStatement statement, string database)
+    public async Task<StatementOrigin> FindAsync(DefinitionStatement statement, string database, bool mayDraft)
     {
         StatementOrigin origin;
         if (request.IdempotencyKey is { } key && !PlantedBug.Is(BugPlansAgain))
         {
-            origin = await RecallAsync(database, key, statement.Text);
+            StepErrors.Require(await TableWait.AwaitPublicationAsync(core, _scope, database));
+            origin = await RecallAsync(database, key, statement.Text, mayDraft);
         }
         else
         {
-            Require(await core.RefreshSystemAsync(_scope));
-            origin = Present(database, core.Host.WallTime, core.Host.Self.Region);
+            StepErrors.Require(await core.RefreshSystemAsync(_scope) ?? await TableWait.AwaitPublicationAsync(core, _scope, database));
+            origin = Present(database, core.Host.WallTime, core.Host.Self.Region) with { MayDraft = mayDraft };
         }
 
         return origin.Database is not null || statement is DatabaseStatement
-            ? origin : throw new StoreFailedException(CatalogReader.NoDatabase(database));
-    }
-
-    private static void Require(GeoError? error)
-    {
-        if (error is not null)
-        {
-            throw new StoreFailedException(error);
-        }
+            ? origin with { Tables = [.. origin.Tables.Select(HeldTables.WithoutHold)] }
+            : throw new StoreFailedException(CatalogReader.NoDatabase(database));
     }
 
     // The range stores the outcome of a write under its request id. So a repeat gets the timestamp and the value of the first attempt.
-    private async Task<StatementOrigin> RecallAsync(string database, string key, string text)
+    private async Task<StatementOrigin> RecallAsync(string database, string key, string text, bool mayDraft)
     {
         var body = await core.Host.ScanBesideAsync(() => RequestIds.Hash(text));
-        var mark = new KeyWrite(WriteKind.Put, SystemKeys.Definition, Encoding.UTF8.GetBytes(core.Host.Self.Region), Precondition.None);
+        var value = Encoding.UTF8.GetBytes(mayDraft ? core.Host.Self.Region + DraftSuffix : core.Host.Self.Region);
+        var mark = new KeyWrite(WriteKind.Put, SystemKeys.Definition, value, Precondition.None);
         var write = new RangeOperation.Write(
             [mark], RequestIds.FromKey(request.Database, key, 0), body, (long)IdempotencyTable.Kept.TotalMilliseconds, true);
 
@@ -66,9 +68,11 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
                 ? IdempotencyTable.Mismatch : end.Error ?? CatalogReader.Unexpected(end.Outcome));
         }
 
-        Require(await core.AwaitViewAsync(_scope, written.Index));
-        var (at, region) = (written.Version, Encoding.UTF8.GetString(written.Keys[0].Value!));
-        return !written.Replayed && IsUnchangedSince(database, at) ? Present(database, at, region) : await ReadAsync(database, at, region);
+        StepErrors.Require(await core.AwaitViewAsync(_scope, written.Index));
+        var (at, first) = (written.Version, Encoding.UTF8.GetString(written.Keys[0].Value!));
+        var (region, isPresent) = (first.TrimEnd(DraftSuffix), !written.Replayed && IsUnchangedSince(database, at));
+        var origin = isPresent ? Present(database, at, region) : await ReadAsync(database, at, region);
+        return origin with { MayDraft = first.EndsWith(DraftSuffix) };
     }
 
     // Dropping or renaming a table also writes the record of its database.
@@ -95,7 +99,7 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
         }
 
         var (rows, error) = await new CatalogReader(core).ScanAsync(_scope, SystemKeys.TablesOf(database), at);
-        Require(error);
+        StepErrors.Require(error);
         var tables = await core.Host.ScanBesideAsync(
             () => rows.ConvertAll(static row => SystemRecords.DecodeTable(row.Value, row.Version).Info));
         return new(at, region, SystemRecords.DecodeDatabase(found.Value, found.Version), tables);

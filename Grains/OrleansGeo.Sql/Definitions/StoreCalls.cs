@@ -13,6 +13,11 @@ internal sealed class StoreCalls(GatewayServices core, DefinitionRequest request
         where T : class => await AskAsync(call, name: null) is var result && result.IsOk
         ? result.Value : throw new StoreFailedException(result.Error);
 
+    /// <summary>Returns the idempotency key of the part of the statement with a name; null if the statement has no key.</summary>
+    public string? KeyOf(string name) => request.IdempotencyKey is { } key
+        ? Convert.ToHexStringLower(RequestIds.Hash($"{request.Database} {name} {key}").AsSpan())
+        : null;
+
     /// <summary>Makes a call. Its idempotency key follows from its name, which no other call of the statement may have.</summary>
     public async Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> call, string? name, DefinitionStep? step = null)
         where T : class
@@ -26,10 +31,10 @@ internal sealed class StoreCalls(GatewayServices core, DefinitionRequest request
         var options = _scope.Options with
         {
             Timeout = remaining < _scope.Options.Timeout ? remaining : _scope.Options.Timeout,
-            IdempotencyKey = name is not null && request.IdempotencyKey is { } key
-                ? Convert.ToHexStringLower(RequestIds.Hash($"{request.Database} {name} {key}").AsSpan()) : null,
+            IdempotencyKey = name is null ? null : KeyOf(name),
             DroppedId = step?.DroppedId,
             RemovedForeignKeys = step?.RemovedForeignKeys,
+            LockTimeout = request.LockTimeout,
             WantsRoute = false,
             Trace = _scope.Span?.Context,
         };

@@ -126,7 +126,10 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         return new(
             [.. request.Sql.Connection!.ParameterTypes.Select((oid, i) => ParameterTypes[i] == types[i] ? oid : TypeNames.Oid(types[i]))],
             [.. columns.Select(static column => ResultShape.ColumnOf(column.Name, column.Type))],
-            ReturnsRows: query is { ReturnsRows: true, Copy: null });
+            ReturnsRows: query is { ReturnsRows: true, Copy: null })
+        {
+            Copy = query.Copy is { } copy ? CopyRows.FormOf(copy) : null,
+        };
     }
 
     private static bool MayGainFromValues(PlanNode node) =>

@@ -9,6 +9,9 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
     /// <summary>Planted bug: the system tables show the node's view as it is.</summary>
     public const string BugTrustsOldView = "sql.system-tables-trust-old-view";
 
+    /// <summary>Planted bug: a table is missing although the rows of the transaction that creates it have committed.</summary>
+    public const string BugIgnoresAnnouncement = "drafts.names-ignore-announcement";
+
     private const int KeptParametersMax = 4 << 10;
     private const int RandomBytes = 16;
 
@@ -44,10 +47,7 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
             && unknown.State is SqlStates.UndefinedTable or SqlStates.UndefinedColumn or SqlStates.InvalidColumnReference)
         {
             // Other nodes may know a table, a column or a unique index already.
-            if (await core.RefreshSystemAsync(request.Scope) is { } late)
-            {
-                throw new StoreFailedException(late);
-            }
+            await RefreshAsync(request);
 
             if (ReferenceEquals(known.Tables, core.View.Tables))
             {
@@ -63,7 +63,7 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
     {
         Bound: ReadBound.StrongRead or ReadBound.Bounded,
         Sql: { Text.Length: <= KeptScripts.CharsMax, Parameters.Length: <= KeptParametersMax },
-    } && request.Part.Queries.All(static statement => statement is QueryStatement { AsOfSystemTime: null });
+    } && request.Scope.Draft is null && request.Part.Queries.All(static statement => statement is QueryStatement { AsOfSystemTime: null });
 
     // No range checks the schema version for a system table, so the node must first learn of all changes that have returned.
     private async ValueTask<PreparedPart> BindWithDefinitionsAsync(PartRequest request)
@@ -75,9 +75,16 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
             return prepared;
         }
 
-        return await core.RefreshSystemAsync(request.Scope) is { } late ? throw new StoreFailedException(late)
-            : ReferenceEquals(known.Tables, core.View.Tables) && ReferenceEquals(known.Databases, core.View.Databases) ? prepared
+        await RefreshAsync(request);
+        return ReferenceEquals(known.Tables, core.View.Tables) && ReferenceEquals(known.Databases, core.View.Databases) ? prepared
             : await BindAsync(request);
+    }
+
+    private async Task RefreshAsync(PartRequest request)
+    {
+        var (scope, database) = (request.Scope, request.Whole.Database);
+        StepErrors.Require(await core.RefreshSystemAsync(scope));
+        StepErrors.Require(PlantedBug.Is(BugIgnoresAnnouncement) ? null : await TableWait.AwaitPublicationAsync(core, scope, database));
     }
 
     private PartBinding BindingOf(PartRequest request)
@@ -85,7 +92,7 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
         var (scope, whole, part, _) = request;
         scope.NamesFrom ??= core.View.Tables;
         var called = (scope.ForwardedAs is null && whole.Sql.Connection is null ? null : whole.Sql.GatewayRegion) ?? core.Host.Self.Region;
-        var node = new NodeFacts(core.View, core.Host.WallTime, core.Host.Prng.Fork(0), DrawUuidSecret(), called, scope.Region ?? called)
+        var node = new NodeFacts(scope.View, core.Host.WallTime, core.Host.Prng.Fork(0), DrawUuidSecret(), called, scope.Region ?? called)
         {
             Block = request.Block,
         };

@@ -14,8 +14,8 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
 
     private readonly RequestRecords _records = new(core, rows);
 
-    public ValueTask<GeoResult<SqlResults>> RunAsync(PartRequest request) =>
-        RepeatAsync(request.Scope, (Runner: this, Request: request), static (one, _) => one.Runner.TryWithSchemaAsync(one.Request));
+    public ValueTask<GeoResult<SqlResults>> RunAsync(PartRequest request) => RepeatAsync(
+        request.Scope, (Runner: this, Request: request), static (one, round) => one.Runner.TryWithSchemaAsync(one.Request, round));
 
     /// <summary>Repeats a transaction that no client has seen. An attempt gets its number, and returns null to ask for another.</summary>
     public async ValueTask<T> RepeatAsync<TState, T>(RequestState scope, TState state, Func<TState, int, ValueTask<T?>> attempt)
@@ -34,9 +34,9 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
     }
 
     // The gateway would follow a change of the schema with the whole text, and so repeat the earlier parts.
-    private async ValueTask<GeoResult<SqlResults>?> TryWithSchemaAsync(PartRequest request)
+    private async ValueTask<GeoResult<SqlResults>?> TryWithSchemaAsync(PartRequest request, int round)
     {
-        var (scope, result) = (request.Scope, await AttemptAsync(request));
+        var (scope, result) = (request.Scope, await AttemptAsync(request, isRepeated: round > 0));
         if (scope.RowsToRemove is not null)
         {
             var committedAt = request.Part.Changes ? result.Meta.ReadTimestamp : null;
@@ -48,7 +48,7 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
         return scope.ForwardedAs is null && await core.FollowSchemaAsync(scope, result.Error) ? null : result;
     }
 
-    private async ValueTask<GeoResult<SqlResults>> AttemptAsync(PartRequest request)
+    private async ValueTask<GeoResult<SqlResults>> AttemptAsync(PartRequest request, bool isRepeated)
     {
         PreparedPart part;
         try
@@ -67,7 +67,7 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
             core.SmallStatements.Note(request.Whole, part.IsLight && request.IsWholeText);
         }
 
-        if (request.RefusalOf(part.Plan) is { } refusal)
+        if ((request.RefusalOf(part.Plan) ?? (isRepeated ? await AwaitOpenAsync(request, part.Plan) : null)) is { } refusal)
         {
             return request.Scope.Fail<SqlResults>(refusal);
         }
@@ -86,6 +86,16 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
         {
             return await ForwardAsync(request, part, elsewhere.Home);
         }
+    }
+
+    // Returns null unless a table is closed. Such a table serves a request until its ranges refuse it, so the first attempt does not wait.
+    private async Task<GeoError?> AwaitOpenAsync(PartRequest request, PartPlan plan)
+    {
+        var settings = request.Whole.Sql.Connection?.Settings ?? SqlSession.NoSettings;
+        var wait = new TableWait(core, holder: null) { Timeout = SessionSettings.DurationOf(settings, SessionSettings.LockTimeout) };
+        long[] tables = [.. plan.Tables.Select(static table => table.Id)];
+        return wait.FindClosed(request.Scope, tables) is null ? null
+            : await wait.AwaitOpenAsync(request.Scope, tables) ?? GatewayServices.Outdated;
     }
 
     // Both nodes may execute a write, so it needs a name even without an idempotency key. Its record is then kept where its rows are.

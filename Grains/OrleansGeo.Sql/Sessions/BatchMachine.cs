@@ -22,6 +22,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     private bool? _ending;
     private bool _hasRunLast;
     private bool _hadWritten;
+    private bool _hasDrafts;
 
     public SessionState State { get; } = new(batch.Session);
 
@@ -73,6 +74,13 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     public void Admitted(GeoError? refusal) =>
         (_at.IsAdmitted, _failure) = (true, State.IsReadOnly ? ErrorOf(SqlErrors.ReadOnly(_at.Statement.Offset)) : refusal);
 
+    /// <summary>Does the same for a change of the schema, and takes whether the cluster can make it part of a transaction.</summary>
+    public void AdmittedDefinition(GeoError? refusal, bool hasDrafts)
+    {
+        _hasDrafts = hasDrafts;
+        Admitted(refusal);
+    }
+
     /// <summary>Takes the outcomes of statements, and of their commit.</summary>
     public void Ran(SessionAction.Run run, QueryOutcomes outcomes)
     {
@@ -108,6 +116,10 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         if (_at.Statement is DefinitionStatement { Changes: true })
         {
             State.NoteDefinition(catalogIndex);
+            var notice = $"this {result.Command} is not transactional, so the statements before it were committed";
+            result = _hadWritten && State[SessionSettings.CommitsBeforeDefinition] == "off"
+                ? result with { Notices = result.Notices.Add(notice) }
+                : result;
         }
 
         Completed(ConnectionRows.Of(result, _at.Command.BinaryColumns));
@@ -200,35 +212,57 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         return null;
     }
 
-    // A statement that cannot run must not commit the writes before it. A transaction cannot commit after its tables have changed.
+    // A statement that cannot run must not commit the writes before it.
     private SessionAction Define(DefinitionStatement definition)
     {
         var define = new SessionAction.Define(TextOf(_at.Command.Text), _at.Parsed!, definition);
-        if (!definition.Changes || _at.HasCommittedBefore)
-        {
-            return _queued.Count > 0 ? Run(CommitCause.None) : define;
-        }
-
-        if (!_at.IsAdmitted)
+        if (definition.Changes && !_at.IsAdmitted)
         {
             return new SessionAction.AdmitDefinition(define);
         }
 
-        var wouldDivide = Block.IsExplicit || Block.HasWritten || _queued.Exists(static query => query.Writes);
-        if (wouldDivide && State[SessionSettings.CommitsBeforeDefinition] == "off")
+        if (_queued.Count > 0)
+        {
+            return Run(CommitCause.None);
+        }
+
+        if (definition.Changes ? JoinsBlock(definition) : State.Session.MayHaveDraft)
+        {
+            return _at.Alone is { } part ? DefineInBlock(part) : new SessionAction.Parse(_at.Text);
+        }
+
+        if (!definition.Changes || _at.HasCommittedBefore)
+        {
+            return define;
+        }
+
+        // The default lets released migrations run. A connection that has set it asks for all or nothing.
+        if ((Block.IsExplicit || Block.HasWritten) && State.Changed.GetValueOrDefault(SessionSettings.CommitsBeforeDefinition) == "off")
         {
             throw new SqlException(
-                SqlStates.ActiveTransaction, $"{definition.Command} is not transactional, and autocommit_before_ddl is off");
+                SqlStates.ActiveTransaction, $"this {definition.Command} is not transactional, and autocommit_before_ddl is set to off");
         }
 
         _hadWritten = Block.HasWritten;
         if (HasWorkToCommit())
         {
-            return Run(_queued.Count > 0 ? CommitCause.None : CommitCause.Definition);
+            return Run(CommitCause.Definition);
         }
 
         State.NoteCommitBeforeDefinition(isCommitted: true, _hadWritten);
         return define;
+    }
+
+    // A statement that is a whole transaction needs no block.
+    private bool JoinsBlock(DefinitionStatement definition) =>
+        _hasDrafts && State[SessionSettings.CommitsBeforeDefinition] == "off" && DefinitionRunner.IsTransactional(definition)
+        && (Block.IsExplicit || HasWorkToCommit() || !_at.IsLast || batch is not { EndsImplicitBlock: true, EndsWithError: false });
+
+    private SessionAction.Run DefineInBlock(ScriptPart part)
+    {
+        _queued.Add(new(_at.Index, _at.Start, TextOf(_at.Text), part));
+        _at.Advance();
+        return Run(CommitCause.None);
     }
 
     private SessionAction? EndBlock(bool isCommitted)

@@ -64,8 +64,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         SessionAction.Parse parse => ParseAsync(parse.Text),
         SessionAction.Run run => RunAsync(run),
         SessionAction.AdmitWrite write => AdmitAsync(RefusalOf(write.Query)),
-        SessionAction.AdmitDefinition { Definition: var define } =>
-            AdmitAsync(DefinitionRunner.RefusalOf(sql.DefinitionOf(PartOf(define.Sql, define.Part)), define.Statement)),
+        SessionAction.AdmitDefinition admit => AdmitAsync(admit.Definition),
         SessionAction.DescribeCopy copy => DescribeAsync(copy.Query),
         SessionAction.Define define => DefineAsync(define),
         SessionAction.LockTables locking => LockTablesAsync(locking),
@@ -103,8 +102,24 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private async ValueTask AdmitAsync(GeoError? refusal) =>
         _machine.Admitted(refusal is not null || _machine.State.IsReadOnly ? refusal : await sql.RefusalOfVersionAsync(scope));
 
+    private async ValueTask AdmitAsync(SessionAction.Define define)
+    {
+        var refusal = DefinitionRunner.RefusalOf(sql.DefinitionOf(PartOf(define.Sql, define.Part)), define.Statement);
+        refusal ??= _machine.State.IsReadOnly ? null : await sql.RefusalOfVersionAsync(scope);
+        _machine.AdmittedDefinition(refusal, refusal is null && !_machine.State.IsReadOnly && await sql.HasDraftsAsync(scope));
+    }
+
     private async ValueTask DescribeAsync(SessionQuery copy)
     {
+        if (_machine.State.Session is { MayHaveDraft: true } session)
+        {
+            var described = await sql.Descriptions.DescribeAsync(scope.Fork(), new(request.Database, session, copy.Sql.Text, []));
+            var text = request.Batch.Commands[copy.Command].Text;
+            _machine.AskForData(
+                described.Value?.Copy ?? throw new StoreFailedException(SqlErrors.InText(described.Error!, text, copy.Start)));
+            return;
+        }
+
         try
         {
             var prepared = await sql.Preparer.PrepareAsync(PartOf(copy.Sql, copy.Part));
@@ -118,7 +133,8 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
     private async ValueTask DefineAsync(SessionAction.Define define)
     {
-        var result = await Transaction.DefineAsync(PartOf(define.Sql, define.Part), define.Statement);
+        var result = await Transaction.DefineAsync(
+            part => sql.DefineAsync(PartOf(define.Sql, define.Part) with { Scope = part }, define.Statement));
         _machine.Defined(result, sql.Core.View.Applied.Value);
     }
 

@@ -9,6 +9,17 @@ internal sealed class Descriptions(SqlServices sql)
 {
     public async Task<GeoResult<SqlDescription>> DescribeAsync(RequestState scope, DescribeSql request)
     {
+        // Only the node of a block knows the tables of its draft.
+        if (request.Session.Block is { Transaction.Node: var node } block)
+        {
+            if (node != sql.Core.Host.Self.Id.Value && request.Session.MayHaveDraft && sql.Core.View.Version >= ClusterVersion.Third)
+            {
+                return await AskAsync(scope, new(node), request);
+            }
+
+            scope.Draft = await sql.Blocks.DraftOfAsync(request.Database, block);
+        }
+
         try
         {
             return scope.Ok(await BindAsync(scope, request));
@@ -24,6 +35,17 @@ internal sealed class Descriptions(SqlServices sql)
     {
         var count = StatementParameters.NumbersIn(request.Text).Append(request.ParameterTypes.Length).Max();
         return [.. request.ParameterTypes, .. new int[count - request.ParameterTypes.Length]];
+    }
+
+    private async Task<GeoResult<SqlDescription>> AskAsync(RequestState scope, NodeId node, DescribeSql request)
+    {
+        var answer = await PeerStore.AskAsync(
+            sql.Core, scope, node, peer => request.CallAsync(peer, new(scope.Remaining), scope.Cancellation));
+        return answer.Error is not { } error ? answer : answer with
+        {
+            Error = SqlErrors.WithState(error.Kind != GeoErrorKind.RegionUnavailable ? error
+                : BlockErrors.Lost($"its node {sql.Core.View.NameOf(node)} cannot be reached")),
+        };
     }
 
     private async Task<SqlDescription> BindAsync(RequestState scope, DescribeSql request)

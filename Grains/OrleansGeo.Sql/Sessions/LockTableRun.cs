@@ -33,6 +33,11 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, ExecuteS
         var waitMax = statement.NoWait ? TimeSpan.Zero : SessionSettings.DurationOf(state.Changed, SessionSettings.LockTimeout);
         foreach (var name in statement.Tables)
         {
+            if (state.Session.MayHaveDraft && catalog.FindTable(name.Name.Text) is null && await ExistsInBlockAsync(scope, name))
+            {
+                continue;
+            }
+
             var table = StoreCatalog.InfoOf(TableResolution.Find(name, catalog));
             var locks = state.Block.TableLocks ?? new(sql.Core.RandomId(), [], []);
             locks = locks.Asked.Contains(table.Id) ? locks
@@ -48,5 +53,12 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, ExecuteS
         }
 
         return new([], []) { Command = statement.Tag };
+    }
+
+    // No other session can use a name that the block has given.
+    private async Task<bool> ExistsInBlockAsync(RequestState scope, TableSyntax table)
+    {
+        var query = $"SELECT 1 FROM \"{table.Name.Text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+        return (await sql.Descriptions.DescribeAsync(scope.Fork(), new(request.Database, state.Session, query, []))).IsOk;
     }
 }

@@ -107,7 +107,7 @@ internal sealed class ResultStreams(SqlServices sql)
         }
         catch (Exception failure) when (SqlErrors.OfFailure(failure, request.Whole.Sql.Text) is { } error)
         {
-            last = (null, GatewayServices.IsOutdated(error) ? BlockErrors.TableChanged : error);
+            last = (null, GatewayServices.IsOutdated(error) ? OpenTransactionErrors.TableChanged : error);
         }
         finally
         {

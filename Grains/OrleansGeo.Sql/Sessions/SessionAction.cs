@@ -11,7 +11,7 @@ internal enum CommitCause
     /// <summary>The statement COMMIT.</summary>
     Statement,
 
-    /// <summary>A change of the schema follows. The block continues with a new transaction.</summary>
+    /// <summary>A change of the schema follows that is not transactional. The block continues with a new transaction.</summary>
     Definition,
 
     /// <summary>The batch ends, and with it a block without BEGIN.</summary>
@@ -31,7 +31,7 @@ internal abstract record SessionAction
     /// <summary>Check that the caller may write, and that all nodes can; see <see cref="BatchMachine.Admitted"/>.</summary>
     public sealed record AdmitWrite(SessionQuery Query) : SessionAction;
 
-    /// <summary>The same for a change of the schema.</summary>
+    /// <summary>The same for a change of the schema; see <see cref="BatchMachine.AdmittedDefinition"/>.</summary>
     public sealed record AdmitDefinition(Define Definition) : SessionAction;
 
     /// <summary>Execute queries and writes in the block; see <see cref="BatchMachine.Ran"/>.</summary>
@@ -44,7 +44,7 @@ internal abstract record SessionAction
     /// <summary>Find the form of the data that a COPY needs; see <see cref="BatchMachine.AskForData"/>.</summary>
     public sealed record DescribeCopy(SessionQuery Query) : SessionAction;
 
-    /// <summary>Execute a statement about the catalog; see <see cref="BatchMachine.Defined"/>.</summary>
+    /// <summary>Execute a statement about the catalog outside of the block; see <see cref="BatchMachine.Defined"/>.</summary>
     public sealed record Define(SqlText Sql, ScriptPart Part, DefinitionStatement Statement) : SessionAction;
 
     /// <summary>Execute LOCK TABLE; see <see cref="BatchMachine.Completed"/>.</summary>

@@ -1,13 +1,18 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
 namespace OrleansGeo.Sql;
 
-/// <summary>A statement of a batch that reads or writes rows.</summary>
+/// <summary>A statement of a batch that its transaction executes.</summary>
 /// <param name="Command">The position of its command in the batch.</param>
 /// <param name="Start">The index in the text of the command at which <paramref name="Sql"/> begins.</param>
 /// <param name="Sql">The statement alone, with its parameters.</param>
 /// <param name="Part">The parsed statement.</param>
 internal sealed record SessionQuery(int Command, int Start, SqlText Sql, ScriptPart Part)
 {
-    public bool Writes => Part.FirstWritten is not null;
+    public bool Writes => Part.FirstWritten is not null || Part.Statements[0] is DefinitionStatement { Changes: true };
+
+    /// <summary>True for a statement about the catalog. It is a step of its own.</summary>
+    public bool IsDefinition => Part.Statements[0] is DefinitionStatement;
 }
 
 /// <summary>The outcome of statements that were executed together.</summary>

@@ -35,7 +35,7 @@ internal static class SessionSettings
     public static ImmutableArray<Setting> All { get; } =
     [
         new("application_name", "", static value => value) { IsReported = true },
-        Flag(CommitsBeforeDefinition, "on"),
+        Flag(CommitsBeforeDefinition, "off"),
         OneOf("bytea_output", "hex").Lacking("escape"),
         new("client_encoding", "UTF8", ReadEncoding, "UTF8 or SQL_ASCII") { IsReported = true, IsValidInPostgres = IsEncoding },
         OneOf(MessageLevel, "notice", "warning", "error", "log", "debug1", "debug2", "debug3", "debug4", "debug5")

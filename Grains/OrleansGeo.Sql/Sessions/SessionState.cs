@@ -13,7 +13,7 @@ internal sealed class SessionState(SqlSession session)
     /// <summary>Test builds only: an optimistic block may be older than the other statements of its session.</summary>
     public const string BugGoesBack = "optimistic.goes-back-in-time";
 
-    private const string DefinitionsStay = "changes of the schema are not transactional: they stay, and so do the writes before them";
+    private const string DefinitionsStay = "a change of the schema was not transactional: it stays, and so do the statements before it";
 
     public SqlSession Session { get; private set; } = session;
 
@@ -143,13 +143,14 @@ internal sealed class SessionState(SqlSession session)
             };
         }
 
-        var isKnown = Session.IsInProcess && answer is { Error: null, IsOpen: true } && answer.ReadAt > HlcTimestamp.Zero;
+        var isKnown = Session.IsInProcess && answer is { Error: null, IsOpen: true, HasDraft: false } && answer.ReadAt > HlcTimestamp.Zero;
         Block = Block with
         {
             Transaction = answer.IsOpen ? transaction : null,
             Steps = answer.IsOpen ? Block.Steps + 1 : 0,
             HasWritten = hasWritten,
             HasOnlyRead = answer.HasOnlyRead,
+            HasDraft = answer.IsOpen && (answer.HasDraft || Block.HasDraft),
             IsOptimistic = Block.IsOptimistic && answer.IsOpen,
             Remote = isKnown && remoteAnsweredAt is { } time ? new(answer.ReadAt, answer.WrittenTables, time) : null,
             GlobalReads = answer is { Error: not null, IsOpen: true } ? Block.GlobalReads : null,
@@ -227,6 +228,7 @@ internal sealed class SessionState(SqlSession session)
         Steps = 0,
         RollBackTo = null,
         HasWritten = false,
+        HasDraft = false,
         IsOptimistic = false,
         Remote = null,
         GlobalReads = null,

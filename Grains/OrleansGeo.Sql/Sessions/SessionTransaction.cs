@@ -20,7 +20,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     public const string BugLostCommitIsRollback = "sql.lost-commit-is-rollback";
 
     private static readonly TimeSpan s_rollbackTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_definitionTimeout = TimeSpan.FromHours(12);
+    private static readonly TimeSpan s_longStepCall = TimeSpan.FromSeconds(5);
 
     private readonly GatewayServices _core = sql.Core;
 
@@ -37,6 +37,14 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     {
         var (queries, commits, isLast) = (run.Queries, run.Commit != CommitCause.None, run.Commit == CommitCause.EndOfBatch);
         _mayStream = run.MayStream;
+        if (queries is [{ IsDefinition: true }])
+        {
+            var step = await DefineAsync(part => StepAsync(part, queries, commits: false).AsTask());
+            sql.Audit(step.Changes, step.Error, scope);
+            state.NoteQueries(hasQueried: true, scope.RoundTrips);
+            return new(step.Results, step.Error);
+        }
+
         if (commits && state.Block.TableLocks is { Held.IsEmpty: false } locks
             && await sql.TableLocks.ConfirmAsync(scope, locks) is { } lost)
         {
@@ -49,7 +57,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             return new([], null);
         }
 
-        var (wasOptimistic, commitsWrites) = (state.Block.IsOptimistic, commits && Writes(queries));
+        var (wasOptimistic, hadDraft, commitsWrites) = (state.Block.IsOptimistic, state.Block.HasDraft, commits && Writes(queries));
         var isAlone = commits && state.Block.Transaction is null && queries.Length == 1;
         var part = isLast && StatementTimeout is null ? scope : BeginPart();
         QueryOutcomes outcomes;
@@ -76,6 +84,11 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             state.NoteSeen(needsClock ? HlcTimestamp.Later(part.Seen, _core.Host.Clock) : part.Seen);
         }
 
+        if (hadDraft && outcomes.Error is { } failure && (!state.Block.HasDraft || failure.Kind == GeoErrorKind.OutcomeUnknown))
+        {
+            sql.Audit([new("commitTransaction", request.Database)], failure, scope);
+        }
+
         if (outcomes.Error is { Kind: GeoErrorKind.OutcomeUnknown })
         {
             state.NoteUnknownOutcome(_core.Host.Clock);
@@ -90,6 +103,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     {
         if (!TryDiscardLater() && state.Block.Transaction is { } handle)
         {
+            sql.Audit(state.Block.HasDraft ? [new("rollbackTransaction", request.Database)] : [], error: null, scope);
+
             // The batch may have been cancelled, or have used all its time.
             var own =
                 new RequestState(_core.Host, scope.Options with { Timeout = s_rollbackTimeout }, scope.Session, CancellationToken.None);
@@ -121,13 +136,13 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     /// <summary>
     /// Runs a change of the schema, which may wait for the build of a large index. Its time does not count for the batch.
     /// </summary>
-    public async Task<SqlResult> DefineAsync(PartRequest request, DefinitionStatement statement)
+    public async Task<T> DefineAsync<T>(Func<RequestState, Task<T>> work)
     {
         var remaining = scope.Remaining;
-        scope.SetRemaining(s_definitionTimeout);
+        scope.SetRemaining(DefinitionRunner.TimeMax);
         try
         {
-            return await LimitedAsync(part => sql.DefineAsync(request with { Scope = part }, statement));
+            return await LimitedAsync(work);
         }
         finally
         {
@@ -250,7 +265,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     {
         var handle = new SqlBlockHandle(_core.Host.Self.Id.Value, _core.RandomId());
         var first = new BlockStep(StepOf(handle, queries, end), PartsOf(queries), MayLeave: true);
-        if (end == SqlStepEnd.None && state.TryBeginOptimistic())
+        if (end == SqlStepEnd.None && !queries[0].IsDefinition && state.TryBeginOptimistic())
         {
             first = first with { MayLeave = false, Optimistic = (state.Session.SeenAt, state.Session.CommittedAt, state.IsReadOnly) };
         }
@@ -293,6 +308,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             // An error within the pieces would hide that writes have committed.
             MayStream = _mayStream && end != SqlStepEnd.Commit,
             MayPause = MayPause,
+            MayOutlastCall = queries is [{ IsDefinition: true }],
             Caller = request.Batch.Caller,
             CallerOpenMax = request.Batch.CallerOpenMax,
         });
@@ -301,8 +317,22 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         node == _core.Host.Self.Id ? sql.Blocks.StepAsync(part, new(step, PartsOf(queries), MayLeave: false))
         : SendToOtherAsync(part, node, step);
 
-    private async ValueTask<SqlStepAnswer> SendToOtherAsync(RequestState part, NodeId node, StepSqlBlock step) =>
-        AnswerOf(part, node, await AskAsync(part, node, step));
+    private async ValueTask<SqlStepAnswer> SendToOtherAsync(RequestState part, NodeId node, StepSqlBlock step)
+    {
+        while (true)
+        {
+            var call = step.Step.MayOutlastCall ? part.Fork(s_longStepCall) : part;
+            var sent = await AskAsync(call, node, step);
+            part.Join(call == part ? [] : [call]);
+
+            // The step continues there, also if only its answer is late.
+            var isRunning = sent.Value?.IsRunning ?? (call != part && call.IsOver && _core.Host.IsLive(node));
+            if (!isRunning || part.IsOver)
+            {
+                return isRunning ? new([], SqlErrors.OutOfTime, IsOpen: true) : AnswerOf(part, node, sent);
+            }
+        }
+    }
 
     private Task<GeoResult<SqlStepAnswer>> AskAsync(RequestState part, NodeId node, StepSqlBlock step)
     {
@@ -314,7 +344,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         // A step has global reads only from that version on.
         StoreRequest<SqlStepAnswer> sent = _core.View.Version < ClusterVersion.Third ? step
             : new StepSqlBlockWithReads(
-                step.Database, step.Statements, step.Step, step.Step.GlobalReads, step.Step.MayStream, step.Step.MayPause);
+                step.Database, step.Statements, step.Step, step.Step.GlobalReads, step.Step.MayStream, step.Step.MayPause,
+                step.Step.MayOutlastCall);
         var timeout = _core.Forwarder.TimeoutFor(part, node);
         return timeout <= TimeSpan.Zero || part.IsOver
             ? Task.FromResult(new GeoResult<SqlStepAnswer>(null, SqlErrors.OutOfTime, ResponseMeta.Local()))

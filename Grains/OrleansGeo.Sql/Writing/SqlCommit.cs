@@ -18,11 +18,16 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
     /// <summary>Commits. If an attempt of the request has committed before, the result has its timestamp and its recorded answer.</summary>
     /// <param name="name">The name of the request, with its answer; or none.</param>
     /// <param name="anchor">The key beside which a named request is recorded.</param>
+    /// <param name="notBefore">The lowest timestamp of the commit, up to which its reads must be valid also if it writes nothing.</param>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> RunAsync(RequestName name, Key? anchor)
+    public async ValueTask<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> RunAsync(
+        RequestName name, Key? anchor, HlcTimestamp? notBefore = null)
     {
         scope.UseTablesOf(state);
         var (locked, error) = Locks is null ? ([], null) : await Locks.PrepareCommitAsync(scope);
+        error ??= notBefore is { } lowest && lowest > (state.ReadAt ?? HlcTimestamp.Zero)
+            ? await new OpenReads(core, rows.TransactionReads).MoveTimestampAsync(scope, state, lowest)
+            : null;
         error ??= state.RandomKeys is { } random ? await random.ReadShownAsync(core, new(core, rows.TransactionReads), scope, state) : null;
         if (error is not null)
         {

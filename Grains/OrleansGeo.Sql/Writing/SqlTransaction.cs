@@ -208,7 +208,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     public async Task<bool> EndStatementAsync()
     {
         // Only now is it known where the deleted rows are. Each level of their cascade would cost round trips from here.
-        if (_mayFollowCascade && Locks is null && NearCascade.IsCausedBy(_core.View, _state.Writes)
+        if (_mayFollowCascade && Locks is null && NearCascade.IsCausedBy(_scope.View, _state.Writes)
             && _core.Homes.OfKeys(_state.Writes.Select(static write => write.Key)) is { } home)
         {
             throw new RowsElsewhereException(home);

@@ -38,8 +38,10 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
 
         if (transaction?.NextOf(counter) is null)
         {
+            // The end of a draft gives its tables new versions anyway.
+            var isCached = counter.Block > 1 && run.Scope.Draft?.Has(table.Id) != true;
             var error = await run.Core.Sequences.SetAsync(run.Scope, table, column, given, isCalled)
-                ?? (counter.Block > 1 ? await SequenceCaches.DropAsync(run.Core, run.Scope, table) : null);
+                ?? (isCached ? await SequenceCaches.DropAsync(run.Core, run.Scope, table) : null);
             return error is null ? true : throw Refused(error);
         }
 

@@ -31,6 +31,16 @@ public sealed class DefinitionLogTests : IRequestLog
     }
 
     [Fact]
+    [Long]
+    public void The_rollback_of_a_change_is_logged_after_it()
+    {
+        var host = new ScenarioHost(880_013, syncMicros: 200);
+        ((Gateway)host.NodeOf(new(7)).Gateway!).Log = this;
+        new SqlClientSession(host, 7).Run("BEGIN; TABLE regional; DROP TABLE zonal; ROLLBACK");
+        Assert.Equal(["dropTable geo/zonal", "rollbackTransaction geo"], _changes.Select(static one => $"{one.Operation} {one.Target}"));
+    }
+
+    [Fact]
     public void TRUNCATE_is_logged_for_each_table_by_the_called_node()
     {
         var host = new ScenarioHost(880_013, syncMicros: 200);

@@ -16,9 +16,11 @@ public sealed class InterruptedDefinitionTests
     }
 
     [Fact]
-    public void The_error_says_that_later_steps_will_not_run()
+    public void A_statement_with_several_changes_leaves_nothing_and_an_operation_continues()
     {
-        Assert.Contains("executed in part", Interrupt("ALTER TABLE t ADD PRIMARY KEY (a)"), StringComparison.Ordinal);
+        var before = _host.ShowCreate("t");
+        Assert.Equal("57P03", _host.Define("ALTER TABLE t ADD PRIMARY KEY (a)", options: new(TimeSpan.FromSeconds(5))).State());
+        Assert.Equal(before, _host.ShowCreate("t"));
         Assert.DoesNotContain("idempotency", Interrupt("CREATE INDEX ON t (b)"), StringComparison.Ordinal);
     }
 

@@ -44,6 +44,12 @@ public sealed class OptimisticTests
             """);
         Settled(Story);
 
+        // The node learns the leaseholders, which would cost its first commit further round trips.
+        foreach (var table in Story.Host.Cluster.View.Tables.Keys)
+        {
+            Ok(Story.Host.Query(Europe, $"TABLE {table.Table}"));
+        }
+
         // The orders take longer than commits are kept.
         for (var order = 1; order <= 26; order++)
         {

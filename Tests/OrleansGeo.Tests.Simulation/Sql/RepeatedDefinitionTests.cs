@@ -88,8 +88,8 @@ public sealed class RepeatedDefinitionTests
     {
         const string Alter = "ALTER TABLE t DROP a, ADD a text DEFAULT 'new', ADD UNIQUE (b), ADD CHECK (b > 0)";
         Ok(_host.Define("CREATE TABLE t (id int PRIMARY KEY, a int, b int); INSERT INTO t VALUES (1, 2, 3)"));
-        CrashDuring(Alter, () => _host.TableOf("t").Spec.Columns.Length == 4);
-        Assert.Empty(_host.TableOf("t").Spec.Checks);
+        CrashDuring(Alter, () => _host.Cluster.View.Drafts.Count > 0);
+        Assert.True(_host.TableOf("t").Spec is { Columns.Length: 3, Checks: [] });
 
         Ok(_host.Define(Alter, options: s_keyed, node: 4));
 
@@ -105,8 +105,7 @@ public sealed class RepeatedDefinitionTests
     {
         var drop = $"DROP {kind} IF EXISTS x, y";
         Ok(_host.Define($"{create.Replace('#', 'x')}; {create.Replace('#', 'y')}"));
-        CrashDuring(drop, () => kind == "TABLE" ? !_host.Define("SHOW CREATE TABLE x").IsOk
-            : _host.TableOf("zonal").IndexStates is [{ Phase: not IndexPhase.Ready }, _]);
+        CrashDuring(drop, () => _host.Cluster.View.Drafts.Count > 0);
         Ok(_host.Define($"DROP {kind} y; {create.Replace('#', 'y')}"));
 
         Assert.Single(Ok(_host.Define(drop, options: s_keyed)).Items[0].Notices);

@@ -111,20 +111,9 @@ public sealed class SqlSessionTests
 
     [Fact]
     [Long]
-    public void A_change_of_the_schema_commits_the_block_so_far_and_the_rollback_warns()
+    public void An_error_after_a_change_that_has_committed_its_block_invites_no_repetition()
     {
-        _far.Run($"BEGIN; {Insert(1)}; ALTER TABLE items ADD COLUMN extra int DEFAULT 7; CREATE INDEX ON items (n)");
-        Assert.Equal(
-            ("INSERT 1; 7, 7", SqlSessionStatus.InBlock), (_far.Run($"{Insert(2)}; SELECT extra FROM items"), _far.Session.Status));
-        Assert.Contains("not transactional", _far.Query("ROLLBACK").Results.Single().Notices.Single(), StringComparison.Ordinal);
-        Assert.Equal("1", Stored());
-        Assert.Equal("SET; BEGIN; 25001", _far.Run("SET autocommit_before_ddl = off; BEGIN; DROP TABLE items"));
-    }
-
-    [Fact]
-    [Long]
-    public void An_error_after_a_change_of_the_schema_invites_no_repetition()
-    {
+        _far.Run("SET autocommit_before_ddl = on");
         Ok(_host.Query(1, Insert(1)));
         Assert.Null(new SqlClientSession(_host, 1).Query("BEGIN; SELECT FROM items FOR UPDATE").State);
         Assert.Equal("40003", _far.Query($"BEGIN; {Insert(2)}; CREATE TABLE other (); SELECT FROM items FOR UPDATE NOWAIT").State);
@@ -213,7 +202,7 @@ public sealed class SqlSessionTests
         _far.Run($"BEGIN; {Insert(1)}");
         var writer = new SqlBatch(_far.Session, [Command("DROP TABLE items")]) { Rights = new(RightLevel.Write, null) };
         Assert.Equal(("42501", "ROLLBACK"), (_far.Send(writer).State, _far.Run("END")));
-        Assert.Equal("SET; INSERT 1; 25001", _far.Run($"SET autocommit_before_ddl = off; {Insert(2)}; DROP TABLE nothing"));
+        Assert.Equal("INSERT 1; 42P01", _far.Run($"{Insert(2)}; DROP TABLE nothing"));
         Assert.Equal("", Stored());
     }
 

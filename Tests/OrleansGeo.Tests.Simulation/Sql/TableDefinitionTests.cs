@@ -226,9 +226,8 @@ public sealed class TableDefinitionTests
         Assert.Equal(before, Parts());
         Assert.Equal("1 10 5 7; 2 20 5 7", _host.Query(7, "SELECT * FROM t ORDER BY id").Text());
 
-        var partly = _host.Define("ALTER TABLE t DROP CONSTRAINT chk, ALTER n TYPE bigint, ADD CONSTRAINT chk CHECK (n > 5)");
-        Assert.EndsWith("executed in part", partly.Error!.Detail);
-        Assert.Contains("CONSTRAINT chk CHECK (n > 0)", _host.ShowCreate("t"));
+        _host.Expect("23514 ALTER TABLE t DROP CONSTRAINT chk, ALTER n TYPE bigint, ADD CONSTRAINT chk CHECK (n > 5)");
+        Assert.Equal(before, Parts());
 
         Ok(_host.Define("ALTER TABLE t DROP a, ALTER m TYPE numeric, ADD a text UNIQUE"));
         Assert.Equal("1 5 7 null; 2 5 7 null", _host.Query(7, "SELECT * FROM t ORDER BY id").Text());
@@ -246,6 +245,7 @@ public sealed class TableDefinitionTests
         var build = Ok(_host.Ask(1, store => store.WorkOnIndexAsync(new(SqlHost.Database, "t"), add, SqlHost.Patient, default))).Id;
         Ok(_host.Ask(1, store => store.SteerOperationAsync(build, OperationCommand.Pause, SqlHost.Patient, default)));
 
+        Ok(_host.Define("ALTER TABLE t ADD b int"));
         Ok(_host.Define(drop));
 
         Assert.Equal(OperationState.Cancelled, Ok(_host.Ask(1, store => store.GetOperationAsync(build, SqlHost.Patient, default))).State);

@@ -64,7 +64,23 @@ public sealed class BatchMachineTests
         """);
 
     [Fact]
-    public void A_change_of_the_schema_commits_the_block_only_if_it_can_run() => Play("""
+    public void A_change_of_the_schema_is_a_step_of_its_block_unless_it_is_alone() => Play("""
+        > BEGIN; DELETE FROM a; DROP TABLE b; ROLLBACK
+        admit, admit, run a, run b, roll back -> BEGIN, a, b, ROLLBACK; Idle
+        > DROP TABLE a; DROP TABLE b
+        admit, run a, admit, run b, commit -> a, b; Idle
+        > DROP TABLE a; DROP DATABASE b
+        admit, run a, admit, commit, define -> a, DROP TABLE; Idle
+        > DROP TABLE a
+        admit, define -> DROP TABLE; Idle
+        > SET autocommit_before_ddl = off; DELETE FROM a; DROP DATABASE b
+        admit, admit, run a, roll back -> SET, a, 25001; Idle
+        """);
+
+    [Fact]
+    public void With_the_setting_a_change_of_the_schema_commits_the_block_only_if_it_can_run() => Play("""
+        > SET autocommit_before_ddl = on
+        -> SET; Idle
         > BEGIN; DELETE FROM a; DROP TABLE b; ROLLBACK
         admit, admit, run a, commit, define -> BEGIN, a, DROP TABLE, ROLLBACK; Idle
         > BEGIN; DELETE FROM a; DROP TABLE forbidden
@@ -73,8 +89,6 @@ public sealed class BatchMachineTests
         admit, admit, run conflicting, commit -> ROLLBACK, BEGIN, SAVEPOINT, conflicting, 40001; Failed
         > ROLLBACK TO s
         -> 3B001; Failed
-        > ROLLBACK; SET autocommit_before_ddl = off; DELETE FROM a; DROP TABLE b
-        admit, admit, run a, roll back -> ROLLBACK, SET, a, 25001; Idle
         """);
 
     [Fact]
@@ -100,6 +114,8 @@ public sealed class BatchMachineTests
     };
 
     private static string TableOf(string statement) => statement.Split(' ')[^1];
+
+    private static GeoError? RefusalOf(SqlText sql) => TableOf(sql.Text) == "forbidden" ? Error("42501") : null;
 
     private void Play(string transcript)
     {
@@ -133,9 +149,11 @@ public sealed class BatchMachineTests
             case SessionAction.Parse parse:
                 machine.Parsed(Script.ParsePart(parse.Text)[0]);
                 return null;
-            case SessionAction.AdmitWrite or SessionAction.AdmitDefinition:
-                var sql = (action as SessionAction.AdmitWrite)?.Query.Sql ?? ((SessionAction.AdmitDefinition)action).Definition.Sql;
-                machine.Admitted(TableOf(sql.Text) == "forbidden" ? Error("42501") : null);
+            case SessionAction.AdmitWrite write:
+                machine.Admitted(RefusalOf(write.Query.Sql));
+                return "admit";
+            case SessionAction.AdmitDefinition define:
+                machine.AdmittedDefinition(RefusalOf(define.Definition.Sql), hasDrafts: true);
                 return "admit";
             case SessionAction.Run run:
                 return Run(machine, run);

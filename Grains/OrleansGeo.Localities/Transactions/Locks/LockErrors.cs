@@ -31,13 +31,24 @@ internal static class LockErrors
         GeoErrorKind.Unprocessable, UnavailableCode, SqlStates.LockNotAvailable, view, key,
         row => $"canceling statement due to lock timeout while waiting for {row}");
 
+    public static GeoError TableDeadlock(string table) => Make(
+        GeoErrorKind.Conflict, DeadlockCode, SqlStates.Deadlock, table,
+        $"deadlock detected while waiting for relation \"{table}\"; roll the transaction back, and begin it again");
+
+    public static GeoError TableTimedOut(string table) => Make(
+        GeoErrorKind.Unprocessable, UnavailableCode, SqlStates.LockNotAvailable, table,
+        $"canceling statement due to lock timeout while waiting for relation \"{table}\"");
+
     public static GeoError Deadline(SystemView view, Key key) => GatewayServices.Deadline(
         $"the request ended while it waited for the lock on {Describe(TableOf(view, key))}; nothing was written");
 
-    private static GeoError Make(GeoErrorKind kind, string code, string state, SystemView view, Key key, Func<string, string> message)
+    private static GeoError Make(GeoErrorKind kind, string code, string state, SystemView view, Key key, Func<string, string> message) =>
+        Make(kind, code, state, TableOf(view, key), message(Describe(TableOf(view, key))));
+
+    private static GeoError Make(GeoErrorKind kind, string code, string state, string? table, string message)
     {
-        var (table, facts) = (TableOf(view, key), ImmutableSortedDictionary<string, string>.Empty.Add(SqlFacts.State, state));
-        return new(kind, code, message(Describe(table)), Facts: table is null ? facts : facts.Add(SqlFacts.Table, table));
+        var facts = ImmutableSortedDictionary<string, string>.Empty.Add(SqlFacts.State, state);
+        return new(kind, code, message, Facts: table is null ? facts : facts.Add(SqlFacts.Table, table));
     }
 
     private static string? TableOf(SystemView view, Key key) => view.TableOf(TableKeys.TableOf(key.Span))?.Info.Spec.Name;

@@ -39,6 +39,7 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
     private readonly SortedSet<NodeId> _nodes = [];
     private RowLock? _waitsFor;
     private long _serial;
+    private bool _keepsName;
 
     /// <summary>Its name in the ranges; null while it has no locks.</summary>
     public LockOwner? Owner { get; private set; }
@@ -52,6 +53,15 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
     /// <summary>The most index entries that its transaction has written. Their locks outlast a restart of their statement.</summary>
     public int MostEntries { get; set; }
 
+    /// <summary>The tables that its transaction uses, if a change of the schema waits for it; else null.</summary>
+    public RequestSchemaVersions? Tables { get; init; }
+
+    /// <summary>The changes of the schema by its transaction; null for none.</summary>
+    public ICatalogDraft? Draft { get; set; }
+
+    /// <summary>Its name if it waits for a lock; else null.</summary>
+    public LockOwner? Waiter => _waitsFor is null ? null : Owner;
+
     public int Count => _locks.Count;
 
     public IEnumerable<Key> Keys => _locks.Keys;
@@ -63,6 +73,24 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
 
     /// <summary>True if it has locked a key, or has asked for it.</summary>
     public bool Needs(Key key) => _locks.ContainsKey(key);
+
+    /// <summary>True if a key is a <see cref="TableObstacle.KeyOf"/> for a table that its transaction uses or holds.</summary>
+    public bool NeedsTable(Key key) =>
+        TableObstacle.TableIn(key) is { } id && (Draft?.Has(id) == true || Tables?.Find(id) is not null);
+
+    /// <summary>Returns a name that it keeps until <see cref="ReleaseAll"/>, also while it has no locks.</summary>
+    public LockOwner KeepName()
+    {
+        _keepsName = true;
+        return Owner ??= core.Locks.Add(this);
+    }
+
+    /// <summary>Records the transaction for which it waits on a table, or with null the end of that wait.</summary>
+    public void NoteWaiting(RowLock? awaited)
+    {
+        Owner ??= awaited is null ? null : core.Locks.Add(this);
+        _waitsFor = awaited;
+    }
 
     public bool Has(Key key) => _locks.GetValueOrDefault(key).IsGranted;
 
@@ -161,7 +189,7 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
     public void Release(ImmutableArray<Key> keys)
     {
         ImmutableArray<Key> released = keys.IsEmpty ? [] : [.. keys.Where(_locks.Remove)];
-        if (_locks.Count == 0)
+        if (_locks.Count == 0 && !_keepsName)
         {
             ReleaseAll();
         }
@@ -178,7 +206,7 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
         {
             NodeId[] nodes = [.. _nodes];
             core.Locks.Remove(owner.Id);
-            (Owner, _waitsFor) = (null, null);
+            (Owner, _waitsFor, _keepsName) = (null, null, false);
             _locks.Clear();
             _nodes.Clear();
             _ = UnlockAsync(new(owner.Id, []), nodes);

@@ -36,13 +36,15 @@ internal sealed class LockHolders(GatewayServices core)
 
     public void Remove(TransactionId id) => _holders.Remove(id);
 
+    public bool Contains(TransactionId id) => _holders.ContainsKey(id);
+
     /// <inheritdoc cref="RangeOperation.FindLockOwners"/>
     public RangeOutcome.LockOwnersFound Find(RangeOperation.FindLockOwners find)
     {
         var found = ImmutableArray.CreateBuilder<LockOwnerState>(find.Owners.Length);
         foreach (var id in find.Owners)
         {
-            if (_holders.TryGetValue(id, out var holder) && (find.Key is not { } key || holder.Needs(key)))
+            if (_holders.TryGetValue(id, out var holder) && (find.Key is not { } key || Needs(holder, key)))
             {
                 found.Add(holder.State);
             }
@@ -87,8 +89,10 @@ internal sealed class LockHolders(GatewayServices core)
             next = further;
         }
 
-        return isVictim && waiter.Needs(next.Key) && next.Key != awaited.Key && !PlantedBug.Is(BugFindsNoDeadlock);
+        return isVictim && Needs(waiter, next.Key) && next.Key != awaited.Key && !PlantedBug.Is(BugFindsNoDeadlock);
     }
+
+    private static bool Needs(LockHolder holder, Key key) => holder.Needs(key) || holder.NeedsTable(key);
 
     private static (bool, HlcTimestamp, TransactionId) RankOf(LockOwnerState member) => (member.IsRepeatable, member.Began, member.Id);
 

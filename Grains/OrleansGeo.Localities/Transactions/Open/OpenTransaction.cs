@@ -19,8 +19,8 @@ internal sealed record ReadRow(string Table, ImmutableArray<Datum> Key, HlcTimes
     public byte[]? Value { get; init; }
 }
 
-/// <summary>The writes of an open transaction at one moment, and the number of parents that they require.</summary>
-internal readonly record struct WriteMark(WriteBuffer Writes, int Parents);
+/// <summary>The writes of an open transaction at one moment, the number of parents that they require, and its changed tables.</summary>
+internal readonly record struct WriteMark(WriteBuffer Writes, int Parents, ImmutableSortedDictionary<long, TableInfo> Definitions);
 
 /// <summary>
 /// The reads and the pending writes of an open transaction. Its reads are checked again at the commit. No other request has to wait for it
@@ -114,6 +114,12 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>The rows that it is going to write.</summary>
     public WriteBuffer Writes { get; set; } = WriteBuffer.Empty;
 
+    /// <summary>The tables that it has created, changed or dropped, by their ids. A dropped one has its kept name.</summary>
+    public ImmutableSortedDictionary<long, TableInfo> Definitions { get; set; } = ImmutableSortedDictionary<long, TableInfo>.Empty;
+
+    /// <summary>The catalog with its <see cref="Definitions"/>; null until its first change of the schema.</summary>
+    public ICatalogDraft? Draft { get; set; }
+
     /// <summary>The parents of the rows that it writes.</summary>
     public RequiredParents Parents { get; private set; } = new();
 
@@ -137,12 +143,12 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     public List<(string Name, WriteMark Mark, int Locks)> Savepoints { get; } = [];
 
     /// <summary>The moment to which <see cref="ReturnTo"/> can return.</summary>
-    public WriteMark Mark => new(Writes, Parents.Count);
+    public WriteMark Mark => new(Writes, Parents.Count, Definitions);
 
     /// <summary>Undoes the writes since a moment. The reads stay.</summary>
     public void ReturnTo(WriteMark mark)
     {
-        Writes = mark.Writes;
+        (Writes, Definitions) = (mark.Writes, mark.Definitions);
         Parents.KeepFirst(mark.Parents);
     }
 

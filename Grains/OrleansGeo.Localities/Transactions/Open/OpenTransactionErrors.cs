@@ -6,6 +6,8 @@ internal static class OpenTransactionErrors
     /// <summary>The error code of a transaction that has ended because of a conflict.</summary>
     public const string ConflictCode = "transaction-conflict";
 
+    public static GeoError TableChanged { get; } = Conflict("a table that the transaction uses was changed");
+
     public static GeoError Conflict(string what) => new(
         GeoErrorKind.Conflict, ConflictCode, $"{what}; nothing was written, and the transaction has ended: begin it again");
 

@@ -47,6 +47,22 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         async Task<WriteFault?> ReadAsync() => (await reads.ReadAsync(scope, transaction, rows)).Error is { } error ? new(error) : null;
     }
 
+    /// <summary>Writes the entries of rows that the transaction has written, for indexes that are newer than these rows.</summary>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="transaction">The transaction.</param>
+    /// <param name="table">The table, with only the new indexes.</param>
+    /// <param name="places">The stored keys of the rows.</param>
+    public async Task<WriteFault?> AddEntriesAsync(RequestState scope, OpenTransaction transaction, TableInfo table, Key[] places)
+    {
+        var writes = Array.ConvertAll(places, place => new StepWrite(
+            new(table, RowMapper.KeyOf(place), RowLayout.Of(table).Regions?.NameOf(place) ?? place),
+            new(WriteKind.Put, place, transaction.Writes.Find(place)!.Value, Precondition.None),
+            Regional: null));
+        var planner = new WritePlanner(transaction, writes);
+        planner.AddRowsToIndexes();
+        return await OpenEntries.WriteAsync(reads, scope, transaction, planner);
+    }
+
     // A transaction runs one step at a time, so another thread may work on it while the step waits.
     private static bool AreCostly(StepWrite[] writes) => writes.Length > 1 && Array.Exists(writes, static one => one.IsCostly);
 

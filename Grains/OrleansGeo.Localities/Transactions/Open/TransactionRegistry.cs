@@ -23,6 +23,9 @@ internal abstract class RegisteredTransaction(Key id, string database, string? c
     /// <summary>True if it is removed after it was not used for so long.</summary>
     public abstract bool IsAbandoned(TimeSpan idle);
 
+    /// <summary>Returns its use of a table if a fence should wait for it; else null.</summary>
+    public virtual TableUser? UseBelow(TableFence fence) => null;
+
     /// <summary>Called once, when it has left the registry.</summary>
     public virtual void OnRemoved()
     {
@@ -37,6 +40,8 @@ internal sealed class TransactionRegistry(GatewayServices core)
     private readonly SortedDictionary<Key, RegisteredTransaction> _byId = [];
     private readonly OpenTransactionQuota _quota = new();
     private bool _isSweeping;
+
+    public IEnumerable<RegisteredTransaction> All => _byId.Values;
 
     public RegisteredTransaction? Find(Key id) => _byId.GetValueOrDefault(id);
 

@@ -80,9 +80,9 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
             AnnouncedCommits.Receive(node, commit);
             Reply(caller, new RangeOutcome.ConditionChecked(true));
         }
-        else if (operation is RangeOperation.FindLockOwners owners)
+        else if (operation is RangeOperation.FindLockOwners or RangeOperation.FindTableUsers)
         {
-            Reply(caller, node.Gateway?.FindLockOwners(owners) ?? new RangeOutcome.NoReplica());
+            Reply(caller, node.Gateway?.FindTransactions(operation) ?? new RangeOutcome.NoReplica());
         }
         else if (operation is RangeOperation.AskGateway ask)
         {

@@ -171,6 +171,12 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
             return new(job with { Waits = waits }) { IsWaiting = true };
         }
 
+        // The draft may have committed with one of these names.
+        if (core.View.AnnouncedDraftIn(database.Spec.Name) is not null)
+        {
+            return new(job) { IsWaiting = true };
+        }
+
         // The leaders of the ranges have just answered, so this clock is beyond all their writes. After the pause, followers have closed
         // that time, and the freshest stale reads see all rows.
         var complete = core.Host.Clock;

@@ -4,15 +4,20 @@ namespace OrleansGeo.Schema;
 internal static class KeepVersionsRules
 {
     private const string Field = "keepVersions";
+    private const string Need = "the table sets how long its versions are kept";
 
-    /// <summary>Returns null if a table may have this setting in the cluster as it is now.</summary>
-    public static async ValueTask<GeoError?> CheckAsync(GatewayServices core, RequestState scope, TimeSpan? time) =>
+    /// <summary>Returns null if a setting is valid.</summary>
+    public static GeoError? Check(TimeSpan? time) =>
         time is not { } kept ? null
         : kept < GeoLimits.KeepVersionsMin ? Invalid(
             kept, $"at least {DurationText.Of(GeoLimits.KeepVersionsMin)}, because retried requests and open transactions need them")
         : kept > GeoLimits.KeepVersionsMax ? Invalid(kept, $"at most {DurationText.Of(GeoLimits.KeepVersionsMax)}")
         : kept.Ticks % TimeSpan.TicksPerSecond != 0 ? Invalid(kept, "whole seconds")
-        : await core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, "the table sets how long its versions are kept", Field);
+        : null;
+
+    /// <summary>Returns null if a table may have this setting in the cluster as it is now.</summary>
+    public static async ValueTask<GeoError?> CheckAsync(GatewayServices core, RequestState scope, TimeSpan? time) => time is null ? null
+        : Check(time) ?? await core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, Need, Field);
 
     /// <summary>Returns a setting as text for the hash of a request; empty for none.</summary>
     public static string Describe(TimeSpan? time) => time is { } kept ? $" keep versions {kept.Ticks}" : string.Empty;

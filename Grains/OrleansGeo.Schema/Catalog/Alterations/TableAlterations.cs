@@ -1,4 +1,3 @@
-using OrleansGeo.Expressions;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Schema;
@@ -33,56 +32,18 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
             return (null, error);
         }
 
-        if (alteration is TableAlteration.KeepVersions { Time: var time })
-        {
-            // No request depends on the setting, so the ranges need not reject the earlier definition.
-            var changed = table.Info.Spec.KeepVersions == time ? table.Info
-                : table.Info with { Spec = table.Info.Spec with { KeepVersions = time }, SchemaVersion = table.Info.SchemaVersion + 1 };
-            return await KeepVersionsRules.CheckAsync(core, scope, time) is { } invalid
-                ? (null, invalid)
-                : (new([IndexRequests.Write(table, changed)]), null);
-        }
-
-        if (alteration is TableAlteration.DropFormerName { Name: var former })
-        {
-            var next = IndexSteps.Newer(table.Info) with { FormerNames = table.Info.FormerNames.Remove(former) };
-            return table.Info.FormerNames.Contains(former)
-                ? (new([IndexRequests.Write(table, next), .. TableNames.Release(core.View, table.Info, [former])]), null)
-                : (null, new(
-                    GeoErrorKind.NotFound, "former-name-not-found", $"{name.Table} has no former name {DatumText.Quote(former)}", "name"));
-        }
-
-        if (alteration is TableAlteration.DropCheck { Name: var check })
-        {
-            return PlanDropCheck(table, check);
-        }
-
-        if (alteration is TableAlteration.DropForeignKey { Name: var key })
-        {
-            var rest = table.Info.Spec.ForeignKeys.RemoveAll(one => one.Name == key);
-            return rest.Length == table.Info.Spec.ForeignKeys.Length ? (null, ForeignKeyRules.Missing(table.Info, key))
-                : (new([IndexRequests.Write(table, ForeignKeyStates.With(IndexSteps.Newer(table.Info), rest))]), null);
-        }
-
-        var (altered, isRename) = (table.Info, ConstraintNames.IsRename(alteration));
-        if ((isRename ? ConstraintNames.TryApply(table.Info, alteration, out altered) : ColumnRules.Check(table.Info, alteration))
-            is { } refused)
-        {
-            return (null, refused);
-        }
-
-        altered = isRename ? altered : ColumnChanges.Apply(table.Info, alteration);
-        return (ConstraintRules.Check(altered) ?? await DefinitionErrors.CheckVersionAsync(core, scope, altered.Spec)) is { } unfit
-            ? (null, unfit)
-            : (new([IndexRequests.Write(table, altered)]), null);
+        var altered = table.Info;
+        error = TableEdits.TryAlter(alteration, ref altered) ?? await CheckVersionAsync(scope, alteration, altered);
+        var released = TableNames.Release(core.View, table.Info, table.Info.FormerNames.Except(altered.FormerNames));
+        return error is null ? (new([IndexRequests.Write(table, altered), .. released]), null) : (null, error);
     }
 
-    private static (CatalogPlan? Plan, GeoError? Error) PlanDropCheck(TableRecord table, string name) =>
-        ConstraintRules.WithPending(table.Info).Checks.Any(check => check.Name == name)
-            ? (new([IndexRequests.Write(table, ConstraintRules.Without(IndexSteps.Newer(table.Info), check => check.Name == name))]), null)
-            : (null, new GeoError(
-                GeoErrorKind.NotFound, "check-not-found", $"{table.Info.Spec.Name} has no check {DatumText.Quote(name)}", "name")
-                .WithState(SqlStates.UndefinedObject));
+    private ValueTask<GeoError?> CheckVersionAsync(RequestState scope, TableAlteration alteration, TableInfo altered) => alteration switch
+    {
+        TableAlteration.KeepVersions keep => KeepVersionsRules.CheckAsync(core, scope, keep.Time),
+        TableAlteration.DropFormerName or TableAlteration.DropCheck or TableAlteration.DropForeignKey => default,
+        _ => DefinitionErrors.CheckVersionAsync(core, scope, altered.Spec),
+    };
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanRenameAsync(RequestState scope, TableRef name, string newName)
     {
@@ -98,13 +59,8 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
             return (null, refused);
         }
 
-        var info = table!.Info;
-        var renamed = IndexSteps.Newer(info) with
-        {
-            Spec = info.Spec with { Name = newName },
-            FormerNames = info.FormerNames.Remove(newName).Add(name.Table),
-        };
-        return renamed.FormerNames.Length > GeoLimits.FormerNamesMax ? (null, ColumnRules.TooManyNames($"the table {name.Table}")) : (new(
+        var (info, renamed) = (table!.Info, table.Info);
+        return TableEdits.TryAlter(new TableAlteration.Rename(newName), ref renamed) is { } tooMany ? (null, tooMany) : (new(
         [
             new(WriteKind.Put, found[2].Key, SystemRecords.Encode(renamed), Precondition.Absent),
             new(WriteKind.Delete, found[0].Key, default, Precondition.VersionIs(table.Version)),

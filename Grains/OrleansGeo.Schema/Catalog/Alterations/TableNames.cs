@@ -12,12 +12,12 @@ internal static class TableNames
     /// <param name="former">The value at the key of this former name.</param>
     /// <param name="taker">The id of the table; zero for a new one.</param>
     public static GeoError? CheckFree(TableRef name, FoundValue table, FoundValue former, long taker = 0) =>
-        table.Value is not null ? new(
-            GeoErrorKind.AlreadyExists, "table-exists", $"the table {name.Table} exists already in the database {name.Database}", "name")
-        : former.Value is { } owner && SystemRecords.DecodeNextId(owner) != taker ? new(
-            GeoErrorKind.AlreadyExists, "former-name-in-use",
-            $"{name.Table} is a former name of another table, which clients may still use: drop the former name first", "name")
-        : null;
+        CheckFree(name, table.Value is not null, former.Value is { } owner && SystemRecords.DecodeNextId(owner) != taker);
+
+    /// <summary>Does the same for a snapshot of the catalog.</summary>
+    public static GeoError? CheckFree(SystemView view, TableRef name, long taker = 0) => CheckFree(
+        name, view.Tables.ContainsKey((name.Database, name.Table)),
+        view.FormerTableNames.GetValueOrDefault((name.Database, name.Table), taker) != taker);
 
     /// <summary>Returns the write that makes a name a former name of a table.</summary>
     public static KeyWrite Reserve(TableRef name, long table) => new(
@@ -27,4 +27,12 @@ internal static class TableNames
     public static IEnumerable<KeyWrite> Release(SystemView view, TableInfo table, IEnumerable<string> names) => names
         .Where(name => view.FormerTableNames.GetValueOrDefault((table.Database, name), table.Id) == table.Id)
         .Select(name => KeyWrite.Nothing(SystemKeys.FormerTableName(table.Database, name)));
+
+    private static GeoError? CheckFree(TableRef name, bool isTaken, bool isFormerName) =>
+        isTaken ? new(
+            GeoErrorKind.AlreadyExists, "table-exists", $"the table {name.Table} exists already in the database {name.Database}", "name")
+        : isFormerName ? new(
+            GeoErrorKind.AlreadyExists, "former-name-in-use",
+            $"{name.Table} is a former name of another table, which clients may still use: drop the former name first", "name")
+        : null;
 }

@@ -11,7 +11,11 @@ internal static class SequenceCaches
     {
         var scope = core.Host.NewRequest(caller.Remaining);
         var request = new CatalogRequest(
-            table.Database, SystemKeys.Table(table.Database, table.Spec.Name), null, RequestIds.Hash("drop cached values"));
+            table.Database, SystemKeys.Table(table.Database, table.Spec.Name), null, RequestIds.Hash("drop cached values"))
+        {
+            // A draft that holds the table may be waiting for the transaction of the caller.
+            PassesDrafts = true,
+        };
         var end = await new CatalogCommit(core).RunAsync(scope, request, PlanAsync);
         caller.AddHops(scope.Path);
         return end.Error;

@@ -1,4 +1,3 @@
-using OrleansGeo.Expressions;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Schema;
@@ -14,31 +13,34 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
 
     private readonly GatheringChecks _rows = new(core);
 
-    private delegate (Beginning? Plan, GeoError? Error) Planner(TableInfo table, string operation);
+    private delegate (ValidationPlan? Plan, GeoError? Error) Planner(TableInfo table, string operation);
 
-    public Task<CatalogEnd> ForbidNullAsync(RequestState scope, TableRef name, string column) =>
-        BeginAsync(scope, name, $"forbid null {name.Database} {name.Table} {column}", (table, id) => PlanNotNull(table, column, id));
+    public Task<CatalogEnd> ForbidNullAsync(RequestState scope, TableRef name, string column) => BeginAsync(
+        scope, name, $"forbid null {name.Database} {name.Table} {column}", (table, id) => ValidationPlans.OfNotNull(table, column, id));
 
     public async Task<CatalogEnd> AddCheckAsync(RequestState scope, TableRef name, CheckSpec check) => await SettleAsync(
         scope, await BeginAsync(
             scope, name, $"add check {name.Database} {name.Table} {RequestIds.Hex(check, StoreCodec.Write)}",
-            (table, id) => PlanCheck(table, check, id)));
+            (table, id) => ValidationPlans.OfCheck(table, check, id)));
 
     public async Task<CatalogEnd> SetTypeAsync(RequestState scope, TableRef name, string column, string sqlType) => await SettleAsync(
         scope, await BeginAsync(
-            scope, name, $"set type {name.Database} {name.Table} {column} {sqlType}", (table, id) => PlanType(table, column, sqlType, id)));
+            scope, name, $"set type {name.Database} {name.Table} {column} {sqlType}",
+            (table, id) => ValidationPlans.OfType(table, column, sqlType, id)));
 
     public async Task<CatalogEnd> AddForeignKeyAsync(RequestState scope, TableRef name, ForeignKeySpec given)
     {
         var key = ForeignKeyRules.AsGiven(given);
         var content = $"add foreign key {name.Database} {name.Table} {RequestIds.Hex(key, StoreCodec.Write)}";
-        return await SettleAsync(scope, await BeginAsync(scope, name, content, (table, id) => PlanForeignKey(table, key, id)));
+        var begun = await BeginAsync(scope, name, content, (table, id) => ValidationPlans.OfForeignKey(table, key, id));
+        return await SettleAsync(scope, begun);
     }
 
     public async Task<CatalogEnd> ValidateForeignKeyAsync(RequestState scope, TableRef name, string key) => await SettleAsync(
         scope,
         await BeginAsync(
-            scope, name, $"validate foreign key {name.Database} {name.Table} {key}", (table, id) => PlanValidation(table, key, id)));
+            scope, name, $"validate foreign key {name.Database} {name.Table} {key}",
+            (table, id) => ValidationPlans.OfValidation(table, key, id)));
 
     /// <summary>Returns a part of a request with the time that the test of a table without rows may take.</summary>
     public static RequestState ForkForEmptyTable(RequestState scope) =>
@@ -55,78 +57,6 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
 
         return waits;
     }
-
-    private static (Beginning?, GeoError?) PlanForeignKey(TableInfo table, ForeignKeySpec key, string operation)
-    {
-        var added = key.Valid ? key with { Valid = false, Validation = operation, IsTentative = true } : key;
-        var next = ForeignKeyStates.With(IndexSteps.Newer(table), table.Spec.ForeignKeys.Add(added));
-        return ConstraintRules.Check(next) is { } refused ? (null, refused)
-            : (new(ValidationKinds.AddForeignKey, $"add the foreign key {key.Name}", 0, next, IsDone: !key.Valid, next.Spec), null);
-    }
-
-    private static (Beginning?, GeoError?) PlanValidation(TableInfo table, string name, string operation)
-    {
-        var key = table.Spec.ForeignKeys.FirstOrDefault(one => one.Name == name);
-        if ((key is null ? ForeignKeyRules.Missing(table, name) : Busy(key.Validation)) is { } refused)
-        {
-            return (null, refused);
-        }
-
-        var next = key!.Valid ? null : ForeignKeyStates.Change(
-            table with { SchemaVersion = table.SchemaVersion + 1 }, one => one.Name == name, one => one with { Validation = operation });
-        return (new(ValidationKinds.ValidateForeignKey, $"validate the foreign key {name}", 0, next, IsDone: key.Valid, table.Spec), null);
-    }
-
-    private static (Beginning?, GeoError?) PlanNotNull(TableInfo table, string column, string operation)
-    {
-        if (ColumnRules.CheckExists(table, column) is { } missing)
-        {
-            return (null, missing);
-        }
-
-        var position = table.IndexOf(column);
-        var isNeeded = table.Spec.Columns[position].Nullable;
-        return (new(
-            ValidationKinds.ForbidNull, $"make the column {column} not nullable", table.ColumnIds[position],
-            isNeeded ? ColumnChanges.BeginNullCheck(table, position, operation) : null, IsDone: !isNeeded, table.Spec), null);
-    }
-
-    private static (Beginning?, GeoError?) PlanCheck(TableInfo table, CheckSpec check, string operation)
-    {
-        var all = ConstraintRules.WithPending(table);
-        if ((ConstraintRules.Check(all with { Checks = all.Checks.Add(check) }, out var normal) ?? Busy(table.PendingType?.Operation))
-            is { } refused)
-        {
-            return (null, refused);
-        }
-
-        var next = IndexSteps.Newer(table) with { PendingChecks = table.PendingChecks.Add(new(operation, normal.Checks[^1])) };
-        return (new(
-            ValidationKinds.AddCheck, $"add the check {check.Name}", 0, TableHistory.KeepColumns(table, next), IsDone: false, normal),
-            null);
-    }
-
-    // A check must hold under both types, so a table has either a new type or new checks.
-    private static (Beginning?, GeoError?) PlanType(TableInfo table, string column, string sqlType, string operation)
-    {
-        var (position, changed) = (table.IndexOf(column), table);
-        if ((ColumnRules.CheckExists(table, column) ?? Busy(table.PendingType?.Operation ?? table.PendingChecks.FirstOrDefault()?.Operation)
-            ?? TypeChanges.TryApply(table, position, sqlType, out changed)) is { } refused)
-        {
-            return (null, refused);
-        }
-
-        var (id, type) = (table.ColumnIds[position], changed.Spec.Columns[position].SqlType!);
-        var isNeeded = TypeChanges.NeedsValidation(table, changed, position);
-        var next = isNeeded ? IndexSteps.Newer(table) with { PendingType = new(operation, id, type) } : changed;
-        return (new(
-            ValidationKinds.SetType, $"give the column {column} the type {type}", id, TableHistory.KeepColumns(table, next),
-            IsDone: !isNeeded, changed.Spec), null);
-    }
-
-    private static GeoError? Busy(string? operation) => operation is null ? null : DefinitionErrors.Of(
-        SqlStates.ObjectInUse, "table-busy", $"the operation {operation} tests the rows of the table: wait until it ends, or cancel it",
-        "table");
 
     private Task<CatalogEnd> BeginAsync(RequestState scope, TableRef name, string content, Planner planner) =>
         commit.BeginOperationAsync(scope, name.Database, content, async id =>
@@ -192,13 +122,4 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
 
         return error;
     }
-
-    /// <summary>The beginning of an operation.</summary>
-    /// <param name="Kind">The kind of its job.</param>
-    /// <param name="What">A description for users.</param>
-    /// <param name="ColumnId">The column; zero for a check.</param>
-    /// <param name="Table">The next record of the table; null if it stays.</param>
-    /// <param name="IsDone">True if no row has to be tested.</param>
-    /// <param name="Result">A definition with the new check or type, which the version of the cluster must allow.</param>
-    private sealed record Beginning(string Kind, string What, int ColumnId, TableInfo? Table, bool IsDone, TableSpec Result);
 }

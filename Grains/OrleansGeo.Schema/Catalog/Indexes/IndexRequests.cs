@@ -33,6 +33,12 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
             return (null, late ?? error);
         }
 
+        // An index that a draft has prepared may never exist. For this write, DraftGate waits and then asks again.
+        if (table.Info.Hold is not null)
+        {
+            return (new([Write(table, table.Info)]), null);
+        }
+
         var index = table.Info.Spec.Indexes.IndexOf(table.Info.Spec.Indexes.FirstOrDefault(one => one.Name == work.Name)!);
         index = index >= 0 && CatalogChanges.MayDrop(scope, table.Info.IndexStates[index].Id) ? index : -1;
         var spec = table.Info.Spec with { Indexes = work is IndexWork.Add { Index: var added } ? [added] : [] };

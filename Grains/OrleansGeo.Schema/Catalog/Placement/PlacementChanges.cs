@@ -104,6 +104,8 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
             return (null, full);
         }
 
+        var isForced = change is DatabaseChange.StartAnew or DatabaseChange.DropRegion { Force: true };
+        await (isForced ? DraftGate.AbandonAsync(core, commit, scope, name) : Task.CompletedTask);
         var key = SystemKeys.Database(name);
         var (found, error) = await catalog.ReadAsync(scope, key, SystemKeys.NextId);
         if (found is null)

@@ -48,6 +48,7 @@ internal sealed class DatabaseDrops(GatewayServices core, CatalogCommit commit, 
     {
         var body = RequestIds.Hash(reach == DropScope.Empty ? $"drop database {name}" : $"drop database {name} {reach}");
         var request = new CatalogRequest(name, SystemKeys.Database(name), scope.IdempotencyKey, body);
+        await (reach == DropScope.Any ? DraftGate.AbandonAsync(core, commit, scope, name) : Task.CompletedTask);
         var end = await commit.RunAsync(scope, request, () => PlanAsync(scope, name, reach));
         if (end.Error is { } failed)
         {

@@ -27,6 +27,12 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
     private const int RowsPerStep = 200;
     private const int RowsPerStepOfRuns = 2 * RunRules.RowsMax;
     private const int BytesPerStep = 512 * 1024;
+
+    /// <summary>
+    /// Null unless a draft has closed the table. The rows that its transaction writes are then left out, because that writes their entries.
+    /// </summary>
+    public WriteBuffer? Pending { get; init; }
+
     /// <summary>Fills a part of an index. Returns null when that is not possible now.</summary>
     public Task<IndexJobStep?> FillAsync(RequestState scope, TableInfo table, RowIndex index, IndexJobState job) =>
         index is { Spec.Unique: true, IsUniqueInPartition: false } || core.View.Version < ClusterVersion.TaggedFields
@@ -54,7 +60,7 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
             while (rest is { IsEmpty: false } todo)
             {
                 var end = await core.AskAsync(scope, todo.Start, new RangeOperation.Scan(todo, null, false, rowsMax, BytesPerStep));
-                if (end.Outcome is not RangeOutcome.Scanned scanned || await work(job, scanned) is not { } advanced)
+                if (end.Outcome is not RangeOutcome.Scanned scanned || await work(job, WithoutPending(scanned)) is not { } advanced)
                 {
                     return null;
                 }
@@ -67,7 +73,8 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
                     return new(job, false);
                 }
 
-                if (!scanned.Rows.IsEmpty)
+                // Other requests wait for a closed table, so its work takes no pause.
+                if (!scanned.Rows.IsEmpty && Pending is null)
                 {
                     await throttle.RestAsync();
                 }
@@ -76,6 +83,9 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
 
         return new(job, true);
     }
+
+    private RangeOutcome.Scanned WithoutPending(RangeOutcome.Scanned page) =>
+        Pending is null ? page : page with { Rows = page.Rows.RemoveAll(row => Pending.ContainsKey(row.Key)) };
 
     // The entries of one answer are in one range. If it has split since, the write fails and the next run reads them again.
     private async Task<bool> TryRemoveAsync(RequestState scope, ImmutableArray<FoundValue> entries)
@@ -152,7 +162,8 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
             if (FindFault(table, index, rows, entries, found) is { } failed)
             {
                 // An expired row violates nothing. So the fault counts only if it is still there after expired rows were removed.
-                if (table.Spec.Expiry is not null && suspected.Add(failed.Why))
+                // A removal commits by itself, so it must not use the indexes of a draft.
+                if (table.Spec.Expiry is not null && Pending is null && suspected.Add(failed.Why))
                 {
                     var owners = ExpiredRows.OwnersOf(scope.Tables!, found.Values).Select(static owner => owner.Row);
                     if ((await removal.RemoveExpiredAsync(scope, table, rows.Select(static row => row.Key).Union(owners).Order())).Error

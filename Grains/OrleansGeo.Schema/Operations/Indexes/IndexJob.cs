@@ -28,7 +28,7 @@ internal sealed class IndexJob(GatewayServices core, SchemaFences fences, IndexB
 
         (scope.ReliesOnSchema, var index) = (true, RowLayout.Of(table!.Info).Indexes[position]);
         scope.AddTable(table.Info);
-        if (await fences.RaiseAsync(scope, table.Info) is not null)
+        if (await fences.RaiseWhenUnusedAsync(scope, table.Info) is not null)
         {
             return null;
         }

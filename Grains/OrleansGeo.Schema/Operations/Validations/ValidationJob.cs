@@ -9,15 +9,11 @@ namespace OrleansGeo.Schema.Operations;
 /// is necessary: a row could move to a region that was already read. If a row violates the constraint, or the operation is cancelled, the
 /// constraint is removed again.
 /// </summary>
-internal sealed class ValidationJob(
-    string kind, GatewayServices core, SchemaFences fences, FixedTimestampReads reads, RowReads rowReads, ValueRewrites rewrites)
+internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFences fences, RowTests tests, ValueRewrites rewrites)
     : IOperationJob
 {
     /// <summary>Test builds only: the rows are read while nodes with an older record can still violate the constraint.</summary>
     public const string BugSkipsFence = "columns.checks-without-fence";
-
-    private const int RowsPerStep = 1_000;
-    private const int BytesPerStep = 1024 * 1024;
 
     public string Kind => kind;
 
@@ -59,7 +55,6 @@ internal sealed class ValidationJob(
         return await TestAsync(scope, job, progress, table, constraint) ?? new(job);
     }
 
-    // The question waits for transactions that wrote their intents before the fence, and may commit at a later timestamp.
     private async Task<HlcTimestamp?> ChooseTimestampAsync(RequestState scope, TableInfo[] tables)
     {
         foreach (var table in tables)
@@ -70,31 +65,18 @@ internal sealed class ValidationJob(
             }
         }
 
-        var answers = new List<RangeOutcome?>();
-        var error = await SpansByRange.AskAsync(
-            core,
-            scope,
-            tables.SelectMany(static table => IndexSpans.Rows(table, null)),
-            static span => new RangeOperation.LatestTimestamp(span),
-            end => answers.Add(end.Outcome));
-        return error is null && answers.TrueForAll(static answer => answer is RangeOutcome.Found)
-            ? answers.Cast<RangeOutcome.Found>().Select(static found => found.ReadAt).Aggregate(core.Host.Clock, HlcTimestamp.Later)
-            : null;
+        return await tests.LatestAsync(scope, tables);
     }
 
     private async Task<JobStep?> TestAsync(
         RequestState scope, JobState job, ValidationState progress, TableRecord table, NewConstraint constraint)
     {
-        core.Host.TryObserve(progress.At);
-        var (layout, throttle) = (RowLayout.Of(table.Info), new JobThrottle(core));
-        var pin = new FixedReadTimestamp(progress.At, false, $"at;ts={progress.At}", 0, core.Host.Clock.WallMillis);
-        var rowsMax = constraint.RewritesValues ? ValueRewrites.ValuesMax : RowsPerStep;
+        var (layout, throttle, pin) = (RowLayout.Of(table.Info), new JobThrottle(core), tests.Pin(progress.At));
         while (IndexSpans.Rows(table.Info, progress.Next).ToArray() is [var todo, ..])
         {
-            var end = await reads.AskAsync(
-                scope, todo.Start, false, pin, new RangeOperation.Scan(todo, pin.At, false, rowsMax, BytesPerStep));
+            var end = await tests.ReadPageAsync(scope, todo, constraint, pin);
             var (fault, unread) = end.Outcome is RangeOutcome.Scanned some
-                ? await FindFaultAsync(scope, layout, constraint, some.Rows, pin)
+                ? await tests.FindFaultAsync(scope, layout, constraint, some.Rows, pin, WriteBuffer.Empty)
                 : (null, end);
             if (unread is not null || end.Outcome is not RangeOutcome.Scanned scanned)
             {
@@ -129,55 +111,10 @@ internal sealed class ValidationJob(
             : End(job, table, next);
     }
 
-    private async Task<(RowFault? Fault, CallEnd? Unread)> FindFaultAsync(
-        RequestState scope, RowLayout layout, NewConstraint constraint, ImmutableArray<FoundValue> rows, FixedReadTimestamp pin)
-    {
-        var parents = new List<(ImmutableArray<Key> Places, RowFault IfEmpty, ImmutableArray<Datum> Row)>();
-        if (await core.Host.ScanBesideAsync(TestRows) is { } own)
-        {
-            return (own, null);
-        }
-
-        Key[] places = [.. parents.SelectMany(static parent => parent.Places).Distinct().Order()];
-        var (found, failed) = places.Length == 0 ? ([], default) : await rowReads.ReadPinnedAsync(scope, places, pin);
-        return found is null ? (null, failed)
-            : (parents.Where(parent => parent.Places.All(place => found[place].Value is null))
-                .Select(static parent => Of(parent.Row, parent.IfEmpty)).FirstOrDefault(), null);
-
-        RowFault? TestRows()
-        {
-            foreach (var row in rows)
-            {
-                var key = RowMapper.KeyOf(row.Key);
-                var columns = layout.Decode(key.AsSpan(), row.Key, row.Value);
-                if (constraint.Test(columns) is { } fault)
-                {
-                    return Of(key, fault);
-                }
-
-                parents.AddRange(constraint.ParentsOf(columns, pin.At).Select(parent => (parent.Places, parent.IfEmpty, key)));
-            }
-
-            return null;
-        }
-
-        static RowFault Of(ImmutableArray<Datum> key, RowFault fault) =>
-            fault with { Description = $"the row {string.Join('/', key)} {fault.Description}" };
-    }
-
     private async Task<bool> RewriteAsync(RowLayout layout, NewConstraint constraint, ImmutableArray<FoundValue> rows)
     {
-        var outdated = await core.Host.ScanBesideAsync(() => rows.Select(FindOutdated).OfType<OutdatedValue>().ToList());
+        var outdated = await core.Host.ScanBesideAsync(() => RowTests.FindOutdated(layout, constraint, rows));
         return outdated.Count == 0 || await rewrites.RunAsync(layout.Table, outdated);
-
-        OutdatedValue? FindOutdated(FoundValue row)
-        {
-            var key = RowMapper.KeyOf(row.Key);
-            var columns = layout.Decode(key.AsSpan(), row.Key, row.Value);
-            return constraint.OutdatedColumnOf(columns) is { } position
-                ? new(key, row.Version, layout.Column(position).Name, columns[position])
-                : null;
-        }
     }
 
     private JobState Counted(JobState job, TableInfo table, Key? next)

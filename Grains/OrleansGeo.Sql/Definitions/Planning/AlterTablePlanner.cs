@@ -20,7 +20,7 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         Other,
         Placement,
 
-        // A restart cannot be reverted.
+        // After a change of placement that has failed, the sequence is unchanged.
         Restart,
     }
 

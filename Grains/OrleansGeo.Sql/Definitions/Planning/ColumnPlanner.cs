@@ -122,9 +122,8 @@ internal sealed class ColumnPlanner(TableSteps steps)
             steps.FreeImplicitName(name.Text);
         }
 
-        steps.Alter(new TableAlteration.RenameColumn(
-            column.Name, _table.FindColumn(name.Text) is null ? DefinitionNames.CheckedColumn(name) : throw _table.Exists(name)));
-        steps.Alter(new TableAlteration.DropFormerColumnName(column.Name));
+        steps.RenameColumn(
+            column.Name, _table.FindColumn(name.Text) is null ? DefinitionNames.CheckedColumn(name) : throw _table.Exists(name));
     }
 
     // The sequence of a serial column is its default.

@@ -1,11 +1,12 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Schema.Drafts;
 
 namespace OrleansGeo.Sql;
 
 /// <summary>The calls of the store that execute a statement, and the remarks for its caller.</summary>
 internal sealed class DefinitionPlan
 {
-    public List<DefinitionStep> Steps { get; } = [];
+    public List<DefinitionStep> Steps { get; init; } = [];
 
     public List<string> Notices { get; } = [];
 
@@ -36,11 +37,16 @@ internal abstract record DefinitionStep
 
     public int Offset { get; init; }
 
-    /// <summary>The step that reverts this one; null if there is none.</summary>
-    public DefinitionStep? Undo { get; init; }
+    /// <summary>The request of REST that has the effect of the step.</summary>
+    public abstract object Request { get; }
 
-    /// <summary>True if the earlier steps can be reverted only after this one, because they use a name that it has changed.</summary>
-    public bool GuardsEarlierSteps { get; init; }
+    /// <summary>The step in the audit log.</summary>
+    public abstract AuditName Audited { get; }
+
+    /// <summary>True if a draft can make the change. Those of databases and of placement move data, which no rollback undoes.</summary>
+    public bool FitsDraft => this is not OnDatabase && Request is not (ChangeDatabase or MoveTable);
+
+    public TableEdit Edit => new(Request) { DroppedId = DroppedId, RemovedForeignKeys = RemovedForeignKeys };
 
     /// <summary>The id of the database, table or index that the step drops. A newer one with the same name must stay.</summary>
     public long? DroppedId { get; init; }
@@ -51,9 +57,19 @@ internal abstract record DefinitionStep
     /// <summary>The code of an error of the store that is only a notice.</summary>
     public (string Code, string Notice)? Excuse { get; init; }
 
-    public sealed record OnTable(StoreRequest<TableInfo> Call) : DefinitionStep;
+    public sealed record OnTable(StoreRequest<TableInfo> Call) : DefinitionStep
+    {
+        public override object Request => Call;
 
-    public sealed record OnDatabase(StoreRequest<DatabaseInfo> Call) : DefinitionStep;
+        public override AuditName Audited => Call.Audited!.Value;
+    }
+
+    public sealed record OnDatabase(StoreRequest<DatabaseInfo> Call) : DefinitionStep
+    {
+        public override object Request => Call;
+
+        public override AuditName Audited => Call.Audited!.Value;
+    }
 
     /// <summary>A call that begins an operation. The step ends with that.</summary>
     /// <param name="Call">The call.</param>
@@ -62,6 +78,10 @@ internal abstract record DefinitionStep
     {
         /// <summary>The error if rows violate the change, instead of that of the operation.</summary>
         public SqlException? Violation { get; init; }
+
+        public override object Request => Call;
+
+        public override AuditName Audited => Call.Audited!.Value;
 
         /// <summary>Returns null for an operation that is done.</summary>
         public SqlException? ErrorOf(OperationRecord ended) => ended.State switch

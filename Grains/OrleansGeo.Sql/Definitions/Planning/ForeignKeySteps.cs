@@ -7,7 +7,9 @@ internal static class ForeignKeySteps
 {
     /// <summary>Adds the step for a key that the draft has already.</summary>
     public static void Add(TableSteps steps, ForeignKeySpec key) =>
-        steps.Plan.Add(AdditionOf(steps.Before, key) with { Undo = steps.StepOf(new TableAlteration.DropForeignKey(key.Name)) });
+        steps.Plan.Add(steps.StepOf(
+            new AddForeignKey(steps.Table.Name, key),
+            now => now.Spec.ForeignKeys.Any(one => one.Name == key.Name && one.Valid == key.Valid)));
 
     public static void Validate(TableSteps steps, string name) => steps.Plan.Add(ValidationOf(steps.Before, name));
 
@@ -111,15 +113,11 @@ internal static class ForeignKeySteps
         if (plan.DroppedKeys.Add((child.Id, key.Name)))
         {
             var call = new AlterTable(new(child.Database, child.Spec.Name), new TableAlteration.DropForeignKey(key.Name));
-            plan.Add(new DefinitionStep.OnTable(call) { Undo = AdditionOf(child, key) });
+            plan.Add(new DefinitionStep.OnTable(call));
         }
     }
 
     private static DefinitionStep.Operation ValidationOf(TableInfo child, string name) => new(
         new ValidateForeignKey(new(child.Database, child.Spec.Name), name),
         view => view.TableOf(child.Id)?.Info.Spec.ForeignKeys.Any(key => key.Name == name && key.Valid) is true);
-
-    private static DefinitionStep.Operation AdditionOf(TableInfo child, ForeignKeySpec key) => new(
-        new AddForeignKey(new(child.Database, child.Spec.Name), key),
-        view => view.TableOf(child.Id)?.Info.Spec.ForeignKeys.Any(one => one.Name == key.Name && one.Valid == key.Valid) is true);
 }

@@ -4,8 +4,8 @@ using OrleansGeo.Sql.Planning.Binding;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// The single changes of an existing table. Each adds a step to the plan, and changes the draft in the same way. A dropped column cannot be
-/// brought back, so it leaves the draft at once, but the table only in <see cref="Finish"/>.
+/// The single changes of an existing table. Each adds a step to the plan, and changes the draft in the same way. A dropped column leaves
+/// the draft at once, but the table only in <see cref="Finish"/>: where the steps are made one by one, a later one may still fail.
 /// </summary>
 internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
 {
@@ -28,18 +28,13 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         new(call, view => view.TableOf(Before.Id) is { } now && isInEffect(now.Info));
 
     /// <summary>Adds only the step.</summary>
-    public void Alter(TableAlteration alteration, TableAlteration? undo = null) =>
-        plan.Add(StepOf(alteration) with { Undo = undo is null ? null : StepOf(undo) });
+    public void Alter(TableAlteration alteration) => plan.Add(StepOf(alteration));
 
     public void AddColumn(ColumnSpec column, (string Code, string Notice)? excuse = null)
     {
         FreeColumnName(column.Name);
         table.AddColumn(column, plan.Offset);
-        plan.Add(new DefinitionStep.OnTable(new ChangeTable(table.Name, new([column])))
-        {
-            Undo = StepOf(new TableAlteration.DropColumn(column.Name)),
-            Excuse = excuse,
-        });
+        plan.Add(new DefinitionStep.OnTable(new ChangeTable(table.Name, new([column]))) { Excuse = excuse });
     }
 
     /// <summary>Drops a column with the constraints and indexes that use it.</summary>
@@ -61,6 +56,13 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         };
     }
 
+    /// <summary>Adds only the steps that rename a column. SQL keeps no former name.</summary>
+    public void RenameColumn(string column, string name)
+    {
+        Alter(new TableAlteration.RenameColumn(column, name));
+        Alter(new TableAlteration.DropFormerColumnName(column));
+    }
+
     /// <summary>Renames a dropped column if it has the name, so that a new column can take that.</summary>
     public void FreeColumnName(string name)
     {
@@ -73,7 +75,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         DropDependents();
         var aside = DefinitionNames.Generated(name, [], "dropped", IsColumnNameTaken);
         _droppedColumns[position] = (aside, _droppedColumns[position].Offset);
-        RenameRevertibly(name, aside);
+        RenameColumn(name, aside);
     }
 
     /// <summary>Gives an implicit column another name if it has this one, so that a column of the user can take that.</summary>
@@ -86,7 +88,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
             return;
         }
 
-        RenameRevertibly(name, next);
+        RenameColumn(name, next);
         table.RenameUnusedColumn(name, next);
         plan.Notices.Add($"the hidden column \"{name}\" is renamed to \"{next}\"");
     }
@@ -118,36 +120,29 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
 
     public void SetHidden(ColumnSpec column, bool isHidden)
     {
-        Alter(new TableAlteration.SetHidden(column.Name, isHidden), undo: new TableAlteration.SetHidden(column.Name, column.Hidden));
+        Alter(new TableAlteration.SetHidden(column.Name, isHidden));
         table.SetColumn(column with { Hidden = isHidden });
     }
 
     public void SetDefault(ColumnSpec column)
     {
-        static TableAlteration.SetDefault To(ColumnSpec column) => new(column.Name, column.Default ?? Datum.Null, column.DefaultFunction);
-        Alter(To(column), undo: To(table.FindColumn(column.Name)!));
+        Alter(new TableAlteration.SetDefault(column.Name, column.Default ?? Datum.Null, column.DefaultFunction));
         table.SetColumn(column);
     }
 
     public void SetSequence(string name, ColumnSequence? sequence)
     {
-        var column = table.FindColumn(name)!;
-        var set = new TableAlteration.SetSequence(name, sequence);
-
-        // A dropped sequence would come back without its position.
-        Alter(set, undo: sequence is null ? null : set with { Sequence = column.Sequence });
-        table.SetColumn(column with { Sequence = sequence });
+        Alter(new TableAlteration.SetSequence(name, sequence));
+        table.SetColumn(table.FindColumn(name)! with { Sequence = sequence });
     }
 
     public void ForbidNull(string name, SqlException? violation = null)
     {
         if (table.FindColumn(name) is { Nullable: true } column)
         {
-            plan.Add(NotNullOf(name) with
-            {
-                Undo = StepOf(new TableAlteration.AllowNull(name)),
-                Violation = violation,
-            });
+            plan.Add(
+                StepOf(new ForbidNull(table.Name, name), now => now.Spec.Columns.Any(one => one.Name == name && !one.Nullable))
+                with { Violation = violation });
             table.SetColumn(column with { Nullable = false });
         }
     }
@@ -156,12 +151,12 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     {
         if (table.FindColumn(name) is { Nullable: false } column)
         {
-            plan.Add(StepOf(new TableAlteration.AllowNull(name)) with { Undo = NotNullOf(name) });
+            Alter(new TableAlteration.AllowNull(name));
             table.SetColumn(column with { Nullable = true });
         }
         else if (Before.IndexOf(name) is >= 0 and var position && Before.HistoryOf(position)?.NullCheck is not null)
         {
-            plan.Add(StepOf(new TableAlteration.AllowNull(name)));
+            Alter(new TableAlteration.AllowNull(name));
         }
     }
 
@@ -169,8 +164,8 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     {
         FreeConstraintName(index.Name);
         table.AddIndex(index, plan.Offset);
-        var undo = StepOf(new WorkOnIndex(table.Name, new IndexWork.Drop(index.Name)), now => StateOf(now, index.Name) is null);
-        plan.Add(AdditionOf(index) with { Undo = undo, Excuse = excuse });
+        var call = new WorkOnIndex(table.Name, new IndexWork.Add(index));
+        plan.Add(StepOf(call, now => StateOf(now, index.Name)?.Phase == IndexPhase.Ready) with { Excuse = excuse });
     }
 
     public void DropIndex(string name, bool cascades, (string Code, string Notice)? excuse = null)
@@ -185,21 +180,20 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     public void AddCheck(CheckSpec check)
     {
         FreeConstraintName(check.Name);
-        plan.Add(AdditionOf(check) with { Undo = StepOf(new TableAlteration.DropCheck(check.Name)) });
+        plan.Add(StepOf(new AddCheck(table.Name, check), now => now.Spec.Checks.Any(one => one.Name == check.Name)));
     }
 
     public void DropCheck(string name)
     {
-        var check = table.Spec.Checks.First(one => one.Name == name);
-        plan.Add(DropOf(check));
-        table.Spec = table.Spec with { Checks = table.Spec.Checks.Remove(check) };
+        Alter(new TableAlteration.DropCheck(name));
+        table.Spec = table.Spec with { Checks = table.Spec.Checks.RemoveAll(check => check.Name == name) };
     }
 
     /// <summary>Names the stored key as a constraint. With an empty name it is none.</summary>
     public void NamePrimaryKey(string name)
     {
         FreeConstraintName(name);
-        Alter(new TableAlteration.NamePrimaryKey(name), new TableAlteration.NamePrimaryKey(PrimaryKeys.NameOfStored(table.Spec) ?? ""));
+        Alter(new TableAlteration.NamePrimaryKey(name));
         table.Spec = table.Spec with { PrimaryKeyName = name };
     }
 
@@ -217,11 +211,10 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         }
     }
 
-    // Unlike their columns, the indexes and checks can be brought back.
     private void DropDependents()
     {
         _droppedIndexes.ForEach(index => plan.Add(DropOf(index)));
-        _droppedChecks.ForEach(one => plan.Add(DropOf(one.Check)));
+        _droppedChecks.ForEach(one => Alter(new TableAlteration.DropCheck(one.Check.Name)));
         _droppedIndexes.Clear();
         _droppedChecks.Clear();
     }
@@ -229,35 +222,12 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     private bool IsColumnNameTaken(string name) =>
         Before.IndexOf(name) >= 0 || table.FindColumn(name) is not null || _droppedColumns.Exists(column => column.Name == name);
 
-    // The reverse has the same two steps: first the rename, then the drop of the former name.
-    private void RenameRevertibly(string column, string name)
-    {
-        Alter(new TableAlteration.RenameColumn(column, name), undo: new TableAlteration.DropFormerColumnName(name));
-        plan.Add(StepOf(new TableAlteration.DropFormerColumnName(column)) with
-        {
-            Undo = StepOf(new TableAlteration.RenameColumn(name, column)),
-            GuardsEarlierSteps = true,
-        });
-    }
-
     private List<string> ColumnsOf(CheckSpec check) => table.ColumnsIn(table.Bind(SchemaExpressions.Parse(check.Expression)));
-
-    private DefinitionStep.Operation NotNullOf(string name) =>
-        StepOf(new ForbidNull(table.Name, name), now => now.Spec.Columns.Any(column => column.Name == name && !column.Nullable));
-
-    private DefinitionStep.Operation AdditionOf(IndexSpec index) =>
-        StepOf(new WorkOnIndex(table.Name, new IndexWork.Add(index)), now => StateOf(now, index.Name)?.Phase == IndexPhase.Ready);
-
-    private DefinitionStep.Operation AdditionOf(CheckSpec check) =>
-        StepOf(new AddCheck(table.Name, check), now => now.Spec.Checks.Any(one => one.Name == check.Name));
 
     private DefinitionStep.Operation DropOf(IndexSpec index)
     {
         var id = StateOf(Before, index.Name)!.Id;
         var drop = StepOf(new WorkOnIndex(table.Name, new IndexWork.Drop(index.Name)), now => now.IndexStates.All(one => one.Id != id));
-        return drop with { DroppedId = id, Undo = AdditionOf(index) };
+        return drop with { DroppedId = id };
     }
-
-    private DefinitionStep.OnTable DropOf(CheckSpec check) =>
-        StepOf(new TableAlteration.DropCheck(check.Name)) with { Undo = AdditionOf(check) };
 }

@@ -4,10 +4,13 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>Executes the statements that only read the catalog. The columns of SHOW have the names that CockroachDB gives them.</summary>
-internal sealed class CatalogQueries(GatewayServices core, StoreCalls calls, string database)
+internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest request)
 {
-    public Task<SqlResult> RunAsync(DefinitionStatement statement) =>
-        statement is ShowStatement show ? ShowAsync(show, show.Database?.Text ?? database) : CheckAsync((MaintenanceStatement)statement);
+    private readonly StoreCalls _calls = new(core, request);
+
+    public Task<SqlResult> RunAsync(DefinitionStatement statement) => statement is ShowStatement show
+        ? ShowAsync(show, show.Database?.Text ?? request.Database)
+        : CheckAsync((MaintenanceStatement)statement);
 
     private static SqlResultColumn Text(string name) => new(name, SqlType.Text.Name);
 
@@ -38,7 +41,7 @@ internal sealed class CatalogQueries(GatewayServices core, StoreCalls calls, str
             return await ShowClusterAsync(show.Subject);
         }
 
-        var spec = (await calls.ReadAsync(new GetDatabase(name))).Spec;
+        var spec = (await _calls.ReadAsync(new GetDatabase(name))).Spec;
         return show.Subject switch
         {
             ShowSubject.SurvivalGoal => Result(
@@ -61,7 +64,7 @@ internal sealed class CatalogQueries(GatewayServices core, StoreCalls calls, str
     private async Task<SqlResult> ShowClusterAsync(ShowSubject subject)
     {
         DatabaseSpec[] databases = subject == ShowSubject.ClusterRegions ? []
-            : [.. (await calls.ReadAsync(new ListDatabases())).Items.Select(static one => one.Spec)];
+            : [.. (await _calls.ReadAsync(new ListDatabases())).Items.Select(static one => one.Spec)];
         if (subject == ShowSubject.Databases)
         {
             return Result(
@@ -69,7 +72,7 @@ internal sealed class CatalogQueries(GatewayServices core, StoreCalls calls, str
                 databases, static one => [Of(one.Name), Of(one.PrimaryRegion), Of(one.SecondaryRegion), Of(one.Regions), Of(one.Survive)]);
         }
 
-        var regions = (await calls.ReadAsync(new GetCluster())).Regions.Order(StringComparer.Ordinal);
+        var regions = (await _calls.ReadAsync(new GetCluster())).Regions.Order(StringComparer.Ordinal);
         var nodes = core.View.Nodes.Values;
         Datum Named(Func<DatabaseSpec, bool> matches) => Of(databases.Where(matches).Select(static one => one.Name));
         return subject == ShowSubject.ClusterRegions
@@ -86,8 +89,7 @@ internal sealed class CatalogQueries(GatewayServices core, StoreCalls calls, str
 
     private async Task<SqlResult> ShowTablesAsync(DatabaseSpec spec, TableSyntax? name)
     {
-        var tables = (await calls.ReadAsync(new ListTables(spec.Name))).Items
-            .RemoveAll(static one => UnfinishedTables.IsName(one.Spec.Name));
+        var tables = (await TablesOfAsync(spec.Name)).RemoveAll(static one => UnfinishedTables.IsName(one.Spec.Name));
         return await core.Host.ScanBesideAsync(() => name is null
             ? Result(
                 [Text("schema_name"), Text("table_name"), Text("type"), Text("locality")], tables,
@@ -98,10 +100,18 @@ internal sealed class CatalogQueries(GatewayServices core, StoreCalls calls, str
                 found => [Of(found.Name), Of(TablePrinter.Print(tables.First(one => one.Spec.Name == found.Name)))]));
     }
 
+    private async Task<ImmutableArray<TableInfo>> TablesOfAsync(string database)
+    {
+        StepErrors.Require(await TableWait.AwaitPublicationAsync(core, request.Scope, database));
+        return request.Scope.Draft is { } draft
+            ? [.. draft.View.Tables.Values.Select(static table => table.Info).Where(table => table.Database == database)]
+            : (await _calls.ReadAsync(new ListTables(database))).Items;
+    }
+
     private async Task<SqlResult> CheckAsync(MaintenanceStatement statement)
     {
-        var spec = (await calls.ReadAsync(new GetDatabase(database))).Spec;
-        var tables = (await calls.ReadAsync(new ListTables(database))).Items;
+        var spec = (await _calls.ReadAsync(new GetDatabase(request.Database))).Spec;
+        var tables = await TablesOfAsync(request.Database);
         return await core.Host.ScanBesideAsync(() =>
         {
             var catalog = new DefinitionCatalog(spec, tables);

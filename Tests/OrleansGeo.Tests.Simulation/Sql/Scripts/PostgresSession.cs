@@ -33,7 +33,10 @@ internal sealed class PostgresSession : IDisposable
             .ToDictionary(static row => int.Parse(row[0]!, CultureInfo.InvariantCulture), static row => row[1]!);
     }
 
-    /// <summary>Executes statements as one request. A transaction block that has failed is ended.</summary>
+    /// <summary>The statement that is sent when a transaction block has failed.</summary>
+    public string AfterFailure { get; init; } = "ROLLBACK";
+
+    /// <summary>Executes statements as one request.</summary>
     public ScriptAnswer Run(string sql)
     {
         Send("Q"u8, BytesOf(sql));
@@ -81,7 +84,7 @@ internal sealed class PostgresSession : IDisposable
                 case 'Z':
                     if (_reader.ReadByte() == 'E')
                     {
-                        Run("ROLLBACK");
+                        Run(AfterFailure);
                     }
 
                     return answer;

@@ -1,0 +1,47 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Protocol;
+
+/// <summary>
+/// An open transaction that changes tables. Their records name it in their <see cref="TableHold"/>. The write that removes this record
+/// releases them all. From <see cref="ClusterVersion.Third"/>. See docs/adr/0052.
+/// </summary>
+/// <param name="Id">16 random bytes, as hexadecimal digits.</param>
+/// <param name="Database">The name of its database.</param>
+/// <param name="Owner">The transaction, as its node and the search for deadlocks know it.</param>
+[Encoded]
+internal sealed record DraftRecord(string Id, string Database, LockOwner Owner)
+{
+    // The outcome must outlast every outage that can delay the publication.
+    private const long RetainMs = 90L * 24 * 60 * 60 * 1_000;
+
+    private static readonly RecordFormat<DraftRecord> s_format = new("a draft", ProtocolCodec.Write, ProtocolCodec.ReadDraftRecord);
+
+    /// <summary>The id of the held table in which the outcome of its rows is recorded; zero until it is announced.</summary>
+    public long AnchorTable { get; init; }
+
+    /// <summary>
+    /// True if a recovery after the loss of ranges needs its end. Its rows count as not committed if their range is lost.
+    /// </summary>
+    public bool IsAbandoned { get; init; }
+
+    /// <summary>The version of the record, for conditional changes.</summary>
+    [NotEncoded]
+    public HlcTimestamp Version { get; init; }
+
+    /// <summary>True if its rows may have committed. Until it is published, no node knows the tables of its database.</summary>
+    public bool IsAnnounced => AnchorTable != 0;
+
+    /// <summary>The name under which its rows commit.</summary>
+    public RequestName Request => new(IdBytes, BodyHash: IdBytes, RetainMs);
+
+    private ImmutableArray<byte> IdBytes => [.. Convert.FromHexString(Id)];
+
+    public static DraftRecord Decode(ReadOnlySpan<byte> bytes, HlcTimestamp version) => s_format.Decode(bytes) with { Version = version };
+
+    public byte[] Encode() => s_format.Encode(this);
+
+    /// <summary>Returns the write that sets <see cref="IsAbandoned"/>.</summary>
+    public KeyWrite Abandon() =>
+        new(WriteKind.Put, SystemKeys.Draft(Id), (this with { IsAbandoned = true }).Encode(), Precondition.VersionIs(Version));
+}

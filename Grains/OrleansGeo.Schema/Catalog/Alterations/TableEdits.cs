@@ -1,0 +1,117 @@
+using OrleansGeo.Expressions;
+
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// Computes the record of a table after one change that needs no look at its rows. Each method returns null, or the error that refuses the
+/// change. Pure.
+/// </summary>
+internal static class TableEdits
+{
+    /// <summary>Returns a new table with a valid definition. It takes the ids of its partitions and indexes from a counter.</summary>
+    public static TableInfo Create(DatabaseSpec database, TableSpec spec, ref long nextId)
+    {
+        var table = CatalogChanges.NewTable(nextId, database, spec);
+        var firstIndex = table.Id + table.Partitions.Length;
+        nextId = firstIndex + spec.Indexes.Length;
+        return table with { IndexStates = [.. spec.Indexes.Select((_, i) => new IndexState(firstIndex + i, IndexPhase.Ready))] };
+    }
+
+    /// <summary>Adds columns. The inputs give the existing rows their values.</summary>
+    public static GeoError? TryAddColumns(TableChange change, DefaultInputs inputs, ref TableInfo table)
+    {
+        if (CatalogRules.Check(change, table, out var added) is { } invalid)
+        {
+            return invalid;
+        }
+
+        var (firstId, defaults) = (table.NextColumnId(), table.AddedDefaults);
+        foreach (var (i, column) in added.Index())
+        {
+            if (ColumnDefinitions.TryValueOfExistingRows(column, inputs, out var value) is { } unknown)
+            {
+                return unknown;
+            }
+
+            // Without an entry, a column that is not nullable has its constant default.
+            var needsEntry = !value.IsNull && (column.Nullable || column.DefaultFunction is not null);
+            defaults = needsEntry ? defaults.Add(new(firstId + i, value)) : defaults;
+        }
+
+        table = IndexSteps.Newer(table) with
+        {
+            Spec = table.Spec with { Columns = table.Spec.Columns.AddRange(added) },
+            ColumnIds = table.ColumnIds.AddRange(Enumerable.Range(firstId, added.Length)),
+            AddedDefaults = defaults,
+        };
+        return ConstraintRules.Check(table);
+    }
+
+    /// <summary>Makes an alteration. For a rename, the caller must check that the name is valid and free.</summary>
+    public static GeoError? TryAlter(TableAlteration alteration, ref TableInfo table) => alteration switch
+    {
+        TableAlteration.Rename rename => TryRename(rename.Name, ref table),
+        TableAlteration.KeepVersions keep => TryKeepVersions(keep.Time, ref table),
+        TableAlteration.DropFormerName drop => TryDropFormerName(drop.Name, ref table),
+        TableAlteration.DropCheck drop => TryDropCheck(drop.Name, ref table),
+        TableAlteration.DropForeignKey drop => TryDropForeignKey(drop.Name, ref table),
+        _ when ConstraintNames.IsRename(alteration) =>
+            ConstraintNames.TryApply(table, alteration, out table) ?? ConstraintRules.Check(table),
+        _ => ColumnRules.Check(table, alteration) ?? ConstraintRules.Check(table = ColumnChanges.Apply(table, alteration)),
+    };
+
+    private static GeoError? TryRename(string name, ref TableInfo table)
+    {
+        var former = table.Spec.Name;
+        table = IndexSteps.Newer(table) with
+        {
+            Spec = table.Spec with { Name = name },
+            FormerNames = table.FormerNames.Remove(name).Add(former),
+        };
+        return table.FormerNames.Length > GeoLimits.FormerNamesMax ? ColumnRules.TooManyNames($"the table {former}") : null;
+    }
+
+    // No request depends on the setting, so the ranges need not reject the earlier definition.
+    private static GeoError? TryKeepVersions(TimeSpan? time, ref TableInfo table)
+    {
+        table = table.Spec.KeepVersions == time ? table
+            : table with { Spec = table.Spec with { KeepVersions = time }, SchemaVersion = table.SchemaVersion + 1 };
+        return KeepVersionsRules.Check(time);
+    }
+
+    private static GeoError? TryDropFormerName(string name, ref TableInfo table)
+    {
+        if (!table.FormerNames.Contains(name))
+        {
+            return new(
+                GeoErrorKind.NotFound, "former-name-not-found", $"{table.Spec.Name} has no former name {DatumText.Quote(name)}", "name");
+        }
+
+        table = IndexSteps.Newer(table) with { FormerNames = table.FormerNames.Remove(name) };
+        return null;
+    }
+
+    private static GeoError? TryDropCheck(string name, ref TableInfo table)
+    {
+        if (!ConstraintRules.WithPending(table).Checks.Any(check => check.Name == name))
+        {
+            return new GeoError(GeoErrorKind.NotFound, "check-not-found", $"{table.Spec.Name} has no check {DatumText.Quote(name)}", "name")
+                .WithState(SqlStates.UndefinedObject);
+        }
+
+        table = ConstraintRules.Without(IndexSteps.Newer(table), check => check.Name == name);
+        return null;
+    }
+
+    private static GeoError? TryDropForeignKey(string name, ref TableInfo table)
+    {
+        var rest = table.Spec.ForeignKeys.RemoveAll(key => key.Name == name);
+        if (rest.Length == table.Spec.ForeignKeys.Length)
+        {
+            return ForeignKeyRules.Missing(table, name);
+        }
+
+        table = ForeignKeyStates.With(IndexSteps.Newer(table), rest);
+        return null;
+    }
+}

@@ -1,0 +1,133 @@
+namespace OrleansGeo.Schema.Drafts;
+
+/// <summary>A table whose record names a draft.</summary>
+/// <param name="Before">Its definition when the draft got it; null for a table that the draft has created.</param>
+internal sealed record HeldTable(TableInfo? Before)
+{
+    /// <summary>The lowest schema version that its ranges are certain to accept.</summary>
+    public int VersionMin { get; init; }
+
+    /// <summary>True once no other request can write or read its newest rows.</summary>
+    public bool IsExclusive { get; init; }
+}
+
+/// <summary>
+/// The state of the changes of the schema by one transaction. The definitions are in the transaction, so a savepoint returns to earlier
+/// ones. The holds stay until the transaction ends. See docs/adr/0052.
+/// </summary>
+internal sealed class CatalogDraft : ICatalogDraft
+{
+    private readonly GatewayServices _core;
+    private readonly SortedDictionary<long, HeldTable> _held = [];
+    private readonly Dictionary<long, ImmutableArray<long>> _addedIndexes = [];
+    private (SystemView Shared, object Definitions, SystemView Own)? _view;
+    private bool _isLost;
+
+    /// <summary>Begins the draft of a transaction. Its end must release the locks of the transaction.</summary>
+    public CatalogDraft(GatewayServices core, DatabaseRecord database, OpenTransaction transaction, LockHolder holder)
+    {
+        (_core, Database, Transaction, Holder) = (core, database, transaction, holder);
+        Record = new(Convert.ToHexStringLower(core.RandomId().AsSpan()), database.Spec.Name, holder.KeepName());
+        (transaction.Draft, holder.Draft) = (this, this);
+    }
+
+    public DraftRecord Record { get; }
+
+    /// <summary>The database as it was when the draft began.</summary>
+    public DatabaseRecord Database { get; }
+
+    public OpenTransaction Transaction { get; }
+
+    public LockHolder Holder { get; }
+
+    /// <summary>
+    /// A timestamp at or above all writes of others to its exclusive tables, and all index entries that were built for it.
+    /// </summary>
+    public HlcTimestamp SettledAt { get; set; }
+
+    /// <summary>The ids that it has taken from the counter of the cluster and not used, and how many it has taken in all.</summary>
+    public (long Next, long End, int Taken) Ids { get; set; }
+
+    /// <summary>True once the catalog has had its record.</summary>
+    public bool IsStored { get; set; }
+
+    public SystemView View
+    {
+        get
+        {
+            var (shared, definitions) = (_core.View, Transaction.Definitions);
+            if (_view is not { } known || !ReferenceEquals(known.Shared, shared) || known.Definitions != definitions)
+            {
+                var unchanged = _held.Where(one => !definitions.ContainsKey(one.Key)).Select(static one => one.Value.Before);
+                TableInfo[] own = [.. definitions.Values.Concat(unchanged.OfType<TableInfo>()).Select(Usable)];
+                _view = (shared, definitions, DraftViews.With(shared, own));
+            }
+
+            return _view.Value.Own;
+        }
+    }
+
+    /// <summary>
+    /// The definitions that a commit publishes, by the ids of their tables. A table that never existed for others is left out.
+    /// </summary>
+    public ImmutableSortedDictionary<long, TableInfo> Result => Transaction.Definitions.RemoveRange(
+        Transaction.Definitions.Where(one => IsNew(one.Key) && DroppedTables.IsKeptName(one.Value.Spec.Name))
+            .Select(static one => one.Key));
+
+    public bool Has(long table) => _held.ContainsKey(table) || Transaction.Definitions.ContainsKey(table);
+
+    /// <summary>True if one of its tables has no rows but those that its transaction writes.</summary>
+    public bool IsNew(long table) => HoldOf(table)?.Before is null;
+
+    /// <summary>Returns null unless the record of a table names this draft.</summary>
+    public HeldTable? HoldOf(long table) => _held.GetValueOrDefault(table);
+
+    /// <summary>Returns the ids of all indexes that it has added to a table, also before a return to a savepoint.</summary>
+    public ImmutableArray<long> IndexesAddedTo(long table) => _addedIndexes.GetValueOrDefault(table, []);
+
+    /// <summary>Returns a definition of one of its tables with a version that the ranges accept.</summary>
+    public TableInfo Usable(TableInfo table) =>
+        HoldOf(table.Id) is { } held && table.SchemaVersion < held.VersionMin ? table with { SchemaVersion = held.VersionMin } : table;
+
+    /// <summary>True if its transaction writes or deletes rows of a table.</summary>
+    public bool HasWritten(TableInfo table) => IndexSpans.Rows(table, null).Any(rows => Transaction.Writes.CountIn(rows) > 0);
+
+    /// <summary>Returns the stored keys of the rows that its transaction has written to a table, without the deleted ones.</summary>
+    public Key[] RowsWrittenTo(TableInfo table) =>
+    [
+        .. IndexSpans.Rows(table, null).SelectMany(Transaction.Writes.In).Where(static row => row.Value.Value is not null)
+            .Select(static row => row.Key),
+    ];
+
+    /// <summary>Returns the error that ends the transaction if the draft can no longer be published; else null.</summary>
+    public GeoError? FindLoss() =>
+        _core.DatabaseUse.IdOf(Record.Database) != Database.Id ? DatabaseUse.Dropped(Record.Database)
+        : _isLost || (IsStored && _core.View.Drafts.GetValueOrDefault(Record.Id) is not { IsAbandoned: false })
+            ? OpenTransactionErrors.Conflict("the changes of the schema were rolled back: this node was cut off, or ranges were lost")
+        : null;
+
+    /// <summary>Records that it is not known what the catalog has of this draft.</summary>
+    public void NoteLost() => _isLost = true;
+
+    public void NoteHeld(long table, HeldTable held)
+    {
+        (_held[table], _view) = (held, null);
+        UpdateTransaction();
+    }
+
+    public void NoteAdded(long table, long index) => _addedIndexes[table] = IndexesAddedTo(table).Add(index);
+
+    /// <summary>
+    /// Lets the transaction use its own definitions of the tables that it has used. Call it whenever they may have changed.
+    /// </summary>
+    public void UpdateTransaction()
+    {
+        foreach (var id in Transaction.Tables.All.Select(static table => table.Id).Where(Has).ToArray())
+        {
+            if ((Transaction.Definitions.GetValueOrDefault(id) ?? HoldOf(id)!.Before) is { } table)
+            {
+                Transaction.Tables.Replace(Usable(table));
+            }
+        }
+    }
+}

@@ -1,0 +1,177 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Schema.Operations;
+
+namespace OrleansGeo.Schema.Drafts;
+
+/// <summary>One change of a table.</summary>
+/// <param name="Request">The request of REST with the same effect.</param>
+internal sealed record TableEdit(object Request)
+{
+    /// <inheritdoc cref="RequestOptions.DroppedId"/>
+    public long? DroppedId { get; init; }
+
+    /// <inheritdoc cref="RequestOptions.RemovedForeignKeys"/>
+    public IReadOnlyList<RemovedForeignKey>? RemovedForeignKeys { get; init; }
+
+    /// <summary>Returns the most ids that the change takes in a database.</summary>
+    public int IdsIn(DatabaseSpec database) => Request switch
+    {
+        CreateTable create => database.Regions.Length + create.Spec.Indexes.Length,
+        WorkOnIndex { Work: IndexWork.Add } => 1,
+        _ => 0,
+    };
+}
+
+/// <summary>
+/// Applies changes to a snapshot of the catalog, by the same rules as the requests of REST. A change that needs the rows takes effect at
+/// once, and adds the work that must succeed before it is published. Pure.
+/// </summary>
+/// <param name="view">The snapshot.</param>
+/// <param name="database">The database of all changes.</param>
+/// <param name="firstId">The first of the ids that the changes may take.</param>
+/// <param name="inputs">The values of defaults in existing rows.</param>
+/// <param name="random">Draws the generations of sequences.</param>
+internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long firstId, DefaultInputs inputs, Prng random)
+{
+    /// <summary>Test builds only: a sequence continues with the counter that a draft has used before its rollback.</summary>
+    public const string BugReusesCounter = "drafts.reuses-counter";
+
+    // Stands for the operation that would test the rows. No published record has it.
+    private const string Operation = "draft";
+
+    private const int GenerationsMax = 1 << 30;
+
+    private long _nextId = firstId;
+
+    /// <summary>The snapshot after the changes.</summary>
+    public SystemView View { get; private set; } = view;
+
+    /// <summary>The tables that the changes have created, changed or dropped, by their ids.</summary>
+    public ImmutableSortedDictionary<long, TableInfo> Changed { get; private set; } = ImmutableSortedDictionary<long, TableInfo>.Empty;
+
+    /// <summary>The work on rows, in the order in which it must be done.</summary>
+    public List<RowWork> Work { get; } = [];
+
+    /// <summary>Applies one change. Returns null, or the error that refuses it.</summary>
+    public GeoError? Apply(TableEdit edit) => edit.Request switch
+    {
+        CreateTable create => Create(create.Spec),
+        DropTable drop => Change(drop.Table, table => Drop(table, edit)),
+        ChangeTable add => Change(add.Table, table => AddColumns(table, add.Change)),
+        AlterTable alter => Change(alter.Table, table => Alter(table, alter.Alteration)),
+        WorkOnIndex index => Change(index.Table, table => ChangeIndex(table, index.Work, edit.DroppedId)),
+        ForbidNull forbid => Change(forbid.Table, table => Constrain(table, ValidationPlans.OfNotNull(table, forbid.Column, Operation))),
+        AddCheck add => Change(add.Table, table => Constrain(table, ValidationPlans.OfCheck(table, add.Check, Operation))),
+        SetSqlType set => Change(set.Table, table => Constrain(table, ValidationPlans.OfType(table, set.Column, set.SqlType, Operation))),
+        AddForeignKey add => Change(
+            add.Table, table => Constrain(table, ValidationPlans.OfForeignKey(table, ForeignKeyRules.AsGiven(add.Key), Operation))),
+        ValidateForeignKey key => Change(key.Table, table => Constrain(table, ValidationPlans.OfValidation(table, key.Name, Operation))),
+        _ => throw new ArgumentOutOfRangeException(nameof(edit)),
+    };
+
+    private static KeyWrite WriteOf(TableInfo table, ReadOnlyMemory<byte> record) => new(
+        WriteKind.Put,
+        DroppedTables.IsKeptName(table.Spec.Name) ? SystemKeys.Dropped(table.Id) : SystemKeys.Table(table.Database, table.Spec.Name),
+        record,
+        Precondition.None);
+
+    // Another draft may hold the table. If the change is possible, it is applied again after that has ended.
+    private GeoError? Change(TableRef name, Func<TableInfo, GeoError?> change) =>
+        View.Tables.GetValueOrDefault((name.Database, name.Table)) is { } table ? change(HeldTables.WithoutHold(table.Info))
+        : CatalogReader.NoTable(name);
+
+    // A new table has no rows, and the parents of its keys are closed before it is published.
+    private GeoError? Create(TableSpec spec)
+    {
+        if ((CatalogRules.Check(spec, database, out var normal) ?? KeepVersionsRules.Check(spec.KeepVersions)
+            ?? TableNames.CheckFree(View, new(database.Name, spec.Name))) is { } invalid)
+        {
+            return invalid;
+        }
+
+        var keys = normal.ForeignKeys.Select(static key => ForeignKeyRules.AsGiven(key) with { Valid = true });
+        return Write(before: null, ForeignKeyStates.With(TableEdits.Create(database, normal, ref _nextId), keys));
+    }
+
+    private GeoError? Drop(TableInfo table, TableEdit edit) => (edit.DroppedId ?? table.Id) != table.Id
+        ? CatalogReader.NoTable(new(database.Name, table.Spec.Name))
+        : Write(table, DroppedTables.Kept(table) with { RemovedForeignKeys = [.. edit.RemovedForeignKeys ?? []] });
+
+    private GeoError? AddColumns(TableInfo table, TableChange change)
+    {
+        var changed = table;
+        return TableEdits.TryAddColumns(change, inputs, ref changed) ?? Write(table, changed);
+    }
+
+    private GeoError? Alter(TableInfo table, TableAlteration alteration)
+    {
+        var changed = table;
+        var unusable = alteration is not TableAlteration.Rename { Name: var name } ? null
+            : CatalogRules.CheckTableName(name) ?? TableNames.CheckFree(View, new(database.Name, name), table.Id);
+        return unusable ?? TableEdits.TryAlter(alteration, ref changed) ?? Write(table, changed);
+    }
+
+    private GeoError? ChangeIndex(TableInfo table, IndexWork work, long? droppedId)
+    {
+        var position = table.Spec.Indexes.Index().FirstOrDefault(one => one.Item.Name == work.Name, (-1, null!)).Index;
+        position = position >= 0 && (droppedId ?? table.IndexStates[position].Id) == table.IndexStates[position].Id ? position : -1;
+        if (IndexRules.Check(table, work, position) is { } invalid)
+        {
+            return invalid;
+        }
+
+        if (work is not IndexWork.Add { Index: var index })
+        {
+            return Write(table, IndexSteps.Removed(table, table.IndexStates[position].Id));
+        }
+
+        var id = _nextId++;
+        var indexed = IndexSteps.Set(IndexSteps.Added(table, index, id), new(id, IndexPhase.Ready));
+        Work.Add(new RowWork.BuildIndex(indexed, id));
+        return Write(table, indexed);
+    }
+
+    private GeoError? Constrain(TableInfo table, (ValidationPlan? Plan, GeoError? Error) planned)
+    {
+        var error = planned.Error ?? (planned.Plan!.Table is { } begun ? Write(table, begun) : null);
+        if (error is not null || planned.Plan!.IsDone)
+        {
+            return error;
+        }
+
+        var pending = View.TableOf(table.Id)!.Info;
+        var constraint = NewConstraint.Of(View, pending, Operation)!;
+        Work.Add(new RowWork.TestRows(pending, constraint));
+        return constraint.TryAccept(out var accepted) ?? Write(pending, accepted);
+    }
+
+    private GeoError? Write(TableInfo? before, TableInfo after)
+    {
+        ImmutableArray<KeyWrite> writes = [WriteOf(after, SystemRecords.Encode(before is null ? after : WithNewCounters(before, after)))];
+        writes = before is null || before.Spec.Name == after.Spec.Name ? writes : writes.Add(WriteOf(before, record: default));
+        var (plan, error) = ForeignKeyRecords.AreConcerned(View, writes) ? ForeignKeyRecords.Follow(View, writes) : (new(writes), null);
+        if (plan is not null)
+        {
+            var tables = plan.Writes.Where(static write => !write.Value.IsEmpty)
+                .Select(static write => SystemRecords.DecodeTable(write.Value.Span, HlcTimestamp.Zero).Info).ToArray();
+            View = DraftViews.With(View, tables);
+            Changed = Changed.SetItems(tables.Select(static table => KeyValuePair.Create(table.Id, table)));
+        }
+
+        return error;
+    }
+
+    // A counter is not rolled back. So a later change, which may get the same column id, must not find it.
+    private TableInfo WithNewCounters(TableInfo before, TableInfo after)
+    {
+        return after with { Spec = after.Spec with { Columns = [.. after.Spec.Columns.Zip(after.ColumnIds, WithCounter)] } };
+
+        ColumnSpec WithCounter(ColumnSpec column, int id)
+        {
+            var earlier = before.ColumnIds.IndexOf(id) is >= 0 and var position ? before.Spec.Columns[position] : null;
+            return column.Sequence is null || earlier?.SequenceGeneration == column.SequenceGeneration || PlantedBug.Is(BugReusesCounter)
+                ? column
+                : column with { SequenceGeneration = 1 + random.Below(GenerationsMax) };
+        }
+    }
+}

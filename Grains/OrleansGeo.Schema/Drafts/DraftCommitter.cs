@@ -1,0 +1,144 @@
+using System.Text;
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Schema.Drafts;
+
+/// <summary>
+/// Commits the transaction of a draft. All that can fail comes first: its tables are made exclusive, and its names are checked. Without
+/// rows, one write of the catalog is then the commit. With rows, the draft is announced, and the record of their transaction decides it.
+/// </summary>
+internal sealed class DraftCommitter(GatewayServices core, DraftServices services, CatalogDraft draft)
+{
+    /// <summary>Test builds only: a table that the transaction has changed but not used is published without being closed.</summary>
+    public const string BugPublishesOpenTables = "drafts.publishes-open-tables";
+
+    /// <summary>Test builds only: the transaction commits at the timestamp of its reads, which may be older than the fences.</summary>
+    public const string BugKeepsTimestamp = "drafts.commits-at-old-timestamp";
+
+    private readonly DraftHolds _holds = new(core, services, draft);
+
+    /// <summary>
+    /// Commits rows under a name, which is recorded beside a key. The reads must be valid up to a timestamp, unless it is null.
+    /// </summary>
+    public delegate Task<(HlcTimestamp At, GeoError? Error)> RowCommit(RequestName name, Key? anchor, HlcTimestamp? notBefore);
+
+    // The definitions take effect now, so the transaction must come after all that have used the earlier ones.
+    private HlcTimestamp? NotBefore =>
+        draft.Result.IsEmpty || PlantedBug.Is(BugKeepsTimestamp) ? null : HlcTimestamp.Later(draft.SettledAt, core.Host.Clock);
+
+    /// <summary>
+    /// Returns the timestamp of the rows, or the error. After an error, the end of the draft finds out whether they committed.
+    /// </summary>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="commitRows">Commits the rows.</param>
+    /// <param name="idempotencyKey">The key under which the publication is recorded; or null.</param>
+    public async Task<(HlcTimestamp At, GeoError? Error)> CommitAsync(RequestState scope, RowCommit commitRows, string? idempotencyKey)
+    {
+        var result = draft.Result;
+        draft.UpdateTransaction();
+        if (!result.IsEmpty && await PrepareAsync(scope, result) is { } unprepared)
+        {
+            return (default, unprepared);
+        }
+
+        var isAnnounced = !result.IsEmpty && draft.Transaction.Writes.Count > 0;
+        var (at, error) = isAnnounced
+            ? await CommitWithRowsAsync(scope, commitRows, result)
+            : await commitRows(RequestName.None, anchor: null, NotBefore);
+        result = isAnnounced ? result.Clear() : result;
+        return (at, error ?? (result.IsEmpty && idempotencyKey is null ? null : await PublishAsync(scope, result, idempotencyKey)));
+    }
+
+    private async Task<GeoError?> PrepareAsync(RequestState scope, ImmutableSortedDictionary<long, TableInfo> result)
+    {
+        var tables = PlantedBug.Is(BugPublishesOpenTables) ? result.Keys.Where(draft.IsNew) : result.Keys;
+        if (await _holds.MakeExclusiveAsync(scope, tables) is { } error)
+        {
+            return error;
+        }
+
+        var names = result.Values.Where(table => draft.HoldOf(table.Id)!.Before?.Spec.Name != table.Spec.Name)
+            .Select(static table => table.Spec.Name).ToHashSet(StringComparer.Ordinal);
+        var part = scope.Fork();
+        part.ForgetTables();
+        return await services.Fences.CloseFormerAsync(part, draft.Record.Database, names) is null ? null
+            : DraftServices.Unfinished(part, "the ranges of a dropped table with the same name could not be closed");
+    }
+
+    private async Task<(HlcTimestamp At, GeoError? Error)> CommitWithRowsAsync(
+        RequestState scope, RowCommit commitRows, ImmutableSortedDictionary<long, TableInfo> result)
+    {
+        // No other request can remove a held table, so the outcome stays readable.
+        var anchor = draft.Usable(result.Values.MinBy(static table => table.Spec.Locality is TableLocality.Global)!);
+        var announced = draft.Record with { AnchorTable = anchor.Id };
+        if (await _holds.WriteAsync(scope, view => PlanAnnouncementAsync(scope, view, result), announced) is { } unannounced)
+        {
+            return (default, unannounced);
+        }
+
+        draft.Transaction.Tables.Add(anchor);
+        var (at, error) = await commitRows(announced.Request, DraftRecovery.AnchorOf(announced), NotBefore);
+        if (error is null)
+        {
+            // The transaction has committed, also if this fails. Requests for its tables then wait until the draft is recovered.
+            await services.Recovery.PublishAsync(scope, announced.Id, at);
+        }
+
+        return (at, error);
+    }
+
+    private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAnnouncementAsync(
+        RequestState scope, SystemView view, ImmutableSortedDictionary<long, TableInfo> result)
+    {
+        if (await FindConflictAsync(scope, view, result) is { } conflict)
+        {
+            return (null, conflict);
+        }
+
+        var records = HeldTables.Of(view, draft.Record.Id).Select(record => DraftHolds.Rewrite(view, record, record.Info with
+        {
+            Hold = record.Info.Hold! with
+            {
+                Next = result.GetValueOrDefault(record.Info.Id),
+                Indexes = draft.IndexesAddedTo(record.Info.Id),
+            },
+        }));
+        return (new([DraftPublication.Touch(view.Databases[draft.Record.Database]), .. records]), null);
+    }
+
+    // Another announced draft may have taken names. Its publication then changes the database, so the writes for this view are refused.
+    private async Task<GeoError?> FindConflictAsync(RequestState scope, SystemView view, ImmutableSortedDictionary<long, TableInfo> result)
+    {
+        var conflict = new DraftPublication(view, draft.Record.Id, result).FindConflict(draft.Database.Spec);
+        return conflict ?? (view.AnnouncedDraftIn(draft.Record.Database) is null ? null
+            : await TableWait.AwaitPublicationAsync(core, scope, draft.Record.Database));
+    }
+
+    private async Task<GeoError?> PublishAsync(
+        RequestState scope, ImmutableSortedDictionary<long, TableInfo> result, string? idempotencyKey)
+    {
+        var isFirst = true;
+        var end = await services.Commit.RunAsync(scope, DraftServices.PublicationOf(draft.Record.Database, idempotencyKey), PlanAsync);
+        return end.Error;
+
+        async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync()
+        {
+            KeyWrite mark = new(WriteKind.Put, SystemKeys.Definition, Encoding.UTF8.GetBytes(core.Host.Self.Region), Precondition.None);
+            var late = isFirst ? null : await core.RefreshSystemAsync(scope);
+            (var view, isFirst) = (core.View, false);
+            if (result.IsEmpty)
+            {
+                return (new([mark]), null);
+            }
+
+            if ((late ?? draft.FindLoss() ?? await FindConflictAsync(scope, view, result)) is { } error)
+            {
+                return (null, error);
+            }
+
+            var writes = new DraftPublication(view, draft.Record.Id, result)
+                .Writes(core.Host.Clock, draft.IndexesAddedTo, () => OperationRecords.NewId(core, draft.Record.Database, null));
+            return LogEntryLimit.IsExceeded(writes.AsSpan()) ? (null, DraftPublication.TooLarge) : (new([mark, .. writes]), null);
+        }
+    }
+}

@@ -1,0 +1,119 @@
+using OrleansGeo.Expressions;
+using OrleansGeo.Schema.Operations;
+
+namespace OrleansGeo.Schema.Drafts;
+
+/// <summary>
+/// Computes the one write of the catalog that ends a draft. Its tables get their new definitions, or keep their earlier ones. Either way a
+/// table that was closed gets a version that its ranges accept. Pure.
+/// </summary>
+/// <param name="view">The catalog.</param>
+/// <param name="draft">The id of the draft.</param>
+/// <param name="result">The new definitions by the ids of their tables; none for a rollback.</param>
+internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyDictionary<long, TableInfo> result)
+{
+    /// <summary>Test builds only: a draft is published although another table has one of its names.</summary>
+    public const string BugIgnoresNames = "drafts.ignores-taken-names";
+
+    private readonly TableRecord[] _held = HeldTables.Of(view, draft);
+
+    public static GeoError TooLarge { get; } = new GeoError(
+        GeoErrorKind.TooLarge, "draft-too-large", "the transaction changes too many tables at once; divide it into several")
+        .WithState(SqlStates.LimitExceeded);
+
+    /// <summary>Returns the write that makes other changes of a database decide again.</summary>
+    public static KeyWrite Touch(DatabaseRecord database) => new(
+        WriteKind.Put, SystemKeys.Database(database.Spec.Name), SystemRecords.Encode(database.Id, database.Spec),
+        Precondition.VersionIs(database.Version));
+
+    /// <summary>Returns null unless a table that a draft has not changed has the name of one of its own.</summary>
+    public static GeoError? FindTakenName(SystemView view, IReadOnlyDictionary<long, TableInfo> result) => result.Values.FirstOrDefault(
+        table => view.FindTable(new(table.Database, table.Spec.Name)) is { } other && !result.ContainsKey(other.Info.Id)) is { } taken
+        && !PlantedBug.Is(BugIgnoresNames)
+            ? OpenTransactionErrors.Conflict($"another transaction has given the name {taken.Spec.Name} to a table")
+            : null;
+
+    /// <summary>Returns null if the new definitions still fit the catalog.</summary>
+    /// <param name="planned">The database for which they were made.</param>
+    public GeoError? FindConflict(DatabaseSpec planned)
+    {
+        if (!DatabaseChanges.AreSame(view.Databases[planned.Name].Spec, planned) && _held.Any(one => HeldTables.IsHidden(one.Info)))
+        {
+            return OpenTransactionErrors.Conflict("the regions or goals of the database were changed after the transaction had begun");
+        }
+
+        return FindTakenName(view, result);
+    }
+
+    /// <summary>Returns the writes.</summary>
+    /// <param name="now">A timestamp at or above all rows and entries of the draft.</param>
+    /// <param name="addedIndexes">Returns the indexes that the draft has added to a table, besides those in its hold.</param>
+    /// <param name="newId">Draws the id of an operation.</param>
+    public ImmutableArray<KeyWrite> Writes(HlcTimestamp now, Func<long, ImmutableArray<long>> addedIndexes, Func<string> newId)
+    {
+        // Tables may exchange their names, so all of them give up their keys first.
+        var records = new SortedDictionary<Key, KeyWrite>();
+        foreach (var record in _held)
+        {
+            var key = HeldTables.KeyOf(view, record.Info);
+            records[key] = new(WriteKind.Delete, key, default, Precondition.VersionIs(record.Version));
+        }
+
+        var others = new List<KeyWrite>();
+        foreach (var record in _held)
+        {
+            var (before, added) = (record.Info, record.Info.Hold!.Indexes.Union(addedIndexes(record.Info.Id)).ToArray());
+            var next = result.GetValueOrDefault(before.Id);
+            var after = next is null ? Restored(before) : Published(before, next, added, now);
+            var key = next is null ? HeldTables.KeyOf(view, before) : KeyOf(after);
+            records[key] = new(
+                WriteKind.Put, key, SystemRecords.Encode(after), records.GetValueOrDefault(key)?.Precondition ?? Precondition.Absent);
+            others.AddRange(TableNames.Release(view, before, before.FormerNames.Except(after.FormerNames)));
+
+            // The removal of a hidden table takes its entries with it.
+            var former = HeldTables.IsHidden(after) ? [] : IdsOf(before).Union(added).Except(IdsOf(after));
+            others.AddRange(former.Select(index => EntryRemovalJob.Begin(newId(), after, index, now)));
+        }
+
+        var ended = view.Drafts[draft];
+        others.AddRange(result.Count == 0 ? [] : [Touch(view.Databases[ended.Database])]);
+        KeyWrite removal = new(WriteKind.Delete, SystemKeys.Draft(draft), default, Precondition.VersionIs(ended.Version));
+        return [removal, .. records.Values, .. others];
+    }
+
+    private static IEnumerable<long> IdsOf(TableInfo table) => table.IndexStates.Select(static index => index.Id);
+
+    private static Key KeyOf(TableInfo table) =>
+        DroppedTables.IsKeptName(table.Spec.Name) ? SystemKeys.Dropped(table.Id) : SystemKeys.Table(table.Database, table.Spec.Name);
+
+    private static TableInfo Published(TableInfo record, TableInfo next, long[] added, HlcTimestamp now)
+    {
+        // No request has used a new table, and its entries are as old as its rows.
+        if (HeldTables.IsHidden(record))
+        {
+            return next with { MinSchemaVersion = 0, Earlier = [] };
+        }
+
+        var version = Math.Max(next.SchemaVersion, Math.Max(record.SchemaVersion, record.Hold!.Fence)) + 1;
+        return next with
+        {
+            SchemaVersion = version,
+            MinSchemaVersion = version,
+            IndexStates = [.. next.IndexStates.Select(index => added.Contains(index.Id) ? index with { ReadableFrom = now } : index)],
+        };
+    }
+
+    // The transactions for which the draft has waited in vain keep their version. Only prepared indexes need a new minimum. Requests carry
+    // no version while the minimum is zero.
+    private static TableInfo Restored(TableInfo held)
+    {
+        var table = HeldTables.WithoutHold(held);
+        if (held.Hold!.IsClosed)
+        {
+            var version = Math.Max(table.SchemaVersion, held.Hold.Fence) + 1;
+            table = table with { SchemaVersion = version, MinSchemaVersion = Math.Max(table.MinSchemaVersion, 1) };
+        }
+
+        return table.IndexStates.Length < held.IndexStates.Length ? IndexSteps.Newer(table) : table;
+    }
+}

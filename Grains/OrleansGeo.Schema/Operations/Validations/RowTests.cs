@@ -1,0 +1,101 @@
+namespace OrleansGeo.Schema.Operations;
+
+/// <summary>Reads the rows of a table at one timestamp, and tests them for a <see cref="NewConstraint"/>.</summary>
+internal sealed class RowTests(GatewayServices core, FixedTimestampReads reads, RowReads rowReads)
+{
+    private const int RowsPerPage = 1_000;
+    private const int BytesPerPage = 1024 * 1024;
+
+    /// <summary>Returns the values that must be stored again, in the form of their present type.</summary>
+    public static List<OutdatedValue> FindOutdated(RowLayout layout, NewConstraint constraint, IEnumerable<FoundValue> rows)
+    {
+        return [.. rows.Select(Find).OfType<OutdatedValue>()];
+
+        OutdatedValue? Find(FoundValue row)
+        {
+            var key = RowMapper.KeyOf(row.Key);
+            var columns = layout.Decode(key.AsSpan(), row.Key, row.Value);
+            return constraint.OutdatedColumnOf(columns) is { } position
+                ? new(key, row.Version, layout.Column(position).Name, columns[position])
+                : null;
+        }
+    }
+
+    /// <summary>
+    /// Returns a timestamp above all writes to some tables; null if a range did not answer. The question waits for transactions that wrote
+    /// their intents before a fence, and may commit at a later timestamp.
+    /// </summary>
+    public async Task<HlcTimestamp?> LatestAsync(RequestState scope, IEnumerable<TableInfo> tables)
+    {
+        var answers = new List<RangeOutcome?>();
+        var error = await SpansByRange.AskAsync(
+            core,
+            scope,
+            tables.SelectMany(static table => IndexSpans.Rows(table, null)),
+            static span => new RangeOperation.LatestTimestamp(span),
+            end => answers.Add(end.Outcome));
+        return error is null && answers.TrueForAll(static answer => answer is RangeOutcome.Found)
+            ? answers.Cast<RangeOutcome.Found>().Select(static found => found.ReadAt).Aggregate(core.Host.Clock, HlcTimestamp.Later)
+            : null;
+    }
+
+    public FixedReadTimestamp Pin(HlcTimestamp at)
+    {
+        core.Host.TryObserve(at);
+        return new(at, false, $"at;ts={at}", 0, core.Host.Clock.WallMillis);
+    }
+
+    /// <summary>Reads the first rows of a span.</summary>
+    public Task<CallEnd> ReadPageAsync(RequestState scope, KeySpan span, NewConstraint constraint, FixedReadTimestamp pin)
+    {
+        var rowsMax = constraint.RewritesValues ? ValueRewrites.ValuesMax : RowsPerPage;
+        return reads.AskAsync(scope, span.Start, false, pin, new RangeOperation.Scan(span, pin.At, false, rowsMax, BytesPerPage));
+    }
+
+    /// <summary>Returns the first fault of some rows, or the call that could not read their parents.</summary>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="layout">The table.</param>
+    /// <param name="constraint">The constraint.</param>
+    /// <param name="rows">The rows.</param>
+    /// <param name="pin">The timestamp at which parents are read.</param>
+    /// <param name="pending">Writes that count instead of the stored parents.</param>
+    public async Task<(RowFault? Fault, CallEnd? Unread)> FindFaultAsync(
+        RequestState scope, RowLayout layout, NewConstraint constraint, IReadOnlyList<FoundValue> rows, FixedReadTimestamp pin,
+        WriteBuffer pending)
+    {
+        var parents = new List<(ImmutableArray<Key> Places, RowFault IfEmpty, ImmutableArray<Datum> Row)>();
+        if (await core.Host.ScanBesideAsync(TestRows) is { } own)
+        {
+            return (own, null);
+        }
+
+        var stored = parents.SelectMany(static parent => parent.Places).Where(place => !pending.ContainsKey(place));
+        Key[] places = [.. stored.Distinct().Order()];
+        var (found, failed) = places.Length == 0 ? ([], default) : await rowReads.ReadPinnedAsync(scope, places, pin);
+        return found is null ? (null, failed)
+            : (parents.Where(parent => parent.Places.All(IsEmpty)).Select(static parent => Of(parent.Row, parent.IfEmpty)).FirstOrDefault(),
+                null);
+
+        bool IsEmpty(Key place) => (pending.Find(place) is { } written ? written.Value : found[place].Value) is null;
+
+        RowFault? TestRows()
+        {
+            foreach (var row in rows)
+            {
+                var key = RowMapper.KeyOf(row.Key);
+                var columns = layout.Decode(key.AsSpan(), row.Key, row.Value);
+                if (constraint.Test(columns) is { } fault)
+                {
+                    return Of(key, fault);
+                }
+
+                parents.AddRange(constraint.ParentsOf(columns, pin.At).Select(parent => (parent.Places, parent.IfEmpty, key)));
+            }
+
+            return null;
+        }
+
+        static RowFault Of(ImmutableArray<Datum> key, RowFault fault) =>
+            fault with { Description = $"the row {string.Join('/', key)} {fault.Description}" };
+    }
+}

@@ -1,0 +1,67 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Schema.Drafts;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Executes one statement about the catalog in an <see cref="OpenBlock"/>. The first change begins the draft of the block.
+/// </summary>
+internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequest request)
+{
+    private DraftRun? _run;
+
+    /// <inheritdoc cref="DraftRun.Changes"/>
+    public ImmutableArray<AuditName> Changes => _run?.Changes ?? [];
+
+    /// <summary>Returns the result.</summary>
+    /// <exception cref="SqlException">The statement is wrong, or rows violate it.</exception>
+    /// <exception cref="StoreFailedException">The store has refused or failed.</exception>
+    public async Task<SqlResult> RunAsync(DefinitionStatement statement)
+    {
+        var (core, text) = (sql.Core, request.Whole.Sql);
+        if (!statement.Changes)
+        {
+            return ConnectionRows.Of(await sql.DefineAsync(request, statement), text.Connection!.BinaryColumns);
+        }
+
+        await CheckAsync(statement);
+        var draft = block.Draft ??= await BeginDraftAsync();
+        var context = DefinitionRunner.ContextOf(core.Host.WallTime, text.GatewayRegion ?? core.Host.Self.Region);
+        _run = new(sql, draft);
+        var notices = await _run.RunAsync(
+            request.Scope, view => DefinitionPlanner.Plan(statement, draft.Database, TablesIn(view), context, view.Version));
+        return new([], []) { Command = statement.Command, Notices = [.. notices] };
+    }
+
+    private TableInfo[] TablesIn(SystemView view) =>
+    [
+        .. view.Tables.Values.Select(static table => table.Info).Where(table => table.Database == block.Database)
+            .Select(HeldTables.WithoutHold),
+    ];
+
+    // The node of the connection has checked most of this, but any client can send a step.
+    private async Task CheckAsync(DefinitionStatement statement)
+    {
+        if (!DefinitionRunner.IsTransactional(statement) || !await sql.HasDraftsAsync(request.Scope))
+        {
+            throw new SqlException(SqlStates.ProtocolViolation, $"{statement.Command} cannot be a step of this transaction");
+        }
+
+        StepErrors.Require(DefinitionRunner.RefusalOf(sql.DefinitionOf(request), statement));
+        if (request.Part.IsReadOnly || block.State.Nearby is not null)
+        {
+            throw request.Part.IsReadOnly ? SqlErrors.ReadOnly(statement.Offset) : SessionSettings.NotOptimistic(statement.Command);
+        }
+    }
+
+    // A later statement may miss a change of another session. Its holds or the commit then find that out.
+    private async Task<CatalogDraft> BeginDraftAsync()
+    {
+        var (core, scope) = (sql.Core, request.Scope);
+        StepErrors.Require(await core.RefreshSystemAsync(scope) ?? await TableWait.AwaitPublicationAsync(core, scope, block.Database));
+        return core.View.Databases.GetValueOrDefault(block.Database) is { } database
+            ? new(core, database, block.State, block.Holder)
+            : throw new StoreFailedException(CatalogReader.NoDatabase(block.Database));
+    }
+}

@@ -1,0 +1,69 @@
+using OrleansGeo.Schema.Drafts;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Decides when a statement of an <see cref="OpenBlock"/> may use its tables. It waits for those that other transactions have closed, and
+/// makes those of its own draft exclusive. Errors are thrown.
+/// </summary>
+internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState scope)
+{
+    /// <summary>Test builds only: a statement uses a table that its block has changed while others still write it.</summary>
+    public const string BugUsesOpenTable = "drafts.uses-open-table";
+
+    private readonly GatewayServices _core = sql.Core;
+    private readonly TableWait _wait = new(sql.Core, block.Holder);
+
+    /// <summary>
+    /// Returns true if the plan may run. After false, its tables may have changed, so the statement must be planned again.
+    /// </summary>
+    public async Task<bool> AdmitAsync(PartPlan plan)
+    {
+        if (FindClosed(plan) is { } closed)
+        {
+            StepErrors.Require(await _wait.AwaitOpenAsync(scope, [closed.Id]));
+            return false;
+        }
+
+        return block.Draft is not { } draft || await AdmitToDraftAsync(plan, draft);
+    }
+
+    /// <summary>Waits until the tables that the block uses are open, after a range has refused one of them.</summary>
+    public async Task AwaitOpenAsync() =>
+        StepErrors.Require(await _wait.AwaitOpenAsync(scope, [.. block.State.Tables.All.Select(static table => table.Id)]));
+
+    private static IEnumerable<long> ReachedByKeys(PartPlan plan) => plan.FirstWritten is null ? [] : plan.Tables.SelectMany(
+        static table => table.Spec.ForeignKeys.Select(static key => key.Link!.Parent)
+            .Concat(table.Referrers.Select(static one => one.Table)));
+
+    // A draft waits for the blocks that use its tables, so these must not wait for it.
+    private TableInfo? FindClosed(PartPlan plan) =>
+        _wait.FindClosed(scope, plan.Tables.Select(static table => table.Id).Concat(ReachedByKeys(plan)))
+            is { Hold.Draft: var draft } closed
+        && !block.State.Tables.All.Any(used => _core.View.TableOf(used.Id)?.Info.Hold is { IsClosed: true } hold && hold.Draft == draft)
+            ? closed
+            : null;
+
+    // The commit checks what foreign keys read of other tables, so these need not be closed yet. But new ones need their ranges.
+    private async Task<bool> AdmitToDraftAsync(PartPlan plan, CatalogDraft draft)
+    {
+        StepErrors.Require(draft.FindLoss());
+        var followsKeys = ReachedByKeys(plan).Any();
+        long[] own = [.. plan.Tables.Select(static table => table.Id).Where(draft.Has)];
+        long[] open =
+        [
+            .. own.Where(id => draft.IsNew(id) || !PlantedBug.Is(BugUsesOpenTable))
+                .Concat(followsKeys ? draft.Result.Keys.Where(draft.IsNew) : [])
+                .Where(id => draft.HoldOf(id) is not { IsExclusive: true }),
+        ];
+        if (open.Length > 0)
+        {
+            await new DraftRun(sql, draft).MakeExclusiveAsync(scope, open);
+            return false;
+        }
+
+        scope.UseTablesOf(block.State);
+        StepErrors.Require(own.Length > 0 || followsKeys ? await sql.Drafts.MoveTimestampAsync(scope, draft, draft.SettledAt) : null);
+        return true;
+    }
+}

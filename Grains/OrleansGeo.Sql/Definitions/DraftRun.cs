@@ -1,0 +1,115 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Schema.Drafts;
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Executes statements in the draft of a transaction. A statement is applied to a snapshot first, which finds its mistakes and its tables.
+/// Then these are held, and the rows are tested and indexed. A statement that fails leaves the definitions as they were.
+/// </summary>
+internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
+{
+    private readonly GatewayServices _core = sql.Core;
+    private readonly DraftHolds _holds = new(sql.Core, sql.Drafts, draft);
+
+    /// <summary>The steps of the last plan, as the audit log names them.</summary>
+    public ImmutableArray<AuditName> Changes { get; private set; } = [];
+
+    /// <summary>Executes one statement, and returns its notices.</summary>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="makePlan">Plans it on a snapshot, beside the node's thread. It is called again if a table changes before it is
+    /// held.</param>
+    /// <exception cref="SqlException">The statement is wrong, or rows violate it.</exception>
+    /// <exception cref="StoreFailedException">The store has failed, or the statement may not wait any longer.</exception>
+    public async Task<List<string>> RunAsync(RequestState scope, Func<SystemView, DefinitionPlan> makePlan)
+    {
+        while (true)
+        {
+            // The view of the draft would hide the other table, and with it its foreign keys.
+            StepErrors.Require(draft.FindLoss() ?? DraftPublication.FindTakenName(_core.View, draft.Transaction.Definitions));
+            var view = draft.View;
+            var plan = await _core.Host.ScanBesideAsync(() => makePlan(view));
+            Changes = [.. plan.Steps.Select(static step => step.Audited)];
+
+            var (firstId, error) = await _holds.TakeIdsAsync(scope, plan.Steps.Sum(step => step.Edit.IdsIn(draft.Database.Spec)));
+            StepErrors.Require(error);
+            var inputs = new DefaultInputs(_core.Host.WallTime, scope.Region ?? _core.Host.Self.Region, 0);
+            var edits = new CatalogEdits(view, draft.Database.Spec, firstId, inputs, _core.Host.Prng.Fork(0));
+            var causes = await _core.Host.ScanBesideAsync(() => Apply(plan, edits));
+
+            var read = edits.Work.SelectMany(static work => work.Tables).Select(static table => table.Id);
+            error = await _holds.HoldAsync(scope, view, edits.Changed.Keys.Concat(read));
+            if (!ReferenceEquals(error, DraftHolds.Outdated) || scope.IsOver)
+            {
+                StepErrors.Require(error);
+                await CompleteAsync(scope, edits, causes, isOnlyStep: plan.Steps.Count == 1);
+                return plan.Notices;
+            }
+        }
+    }
+
+    /// <summary>Makes those of some tables exclusive that the draft has.</summary>
+    /// <exception cref="StoreFailedException">That is not possible, or the statement may not wait any longer.</exception>
+    public async Task MakeExclusiveAsync(RequestState scope, IEnumerable<long> tables) =>
+        StepErrors.Require(await _holds.MakeExclusiveAsync(scope, tables));
+
+    /// <inheritdoc cref="DraftCommitter.CommitAsync"/>
+    public Task<(HlcTimestamp At, GeoError? Error)> CommitAsync(RequestState scope, SqlCommit rows, string? idempotencyKey)
+    {
+        return new DraftCommitter(_core, sql.Drafts, draft).CommitAsync(scope, CommitRowsAsync, idempotencyKey);
+
+        async Task<(HlcTimestamp At, GeoError? Error)> CommitRowsAsync(RequestName name, Key? anchor, HlcTimestamp? notBefore)
+        {
+            var (at, _, error) = await rows.RunAsync(name, anchor, notBefore);
+            return (at, error);
+        }
+    }
+
+    // Returns the step of each piece of work.
+    private static List<DefinitionStep> Apply(DefinitionPlan plan, CatalogEdits edits)
+    {
+        var causes = new List<DefinitionStep>();
+        foreach (var step in plan.Steps)
+        {
+            if (edits.Apply(step.Edit) is { } refusal)
+            {
+                plan.Notices.Add(step.Excuse?.Code == refusal.Code ? step.Excuse.Value.Notice : throw StepErrors.Of(refusal, step.Offset));
+            }
+
+            causes.AddRange(Enumerable.Repeat(step, edits.Work.Count - causes.Count));
+        }
+
+        return causes;
+    }
+
+    private async Task CompleteAsync(RequestState scope, CatalogEdits edits, List<DefinitionStep> causes, bool isOnlyStep)
+    {
+        var (transaction, before) = (draft.Transaction, draft.Transaction.Mark);
+        transaction.Definitions = transaction.Definitions.SetItems(edits.Changed);
+        draft.UpdateTransaction();
+        foreach (var (work, step) in edits.Work.Zip(causes))
+        {
+            var validations = new DraftValidations(_core, sql.Drafts, draft, _holds);
+            var error = await (work switch
+            {
+                RowWork.TestRows test when IsEnforced(test, step) => validations.TestEnforcedAsync(scope, test),
+                RowWork.TestRows test => validations.TestAsync(scope, test),
+                _ => new DraftIndexes(_core, sql.Drafts, draft, _holds).BuildAsync(scope, (RowWork.BuildIndex)work),
+            });
+            if (error is not null)
+            {
+                transaction.ReturnTo(before);
+                draft.UpdateTransaction();
+                throw error.Code != DraftServices.ViolationCode ? new StoreFailedException(ErrorOf(error))
+                    : (step as DefinitionStep.Operation)?.Violation?.At(step.Offset) ?? StepErrors.Of(error, step.Offset);
+            }
+        }
+
+        // All writes obey a published key, unless this block has changed or written its tables.
+        bool IsEnforced(RowWork.TestRows test, DefinitionStep step) => isOnlyStep && step.Request is ValidateForeignKey
+            && test.Tables.All(table => !before.Definitions.ContainsKey(table.Id) && !draft.HasWritten(table));
+
+        static GeoError ErrorOf(GeoError error) => GatewayServices.IsOutdated(error) ? OpenTransactionErrors.TableChanged : error;
+    }
+}
