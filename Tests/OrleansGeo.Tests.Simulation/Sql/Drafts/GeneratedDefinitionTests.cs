@@ -1,0 +1,104 @@
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Sql.Scripts;
+
+namespace OrleansGeo.Tests.Simulation.Sql.Drafts;
+
+/// <summary>Sends random changes of tables and rows, with rollbacks and savepoints, to PostgreSQL 15 and to the store.</summary>
+[Long]
+public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFixture<ReferenceServer>
+{
+    private const int Statements = 400;
+    private const string Guard = "SAVEPOINT guard";
+    private const string Recovery = "ROLLBACK TO guard";
+
+    private static readonly string[] s_tables = ["t1", "t2", "t3"];
+
+    private static readonly string[] s_queries =
+    [
+        "SELECT table_name, column_name, data_type, is_nullable, column_default IS NULL FROM information_schema.columns "
+            + "WHERE table_schema = 'public' ORDER BY table_name, ordinal_position",
+        "SELECT tablename, indexname FROM pg_indexes WHERE schemaname = 'public' ORDER BY 1, 2",
+        "SELECT relname, conname, contype FROM pg_constraint JOIN pg_class ON pg_class.oid = conrelid "
+            + "WHERE relname LIKE 't_' ORDER BY 1, 2",
+        .. s_tables.Select(static table => $"SELECT * FROM {table} ORDER BY id"),
+    ];
+
+    private readonly List<string> _sent = [];
+    private Prng _prng = null!;
+    private bool _isInBlock;
+
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 6)];
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public async Task Both_have_the_same_errors_catalog_and_rows(int seed)
+    {
+        await using var database = await ReferenceDatabase.CreateAsync(server.Connect(), "");
+        using var reference = new PostgresSession(database.ConnectionString) { AfterFailure = Recovery };
+        var host = new ScenarioHost((ulong)seed, syncMicros: 200);
+        Assert.True(host.Define("DROP TABLE zonal, regional").IsOk);
+        var session = new SqlClientSession(host, seed % 2 == 0 ? 1 : LockStory.Europe);
+        _prng = new((ulong)seed);
+        for (var i = 0; i < Statements; i++)
+        {
+            var statement = Draw(i);
+            Compare(session, reference, statement);
+            foreach (var query in statement.StartsWith("ROLLBACK", StringComparison.Ordinal) || _prng.Chance(0.1) ? s_queries : [])
+            {
+                Compare(session, reference, query);
+            }
+        }
+    }
+
+    // As psql does with ON_ERROR_ROLLBACK, a block continues after an error.
+    private void Compare(SqlClientSession session, PostgresSession reference, string statement)
+    {
+        var guarded = _isInBlock && !statement.StartsWith("BEGIN", StringComparison.Ordinal) ? $"{Guard}; {statement}" : statement;
+        var answer = session.Query(guarded);
+        if (answer.State is not null && _isInBlock)
+        {
+            Assert.Null(session.Query(Recovery).State);
+        }
+
+        if (answer.State != "0A000")
+        {
+            var expected = reference.Run(guarded);
+            var rows = expected.Results.SelectMany(static result => result.Rows).Select(static row => string.Join(' ', row));
+            _sent.AddRange(s_queries.Contains(statement) || answer.State is not null ? [] : [statement]);
+            Assert.True(
+                (expected.Error?[..5] ?? string.Join("; ", rows)) == answer.Text,
+                $"{statement}\nPostgreSQL: {expected.Error ?? string.Join("; ", rows)}\nstore: {answer.Error?.Detail ?? answer.Text}\n"
+                + $"after:\n{string.Join(";\n", _sent)}");
+        }
+    }
+
+    private string Draw(int number)
+    {
+        if (_prng.Chance(_isInBlock ? 0.1 : 0.4))
+        {
+            _isInBlock = !_isInBlock;
+            return _isInBlock ? "BEGIN; SAVEPOINT s" : Pick("COMMIT", "COMMIT", "ROLLBACK");
+        }
+
+        var (table, other, column, next) = (Pick(s_tables), Pick(s_tables), Pick("a", "b", "c"), Pick("a", "b", "c"));
+        var (alter, index, constraint, value) = ($"ALTER TABLE {table}", Pick("i1", "i2", "i3"), Pick("k1", "k2", "k3"), _prng.Below(6));
+        return Pick(
+            _isInBlock ? Pick("SAVEPOINT s", "ROLLBACK TO s") : "SELECT 1",
+            $"CREATE TABLE {table} (id int PRIMARY KEY, a int, b int)",
+            $"CREATE TABLE {table} (id int PRIMARY KEY, a int REFERENCES {other}, b int UNIQUE)",
+            Pick($"DROP TABLE {table}", $"DROP TABLE {table} CASCADE", $"{alter} RENAME TO {other}"),
+            $"{alter} ADD {column} int {Pick("", $"DEFAULT {value}", "UNIQUE", $"NOT NULL DEFAULT {value}")}",
+            Pick($"{alter} DROP {column}", $"{alter} RENAME {column} TO {next}"),
+            $"{alter} ALTER {column} {Pick("SET NOT NULL", "DROP NOT NULL", $"SET DEFAULT {value}", "TYPE bigint", "TYPE smallint")}",
+            $"{alter} ADD CONSTRAINT {table}_{constraint} "
+                + Pick($"CHECK ({column} > 0)", $"UNIQUE ({column})", $"FOREIGN KEY ({column}) REFERENCES {other} ON DELETE CASCADE"),
+            Pick($"{alter} DROP CONSTRAINT {table}_{constraint}", $"DROP INDEX {index}"),
+            $"CREATE {Pick("", "UNIQUE")} INDEX {index} ON {table} ({column})",
+            $"INSERT INTO {table} (id, {column}) VALUES ({value}, {value + 1})",
+            $"INSERT INTO {table} (id) VALUES ({number + 10})",
+            $"UPDATE {table} SET {column} = {Pick("id", "NULL", $"{value}")} WHERE id = {value}",
+            Pick($"DELETE FROM {table} WHERE id = {value}", $"SELECT id FROM {table} WHERE {column} = {value} ORDER BY id"));
+    }
+
+    private string Pick(params string[] items) => items[_prng.Below(items.Length)];
+}
