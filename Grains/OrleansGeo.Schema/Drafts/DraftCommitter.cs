@@ -36,7 +36,7 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
     {
         var result = draft.Result;
         draft.UpdateTransaction();
-        if (!result.IsEmpty && await PrepareAsync(scope, result) is { } unprepared)
+        if (await (result.IsEmpty ? ConfirmAsync(scope) : PrepareAsync(scope, result)) is { } unprepared)
         {
             return (default, unprepared);
         }
@@ -45,9 +45,17 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
         var (at, error) = isAnnounced
             ? await CommitWithRowsAsync(scope, commitRows, result)
             : await commitRows(RequestName.None, anchor: null, NotBefore);
-        result = isAnnounced ? result.Clear() : result;
-        return (at, error ?? (result.IsEmpty && idempotencyKey is null ? null : await PublishAsync(scope, result, idempotencyKey)));
+        var isPublished = isAnnounced || (result.IsEmpty && idempotencyKey is null);
+        error ??= isPublished ? null : await PublishAsync(scope, result, idempotencyKey);
+
+        // The next statement of the client must find the tables free that were only locked.
+        await (result.IsEmpty && error is null ? services.Recovery.EndAsync(draft.Record.Id) : Task.CompletedTask);
+        return (at, error);
     }
+
+    // Without a change, no write of the catalog would show that the locked tables were lost.
+    private async Task<GeoError?> ConfirmAsync(RequestState scope) =>
+        draft.IsStored ? await core.RefreshSystemAsync(scope) ?? draft.FindLoss() : null;
 
     private async Task<GeoError?> PrepareAsync(RequestState scope, ImmutableSortedDictionary<long, TableInfo> result)
     {

@@ -1,5 +1,4 @@
 using OrleansGeo.Requests;
-using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -26,7 +25,7 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
         }
 
         await CheckAsync(statement);
-        var draft = block.Draft ??= await BeginDraftAsync();
+        var draft = await block.DraftAsync(request.Scope);
         var context = DefinitionRunner.ContextOf(core.Host.WallTime, text.GatewayRegion ?? core.Host.Self.Region);
         _run = new(sql, draft);
         var notices = await _run.RunAsync(
@@ -53,15 +52,5 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
         {
             throw request.Part.IsReadOnly ? SqlErrors.ReadOnly(statement.Offset) : SessionSettings.NotOptimistic(statement.Command);
         }
-    }
-
-    // A later statement may miss a change of another session. Its holds or the commit then find that out.
-    private async Task<CatalogDraft> BeginDraftAsync()
-    {
-        var (core, scope) = (sql.Core, request.Scope);
-        StepErrors.Require(await core.RefreshSystemAsync(scope) ?? await TableWait.AwaitPublicationAsync(core, scope, block.Database));
-        return core.View.Databases.GetValueOrDefault(block.Database) is { } database
-            ? new(core, database, block.State, block.Holder)
-            : throw new StoreFailedException(CatalogReader.NoDatabase(block.Database));
     }
 }

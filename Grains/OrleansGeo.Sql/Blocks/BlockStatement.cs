@@ -44,6 +44,11 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
                 return (await Definition.RunAsync(definition), null);
             }
 
+            if (part.Statements[0] is SessionStatement.LockTable locking)
+            {
+                return (await new BlockTables(sql, block, scope).LockAsync(request, locking), null);
+            }
+
             SqlResult? result = null;
             block.Locks.Transaction.BeginStatement(block.IsReadCommitted);
             try
@@ -63,7 +68,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
 
     private PartRequest Check(ScriptPart part)
     {
-        if (part.Statements is not [QueryStatement or ExplainStatement or DefinitionStatement]
+        if (part.Statements is not [QueryStatement or ExplainStatement or DefinitionStatement or SessionStatement.LockTable]
             || text.Connection is not { Settings: var settings })
         {
             throw new SqlException(SqlStates.ProtocolViolation, "a step must consist of single statements of a connection");
@@ -143,7 +148,10 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             throw new RowsElsewhereException(home);
         }
 
-        if ((block.Draft is not null || !sql.Core.View.Drafts.IsEmpty) && !await new BlockTables(sql, block, scope).AdmitAsync(plan))
+        // READ COMMITTED would let the rows of a concurrent transaction outlast a TRUNCATE. Otherwise that is a conflict.
+        var locksTables = block.IsReadCommitted && request.Part.Statements[0] is QueryStatement { Query: TruncateSyntax };
+        if ((locksTables || block.Draft is not null || !sql.Core.View.Drafts.IsEmpty)
+            && !await new BlockTables(sql, block, scope).AdmitAsync(plan, locksTables && await sql.HasDraftsAsync(scope)))
         {
             return await AttemptAsync(request);
         }

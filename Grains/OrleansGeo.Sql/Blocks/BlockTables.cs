@@ -1,4 +1,7 @@
+using OrleansGeo.Requests;
 using OrleansGeo.Schema.Drafts;
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
@@ -11,14 +14,25 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
     /// <summary>Test builds only: a statement uses a table that its block has changed while others still write it.</summary>
     public const string BugUsesOpenTable = "drafts.uses-open-table";
 
+    /// <summary>Test builds only: TRUNCATE locks only the rows that it finds.</summary>
+    public const string BugTruncatesOpenTable = "drafts.truncates-open-table";
+
     private readonly GatewayServices _core = sql.Core;
     private readonly TableWait _wait = new(sql.Core, block.Holder);
 
     /// <summary>
     /// Returns true if the plan may run. After false, its tables may have changed, so the statement must be planned again.
     /// </summary>
-    public async Task<bool> AdmitAsync(PartPlan plan)
+    /// <param name="plan">The plan.</param>
+    /// <param name="locksTables">The block must keep all others from its tables.</param>
+    public async Task<bool> AdmitAsync(PartPlan plan, bool locksTables)
     {
+        if (locksTables && !plan.Tables.All(table => block.Draft?.Has(table.Id) == true) && !PlantedBug.Is(BugTruncatesOpenTable))
+        {
+            await new DraftRun(sql, await block.DraftAsync(scope)).LockAsync(scope, _ => plan.Tables.Select(static table => table.Id));
+            return false;
+        }
+
         if (FindClosed(plan) is { } closed)
         {
             StepErrors.Require(await _wait.AwaitOpenAsync(scope, [closed.Id]));
@@ -26,6 +40,25 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
         }
 
         return block.Draft is not { } draft || await AdmitToDraftAsync(plan, draft);
+    }
+
+    /// <summary>Executes LOCK TABLE, which closes its tables until the transaction ends.</summary>
+    public async Task<SqlResult> LockAsync(PartRequest request, SessionStatement.LockTable statement)
+    {
+        // The node of the connection has checked this, but any client can send a step.
+        StepErrors.Require(CallerStore.RefusalOfWrites(request.Whole));
+        if (block.State.Nearby is not null || !await sql.HasDraftsAsync(scope))
+        {
+            throw new SqlException(SqlStates.ProtocolViolation, $"{statement.Tag} cannot be a step of this transaction");
+        }
+
+        block.Holder.Timeout = statement.NoWait ? TimeSpan.Zero : block.Holder.Timeout;
+        await new DraftRun(sql, await block.DraftAsync(scope)).LockAsync(scope, view =>
+        {
+            var catalog = new StoreCatalog(view, block.Database, HlcTimestamp.Max, _core.Host.Self.Region);
+            return statement.Tables.Select(name => StoreCatalog.InfoOf(TableResolution.Find(name, catalog)).Id);
+        });
+        return new([], []) { Command = statement.Tag };
     }
 
     /// <summary>Waits until the tables that the block uses are open, after a range has refused one of them.</summary>

@@ -39,8 +39,8 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
     public LockHolder Holder => field ??= new(sql.Core, began) { Tables = State.Tables };
 
-    /// <summary>Its changes of the schema; null until the first.</summary>
-    public CatalogDraft? Draft { get; set; }
+    /// <summary>Its changes of the schema and its locked tables; null until the first.</summary>
+    public CatalogDraft? Draft { get; private set; }
 
     /// <summary>Completes when the tables of its draft are free again, or when that is left to a later recovery.</summary>
     public Task DraftEnded { get; private set; } = Task.CompletedTask;
@@ -131,6 +131,23 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             CommittedAt = NewestCommit,
             Changes = changes,
         };
+    }
+
+    /// <summary>Returns its draft, and begins one if it has none.</summary>
+    /// <exception cref="StoreFailedException">The catalog could not be read, or lacks the database.</exception>
+    public async Task<CatalogDraft> DraftAsync(RequestState scope)
+    {
+        // A later statement may miss a change of another session. Its holds or the commit then find that out.
+        if (Draft is null)
+        {
+            var core = sql.Core;
+            StepErrors.Require(await core.RefreshSystemAsync(scope) ?? await TableWait.AwaitPublicationAsync(core, scope, database));
+            var record = core.View.Databases.GetValueOrDefault(database)
+                ?? throw new StoreFailedException(CatalogReader.NoDatabase(database));
+            scope.Draft = Draft = new(core, record, State, Holder);
+        }
+
+        return Draft;
     }
 
     /// <summary>Undoes the statements after a savepoint, if this node knows it.</summary>

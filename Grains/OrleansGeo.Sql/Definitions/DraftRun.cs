@@ -49,6 +49,25 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
         }
     }
 
+    /// <summary>Holds and closes tables without a change.</summary>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="find">Returns their ids in a snapshot. It is called again if a table changes before it is held.</param>
+    /// <exception cref="StoreFailedException">That is not possible, or the statement may not wait any longer.</exception>
+    public async Task LockAsync(RequestState scope, Func<SystemView, IEnumerable<long>> find)
+    {
+        long[] tables;
+        GeoError? error;
+        do
+        {
+            var view = draft.View;
+            tables = [.. find(view)];
+            error = draft.FindLoss() ?? await _holds.HoldAsync(scope, view, tables);
+        }
+        while (ReferenceEquals(error, DraftHolds.Outdated) && !scope.IsOver);
+
+        StepErrors.Require(error ?? await _holds.MakeExclusiveAsync(scope, tables));
+    }
+
     /// <summary>Makes those of some tables exclusive that the draft has.</summary>
     /// <exception cref="StoreFailedException">That is not possible, or the statement may not wait any longer.</exception>
     public async Task MakeExclusiveAsync(RequestState scope, IEnumerable<long> tables) =>

@@ -160,7 +160,9 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
             TransactionStatement control => Control(control),
             DefinitionStatement definition => Define(definition),
             _ when _queued.Count > 0 => Run(CommitCause.None),
-            SessionStatement.LockTable locking => new SessionAction.LockTables(TextOf(""), locking),
+            SessionStatement.LockTable locking => _at.Alone is { } alone
+                ? new SessionAction.LockTables(TextOf(_at.Command.Text), new(_at.Index, _at.Start, TextOf(_at.Text), alone), locking)
+                : new SessionAction.Parse(_at.Text),
             var other => Complete(ConnectionRows.Of(State.Execute((SessionStatement)other), _at.Command.BinaryColumns)),
         };
     }
@@ -265,17 +267,23 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         return Run(CommitCause.None);
     }
 
-    private SessionAction? EndBlock(bool isCommitted)
+    // Returns null if the block has nothing on any node.
+    private SessionAction? Release()
     {
-        if (Block.Transaction is not null)
+        if (Block is not { Transaction: null, TableLocks: { } locks })
         {
-            return new SessionAction.RollBack();
+            return Block.Transaction is null ? null : new SessionAction.RollBack();
         }
 
-        if (Block.TableLocks is { } locks)
+        State.NoteTableLocks(null);
+        return new SessionAction.ReleaseTables(locks);
+    }
+
+    private SessionAction? EndBlock(bool isCommitted)
+    {
+        if (Release() is { } release)
         {
-            State.NoteTableLocks(null);
-            return new SessionAction.ReleaseTables(locks);
+            return release;
         }
 
         var result = State.ResultOfEnd(isCommitted);
@@ -302,9 +310,9 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
             State.Fail();
 
             // Only a savepoint can continue a failed block. Otherwise its memory and its locks are released now.
-            if (block is { Savepoints.IsEmpty: true, Transaction: not null })
+            if (block.Savepoints.IsEmpty && Release() is { } release)
             {
-                return new SessionAction.RollBack();
+                return release;
             }
 
             if (!block.IsExplicit)

@@ -138,8 +138,11 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         _machine.Defined(result, sql.Core.View.Applied.Value);
     }
 
-    private async ValueTask LockTablesAsync(SessionAction.LockTables locking) => _machine.Completed(await Transaction.LimitedAsync(
-        part => new LockTableRun(sql, _machine.State, RequestOf(locking.Sql)).RunAsync(part, locking.Statement)));
+    private async ValueTask LockTablesAsync(SessionAction.LockTables locking)
+    {
+        var run = new LockTableRun(sql, _machine.State, Transaction, RequestOf(locking.Sql));
+        _machine.Completed(await Transaction.DefineAsync(part => run.RunAsync(part, locking)));
+    }
 
     private ExecuteSql RequestOf(SqlText text) => new(request.Database, text, ReadBound.Strong);
 

@@ -4,15 +4,63 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>Executes one LOCK TABLE, and notes its tables in the block. See <see cref="TableLocks"/>.</summary>
-internal sealed class LockTableRun(SqlServices sql, SessionState state, ExecuteSql request)
+/// <summary>
+/// Executes one LOCK TABLE. The transaction closes the tables, which keeps all others out. The block also takes their records in
+/// <see cref="TableLocks"/>, which outlast a change of the schema that commits the transaction.
+/// </summary>
+internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionTransaction transaction, ExecuteSql request)
 {
+    /// <summary>Test builds only: a block keeps its tables closed while it waits for one that will need them again.</summary>
+    public const string BugWaitsWithTables = "drafts.lock-waits-with-tables";
+
     private const int TablesMax = 100;
+
+    // A block releases its records right after its tables.
+    private static readonly TimeSpan s_releaseTime = TimeSpan.FromSeconds(2);
 
     /// <summary>Returns when the block has the locks.</summary>
     /// <exception cref="SqlException">The statement is wrong, or may not wait any longer.</exception>
     /// <exception cref="StoreFailedException">The caller lacks the right, or the store has failed.</exception>
-    public async Task<SqlResult> RunAsync(RequestState scope, SessionStatement.LockTable statement)
+    public async Task<SqlResult> RunAsync(RequestState scope, SessionAction.LockTables action)
+    {
+        var statement = action.Statement;
+        Check(statement);
+        var waitMax = statement.NoWait ? TimeSpan.Zero : SessionSettings.DurationOf(state.Changed, SessionSettings.LockTimeout);
+        var (closes, isFirst) = (await sql.HasDraftsAsync(scope), state.Block is { Transaction: null, Savepoints.IsEmpty: true });
+        await (closes ? CloseAsync(action) : Task.CompletedTask);
+        StepErrors.Require(await sql.Core.RefreshSystemAsync(scope));
+
+        // Other sessions cannot use a name that the block has given.
+        var catalog = new StoreCatalog(sql.Core.View, request.Database, HlcTimestamp.Max, sql.Core.Host.Self.Region);
+        TableInfo[] tables =
+        [
+            .. statement.Tables.Where(name => !closes || catalog.FindTable(name.Name.Text) is not null)
+                .Select(name => StoreCatalog.InfoOf(TableResolution.Find(name, catalog))),
+        ];
+
+        // A block with a record but without its table is between two of its transactions. It needs the table again before it can end.
+        if (closes && isFirst && !(waitMax <= s_releaseTime) && !PlantedBug.Is(BugWaitsWithTables)
+            && await TakeRecordsAsync(scope, tables, s_releaseTime) is not null)
+        {
+            await transaction.RollBackAsync();
+            state.ForgetTransaction();
+            Require(await TakeRecordsAsync(scope, tables, waitMax));
+            await CloseAsync(action);
+        }
+
+        Require(await TakeRecordsAsync(scope, tables, waitMax));
+        return new([], []) { Command = statement.Tag };
+    }
+
+    private static void Require(TableInfo? unavailable)
+    {
+        if (unavailable is not null)
+        {
+            throw new SqlException(SqlStates.LockNotAvailable, $"could not obtain lock on relation \"{unavailable.Spec.Name}\"");
+        }
+    }
+
+    private void Check(SessionStatement.LockTable statement)
     {
         if (!state.Block.IsExplicit)
         {
@@ -24,41 +72,38 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, ExecuteS
             throw SessionSettings.NotOptimistic(statement.Tag);
         }
 
-        if ((CallerStore.RefusalOfWrites(request) ?? await sql.Core.RefreshSystemAsync(scope)) is { } error)
+        StepErrors.Require(CallerStore.RefusalOfWrites(request));
+    }
+
+    private async Task CloseAsync(SessionAction.LockTables action)
+    {
+        if ((await transaction.RunAsync(new([action.Query], CommitCause.None, MayStream: false))).Error is { } error)
         {
-            throw new StoreFailedException(error);
+            throw new StoreFailedException(SqlErrors.InText(error, request.Sql.Text, action.Query.Start));
         }
+    }
 
-        var catalog = new StoreCatalog(sql.Core.View, request.Database, HlcTimestamp.Max, sql.Core.Host.Self.Region);
-        var waitMax = statement.NoWait ? TimeSpan.Zero : SessionSettings.DurationOf(state.Changed, SessionSettings.LockTimeout);
-        foreach (var name in statement.Tables)
+    // Returns the first table whose record another block has kept for the given time; null if there is none.
+    private async Task<TableInfo?> TakeRecordsAsync(RequestState scope, TableInfo[] tables, TimeSpan? waitMax)
+    {
+        foreach (var table in tables)
         {
-            if (state.Session.MayHaveDraft && catalog.FindTable(name.Name.Text) is null && await ExistsInBlockAsync(scope, name))
-            {
-                continue;
-            }
-
-            var table = StoreCatalog.InfoOf(TableResolution.Find(name, catalog));
             var locks = state.Block.TableLocks ?? new(sql.Core.RandomId(), [], []);
             locks = locks.Asked.Contains(table.Id) ? locks
                 : locks.Asked.Length < TablesMax ? locks with { Asked = locks.Asked.Add(table.Id) }
-                : throw new SqlException(SqlStates.LimitExceeded, $"a transaction can lock {TablesMax} tables", name.Offset);
+                : throw new SqlException(SqlStates.LimitExceeded, $"a transaction can lock {TablesMax} tables");
             state.NoteTableLocks(locks);
             if (!locks.Held.Contains(table.Id))
             {
-                state.NoteTableLocks(await sql.TableLocks.TryTakeAsync(scope, table.Id, locks.Owner, waitMax)
-                    ? locks with { Held = locks.Held.Add(table.Id) }
-                    : throw new SqlException(SqlStates.LockNotAvailable, $"could not obtain lock on relation \"{table.Spec.Name}\""));
+                if (!await sql.TableLocks.TryTakeAsync(scope, table.Id, locks.Owner, waitMax))
+                {
+                    return table;
+                }
+
+                state.NoteTableLocks(locks with { Held = locks.Held.Add(table.Id) });
             }
         }
 
-        return new([], []) { Command = statement.Tag };
-    }
-
-    // No other session can use a name that the block has given.
-    private async Task<bool> ExistsInBlockAsync(RequestState scope, TableSyntax table)
-    {
-        var query = $"SELECT 1 FROM \"{table.Name.Text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
-        return (await sql.Descriptions.DescribeAsync(scope.Fork(), new(request.Database, state.Session, query, []))).IsOk;
+        return null;
     }
 }

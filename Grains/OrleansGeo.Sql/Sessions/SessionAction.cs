@@ -48,7 +48,7 @@ internal abstract record SessionAction
     public sealed record Define(SqlText Sql, ScriptPart Part, DefinitionStatement Statement) : SessionAction;
 
     /// <summary>Execute LOCK TABLE; see <see cref="BatchMachine.Completed"/>.</summary>
-    public sealed record LockTables(SqlText Sql, SessionStatement.LockTable Statement) : SessionAction;
+    public sealed record LockTables(SqlText Sql, SessionQuery Query, SessionStatement.LockTable Statement) : SessionAction;
 
     /// <summary>Discard the open transaction; see <see cref="SessionState.NoteRollback"/>.</summary>
     public sealed record RollBack : SessionAction;

@@ -9,10 +9,11 @@ namespace OrleansGeo.Sql;
 /// <param name="Part">The parsed statement.</param>
 internal sealed record SessionQuery(int Command, int Start, SqlText Sql, ScriptPart Part)
 {
-    public bool Writes => Part.FirstWritten is not null || Part.Statements[0] is DefinitionStatement { Changes: true };
+    public bool Writes =>
+        Part.FirstWritten is not null || Part.Statements[0] is DefinitionStatement { Changes: true } or SessionStatement.LockTable;
 
-    /// <summary>True for a statement about the catalog. It is a step of its own.</summary>
-    public bool IsDefinition => Part.Statements[0] is DefinitionStatement;
+    /// <summary>True for a statement about the catalog, and for LOCK TABLE. It is a step of its own.</summary>
+    public bool IsDefinition => Part.Statements[0] is DefinitionStatement or SessionStatement.LockTable;
 }
 
 /// <summary>The outcome of statements that were executed together.</summary>

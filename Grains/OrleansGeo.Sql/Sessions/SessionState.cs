@@ -221,7 +221,7 @@ internal sealed class SessionState(SqlSession session)
     public void NoteDefinition(long catalogIndex) =>
         Session = Session with { CatalogIndex = catalogIndex, Block = Block with { HasDefined = true } };
 
-    /// <summary>Continues the block with a new transaction, because a change of the schema has committed the earlier one.</summary>
+    /// <summary>Continues the block with a new transaction, after the earlier one has ended.</summary>
     public void ForgetTransaction() => Block = Block with
     {
         Transaction = null,

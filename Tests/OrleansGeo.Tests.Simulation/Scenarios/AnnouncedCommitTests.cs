@@ -28,6 +28,9 @@ public sealed class AnnouncedCommitTests
     [ShowsPlantedBug(RangeData.BugReplacesAnnounced, "Expected: [1, 1, 2] Actual: [0, 1, 2]", "transaction")]
     public void Recovery_commits_a_transaction_whose_intent_was_resolved_early(string next)
     {
+        // The range of the record must not resolve its own intent early too, or nothing would need the recovery.
+        var near = Host.LeaseholderOf(Near);
+        _story.Lose(passing => passing.To == near && passing.Operation is RangeOperation.AnnounceCommit);
         var at = CommitWithoutCleanup();
         var (expected, ms) = Host.Measure(long[] () => next switch
         {

@@ -43,13 +43,13 @@ public sealed class RepeatedDefinitionTests
     public void A_repeat_is_answered_after_its_table_was_purged()
     {
         Ok(_host.Define("CREATE TABLE t (a int PRIMARY KEY); ALTER TABLE t ADD b int DEFAULT 2"));
-        Ok(_host.Define("ALTER TABLE t RENAME TO u", options: s_keyed));
-        Ok(_host.Ask(1, store => store.PurgeTableAsync(new(SqlHost.Database, "u"), SqlHost.Patient, default)));
+        Ok(_host.Define("ALTER TABLE t DROP b", options: s_keyed));
+        Ok(_host.Ask(1, store => store.PurgeTableAsync(new(SqlHost.Database, "t"), SqlHost.Patient, default)));
         _host.Crash([new(8)]);
         _host.Restart([new(8)]);
         _host.RunFor(15_000);
 
-        var again = _host.Define("ALTER TABLE t RENAME TO u", options: s_keyed, node: 8);
+        var again = _host.Define("ALTER TABLE t DROP b", options: s_keyed, node: 8);
 
         Assert.True(again.IsOk, $"the repeat has no answer: {again.Error}");
     }

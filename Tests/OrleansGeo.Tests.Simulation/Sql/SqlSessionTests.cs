@@ -160,7 +160,7 @@ public sealed class SqlSessionTests
         Assert.Equal(("BEGIN; 55P03", "ROLLBACK"), (other.Run("BEGIN; LOCK items NOWAIT"), other.Run("END")));
         Assert.Equal(("COMMIT", "BEGIN; LOCK TABLE; COMMIT"), (_far.Run("END"), other.Run("BEGIN; LOCK items NOWAIT; END")));
 
-        Assert.Equal("BEGIN; LOCK TABLE", _far.Run("BEGIN; LOCK items"));
+        Assert.Null(_far.Query("SET autocommit_before_ddl = on; BEGIN; LOCK items; CREATE TABLE later ()").State);
         _host.Cluster.Network.Partition(WanSide.Regions("europe-west1"), CutDirection.Both);
         var (taken, ms) = _host.Measure(() => other.Run("BEGIN; LOCK items"));
         Assert.Equal(("BEGIN; LOCK TABLE", true), (taken, ms > 10_000));

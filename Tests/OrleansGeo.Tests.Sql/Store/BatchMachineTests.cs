@@ -97,6 +97,8 @@ public sealed class BatchMachineTests
         run a, lock, roll back, release -> BEGIN, a, LOCK TABLE, ROLLBACK; Idle
         > BEGIN; LOCK TABLE b; COMMIT
         lock, commit, release -> BEGIN, LOCK TABLE, COMMIT; Idle
+        > BEGIN; LOCK TABLE b; SELECT FROM failing
+        lock, run failing, roll back, release -> BEGIN, LOCK TABLE, 23505; Failed
         """);
 
     [Fact]

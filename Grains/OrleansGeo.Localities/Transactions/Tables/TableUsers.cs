@@ -35,9 +35,19 @@ internal sealed class TableUsers(GatewayServices core)
         var (index, began, round) = (core.View.Applied, core.Host.Time.GetTimestamp(), 0);
         return new TableWait(core, holder).RunAsync(scope, async () =>
         {
-            var needed = core.Host.Time.GetElapsedTime(began) < s_patience ? index : default;
-            var found = await scope.InParallelAsync([.. core.View.Nodes.Keys], (part, node) => AskAsync(part, node, fences, needed));
-            return PlantedBug.Is(BugFindsNone) ? null : ObstacleOf([.. found.SelectMany(static users => users)], round++);
+            // A node that lacks the change is no transaction, so the wait for it does not count for lock_timeout.
+            while (true)
+            {
+                var needed = core.Host.Time.GetElapsedTime(began) < s_patience && !scope.IsOver ? index : default;
+                var found = await scope.InParallelAsync([.. core.View.Nodes.Keys], (part, node) => AskAsync(part, node, fences, needed));
+                TableUser[] users = [.. found.SelectMany(static some => some ?? [])];
+                if (users.Length > 0 || Array.TrueForAll(found, static some => some is not null))
+                {
+                    return PlantedBug.Is(BugFindsNone) ? null : ObstacleOf(users, round++);
+                }
+
+                await TableWait.PauseAsync(core, scope, round++);
+            }
         });
     }
 
@@ -54,8 +64,8 @@ internal sealed class TableUsers(GatewayServices core)
         return new(table, new(TableObstacle.KeyOf(table, isHold: false), owner!));
     }
 
-    // A node that does not know the change yet may still begin such a transaction. With the index zero, only known users count.
-    private async Task<ImmutableArray<TableUser>> AskAsync(
+    // Returns null for a node that has not reached the needed position in the catalog. It may still begin such a transaction.
+    private async Task<ImmutableArray<TableUser>?> AskAsync(
         RequestState scope, NodeId node, ImmutableArray<TableFence> fences, LogIndex needed)
     {
         if (!core.Host.IsLive(node))
@@ -68,6 +78,6 @@ internal sealed class TableUsers(GatewayServices core)
         scope.AddHops(call.Path);
         var found = call.Outcome as RangeOutcome.TableUsersFound;
         var isCurrent = call.Outcome is RangeOutcome.NoReplica || (found?.Applied ?? default) >= needed;
-        return found is { Users.IsEmpty: false } ? found.Users : isCurrent ? [] : [new(fences[0].Table, Waiter: null)];
+        return found is { Users.IsEmpty: false } ? found.Users : isCurrent ? ImmutableArray<TableUser>.Empty : null;
     }
 }

@@ -1,0 +1,96 @@
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Sql;
+using OrleansGeo.Tests.Simulation.Seeds;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+using static OrleansGeo.Tests.Simulation.Sql.LockStory;
+
+namespace OrleansGeo.Tests.Simulation.Sql.Drafts;
+
+/// <summary>Tests what LOCK TABLE and TRUNCATE exclude.</summary>
+[Long]
+public sealed class LockedTableTests
+{
+    private const string Lock = "LOCK TABLE items";
+
+    private readonly LockStory _story = new();
+
+    private ScenarioHost Host => _story.Host;
+
+    [Theory]
+    [InlineData(Lock)]
+    [InlineData($"TABLE zonal; {Lock}")]
+    public void No_write_falls_between_the_statements_of_the_holder(string first)
+    {
+        var holder = _story.Begin(Europe, ReadCommitted, first);
+        var insert = _story.StartWaiting(_story.Connect(1), "INSERT INTO items (id, n) VALUES (5, 5)");
+        Assert.Equal("55P03", _story.Send(_story.Connect(4), $"BEGIN; {Lock} NOWAIT"));
+
+        Assert.Equal(("4", ""), (_story.Send(holder, "SELECT count(*) FROM items"), _story.Send(holder, "DELETE FROM items; COMMIT")));
+
+        Assert.Equal(("", "5"), (_story.Finish(insert).Text, _story.Values()));
+        Assert.Equal("", _story.Send(_story.Connect(4), $"BEGIN; {Lock} NOWAIT; COMMIT"));
+    }
+
+    [Theory]
+    [InlineData(ReadCommitted)]
+    [InlineData(Serializable)]
+    public void The_holder_sees_the_writes_for_which_it_has_waited(string level)
+    {
+        var writer = _story.Begin(1, Serializable, "UPDATE items SET n = 1");
+        var holder = _story.Begin(4, level, "TABLE zonal");
+        var locked = _story.StartWaiting(holder, $"{Lock}; SELECT sum(n) FROM items");
+
+        Assert.Equal(("", "4"), (_story.Send(writer, "COMMIT"), _story.Finish(locked).Text));
+    }
+
+    [Theory]
+    [InlineData(Lock, "LOCK TABLE zonal", "LOCK TABLE zonal", Lock)]
+    [InlineData("TABLE items", "TABLE items", Lock, Lock)]
+    [InlineData(Lock, "INSERT INTO zonal VALUES ('k')", "INSERT INTO zonal VALUES ('k')", Lock)]
+    public void One_of_two_transactions_in_a_deadlock_fails(string firstOfA, string firstOfB, string nextOfA, string nextOfB)
+    {
+        var (a, b) = (_story.Begin(1, ReadCommitted, firstOfA), _story.Begin(Europe, ReadCommitted, firstOfB));
+        var ends = new[] { _story.StartWaiting(a, $"{nextOfA}; COMMIT"), _story.Start(b, $"{nextOfB}; COMMIT") };
+
+        Host.RunUntil(() => ends.All(static end => end.IsCompleted), 10_000, "the deadlock was not found");
+
+        Assert.Equal([null, "40P01"], ends.Select(end => _story.Finish(end).State).Order());
+    }
+
+    [Fact]
+    [ShowsPlantedBug(LockTableRun.BugWaitsWithTables, "Expected: Tuple (, 4)")]
+    public void A_second_migration_waits_for_one_that_changes_a_locality()
+    {
+        var first = _story.Begin(1, ReadCommitted, Lock);
+        var second = _story.StartWaiting(_story.Connect(Europe), $"BEGIN; {Lock}; SELECT sum(n) FROM items; COMMIT");
+        Assert.Equal("", _story.Send(first, "ALTER TABLE zonal SET LOCALITY REGIONAL IN 'europe-west1'"));
+
+        Assert.Equal(("", "4"), (_story.Send(first, "UPDATE items SET n = 1; COMMIT"), _story.Finish(second).Text));
+    }
+
+    [Fact]
+    [ShowsPlantedBug(BlockTables.BugTruncatesOpenTable, "did not wait")]
+    public void Two_reloads_of_an_empty_table_leave_the_rows_of_one()
+    {
+        var first = _story.Begin(1, ReadCommitted, "TRUNCATE zonal; INSERT INTO zonal VALUES ('first')");
+        var second = _story.StartWaiting(
+            _story.Begin(Europe, ReadCommitted), "TRUNCATE zonal; INSERT INTO zonal VALUES ('second'); COMMIT");
+
+        Assert.Equal(("", ""), (_story.Send(first, "COMMIT"), _story.Finish(second).Text));
+
+        Assert.Equal("second", Host.Query(4, "SELECT k FROM zonal").Text());
+    }
+
+    [Fact]
+    public void A_transaction_whose_node_was_taken_for_lost_does_not_commit()
+    {
+        var holder = _story.Begin(Europe, ReadCommitted, "TRUNCATE zonal; INSERT INTO zonal VALUES ('first')");
+        var node = holder.Session.Block!.Transaction!.Node;
+        Host.Cluster.Pause(new(node), 8_000_000);
+        Host.RunUntil(() => Host.Cluster.View.Drafts.IsEmpty, 7_000, "the draft stays");
+        Ok(Host.Query(4, "INSERT INTO zonal VALUES ('second')"));
+        Host.RunFor(8_000);
+
+        Assert.Equal(("40001", "second"), (_story.Send(holder, "COMMIT"), Host.Query(4, "SELECT k FROM zonal").Text()));
+    }
+}
