@@ -85,9 +85,12 @@ internal sealed class CatalogDraft : ICatalogDraft
     /// <summary>Returns the ids of all indexes that it has added to a table, also before a return to a savepoint.</summary>
     public ImmutableArray<long> IndexesAddedTo(long table) => _addedIndexes.GetValueOrDefault(table, []);
 
-    /// <summary>Returns a definition of one of its tables with a version that the ranges accept.</summary>
-    public TableInfo Usable(TableInfo table) =>
-        HoldOf(table.Id) is { } held && table.SchemaVersion < held.VersionMin ? table with { SchemaVersion = held.VersionMin } : table;
+    /// <summary>
+    /// Returns a definition of one of its tables with a version that the ranges accept. Without a minimum, it would not be sent.
+    /// </summary>
+    public TableInfo Usable(TableInfo table) => HoldOf(table.Id) is { } held && table.SchemaVersion < held.VersionMin
+        ? table with { SchemaVersion = held.VersionMin, MinSchemaVersion = Math.Max(table.MinSchemaVersion, 1) }
+        : table;
 
     /// <summary>True if its transaction writes or deletes rows of a table.</summary>
     public bool HasWritten(TableInfo table) => IndexSpans.Rows(table, null).Any(rows => Transaction.Writes.CountIn(rows) > 0);

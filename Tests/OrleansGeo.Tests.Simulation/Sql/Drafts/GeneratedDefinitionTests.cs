@@ -27,7 +27,7 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
     private Prng _prng = null!;
     private bool _isInBlock;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 6)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 12)];
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -62,7 +62,7 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
 
         if (answer.State != "0A000")
         {
-            var expected = reference.Run(guarded);
+            var expected = reference.Run(guarded.Split(" LOCALITY ")[0]);
             var rows = expected.Results.SelectMany(static result => result.Rows).Select(static row => string.Join(' ', row));
             _sent.AddRange(s_queries.Contains(statement) || answer.State is not null ? [] : [statement]);
             Assert.True(
@@ -77,15 +77,19 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
         if (_prng.Chance(_isInBlock ? 0.1 : 0.4))
         {
             _isInBlock = !_isInBlock;
-            return _isInBlock ? "BEGIN; SAVEPOINT s" : Pick("COMMIT", "COMMIT", "ROLLBACK");
+            return _isInBlock ? $"BEGIN ISOLATION LEVEL {Pick("SERIALIZABLE", "READ COMMITTED")}; SAVEPOINT s"
+                : Pick("COMMIT", "COMMIT", "ROLLBACK");
         }
 
         var (table, other, column, next) = (Pick(s_tables), Pick(s_tables), Pick("a", "b", "c"), Pick("a", "b", "c"));
         var (alter, index, constraint, value) = ($"ALTER TABLE {table}", Pick("i1", "i2", "i3"), Pick("k1", "k2", "k3"), _prng.Below(6));
+        var locality = Pick("REGIONAL", "REGIONAL IN 'europe-west1'", "GLOBAL", "REGIONAL BY ROW");
         return Pick(
-            _isInBlock ? Pick("SAVEPOINT s", "ROLLBACK TO s") : "SELECT 1",
-            $"CREATE TABLE {table} (id int PRIMARY KEY, a int, b int)",
-            $"CREATE TABLE {table} (id int PRIMARY KEY, a int REFERENCES {other}, b int UNIQUE)",
+            _isInBlock ? Pick("SAVEPOINT s", "ROLLBACK TO s", $"LOCK TABLE {table}") : "SELECT 1",
+            $"CREATE TABLE {table} (id int PRIMARY KEY, a int, b int) LOCALITY {locality}",
+            $"CREATE TABLE {table} (id int PRIMARY KEY, a int REFERENCES {other} ON DELETE SET NULL, b int UNIQUE) LOCALITY {locality}",
+            Pick($"TRUNCATE {table} CASCADE", $"SELECT count(*), sum({column}) FROM {table}", $"DELETE FROM {table} WHERE id < 4"),
+            $"INSERT INTO {table} (id) SELECT id FROM {other} ON CONFLICT DO NOTHING",
             Pick($"DROP TABLE {table}", $"DROP TABLE {table} CASCADE", $"{alter} RENAME TO {other}"),
             $"{alter} ADD {column} int {Pick("", $"DEFAULT {value}", "UNIQUE", $"NOT NULL DEFAULT {value}")}",
             Pick($"{alter} DROP {column}", $"{alter} RENAME {column} TO {next}"),

@@ -81,6 +81,23 @@ public sealed class LockedTableTests
         Assert.Equal("second", Host.Query(4, "SELECT k FROM zonal").Text());
     }
 
+    [Theory]
+    [InlineData("LOCK TABLE counted", "REGIONAL")]
+    [InlineData("TRUNCATE counted RESTART IDENTITY", "GLOBAL")]
+    [InlineData("LOCK TABLE counted", "REGIONAL BY ROW")]
+    [InlineData("ALTER TABLE counted ADD extra int", "REGIONAL")]
+    [InlineData("CREATE TABLE child (id int REFERENCES counted)", "REGIONAL BY ROW")]
+    public void The_sequence_of_a_closed_table_serves_its_holder(string closing, string locality)
+    {
+        const string Insert = "INSERT INTO counted DEFAULT VALUES RETURNING id";
+        Ok(Host.Define($"CREATE TABLE counted (id serial PRIMARY KEY) LOCALITY {locality}"));
+        var holder = _story.Begin(Europe, ReadCommitted, closing);
+
+        Assert.Equal("1; 7; 8", _story.Send(holder, $"{Insert}; SELECT setval('counted_id_seq', 7); {Insert}; COMMIT"));
+
+        Assert.Equal("1; 8", Host.Query(1, "SELECT id FROM counted ORDER BY id").Text());
+    }
+
     [Fact]
     public void A_transaction_whose_node_was_taken_for_lost_does_not_commit()
     {
