@@ -64,11 +64,11 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
         {
             var expected = reference.Run(guarded.Split(" LOCALITY ")[0]);
             var rows = expected.Results.SelectMany(static result => result.Rows).Select(static row => string.Join(' ', row));
-            _sent.AddRange(s_queries.Contains(statement) || answer.State is not null ? [] : [statement]);
+            _sent.Add($"{statement}; -- {answer.State}");
             Assert.True(
                 (expected.Error?[..5] ?? string.Join("; ", rows)) == answer.Text,
                 $"{statement}\nPostgreSQL: {expected.Error ?? string.Join("; ", rows)}\nstore: {answer.Error?.Detail ?? answer.Text}\n"
-                + $"after:\n{string.Join(";\n", _sent)}");
+                + $"after:\n{string.Join('\n', _sent)}");
         }
     }
 
@@ -89,7 +89,7 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
             $"CREATE TABLE {table} (id int PRIMARY KEY, a int, b int) LOCALITY {locality}",
             $"CREATE TABLE {table} (id int PRIMARY KEY, a int REFERENCES {other} ON DELETE SET NULL, b int UNIQUE) LOCALITY {locality}",
             Pick($"TRUNCATE {table} CASCADE", $"SELECT count(*), sum({column}) FROM {table}", $"DELETE FROM {table} WHERE id < 4"),
-            $"INSERT INTO {table} (id) SELECT id FROM {other} ON CONFLICT DO NOTHING",
+            $"INSERT INTO {table} (id) SELECT id FROM {other} ORDER BY id ON CONFLICT DO NOTHING",
             Pick($"DROP TABLE {table}", $"DROP TABLE {table} CASCADE", $"{alter} RENAME TO {other}"),
             $"{alter} ADD {column} int {Pick("", $"DEFAULT {value}", "UNIQUE", $"NOT NULL DEFAULT {value}")}",
             Pick($"{alter} DROP {column}", $"{alter} RENAME {column} TO {next}"),
