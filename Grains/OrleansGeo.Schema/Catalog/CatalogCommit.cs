@@ -2,7 +2,11 @@ namespace OrleansGeo.Schema;
 
 /// <summary>The writes of one decision about a change of the catalog.</summary>
 /// <param name="Writes">Conditional writes of the system range. The key of the first one is the anchor of the request.</param>
-internal sealed record CatalogPlan(ImmutableArray<KeyWrite> Writes);
+internal sealed record CatalogPlan(ImmutableArray<KeyWrite> Writes)
+{
+    /// <summary>True if the caller accepts the loss of ranges, and so of a draft that one of them would decide.</summary>
+    public bool IsForced { get; init; }
+}
 
 /// <summary>A client's request to change the catalog.</summary>
 /// <param name="Database">The database. The client's idempotency key is unique within it.</param>
@@ -139,13 +143,19 @@ internal sealed class CatalogCommit(GatewayServices core)
         while (true)
         {
             var (plan, error) = await decide();
+            var isForced = plan?.IsForced is true;
             if (plan is { Writes: var writes } && ForeignKeyRecords.AreConcerned(core.View, writes))
             {
                 var late = await core.RefreshSystemAsync(scope);
                 (plan, error) = late is null ? ForeignKeyRecords.Follow(core.View, writes) : (null, late);
             }
 
-            var (hasWaited, blocked) = await _drafts.WaitAsync(scope, request.Database, plan);
+            if (isForced && plan is not null && _drafts.Abandonment(request.Database) is { } abandon)
+            {
+                await WriteOnceAsync(scope.Fork(), abandon);
+            }
+
+            var (hasWaited, blocked) = await _drafts.WaitAsync(scope, request.Database, plan, error);
             if (blocked is not null || !hasWaited)
             {
                 return blocked is null ? (plan, error) : (null, blocked);

@@ -15,17 +15,19 @@ internal sealed class DraftGate(GatewayServices core)
     /// <summary>Test builds only: a change by force waits for a draft that no range can decide.</summary>
     public const string BugKeepsUndecided = "drafts.keeps-undecided";
 
-    /// <summary>Lets a change by force continue although the range that decides an announced draft of its database is lost.</summary>
-    public static Task AbandonAsync(GatewayServices core, CatalogCommit commit, RequestState scope, string database) =>
-        core.View.AnnouncedDraftIn(database) is { IsAbandoned: false } draft && !PlantedBug.Is(BugKeepsUndecided)
-            ? commit.WriteOnceAsync(scope.Fork(), draft.Abandon())
-            : Task.CompletedTask;
+    /// <summary>
+    /// Returns the write after which an announced draft of a database ends even if its range is lost; null if none is needed.
+    /// </summary>
+    public KeyWrite? Abandonment(string database) =>
+        core.View.AnnouncedDraftIn(database) is { IsAbandoned: false } draft && !PlantedBug.Is(BugKeepsUndecided) ? draft.Abandon() : null;
 
     /// <summary>Returns true if the change has waited, and must be decided again.</summary>
     /// <param name="scope">The state of the request.</param>
     /// <param name="database">The database of the request.</param>
     /// <param name="plan">The writes; null if the change is refused.</param>
-    public async Task<(bool HasWaited, GeoError? Error)> WaitAsync(RequestState scope, string database, CatalogPlan? plan)
+    /// <param name="refusal">The reason why it is refused.</param>
+    public async Task<(bool HasWaited, GeoError? Error)> WaitAsync(
+        RequestState scope, string database, CatalogPlan? plan, GeoError? refusal)
     {
         // An announced draft must find its names free and its database unchanged. Its announcement writes the record of the database.
         var ofDatabase = plan?.Writes.FirstOrDefault(write => write.Key == SystemKeys.Database(database));
@@ -38,7 +40,10 @@ internal sealed class DraftGate(GatewayServices core)
         if ((plan is null || ofDatabase is not null) && core.View.AnnouncedDraftIn(database) is not null
             && !PlantedBug.Is(BugIgnoresAnnouncement))
         {
-            return (true, await TableWait.AwaitPublicationAsync(core, scope, database));
+            // If the draft cannot end, an operator must still learn why a recovery is refused.
+            var isFinal = refusal is { Kind: GeoErrorKind.Unprocessable };
+            var error = await TableWait.AwaitPublicationAsync(core, isFinal ? scope.Fork(scope.Remaining / 2) : scope, database);
+            return error is not null && isFinal ? (false, null) : (true, error);
         }
 
         // The drop of a database ends its transactions, and their drafts with them.

@@ -74,6 +74,9 @@ internal sealed class CatalogDraft : ICatalogDraft
         Transaction.Definitions.Where(one => IsNew(one.Key) && DroppedTables.IsKeptName(one.Value.Spec.Name))
             .Select(static one => one.Key));
 
+    /// <summary>The tables that it holds and that others know, as it has found them.</summary>
+    public IEnumerable<TableInfo> SharedTables => _held.Values.Select(static held => held.Before).OfType<TableInfo>();
+
     public bool Has(long table) => _held.ContainsKey(table) || Transaction.Definitions.ContainsKey(table);
 
     /// <summary>True if one of its tables has no rows but those that its transaction writes.</summary>
@@ -88,9 +91,10 @@ internal sealed class CatalogDraft : ICatalogDraft
     /// <summary>
     /// Returns a definition of one of its tables with a version that the ranges accept. Without a minimum, it would not be sent.
     /// </summary>
-    public TableInfo Usable(TableInfo table) => HoldOf(table.Id) is { } held && table.SchemaVersion < held.VersionMin
-        ? table with { SchemaVersion = held.VersionMin, MinSchemaVersion = Math.Max(table.MinSchemaVersion, 1) }
-        : table;
+    public TableInfo Usable(TableInfo table) =>
+        HoldOf(table.Id) is { VersionMin: > 0 and var min } && (table.SchemaVersion < min || table.MinSchemaVersion == 0)
+            ? table with { SchemaVersion = Math.Max(table.SchemaVersion, min), MinSchemaVersion = Math.Max(table.MinSchemaVersion, 1) }
+            : table;
 
     /// <summary>True if its transaction writes or deletes rows of a table.</summary>
     public bool HasWritten(TableInfo table) => IndexSpans.Rows(table, null).Any(rows => Transaction.Writes.CountIn(rows) > 0);

@@ -41,7 +41,8 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
             return (default, unprepared);
         }
 
-        var isAnnounced = !result.IsEmpty && draft.Transaction.Writes.Count > 0;
+        // Rows that rely on a lock of a table must not commit after its loss either.
+        var isAnnounced = (!result.IsEmpty || draft.SharedTables.Any()) && draft.Transaction.Writes.Count > 0;
         var (at, error) = isAnnounced
             ? await CommitWithRowsAsync(scope, commitRows, result)
             : await commitRows(RequestName.None, anchor: null, NotBefore);
@@ -77,7 +78,8 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
         RequestState scope, RowCommit commitRows, ImmutableSortedDictionary<long, TableInfo> result)
     {
         // No other request can remove a held table, so the outcome stays readable.
-        var anchor = draft.Usable(result.Values.MinBy(static table => table.Spec.Locality is TableLocality.Global)!);
+        var anchor = draft.Usable((result.IsEmpty ? draft.SharedTables : result.Values)
+            .MinBy(static table => table.Spec.Locality is TableLocality.Global)!);
         var announced = draft.Record with { AnchorTable = anchor.Id };
         if (await _holds.WriteAsync(scope, view => PlanAnnouncementAsync(scope, view, result), announced) is { } unannounced)
         {

@@ -106,7 +106,7 @@ internal sealed class DraftRecovery(GatewayServices core, CatalogCommit commit) 
         var writes = new DraftPublication(view, draft.Id, result).Writes(
             HlcTimestamp.Later(core.Host.Clock, rowsAt ?? HlcTimestamp.Zero), static _ => [],
             () => OperationRecords.NewId(core, draft.Database, null));
-        writes = rowsAt is not { } at ? writes
+        writes = rowsAt is not { } at || result.Count == 0 ? writes
             : writes.Add(new(WriteKind.Put, SystemKeys.DraftCommit(draft.Id), new DraftCommit(at).Encode(), Precondition.None));
         if ((await commit.WriteOnceAsync(scope, writes)).Outcome is not RangeOutcome.Written written)
         {

@@ -81,7 +81,13 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
     {
         foreach (var (id, version) in reads.Tables)
         {
-            if (sql.Core.View.TableOf(id)?.Info is not { } table || table.SchemaVersion != version
+            // A draft has checked the version when it took its table.
+            if (transaction.Draft?.Has(id) == true)
+            {
+                continue;
+            }
+
+            if (sql.Core.View.TableOf(id)?.Info is not { } table || version < table.MinSchemaVersion || version > table.SchemaVersion
                 || table.Database != transaction.Database)
             {
                 return OpenTransactionErrors.TableChanged;

@@ -18,6 +18,9 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
     // A block releases its records right after its tables.
     private static readonly TimeSpan s_releaseTime = TimeSpan.FromSeconds(2);
 
+    // The records of a lost node are free by then.
+    private static readonly TimeSpan s_deadlockTime = TimeSpan.FromSeconds(15);
+
     /// <summary>Returns when the block has the locks.</summary>
     /// <exception cref="SqlException">The statement is wrong, or may not wait any longer.</exception>
     /// <exception cref="StoreFailedException">The caller lacks the right, or the store has failed.</exception>
@@ -38,7 +41,7 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
                 .Select(name => StoreCatalog.InfoOf(TableResolution.Find(name, catalog))),
         ];
 
-        // A block with a record but without its table is between two of its transactions. It needs the table again before it can end.
+        // A block with a record but without its table is between two of its transactions. It may need the table again before it can end.
         if (closes && isFirst && !(waitMax <= s_releaseTime) && !PlantedBug.Is(BugWaitsWithTables)
             && await TakeRecordsAsync(scope, tables, s_releaseTime) is not null)
         {
@@ -46,6 +49,10 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
             state.ForgetTransaction();
             Require(await TakeRecordsAsync(scope, tables, waitMax));
             await CloseAsync(action);
+        }
+        else if (closes && !isFirst && !(waitMax <= s_deadlockTime) && await TakeRecordsAsync(scope, tables, s_deadlockTime) is { } kept)
+        {
+            throw new StoreFailedException(LockErrors.TableDeadlock(kept.Spec.Name));
         }
 
         Require(await TakeRecordsAsync(scope, tables, waitMax));

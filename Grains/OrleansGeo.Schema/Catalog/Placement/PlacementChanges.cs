@@ -104,8 +104,6 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
             return (null, full);
         }
 
-        var isForced = change is DatabaseChange.StartAnew or DatabaseChange.DropRegion { Force: true };
-        await (isForced ? DraftGate.AbandonAsync(core, commit, scope, name) : Task.CompletedTask);
         var key = SystemKeys.Database(name);
         var (found, error) = await catalog.ReadAsync(scope, key, SystemKeys.NextId);
         if (found is null)
@@ -166,7 +164,7 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
             }
         }
 
-        return (plan.Finish(), null);
+        return (plan.Finish() with { IsForced = change is DatabaseChange.StartAnew or DatabaseChange.DropRegion { Force: true } }, null);
     }
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(

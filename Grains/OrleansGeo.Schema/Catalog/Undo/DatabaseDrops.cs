@@ -48,7 +48,6 @@ internal sealed class DatabaseDrops(GatewayServices core, CatalogCommit commit, 
     {
         var body = RequestIds.Hash(reach == DropScope.Empty ? $"drop database {name}" : $"drop database {name} {reach}");
         var request = new CatalogRequest(name, SystemKeys.Database(name), scope.IdempotencyKey, body);
-        await (reach == DropScope.Any ? DraftGate.AbandonAsync(core, commit, scope, name) : Task.CompletedTask);
         var end = await commit.RunAsync(scope, request, () => PlanAsync(scope, name, reach));
         if (end.Error is { } failed)
         {
@@ -96,7 +95,7 @@ internal sealed class DatabaseDrops(GatewayServices core, CatalogCommit commit, 
             return (null, used);
         }
 
-        return (new([removal, .. Keep(view, database, tables)]), null);
+        return (new([removal, .. Keep(view, database, tables)]) { IsForced = reach == DropScope.Any }, null);
     }
 
     private static IEnumerable<KeyWrite> Keep(SystemView view, DatabaseRecord database, TableRecord[] tables)

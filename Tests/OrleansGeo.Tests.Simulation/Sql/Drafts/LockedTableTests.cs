@@ -69,6 +69,15 @@ public sealed class LockedTableTests
     }
 
     [Fact]
+    public void A_block_with_earlier_work_gives_way_to_one_that_changes_a_locality()
+    {
+        var first = _story.Begin(1, ReadCommitted, $"{Lock}; ALTER TABLE zonal SET LOCALITY REGIONAL IN 'europe-west1'");
+        var second = _story.StartWaiting(_story.Connect(4), $"BEGIN; TABLE regional; {Lock}");
+
+        Assert.Equal(("", "40P01"), (_story.Send(first, "ALTER TABLE items ADD extra int; COMMIT"), _story.Finish(second).State));
+    }
+
+    [Fact]
     [ShowsPlantedBug(BlockTables.BugTruncatesOpenTable, "did not wait")]
     public void Two_reloads_of_an_empty_table_leave_the_rows_of_one()
     {
@@ -86,11 +95,12 @@ public sealed class LockedTableTests
     [InlineData("TRUNCATE counted RESTART IDENTITY", "GLOBAL")]
     [InlineData("LOCK TABLE counted", "REGIONAL BY ROW")]
     [InlineData("ALTER TABLE counted ADD extra int", "REGIONAL")]
+    [InlineData("ALTER TABLE regional RENAME TO other", "REGIONAL")]
     [InlineData("CREATE TABLE child (id int REFERENCES counted)", "REGIONAL BY ROW")]
     public void The_sequence_of_a_closed_table_serves_its_holder(string closing, string locality)
     {
         const string Insert = "INSERT INTO counted DEFAULT VALUES RETURNING id";
-        Ok(Host.Define($"CREATE TABLE counted (id serial PRIMARY KEY) LOCALITY {locality}"));
+        Ok(Host.Define($"CREATE TABLE counted (id serial PRIMARY KEY, k text REFERENCES regional) LOCALITY {locality}"));
         var holder = _story.Begin(Europe, ReadCommitted, closing);
 
         Assert.Equal("1; 7; 8", _story.Send(holder, $"{Insert}; SELECT setval('counted_id_seq', 7); {Insert}; COMMIT"));
@@ -99,15 +109,19 @@ public sealed class LockedTableTests
     }
 
     [Fact]
-    public void A_transaction_whose_node_was_taken_for_lost_does_not_commit()
+    public void A_transaction_whose_node_is_taken_for_lost_during_its_commit_fails()
     {
-        var holder = _story.Begin(Europe, ReadCommitted, "TRUNCATE zonal; INSERT INTO zonal VALUES ('first')");
-        var node = holder.Session.Block!.Transaction!.Node;
-        Host.Cluster.Pause(new(node), 8_000_000);
+        const int Owner = 4;
+        var holder = _story.Begin(Owner, ReadCommitted, "LOCK TABLE zonal; INSERT INTO zonal VALUES ('first')");
+        var (range, isSent) = (Host.RangeOf(ScenarioHost.Zonal).Id, false);
+        Host.Cluster.Net.Loses = (_, message) =>
+            !isSent && (isSent = message is RangeRequest { Operation.Unwrapped: RangeOperation.Write } write && write.Range == range);
+        var commit = _story.Start(holder, "COMMIT");
+        Host.RunUntil(() => isSent, 10_000, "the rows are not sent");
+        Host.Cluster.Pause(new(Owner), 8_000_000);
         Host.RunUntil(() => Host.Cluster.View.Drafts.IsEmpty, 7_000, "the draft stays");
-        Ok(Host.Query(4, "INSERT INTO zonal VALUES ('second')"));
-        Host.RunFor(8_000);
+        Ok(Host.Query(1, "INSERT INTO zonal VALUES ('second')"));
 
-        Assert.Equal(("40001", "second"), (_story.Send(holder, "COMMIT"), Host.Query(4, "SELECT k FROM zonal").Text()));
+        Assert.Equal(("40001", "second"), (_story.Finish(commit).Text, Host.Query(1, "SELECT k FROM zonal").Text()));
     }
 }

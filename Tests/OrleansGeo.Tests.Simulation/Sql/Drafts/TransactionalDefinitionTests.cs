@@ -78,6 +78,17 @@ public sealed class TransactionalDefinitionTests
 
     [Fact]
     [Long]
+    public void A_global_table_stays_usable_after_a_change_of_it_has_failed()
+    {
+        Ok(Host.Define("CREATE TABLE everywhere (id int PRIMARY KEY) LOCALITY GLOBAL; INSERT INTO everywhere VALUES (1)"));
+        Assert.Null(_far.Query($"BEGIN; {AtHome}").State);
+        Assert.Equal("1", _far.Run("TABLE everywhere"));
+        Assert.Equal("23514", _far.Query("SAVEPOINT a; ALTER TABLE everywhere ADD CHECK (id > 1)").State);
+        Assert.Equal("ROLLBACK; 1; COMMIT", _far.Run("ROLLBACK TO a; TABLE everywhere; COMMIT"));
+    }
+
+    [Fact]
+    [Long]
     public void The_statements_of_one_query_are_one_transaction()
     {
         Assert.Equal("CREATE TABLE; UPDATE 4; 22012", _far.Run("CREATE TABLE fresh (); UPDATE items SET n = 1; SELECT 1 / 0"));
