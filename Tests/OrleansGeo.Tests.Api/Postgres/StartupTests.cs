@@ -162,12 +162,13 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
     }
 
     [Fact]
-    public async Task Refusal_after_a_change_of_the_schema_invites_no_repetition()
+    public async Task Refusal_after_a_change_that_has_committed_its_block_invites_no_repetition()
     {
         var key = _keys.Add("slow", ["admin:shop"], ["requests-per-second=1"]);
         await using var host = await StartWithKeysAsync(new HandTime());
         await using var client = await SignInAsync(host, key);
-        Assert.Equal("BEGIN, CREATE TABLE, ready T", await client.Query("BEGIN; CREATE TABLE half (id int)").ReadAsync());
+        const string Half = "SET autocommit_before_ddl = on; BEGIN; CREATE TABLE half (id int)";
+        Assert.Equal("SET, BEGIN, CREATE TABLE, ready T", await client.Query(Half).ReadAsync());
         Assert.Equal("ERROR 40003, ready E", await client.Parse("SELECT 1").Sync().ReadAsync());
         Assert.Equal("ERROR 40003, ready E", await client.Query("SELECT 1").ReadAsync());
     }

@@ -166,7 +166,7 @@ public sealed class SqlSessionTests
         Assert.Equal(("BEGIN; LOCK TABLE", true), (taken, ms > 10_000));
         _host.Cluster.Network.HealAll();
         _host.RunFor(3_000);
-        Assert.True(_far.Run($"{Insert(2)}; COMMIT") == "40001", "a block has committed after its lock was taken");
+        Assert.True(_far.Run($"{Insert(2)}; COMMIT") == "40003", "a block has committed after its lock was taken");
         Assert.Equal(("ROLLBACK", "BEGIN; 55P03"), (_far.Run("END"), _far.Run("BEGIN; LOCK items NOWAIT")));
     }
 
