@@ -107,6 +107,12 @@ public sealed class BatchMachineTests
         admit, run large, ask for data -> large; Idle
         """);
 
+    [Fact]
+    public void A_batch_pauses_when_its_answer_has_no_room_for_the_next_result() => Play("""
+        > BEGIN; SELECT FROM large; SET lock_timeout = 5; SELECT FROM b; COMMIT
+        run large -> BEGIN, large, SET; InBlock
+        """);
+
     private static GeoError Error(string state) => SqlErrors.Of(new SqlException(state, "as the transcript asks"), "");
 
     private static SqlResult Result(string tag) => new([], [])
@@ -129,7 +135,8 @@ public sealed class BatchMachineTests
 
     private string Execute(string text)
     {
-        var machine = new BatchMachine(new(_session, [new(text, [], []) { IsSimple = true }]) { EndsImplicitBlock = true }, "eu");
+        var batch = new SqlBatch(_session, [new(text, [], []) { IsSimple = true }]) { EndsImplicitBlock = true, MayPause = true };
+        var machine = new BatchMachine(batch, "eu");
         var actions = new List<string?>();
         while (machine.Next(nowUnixMs: 0) is { } action)
         {

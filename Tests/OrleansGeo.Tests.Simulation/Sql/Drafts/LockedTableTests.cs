@@ -7,7 +7,6 @@ using static OrleansGeo.Tests.Simulation.Sql.LockStory;
 namespace OrleansGeo.Tests.Simulation.Sql.Drafts;
 
 /// <summary>Tests what LOCK TABLE and TRUNCATE exclude.</summary>
-[Long]
 public sealed class LockedTableTests
 {
     private const string Lock = "LOCK TABLE items";
@@ -17,6 +16,7 @@ public sealed class LockedTableTests
     private ScenarioHost Host => _story.Host;
 
     [Theory]
+    [Long]
     [InlineData(Lock)]
     [InlineData($"TABLE zonal; {Lock}")]
     public void No_write_falls_between_the_statements_of_the_holder(string first)
@@ -32,6 +32,7 @@ public sealed class LockedTableTests
     }
 
     [Theory]
+    [Long]
     [InlineData(ReadCommitted)]
     [InlineData(Serializable)]
     public void The_holder_sees_the_writes_for_which_it_has_waited(string level)
@@ -44,6 +45,7 @@ public sealed class LockedTableTests
     }
 
     [Theory]
+    [Long]
     [InlineData(Lock, "LOCK TABLE zonal", "LOCK TABLE zonal", Lock)]
     [InlineData("TABLE items", "TABLE items", Lock, Lock)]
     [InlineData(Lock, "INSERT INTO zonal VALUES ('k')", "INSERT INTO zonal VALUES ('k')", Lock)]
@@ -58,6 +60,7 @@ public sealed class LockedTableTests
     }
 
     [Fact]
+    [Long]
     [ShowsPlantedBug(LockTableRun.BugWaitsWithTables, "Expected: Tuple (, 4)")]
     public void A_second_migration_waits_for_one_that_changes_a_locality()
     {
@@ -69,6 +72,7 @@ public sealed class LockedTableTests
     }
 
     [Fact]
+    [Long]
     public void A_block_with_earlier_work_gives_way_to_one_that_changes_a_locality()
     {
         var first = _story.Begin(1, ReadCommitted, $"{Lock}; ALTER TABLE zonal SET LOCALITY REGIONAL IN 'europe-west1'");
@@ -91,6 +95,7 @@ public sealed class LockedTableTests
     }
 
     [Theory]
+    [Long]
     [InlineData("LOCK TABLE counted", "REGIONAL")]
     [InlineData("TRUNCATE counted RESTART IDENTITY", "GLOBAL")]
     [InlineData("LOCK TABLE counted", "REGIONAL BY ROW")]
@@ -109,6 +114,7 @@ public sealed class LockedTableTests
     }
 
     [Fact]
+    [Long]
     public void A_transaction_whose_node_is_taken_for_lost_during_its_commit_fails()
     {
         const int Owner = 4;
