@@ -140,9 +140,8 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     {
         if (table.FindColumn(name) is { Nullable: true } column)
         {
-            plan.Add(
-                StepOf(new ForbidNull(table.Name, name), now => now.Spec.Columns.Any(one => one.Name == name && !one.Nullable))
-                with { Violation = violation });
+            var step = StepOf(new ForbidNull(table.Name, name), now => now.Spec.Columns.Any(one => one.Name == name && !one.Nullable));
+            plan.Add(step with { Violation = violation });
             table.SetColumn(column with { Nullable = false });
         }
     }
