@@ -29,7 +29,9 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
     {
         if (locksTables && !plan.Tables.All(table => block.Draft?.Has(table.Id) == true) && !PlantedBug.Is(BugTruncatesOpenTable))
         {
-            await new DraftRun(sql, await block.DraftAsync(scope)).LockAsync(scope, _ => plan.Tables.Select(static table => table.Id));
+            // A hold on a table that was dropped meanwhile would change the time of its drop.
+            await new DraftRun(sql, await block.DraftAsync(scope))
+                .LockAsync(scope, view => plan.Tables.Select(static table => table.Id).Where(id => !view.Dropped.ContainsKey(id)));
             return false;
         }
 

@@ -94,6 +94,20 @@ public sealed class LockedTableTests
         Assert.Equal("second", Host.Query(4, "SELECT k FROM zonal").Text());
     }
 
+    [Fact]
+    [Long]
+    public void A_TRUNCATE_that_has_waited_takes_the_new_table_of_its_name_and_leaves_the_dropped_one()
+    {
+        var replacement = _story.Begin(1, ReadCommitted, "DROP TABLE items; CREATE TABLE items (n int); INSERT INTO items VALUES (1)");
+        var truncate = _story.StartWaiting(_story.Begin(Europe, ReadCommitted), "TRUNCATE items; SELECT FROM zonal; COMMIT");
+
+        Assert.Equal(("", ""), (_story.Send(replacement, "COMMIT"), _story.Finish(truncate).Text));
+
+        Assert.Equal("", Host.Query(4, "TABLE items").Text());
+        var view = Host.Cluster.View;
+        Assert.Equal(view.DraftCommits.Values.Single().PublishedAt, DroppedTables.DroppedAt(view.Dropped.Values.Single()));
+    }
+
     [Theory]
     [Long]
     [InlineData("LOCK TABLE counted", "REGIONAL")]
