@@ -271,6 +271,11 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
     // Rewrites a record unchanged to raise its version. A concurrent change that has read the older version must then decide again.
     internal static KeyWrite Touch(Key key, FoundValue read) => new(WriteKind.Put, key, read.Value, Precondition.VersionIs(read.Version));
 
+    /// <summary>Rewrites the record of a database, so that a concurrent change of the database sees the change of its tables.</summary>
+    internal static KeyWrite Touch(DatabaseRecord database) => new(
+        WriteKind.Put, SystemKeys.Database(database.Spec.Name), SystemRecords.Encode(database.Id, database.Spec),
+        Precondition.VersionIs(database.Version));
+
     private static ImmutableArray<byte> Hash(char kind, byte[] record) => RequestIds.Hash(kind + Convert.ToHexStringLower(record));
 
     private static string Describe(TableSpec spec) =>

@@ -69,11 +69,8 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         _ => throw new ArgumentOutOfRangeException(nameof(edit)),
     };
 
-    private static KeyWrite WriteOf(TableInfo table, ReadOnlyMemory<byte> record) => new(
-        WriteKind.Put,
-        DroppedTables.IsKeptName(table.Spec.Name) ? SystemKeys.Dropped(table.Id) : SystemKeys.Table(table.Database, table.Spec.Name),
-        record,
-        Precondition.None);
+    private static KeyWrite WriteOf(TableInfo table, ReadOnlyMemory<byte> record) =>
+        new(WriteKind.Put, DraftPublication.KeyOf(table), record, Precondition.None);
 
     // Another draft may hold the table. If the change is possible, it is applied again after that has ended.
     private GeoError? Change(TableRef name, Func<TableInfo, GeoError?> change) =>

@@ -113,7 +113,7 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
                 Indexes = draft.IndexesAddedTo(record.Info.Id),
             },
         }));
-        return (new([DraftPublication.Touch(view.Databases[draft.Record.Database]), .. records]), null);
+        return (new([CatalogChanges.Touch(view.Databases[draft.Record.Database]), .. records]), null);
     }
 
     // Another announced draft may have taken names. Its publication then changes the database, so the writes for this view are refused.

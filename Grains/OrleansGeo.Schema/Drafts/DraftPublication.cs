@@ -21,10 +21,9 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
         GeoErrorKind.TooLarge, "draft-too-large", "the transaction changes too many tables at once; divide it into several")
         .WithState(SqlStates.LimitExceeded);
 
-    /// <summary>Returns the write that makes other changes of a database decide again.</summary>
-    public static KeyWrite Touch(DatabaseRecord database) => new(
-        WriteKind.Put, SystemKeys.Database(database.Spec.Name), SystemRecords.Encode(database.Id, database.Spec),
-        Precondition.VersionIs(database.Version));
+    /// <summary>Returns the key of a table's record. A table with a kept name is dropped.</summary>
+    public static Key KeyOf(TableInfo table) =>
+        DroppedTables.IsKeptName(table.Spec.Name) ? SystemKeys.Dropped(table.Id) : SystemKeys.Table(table.Database, table.Spec.Name);
 
     /// <summary>Returns null unless a table that a draft has not changed has the name of one of its own.</summary>
     public static GeoError? FindTakenName(SystemView view, IReadOnlyDictionary<long, TableInfo> result) => result.Values.FirstOrDefault(
@@ -76,15 +75,12 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
         }
 
         var ended = view.Drafts[draft];
-        others.AddRange(result.Count == 0 ? [] : [Touch(view.Databases[ended.Database])]);
+        others.AddRange(result.Count == 0 ? [] : [CatalogChanges.Touch(view.Databases[ended.Database])]);
         KeyWrite removal = new(WriteKind.Delete, SystemKeys.Draft(draft), default, Precondition.VersionIs(ended.Version));
         return [removal, .. records.Values, .. others];
     }
 
     private static IEnumerable<long> IdsOf(TableInfo table) => table.IndexStates.Select(static index => index.Id);
-
-    private static Key KeyOf(TableInfo table) =>
-        DroppedTables.IsKeptName(table.Spec.Name) ? SystemKeys.Dropped(table.Id) : SystemKeys.Table(table.Database, table.Spec.Name);
 
     private static TableInfo Published(TableInfo record, TableInfo next, long[] added, HlcTimestamp now)
     {

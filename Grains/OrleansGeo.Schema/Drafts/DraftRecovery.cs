@@ -38,36 +38,29 @@ internal sealed class DraftRecovery(GatewayServices core, CatalogCommit commit) 
     /// <summary>
     /// Publishes a draft if its rows have committed, and otherwise rolls it back. If that fails, a later step repeats it.
     /// </summary>
-    public async Task EndAsync(string id)
+    public Task EndAsync(string id) => EndAsync(core.Host.NewRequest(s_timeout), id, committedAt: null);
+
+    /// <summary>Publishes a draft whose rows have committed.</summary>
+    public async Task PublishAsync(RequestState caller, string id, HlcTimestamp rowsAt)
     {
-        var scope = core.Host.NewRequest(s_timeout);
+        var scope = core.Host.NewRequest(caller.Remaining / 2 < s_timeout ? caller.Remaining / 2 : s_timeout);
+        await EndAsync(scope, id, rowsAt);
+        caller.AddHops(scope.Path);
+    }
+
+    private async Task EndAsync(RequestState scope, string id, HlcTimestamp? committedAt)
+    {
         for (var round = 0; !scope.IsOver && core.View.Drafts.GetValueOrDefault(id) is { } draft; round++)
         {
-            var (isKnown, rowsAt) = draft.IsAnnounced && !PlantedBug.Is(BugIgnoresRows)
+            var (isKnown, rowsAt) = committedAt is null && draft.IsAnnounced && !PlantedBug.Is(BugIgnoresRows)
                 ? await DecideAsync(scope.Fork(), draft)
-                : (true, null);
+                : (true, committedAt);
             if (!isKnown || !await TryWriteAsync(scope, draft, rowsAt))
             {
                 await core.BackOffAsync(scope, round);
                 await core.RefreshSystemAsync(scope);
             }
         }
-    }
-
-    /// <summary>Publishes a draft whose rows have committed.</summary>
-    public async Task PublishAsync(RequestState caller, string id, HlcTimestamp rowsAt)
-    {
-        var scope = core.Host.NewRequest(caller.Remaining / 2 < s_timeout ? caller.Remaining / 2 : s_timeout);
-        for (var round = 0; !scope.IsOver && core.View.Drafts.GetValueOrDefault(id) is { } draft; round++)
-        {
-            if (!await TryWriteAsync(scope, draft, rowsAt))
-            {
-                await core.BackOffAsync(scope, round);
-                await core.RefreshSystemAsync(scope);
-            }
-        }
-
-        caller.AddHops(scope.Path);
     }
 
     private bool NeedsEnd(DraftRecord draft) => (draft.Owner.Node == core.Host.Self.Id && !core.Locks.Contains(draft.Owner.Id))

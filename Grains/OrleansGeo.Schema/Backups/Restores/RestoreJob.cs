@@ -48,11 +48,6 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
 
     public string Kind => kind;
 
-    /// <summary>Rewrites the record of a database, so that a concurrent change of the database sees the change of its tables.</summary>
-    public static KeyWrite Touch(DatabaseRecord database) => new(
-        WriteKind.Put, SystemKeys.Database(database.Spec.Name), SystemRecords.Encode(database.Id, database.Spec),
-        Precondition.VersionIs(database.Version));
-
     public async Task<JobStep?> StepAsync(RequestState scope, OperationRecord operation)
     {
         // The operation is from this view, so the schema versions of the tables are those of its pass.
@@ -110,7 +105,7 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
             && view.Tables.Keys.Count(name => name.Database == database.Spec.Name) == tables.Length;
         return
         [
-            isOwn ? Touch(database) with { Kind = WriteKind.Delete, Value = default } : Touch(database),
+            isOwn ? CatalogChanges.Touch(database) with { Kind = WriteKind.Delete, Value = default } : CatalogChanges.Touch(database),
             .. tables.Select(Remove),
             .. tables.Select(static table =>
                 new KeyWrite(WriteKind.Put, SystemKeys.Dropped(table.Info.Id), SystemRecords.Encode(table.Info), Precondition.Absent)),
@@ -191,7 +186,7 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
             IsLast = true,
             Writes =
             [
-                Touch(database),
+                CatalogChanges.Touch(database),
                 .. tables.Select(Remove),
                 .. named.Select(static table =>
                     new KeyWrite(WriteKind.Put, SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(table),

@@ -230,7 +230,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             var state = new RestoreState(
                 at, [.. Tables], [.. Parts], location, folder, IsNew ? Database.Id : null, originals,
                 Sequences.Count == 0 ? null : [.. Sequences], SequencesOf);
-            var owner = RestoreJob.Touch(Database);
+            var owner = CatalogChanges.Touch(Database);
             var (tables, leftOut) = RestoredForeignKeys.Link(Records, Regions);
             var records = tables.Select(static table => new KeyWrite(
                 WriteKind.Put, SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(table), Precondition.Absent));
