@@ -357,7 +357,7 @@ public sealed class OptimisticTests
             Assert.Null(Story.Finish(Story.Start(Far, $"BEGIN; SET LOCAL {Name} = off; {statement}; ROLLBACK")).Error);
         }
 
-        Assert.Equal(("0A000", ""), (Send($"BEGIN; SET LOCAL {Name} = off; LOCK items; SET LOCAL {Name} = on; {Read}"), Send("ROLLBACK")));
+        Assert.Equal(("25001", ""), (Send($"BEGIN; SET LOCAL {Name} = off; LOCK items; SET LOCAL {Name} = on; {Read}"), Send("ROLLBACK")));
         Assert.Equal("on; on", Send($"SHOW {Name}; SELECT setting FROM pg_settings WHERE name = '{Name}'"));
         Assert.Equal("300000 ms", Send("SELECT setting, unit FROM pg_settings WHERE name LIKE 'idle_in%'"));
         Assert.Equal(("22023", "25001"), (Send($"SET {Name} = sometimes"), Send($"BEGIN; {Read}; SET {Name} = off")));
