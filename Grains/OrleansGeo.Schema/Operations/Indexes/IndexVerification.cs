@@ -32,14 +32,13 @@ internal sealed class IndexVerification(GatewayServices core, RowReads rows, Fix
                 var end = await pins.AskAsync(scope, todo.Start, false, pin, scan);
                 if (end.Outcome is not RangeOutcome.Scanned scanned)
                 {
-                    return end.Outcome is not RangeOutcome.TooOld ? null : new(
-                        job with { Failure = $"the comparison at {job.At} took longer than old versions of rows are kept" }, true);
+                    return Failed(job, end);
                 }
 
-                var compared = await CompareAsync(scope, index, job, pin, scanned.Rows);
+                var (compared, failed) = await CompareAsync(scope, index, job, pin, scanned.Rows);
                 if (compared is null)
                 {
-                    return null;
+                    return Failed(job, failed);
                 }
 
                 rest = scanned.Resume;
@@ -56,7 +55,12 @@ internal sealed class IndexVerification(GatewayServices core, RowReads rows, Fix
         return new(job, true);
     }
 
-    private async Task<IndexJobState?> CompareAsync(
+    // Each range removes old versions at its own time, so the range of an entry may lack them before the range of its row does.
+    private static IndexJobStep? Failed(IndexJobState job, CallEnd read) => read.Outcome is RangeOutcome.TooOld
+        ? new(job with { Failure = $"the comparison at {job.At} took longer than old versions of rows are kept" }, true)
+        : null;
+
+    private async Task<(IndexJobState? Job, CallEnd Failed)> CompareAsync(
         RequestState scope, RowIndex index, IndexJobState job, FixedReadTimestamp pin, ImmutableArray<FoundValue> some)
     {
         var isRow = !some.IsEmpty && TableKeys.TryDecodeRow(some[0].Key.Span, out _, out var at, out _) && at == TableKeys.PrimaryIndex;
@@ -67,17 +71,17 @@ internal sealed class IndexVerification(GatewayServices core, RowReads rows, Fix
         ];
         if (others.Length == 0)
         {
-            return job;
+            return (job, default);
         }
 
-        var (found, _) = await rows.ReadPinnedAsync(scope, others, pin);
+        var (found, failed) = await rows.ReadPinnedAsync(scope, others, pin);
         foreach (var one in found is null ? [] : some)
         {
             var finding = isRow ? OfRow(index, one, found!) : OfEntry(index, one, found!);
             job = finding is null ? job : job.With(finding);
         }
 
-        return found is null ? null : job;
+        return (found is null ? null : job, failed);
     }
 
     private static IndexFinding? OfRow(RowIndex index, FoundValue row, Dictionary<Key, FoundValue> found)
