@@ -343,6 +343,15 @@ public sealed record TableInfo(
     /// <summary>Null unless an open transaction changes the table.</summary>
     internal TableHold? Hold { get; init; }
 
+    /// <summary>Null unless the table has replaced another one, because its rows were rewritten or truncated.</summary>
+    internal TableLineage? Lineage { get; init; }
+
+    /// <summary>For a dropped table, the id of the table that has replaced it; zero if there is none.</summary>
+    internal long Successor { get; init; }
+
+    /// <summary>The id that stays the same when the table is replaced.</summary>
+    internal long Identity => Lineage?.Identity ?? Id;
+
     /// <summary>The schema version that requests carry. A job may change the record of a closed table, which must not open it.</summary>
     internal int VersionInRequests => Hold is { IsClosed: true } hold ? Math.Min(SchemaVersion, hold.Fence - 1) : SchemaVersion;
 

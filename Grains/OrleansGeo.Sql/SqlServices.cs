@@ -22,7 +22,7 @@ internal sealed class SqlServices
         Scripts = new(core.Host);
         Preparer = new(core, Scripts, rows.Catalog, rows.FixedReads);
         (_definitions, Discards, Streams) = (new(this), new(core), new(this));
-        (Transactions, Blocks, TableLocks) = (new(core, rows, Preparer, Memory), new(this), new(core, rows.Catalog));
+        (Transactions, Blocks, TableLocks) = (new(this, core, rows, Preparer), new(this), new(core, rows.Catalog));
         (Connections, Batches, Truncations) = (new(core), new(core), new(core, log));
         (RecentCommits, Drafts, Descriptions) = (new(core), new(core, rows), new(this));
         core.DatabaseUse.AddHolder(Connections.AreAnyIn);

@@ -58,6 +58,15 @@ public sealed class AlterationTests(EngineApi engine) : IClassFixture<EngineApi>
     }
 
     [Fact]
+    public async Task A_column_of_the_key_gets_another_default()
+    {
+        await CreateAsync();
+        await OkAsync("PATCH", "/columns/k", """{"default":"z"}""");
+        await OkAsync("POST", "/rows", """{"n":2}""");
+        await HasAsync("z", """{"k":"z","n":2,"note":null}""");
+    }
+
+    [Fact]
     public async Task Existing_rows_keep_their_values_when_defaults_and_nullability_change()
     {
         await CreateAsync();
@@ -183,7 +192,6 @@ public sealed class AlterationTests(EngineApi engine) : IClassFixture<EngineApi>
     [InlineData("n", """{"type":"float64"}""", 422, "not-wider")]
     [InlineData("n", """{"default":"many"}""", 422, "wrong-type")]
     [InlineData("k", """{"nullable":true}""", 422, "column-in-use")]
-    [InlineData("k", """{"default":"a"}""", 422, "column-in-use")]
     [InlineData("none", """{"default":1}""", 404, "column-not-found")]
     [InlineData("none", """{"nullable":false}""", 404, "column-not-found")]
     public async Task An_impossible_change_of_a_column_is_refused(string column, string change, int status, string code)

@@ -132,7 +132,7 @@ internal sealed class Export(HttpContext http, IGeoStore store, TableRef name)
     private async Task<GeoError?> CheckAsync(TableInfo table, ImmutableArray<string> columns)
     {
         var now = await store.FindTableAsync(name, _request.Bound, _request.Options, http.RequestAborted);
-        var isSame = now.Value is { } current && current.Id == table.Id && columns.All(column =>
+        var isSame = now.Value is { } current && current.Identity == table.Identity && columns.All(column =>
             table.IndexOf(column) is >= 0 and var before && current.IndexOf(column) is >= 0 and var after
             && table.ColumnIds[before] == current.ColumnIds[after] && table.Spec.Columns[before].Type == current.Spec.Columns[after].Type);
         return !ApiKeyAuthentication.IsStillAllowed(http)

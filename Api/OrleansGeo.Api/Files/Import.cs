@@ -144,7 +144,7 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
     private string IdentityOf(Upload upload, TableInfo table)
     {
         var options = ImportOptions.All.Where(option => option.Name != "yearsFrom" || OptionOf(option.Name) is not null);
-        return $"{_request.Options.IdempotencyKey ?? Guid.NewGuid().ToString()} {table.Id} {upload.Hash} "
+        return $"{_request.Options.IdempotencyKey ?? Guid.NewGuid().ToString()} {table.Identity} {upload.Hash} "
             + string.Join('&', options.Select(option => OptionOf(option.Name)));
     }
 

@@ -102,6 +102,10 @@ internal sealed record SqlBlock(long BeganUnixMs, ImmutableSortedDictionary<stri
     [NotEncoded]
     public bool HasDraft { get; init; }
 
+    /// <summary>The <see cref="SqlStepAnswer.HasDroppedKeys"/> of the last step.</summary>
+    [NotEncoded]
+    public bool HasDroppedKeys { get; init; }
+
     /// <summary>True if its open transaction reads nearby and takes no locks before its commit.</summary>
     [NotEncoded]
     public bool IsOptimistic { get; init; }

@@ -112,6 +112,10 @@ internal sealed record SqlStepAnswer(ImmutableArray<SqlResult> Results, GeoError
     [Since(3)]
     public bool HasDraft { get; init; }
 
+    /// <summary>True if the transaction must rewrite a table before its next write or its commit, which may take long.</summary>
+    [Since(3)]
+    public bool HasDroppedKeys { get; init; }
+
     /// <summary>The changes of the schema that the step has made or tried. The node of the connection adds them to its audit log.</summary>
     [Since(3)]
     public ImmutableArray<AuditName> Changes { get; init; } = [];

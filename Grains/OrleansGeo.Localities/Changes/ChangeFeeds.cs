@@ -13,6 +13,9 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
     /// <summary>Test builds only: a window is read although a draft may have committed rows in it without their tables.</summary>
     public const string BugIgnoresDrafts = "drafts.feed-ignores-announcement";
 
+    /// <summary>Test builds only: a window is read while the commit of a draft with a timestamp in it is still on its way.</summary>
+    public const string BugMissesCommits = "drafts.feed-misses-commit";
+
     // A closed timestamp needs this long to be published and to cross an ocean.
     private const long ClosedDelayMs = 250;
 
@@ -102,7 +105,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
 
         // A dropped table has no name any more.
         if (cursor is { } reader
-            && all.DroppedAfter(core.Host, reader).Select(static one => one.Table.Id)
+            && all.DroppedAfter(core.Host, reader).Select(static one => one.Table.Identity)
                 .Concat(all.MissedBy(core.Host, reader).Select(static one => one.Table))
                 .Select(table => all with { Table = table }).FirstOrDefault(feed => feed.IsNamedIn(core.Host, reader)) is { } dropped)
         {
@@ -110,7 +113,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         }
 
         (var found, error) = await catalog.TableAsync(scope, new(request.Database, name));
-        return (found is null ? null : all with { Table = found.Info.Id }, error);
+        return (found is null ? null : all with { Table = found.Info.Identity }, error);
     }
 
     private async ValueTask<GeoError?> CheckAsync(RequestState scope, ChangeSource feed, ChangeCursor? given) =>
@@ -214,7 +217,22 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
     // has every table, partition and column that has a change in the window.
     private async ValueTask<GeoError?> AwaitCatalogAsync(RequestState scope, HlcTimestamp at) =>
         core.Host.LocalReplica(SystemKeys.RangeId)?.Resolved >= at || PlantedBug.Is(BugOldCatalog) ? null
-            : await core.RefreshSystemAsync(scope);
+            : await core.RefreshSystemAsync(scope) ?? await CloseDraftsAsync(scope, at);
+
+    // The commit of a draft may have a timestamp in the window, and not be applied yet. A read of its record waits for that, or makes it
+    // take a later timestamp.
+    private async ValueTask<GeoError?> CloseDraftsAsync(RequestState scope, HlcTimestamp at)
+    {
+        ImmutableArray<Key> drafts = PlantedBug.Is(BugMissesCommits) ? [] : [.. core.View.Drafts.Keys.Select(SystemKeys.Draft)];
+        if (drafts.IsEmpty)
+        {
+            return null;
+        }
+
+        var end = await core.AskAsync(scope, drafts[0], new RangeOperation.Get(drafts, at));
+        return end.Outcome is RangeOutcome.Found ? await core.RefreshSystemAsync(scope)
+            : end.Error ?? CatalogReader.Unexpected(end.Outcome);
+    }
 
     // Only the rows of a draft are older than the records of their tables.
     private ValueTask<GeoError?> AwaitDraftsAsync(RequestState scope, ChangeSource feed) =>
@@ -239,22 +257,30 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
                 return null;
             }
 
-            while (page.Cursor.Table <= table.Id)
+            var (stored, removed) = ChangeSource.InWindow(core.Host, table, start);
+            if (stored is null)
+            {
+                return removed;
+            }
+
+            while (page.Cursor.Table <= table.Identity)
             {
                 if (page.IsFull || (page.Cursor != start && s_pageTimeout - scope.Remaining > s_pageTime))
                 {
                     return null;
                 }
 
-                var (row, version) = page.Cursor.Table == table.Id ? page.Cursor.Position : ChangePosition.First;
-                var changes = await TableChanges.ReadAsync(
-                    scans, scope, table, new(start.Resolved, end), new(row, HlcTimestamp.Earlier(version, end)));
-                if ((changes.Error ?? CheckRegionsKnown(table, changes)) is { } error)
+                var (row, version) = page.Cursor.Table == table.Identity ? page.Cursor.Position : ChangePosition.First;
+                var from = new ChangePosition(row, HlcTimestamp.Earlier(version, end));
+                var changes = await (stored.Replaced is { } former
+                    ? TableChanges.ReadReplacementAsync(scans, scope, (former, stored.Table), start.UpTo, from)
+                    : TableChanges.ReadAsync(scans, scope, stored.Table, new(start.Resolved, end), from));
+                if ((changes.Error ?? CheckRegionsKnown(stored.Replaced is null ? stored.Table : null, changes)) is { } error)
                 {
                     return page.Cursor == start && error.Kind != GeoErrorKind.NotFound ? error : null;
                 }
 
-                await AddAsync(page, table, changes);
+                await AddAsync(page, stored, changes);
             }
 
             if (isDropped)
@@ -267,13 +293,13 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         return null;
     }
 
-    private GeoError? CheckRegionsKnown(TableInfo table, StoredChangePage page) =>
-        table.Partitions.Length > 1 && page.Changes.SelectMany(static change => new[] { change.After, change.Before }).OfType<FoundValue>()
+    private GeoError? CheckRegionsKnown(TableInfo? table, StoredChangePage page) =>
+        table?.Partitions.Length > 1 && page.Changes.SelectMany(static change => new[] { change.After, change.Before }).OfType<FoundValue>()
             .Any(row => PastTables.OfRow(table, row.Key, row.Version) is null)
             ? PastReads.TooOld(table, PastTables.KnownFrom(core.View.TableOf(table.Id) ?? new(table, core.Host.Clock)))
             : null;
 
-    private async Task AddAsync(ChangePageBuilder page, TableInfo table, StoredChangePage changes)
+    private async Task AddAsync(ChangePageBuilder page, WindowTables table, StoredChangePage changes)
     {
         if (changes.Changes.Count < BesideChangesMin)
         {

@@ -20,17 +20,17 @@ internal sealed class ChangePageBuilder(ChangeCursor start, PageContent content)
     public bool IsFull => _changes.Count >= VersionScans.ChangesMax || _bytes >= VersionScans.BytesMax;
 
     /// <summary>Adds changes of a table, and moves the cursor behind them. Rows get today's columns and their past regions.</summary>
-    public void Add(TableInfo table, StoredChangePage page)
+    public void Add(WindowTables tables, StoredChangePage page)
     {
-        var name = DroppedTables.PlainName(table.Spec.Name);
+        var table = tables.Table.Identity;
         foreach (var change in page.Changes)
         {
-            Add(name, table, change, Cursor with { Table = table.Id, Position = change.Position });
+            Add(tables, change, Cursor with { Table = table, Position = change.Position });
         }
 
         Cursor = page.Next is { } next
-            ? Cursor with { Table = table.Id, Position = next }
-            : Cursor with { Table = table.Id + 1, Position = ChangePosition.First };
+            ? Cursor with { Table = table, Position = next }
+            : Cursor with { Table = table + 1, Position = ChangePosition.First };
     }
 
     /// <summary>Adds the drop of a table, after its last changes.</summary>
@@ -44,9 +44,9 @@ internal sealed class ChangePageBuilder(ChangeCursor start, PageContent content)
 
     public ChangePage End() => new([.. _changes], Cursor.Resolved ?? HlcTimestamp.Zero, Cursor.Format(_buffer));
 
-    private void Add(string name, TableInfo table, StoredChange change, ChangeCursor cursor)
+    private void Add(WindowTables tables, StoredChange change, ChangeCursor cursor)
     {
-        var (after, before, layout) = (change.After, change.Before, RowLayout.Of(table));
+        var (after, before, layout) = (change.After, change.Before, RowLayout.Of(tables.Replaced ?? tables.Table));
         Invariant.Holds(TableKeys.TryDecodeRow((after ?? before)!.Key.Span, out _, out _, out var key));
         _bytes += change.Position.Row.Length + (after?.Value!.Length ?? 0) + (before?.Value!.Length ?? 0);
         if (Cursor.Resolved is null && layout.Expiry?.IsExpired(after!, Cursor.UpTo) is true)
@@ -62,18 +62,18 @@ internal sealed class ChangePageBuilder(ChangeCursor start, PageContent content)
         before = kind == ChangeKind.Insert ? null : before;
         var at = kind == ChangeKind.Initial ? Cursor.UpTo : change.Position.Version;
         _changes.Add(new(
-            name, kind, ImmutableCollectionsMarshal.AsImmutableArray(key), change.Position.Version,
-            RowOf(table, key, after, at), content.WithBefore ? RowOf(table, key, before, at) : null, cursor.Format(_buffer)));
+            tables.Name, kind, ImmutableCollectionsMarshal.AsImmutableArray(key), change.Position.Version,
+            RowOf(tables, key, after, at), content.WithBefore ? RowOf(tables, key, before, at) : null, cursor.Format(_buffer)));
     }
 
-    private static Row? RowOf(TableInfo table, Datum[] key, FoundValue? stored, HlcTimestamp at)
+    private static Row? RowOf(WindowTables tables, Datum[] key, FoundValue? stored, HlcTimestamp at)
     {
         if (stored is null)
         {
             return null;
         }
 
-        var layout = RowLayout.Of(PastTables.OfRow(table, stored.Key, at)!);
+        var layout = RowLayout.Of(PastTables.OfRow(tables.Of(stored), stored.Key, at)!);
         return layout.ToRow(layout.Decode(key, stored.Key, stored.Value), withNulls: true);
     }
 }

@@ -68,6 +68,30 @@ internal static class TableChanges
         return new(changes, next ?? (isWithinRow ? new(from.Row.Successor, HlcTimestamp.Zero) : null), null);
     }
 
+    /// <summary>
+    /// Does the same for the moment at which a table is replaced. Each row of the predecessor is deleted then, and each of the successor
+    /// is written. Rows of both with the same key are one change.
+    /// </summary>
+    public static async Task<StoredChangePage> ReadReplacementAsync(
+        VersionScans scans, RequestState scope, (TableInfo Former, TableInfo Next) tables, HlcTimestamp at, ChangePosition from)
+    {
+        var first = from.Version > HlcTimestamp.Zero ? from.Row.Successor : from.Row;
+        (KeySpan Span, bool IsFormer)[] parts =
+            [.. SpansOf(tables.Former).Select(static span => (span, true)), .. SpansOf(tables.Next).Select(static span => (span, false))];
+        var pages = await scope.InParallelAsync(parts, (fork, part) => scans.ReadAsync(
+            fork, new(new([.. part.Span.Start.Span, .. first.Span]), part.Span.End), new(null, part.IsFormer ? at.Previous : at)));
+        if (pages.Select(static page => page.Error).FirstOrDefault(static error => error is not null) is { } failed)
+        {
+            return new([], null, failed);
+        }
+
+        var next = pages.Zip(parts, static (page, part) => EndOf(page with { Versions = [] }, part.Span.Start.Length)).Min();
+        var changes = pages.Zip(parts, (page, part) => page.Versions.Where(static row => row.Value is not null).Select(row =>
+            new StoredChange(new(RowOf(row.Key, part.Span.Start.Length), at), part.IsFormer ? null : row, part.IsFormer ? row : null)));
+        var complete = changes.SelectMany(static some => some).Where(change => next is not { } end || change.Position.CompareTo(end) <= 0);
+        return new(Merge(complete, isSorted: false), next, null);
+    }
+
     // The position up to which a page has all changes of its partition; null if it has all.
     private static ChangePosition? EndOf(VersionPage page, int prefixLength) => page.Next is not { } next ? null
         : new(RowOf(next, prefixLength), page.Versions is [.., var last] && last.Key == next ? last.Version : HlcTimestamp.Zero);

@@ -21,8 +21,14 @@ internal sealed class RowEstimates(GatewayServices core, CatalogReader catalog)
             return scope.Fail<RowEstimate>(invalid);
         }
 
+        return await EstimateAsync(scope, span.IsEmpty ? [] : page.PlacesOf(span));
+    }
+
+    /// <summary>Does the same for spans of stored keys.</summary>
+    public async Task<GeoResult<RowEstimate>> EstimateAsync(RequestState scope, IEnumerable<KeySpan> places)
+    {
         var parts = new List<KeySpan>();
-        foreach (var place in span.IsEmpty ? [] : page.PlacesOf(span))
+        foreach (var place in places)
         {
             var (ranges, missing) = await SpansByRange.CoverAsync(core, scope, place);
             if (missing is not null)

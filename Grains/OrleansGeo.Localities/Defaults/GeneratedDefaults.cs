@@ -155,9 +155,9 @@ internal sealed class GeneratedDefaults(GatewayServices core)
 
         // An earlier attempt may have taken the last values of a sequence, or its values before the disks were full.
         var anchor = DefaultsNote.AnchorOf(table, columns.Select(static column => column.Key), scope.Region, name.Id);
-        var (first, unknown) = await (error is null
-            ? own.RecordAsync(core, scope, anchor, name)
-            : DefaultsNote.FindAsync(core, scope, anchor, name));
+        var (first, unknown) = await FindInPredecessorsAsync(scope, table, columns, name);
+        (first, unknown) = first is not null || unknown is not null ? (first, unknown)
+            : await (error is null ? own.RecordAsync(core, scope, anchor, name) : DefaultsNote.FindAsync(core, scope, anchor, name));
         if (first is null)
         {
             return (null, unknown ?? error);
@@ -168,6 +168,23 @@ internal sealed class GeneratedDefaults(GatewayServices core)
         return Array.TrueForAll(numbered, column => numbers.GetValueOrDefault(table.ColumnIds[column.Key])?.Length == column.Value)
             ? (first with { Numbers = numbers }, null)
             : (null, error ?? IdempotencyTable.Mismatch);
+    }
+
+    private async Task<(DefaultsNote? Note, GeoError? Error)> FindInPredecessorsAsync(
+        RequestState scope, TableInfo table, KeyValuePair<int, int>[] columns, RequestName name)
+    {
+        foreach (var then in TableSuccession.WithOutcomes(table))
+        {
+            var positions = columns.Select(column => then.ColumnIds.IndexOf(table.ColumnIds[column.Key])).Where(static at => at >= 0);
+            var anchor = DefaultsNote.AnchorOf(then, positions, scope.Region, name.Id);
+            var found = await FormerOutcomes.AskAsync(core, scope, then, part => DefaultsNote.FindAsync(core, part, anchor, name));
+            if (found is not (null, null))
+            {
+                return found;
+            }
+        }
+
+        return default;
     }
 
     private static (ImmutableArray<RowWrite> Writes, GeoError? Error) Fill(
@@ -183,7 +200,7 @@ internal sealed class GeneratedDefaults(GatewayServices core)
                 {
                     writes[i] = defaults.With(writes[i], position, column.Sequence is not null
                         ? Datum.FromInt64(note.Numbers[columnId][used[position]++])
-                        : defaults.Evaluate(position, new(note.Now, note.Region, SeedOf(id, table.Id, i, columnId))));
+                        : defaults.Evaluate(position, new(note.Now, note.Region, SeedOf(id, table.Identity, i, columnId))));
                 }
                 catch (SqlException failure)
                 {

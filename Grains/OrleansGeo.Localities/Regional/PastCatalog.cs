@@ -52,6 +52,13 @@ internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixe
         $"the column {column} of {table} {why} after {at}; read at a later time, or copy the table as of that moment", "Geo-Consistency",
         Facts: FactsOf(table, at).Add(SqlFacts.Column, column).Add(SqlFacts.State, SqlStates.UndefinedColumn));
 
+    /// <summary>The error for a read of the predecessor of a table, whose key or names of columns differ from those of today.</summary>
+    public static GeoError OtherForm(TableInfo table, TableInfo former, HlcTimestamp at) => new(
+        GeoErrorKind.Unprocessable, "table-not-at-timestamp",
+        $"{table.Spec.Name} was rewritten or truncated after {at}, and its key or its columns have changed; read {former.Spec.Name}",
+        "Geo-Consistency",
+        Facts: FactsOf(table.Spec.Name, at).Add("nowTable", former.Spec.Name).Add("nowDatabase", former.Database));
+
     private static ImmutableSortedDictionary<string, string> FactsOf(string table, HlcTimestamp at) =>
         ImmutableSortedDictionary<string, string>.Empty.Add(SqlFacts.Table, table).Add("timestamp", at.ToString());
 

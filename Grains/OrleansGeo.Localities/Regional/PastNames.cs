@@ -35,6 +35,12 @@ internal sealed class PastNames(GatewayServices core, FixedTimestampReads fixedR
     {
         var (meta, isLocal) = (result.Meta, FixedTimestampReads.IsLocalOnly(read.Bound));
         var at = meta.ReadTimestamp!.Value;
+        if (read.Bound is ReadBound.Exact && at < TableSuccession.BeganAt(core.View, read.Table.Info))
+        {
+            var former = await readAgain(new ReadBound.At(at, isLocal));
+            return former with { Meta = former.Meta with { Consistency = meta.Consistency, StalenessMs = meta.StalenessMs } };
+        }
+
         var past = await _catalog.FindAsync(scope, read.Name, read.Table.Info, new ReadBound.At(at, isLocal));
         var error = past.WasUnused && HasNoRows(result.Value) ? null : past.Error ?? CheckColumns(read, past.Then!, at);
         if (error is null || PlantedBug.Is(BugKeepsTimestamp))

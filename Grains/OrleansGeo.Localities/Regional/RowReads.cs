@@ -25,6 +25,7 @@ internal sealed class RowReads(
     public async Task<GeoResult<VersionedRow>> ReadAsync(RequestState scope, TableRef name, ImmutableArray<Datum> key, ReadBound bound)
     {
         var (table, error) = await catalog.TableToReadAsync(scope, name, bound);
+        (table, error) = table is null ? (table, error) : catalog.AsOfInPresentForm(scope, table, (bound as ReadBound.At)?.Timestamp);
         if (table is null)
         {
             return scope.Fail<VersionedRow>(error!);
@@ -96,6 +97,7 @@ internal sealed class RowReads(
         }
 
         var (table, error) = await catalog.TableToReadAsync(scope, name, bound);
+        (table, error) = table is null ? (table, error) : catalog.AsOfInPresentForm(scope, table, (bound as ReadBound.At)?.Timestamp);
         if (table is null)
         {
             return scope.Fail<Listing<VersionedRow?>>(error!);

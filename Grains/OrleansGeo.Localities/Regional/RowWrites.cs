@@ -21,7 +21,7 @@ internal sealed class RowWrites(
 
     /// <summary>Names a write with an idempotency key. The position is that in its batch.</summary>
     public static RequestName NameOf(TableRef name, TableInfo table, RowWrite write, string idempotencyKey, int position) => new(
-        RequestIds.FromKey(name.Database, idempotencyKey, position), RequestIds.BodyHash(table.Id, write),
+        RequestIds.FromKey(name.Database, idempotencyKey, position), RequestIds.BodyHash(table.Identity, write),
         (long)IdempotencyTable.Kept.TotalMilliseconds);
 
     /// <summary>Executes a request that writes one row.</summary>

@@ -32,6 +32,12 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
             return scope.Fail<T>(foreign);
         }
 
+        (table, error) = catalog.AsOfInPresentForm(scope, table!, token?.At ?? (bound as ReadBound.At)?.Timestamp);
+        if (table is null)
+        {
+            return scope.Fail<T>(error!);
+        }
+
         var page = await PastReads.RunAsync(core, scope, table, (bound, token?.At), read);
 
         // Later pages are of the table that their token names.

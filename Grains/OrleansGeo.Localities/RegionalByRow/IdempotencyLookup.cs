@@ -8,6 +8,9 @@ namespace OrleansGeo.Localities;
 /// <param name="FenceVersion">Nodes with a schema version below this one may still record the request there; zero when none does.</param>
 internal sealed record EarlierRequest(PlannedRequest Request, Key Anchor, int FenceVersion)
 {
+    /// <summary>The definition by which the request was mapped, if that table was replaced since; else null.</summary>
+    public TableInfo? Replaced { get; init; }
+
     /// <summary>Maps a write of one row, once for each other key beside which its record may be. Mostly there is none.</summary>
     /// <param name="table">Its table.</param>
     /// <param name="write">The request as the user sent it.</param>
@@ -41,13 +44,15 @@ internal sealed record EarlierRequest(PlannedRequest Request, Key Anchor, int Fe
         TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte> requestId, string? region)
     {
         var earlier = tables.Values.SelectMany(static table => table.Earlier).Select(static one => one.Table).ToList();
-        var oldest = earlier.OrderByDescending(static table => table.SchemaVersion).Aggregate(tables, With);
-        return earlier.Count == 0 ? [] :
-        [
-            .. earlier.Select(then => With(tables, then)).Append(oldest).Select(all => Map(request, all, requestId, region))
-                .OfType<PlannedRequest>().Select(mapped => new EarlierRequest(mapped, mapped.AnchorIn(region), 0))
-                .DistinctBy(static one => one.Anchor),
-        ];
+        var oldest = earlier.OrderByDescending(static table => (table.Id, table.SchemaVersion)).Aggregate(tables, With);
+        var versions = earlier.Count == 0 ? [] : earlier.Select(then => With(tables, then)).Append(oldest);
+        return [.. versions.Select(Mapped).OfType<EarlierRequest>().DistinctBy(static one => one.Anchor)];
+
+        EarlierRequest? Mapped(Dictionary<string, TableInfo> all) => Map(request, all, requestId, region) is not { } mapped ? null
+            : new(mapped, mapped.AnchorIn(region), 0)
+            {
+                Replaced = all[request.Writes[0].Table] is var first && first.Id != tables[request.Writes[0].Table].Id ? first : null,
+            };
     }
 
     /// <summary>Maps a write with an idempotency key as every node does. Returns null if it is not valid.</summary>
@@ -65,7 +70,7 @@ internal sealed record EarlierRequest(PlannedRequest Request, Key Anchor, int Fe
 
     // A transaction may use a table under several names.
     private static Dictionary<string, TableInfo> With(Dictionary<string, TableInfo> tables, TableInfo then) =>
-        tables.ToDictionary(static one => one.Key, one => one.Value.Id == then.Id ? then : one.Value, StringComparer.Ordinal);
+        tables.ToDictionary(static one => one.Key, one => one.Value.Identity == then.Identity ? then : one.Value, StringComparer.Ordinal);
 
     private static PlannedRequest? Map(
         TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte> requestId, string? region) =>
@@ -85,20 +90,23 @@ internal sealed record EarlierRequest(PlannedRequest Request, Key Anchor, int Fe
         var now = map(table)?.AnchorIn(region);
         foreach (var (then, leftAt) in table.Earlier)
         {
-            // Without partitions, the anchor is the key of the row. No change of a column gives a valid request another key.
-            var isSame = now is not null
+            // Without partitions, the anchor is the key of the row. Only another default can give a valid request another key.
+            var isSame = now is not null && then.Id == table.Id && KeyDefaultsOf(then).SequenceEqual(KeyDefaultsOf(table))
                 && (table.Spec.Locality, then.Spec.Locality) is (not TableLocality.RegionalByRow, not TableLocality.RegionalByRow);
             if (!isSame && map(then) is { } request && request.AnchorIn(region) is var anchor && anchor != now)
             {
                 var same = all.FindIndex(one => one.Anchor == anchor);
                 var fenceVersion = leftAt == HlcTimestamp.Zero ? table.MinSchemaVersion : same < 0 ? 0 : all[same].FenceVersion;
                 all.RemoveAll(one => one.Anchor == anchor);
-                all.Add(new(request, anchor, fenceVersion));
+                all.Add(new(request, anchor, fenceVersion) { Replaced = then.Id == table.Id ? null : then });
             }
         }
 
         return all;
     }
+
+    private static IEnumerable<(Datum? Value, bool IsRandom)> KeyDefaultsOf(TableInfo table) => RowLayout.Of(table).KeyPositions
+        .Select(position => table.Spec.Columns[position]).Select(static column => (column.Default, column.HasRandomUuid));
 
     private static PlannedRequest? Map(TableInfo table, RowWrite write, ReadOnlySpan<byte> requestId, string? region)
     {
@@ -134,9 +142,12 @@ internal sealed class IdempotencyLookup(GatewayServices core, PlannedRequests pl
     {
         foreach (var earlier in requests)
         {
-            if (await FindOutcomeAsync(scope, earlier, name) is { } known)
+            var found = await (earlier.Replaced is { } former
+                ? FormerOutcomes.AskAsync(core, scope, former, part => FindOutcomeAsync(part, earlier, name))
+                : FindOutcomeAsync(scope, earlier, name));
+            if (found is { } known)
             {
-                return known;
+                return known with { Replaced = earlier.Replaced };
             }
         }
 

@@ -6,6 +6,12 @@ namespace OrleansGeo.Localities;
 /// </summary>
 internal sealed class CatalogReader(GatewayServices core)
 {
+    /// <summary>Test builds only: a table is read at timestamps before it has replaced its predecessor.</summary>
+    public const string BugReadsPastInSuccessor = "rewrites.reads-past-in-successor";
+
+    /// <summary>Test builds only: a request that has waited for a rewrite continues although the key has changed.</summary>
+    public const string BugReusesKey = "rewrites.reuses-key";
+
     /// <summary>
     /// Returns a table, or the reason why there is none. From then on, the request depends on the table's schema version.
     /// </summary>
@@ -21,6 +27,44 @@ internal sealed class CatalogReader(GatewayServices core)
     /// <summary>Does the same for a request that uses no rows. It may also name a table that is being restored.</summary>
     public ValueTask<(TableRecord? Table, GeoError? Error)> TableToDescribeAsync(RequestState scope, TableRef name, ReadBound bound) =>
         UnfinishedTables.IsName(name.Table) ? FindAsync(scope, name, bound) : TableToReadAsync(scope, name, bound);
+
+    /// <summary>Returns the table that had the rows of a table at a timestamp: itself, or one that it has replaced.</summary>
+    public (TableRecord? Table, GeoError? Error) AsOf(RequestState scope, TableRecord table, HlcTimestamp? at)
+    {
+        var (view, oldest) = (core.View, HlcTimestamp.Zero);
+        if (table.Info.Lineage is null || at is null || PlantedBug.Is(BugReadsPastInSuccessor))
+        {
+            return (table, null);
+        }
+
+        foreach (var one in TableSuccession.LineOf(view, table, former => DroppedTables.MayBeKept(view, former.Info)))
+        {
+            if ((oldest = TableSuccession.BeganAt(view, one.Info)) <= at)
+            {
+                scope.AddTable(one.Info);
+                return (one, null);
+            }
+        }
+
+        return (null, TooOldErrors.Of(oldest) with
+        {
+            Detail = $"the rows from before {table.Info.Spec.Name} was rewritten or truncated are not kept any more; "
+                + $"the oldest timestamp that can be read is {oldest}",
+        });
+    }
+
+    /// <summary>
+    /// Does the same for a request whose keys and rows have the form of today. It fails if they would mean something else then.
+    /// </summary>
+    public (TableRecord? Table, GeoError? Error) AsOfInPresentForm(RequestState scope, TableRecord table, HlcTimestamp? at)
+    {
+        var (former, error) = AsOf(scope, table, at);
+        return former is null || former.Info.Id == table.Info.Id || IsAlike(former.Info, table.Info) ? (former, error)
+            : (null, PastCatalog.OtherForm(table.Info, former.Info, at!.Value));
+
+        static bool IsAlike(TableInfo then, TableInfo now) => TableSuccession.HaveSameKey(then, now)
+            && now.Spec.Columns.Zip(now.ColumnIds).All(one => then.IndexOf(one.First.Name) == then.ColumnIds.IndexOf(one.Second));
+    }
 
     /// <summary>Returns a database, or the reason why there is none.</summary>
     public ValueTask<(DatabaseRecord? Database, GeoError? Error)> DatabaseAsync(RequestState scope, string name) =>
@@ -131,6 +175,16 @@ internal sealed class CatalogReader(GatewayServices core)
         if (table is null)
         {
             return (null, NoTable(name));
+        }
+
+        // A request that has waited for its table must not name another row with its key. SQL is planned again instead.
+        if ((scope.FirstNames ??= core.View.Tables) is var first && table.Info.Lineage is not null && !scope.HasCheckedNames
+            && first.GetValueOrDefault((name.Database, name.Table))?.Info is { } then && then.Id != table.Info.Id
+            && then.Identity == table.Info.Identity && !TableSuccession.HaveSameKey(then, table.Info) && !PlantedBug.Is(BugReusesKey))
+        {
+            return (null, new(
+                GeoErrorKind.Unprocessable, "key-changed",
+                $"the key of {name.Table} became ({string.Join(", ", table.Info.Spec.PrimaryKey)}) while the request waited", "key"));
         }
 
         scope.NamesFrom ??= core.View.Tables;

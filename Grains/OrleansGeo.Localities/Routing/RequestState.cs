@@ -109,6 +109,13 @@ internal sealed class RequestState
     /// <summary>The tables of the view in which this attempt first looked up a name; null if it has not. All parts share it.</summary>
     public object? NamesFrom { get => _whole.NamesFrom; set => _whole.NamesFrom = value; }
 
+    /// <summary>The tables of the catalog when the request first looked one up. All parts and attempts share them.</summary>
+    public ImmutableSortedDictionary<(string Database, string Table), TableRecord>? FirstNames
+    {
+        get => _whole.FirstNames;
+        set => _whole.FirstNames = value;
+    }
+
     /// <summary>The caller reads no session token, so the answers have none. All parts share it.</summary>
     public bool OmitsToken { get => _whole.OmitsToken; set => _whole.OmitsToken = value; }
 

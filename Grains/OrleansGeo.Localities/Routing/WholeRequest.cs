@@ -36,6 +36,9 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
 
     public object? NamesFrom { get; set; }
 
+    /// <inheritdoc cref="RequestState.FirstNames"/>
+    public ImmutableSortedDictionary<(string Database, string Table), TableRecord>? FirstNames { get; set; }
+
     /// <inheritdoc cref="RequestState.SetSubject"/>
     public void SetSubject(TableInfo table)
     {

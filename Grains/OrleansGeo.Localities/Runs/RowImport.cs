@@ -31,10 +31,13 @@ internal sealed class RowImport(
     private HlcTimestamp _version;
     private int _created;
 
+    // True if an attempt has begun in a table that this one has replaced.
+    private bool _hasBegunBefore;
+
     private TableInfo Table => _table.Info;
 
     // Index entries change in a transaction with their row. A table that was regional by row may have the records of this request anywhere.
-    private bool TakesRuns => !NeedsTransactions(Table) && !Table.Earlier.Any(static earlier => IsByRow(earlier.Table));
+    private bool TakesRuns => !NeedsTransactions(Table) && !Table.Earlier.Any(static earlier => IsByRow(earlier.Table)) ;
 
     // Before the cluster had runs, an attempt wrote its rows one by one and declined nothing. Each row that it wrote has a version.
     private bool MayPredateRuns => (Table.SchemaVersion > 1 || _table.Version <= core.View.VersionSince)
@@ -73,7 +76,7 @@ internal sealed class RowImport(
 
     private async Task WriteRunsAsync(RequestState scope, TableRecord table)
     {
-        _table = table;
+        (_table, _hasBegunBefore) = (table, false);
         for (var position = 0; position < _errors.Length; position++)
         {
             _errors[position] = _isDecided[position] ? _errors[position] : null;
@@ -86,8 +89,11 @@ internal sealed class RowImport(
             return;
         }
 
-        var layout = IsByRow(Table) ? Table.Earlier.LastOrDefault(static earlier => !IsByRow(earlier.Table))?.Table : Table;
-        if (layout is null || core.View.Version < ClusterVersion.TaggedFields || (!TakesRuns && PlantedBug.Is(BugSkipsRecords)))
+        await SearchPredecessorsAsync(scope);
+        var layout = !IsByRow(Table) ? Table
+            : Table.Earlier.LastOrDefault(earlier => earlier.Table.Id == Table.Id && !IsByRow(earlier.Table))?.Table;
+        if (layout is null || _hasBegunBefore || core.View.Version < ClusterVersion.TaggedFields
+            || (!TakesRuns && PlantedBug.Is(BugSkipsRecords)))
         {
             return;
         }
@@ -96,15 +102,51 @@ internal sealed class RowImport(
         await SortedRuns.SendAsync(scope, 0, _sorted.Rows.Length, SendFirstAsync);
     }
 
+    // An attempt records its first run before it writes any row. So one question shows that a predecessor has nothing of the batch.
+    private async Task SearchPredecessorsAsync(RequestState scope)
+    {
+        foreach (var former in TableSuccession.WithOutcomes(Table).Where(static former => !IsByRow(former)))
+        {
+            _sorted = await core.Host.RunBesideAsync(() => SortedBatch.Of(former, request.Table.Database, _batch.Writes, idempotencyKey));
+            await FormerOutcomes.AskAsync(core, scope, former, async part =>
+            {
+                await SortedRuns.SendAsync(part, 0, _sorted.Rows.Length, FindFirstAsync);
+                return true;
+            });
+            if (_hasBegunBefore)
+            {
+                return;
+            }
+
+            var rest = Table.Earlier.RemoveAll(one => _sorted.Rows.Length > 0 && one.Table.Id == former.Id && !IsByRow(one.Table));
+            _table = _table with { Info = Table with { Earlier = rest } };
+        }
+    }
+
+    private async Task<int> FindFirstAsync(RequestState scope, int from, int to)
+    {
+        var anchor = _sorted.Rows[from].Key;
+        var end = await core.AskAsync(scope, anchor, IdempotencyLookup.FindRecord(anchor, _sorted.Name));
+        _hasBegunBefore |= end.Outcome is not RangeOutcome.Refused { Reason: RefusalReason.Check };
+        return Take(scope, end, from, to);
+    }
+
     private async Task<int> SendFirstAsync(RequestState scope, int from, int to)
     {
         var (anchor, run) = (_sorted.Rows[from].Key, RunOf(_sorted.Rows.AsSpan(from..to)));
         var end = await (IsByRow(Table) ? FindRecordAsync(scope, anchor) : core.AskAsync(scope, anchor, run));
+        var taken = Take(scope, end, from, to);
+        return end.Outcome is RangeOutcome.RunDecided && PlantedBug.Is(SortedRuns.BugIgnoresRecordedRows) ? run.Writes.Length : taken;
+    }
+
+    // Returns the number of rows that need no further run.
+    private int Take(RequestState scope, CallEnd end, int from, int to)
+    {
         switch (end.Outcome)
         {
             case RangeOutcome.RunDecided { Result: var result }:
                 Count(scope, _sorted.Positions.AsSpan(from, result.Rows), result);
-                return PlantedBug.Is(SortedRuns.BugIgnoresRecordedRows) ? run.Writes.Length : result.Rows;
+                return result.Rows;
             case RangeOutcome.Refused { Reason: RefusalReason.Check }:
                 return to - from;
             default:

@@ -55,25 +55,32 @@ internal static class SortedRuns
         return puts;
     }
 
+    /// <summary>True for an error that ends when the ranges have leaders again, and can be reached.</summary>
+    public static bool IsOutage(GeoError error) => error.Kind is GeoErrorKind.Overloaded or GeoErrorKind.Conflict
+        or GeoErrorKind.QuorumUnavailable or GeoErrorKind.RegionUnavailable or GeoErrorKind.DeadlineExceeded or GeoErrorKind.OutcomeUnknown;
+
     /// <summary>Executes puts that may be repeated. Returns the highest version, or the end of a call that has failed.</summary>
     /// <param name="core">The gateway.</param>
     /// <param name="scope">The state of the request.</param>
     /// <param name="rows">The puts, in the order of their keys.</param>
     /// <param name="rules">The rules. Only plain ones are possible before <see cref="ClusterVersion.TaggedFields"/>.</param>
     /// <param name="kept">Receives the keys that the rules have kept from being written.</param>
+    /// <param name="outlastsOutages">Each run is repeated until the request is over, and is still executed only once.</param>
     public static async Task<(HlcTimestamp Version, CallEnd? Failure)> PutAsync(
-        GatewayServices core, RequestState scope, ReadOnlyMemory<KeyWrite> rows, RunRules rules, HashSet<Key>? kept = null)
+        GatewayServices core, RequestState scope, ReadOnlyMemory<KeyWrite> rows, RunRules rules, HashSet<Key>? kept = null,
+        bool outlastsOutages = false)
     {
         var (newest, failure) = (HlcTimestamp.Zero, (CallEnd?)null);
         var run = core.View.Version >= ClusterVersion.TaggedFields ? rules : null;
         Invariant.Holds(run is not null || rules == RunRules.Plain);
         await SendAsync(scope, 0, rows.Length, async (fork, from, to) =>
         {
+            var name = RowWrites.Unnamed(core);
             for (var round = 0; failure is null; round++)
             {
-                var (name, writes) = (RowWrites.Unnamed(core), FirstRun(core, rows.Span[from..to]));
+                var writes = FirstRun(core, rows.Span[from..to]);
                 var end = await core.AskAsync(
-                    fork, writes[0].Key, new RangeOperation.Write(writes, name.Id, name.BodyHash, name.RetainMs, false) { Run = run });
+                    fork, writes[0].Key, new RangeOperation.Write(writes, name.Id, name.BodyHash, name.RetainMs, round > 0) { Run = run });
                 var (version, taken) = end.Outcome switch
                 {
                     RangeOutcome.RunDecided decided => (decided.Result.Version, decided.Result.Rows),
@@ -83,11 +90,14 @@ internal static class SortedRuns
                 if (taken > 0)
                 {
                     newest = HlcTimestamp.Later(newest, version);
-                    kept?.UnionWith((end.Outcome as RangeOutcome.RunDecided)?.Result.Kept.Select(row => writes[row.Position].Key) ?? []);
+                    var unwritten = (end.Outcome as RangeOutcome.RunDecided)?.Result.Kept ?? [];
+                    kept?.UnionWith(unwritten.Select(row => rows.Span[from + row.Position].Key));
                     return taken;
                 }
 
-                if (fork.IsOver || end is not ({ Outcome: RangeOutcome.Moved } or { Error.Kind: GeoErrorKind.Overloaded }))
+                var mayPass = end is { Outcome: RangeOutcome.Moved } or { Error.Kind: GeoErrorKind.Overloaded }
+                    || (outlastsOutages && end.Error is { } error && IsOutage(error));
+                if (fork.IsOver || !mayPass)
                 {
                     failure ??= end;
                     break;

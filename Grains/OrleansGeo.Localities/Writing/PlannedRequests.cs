@@ -17,6 +17,9 @@ internal readonly record struct RowAfterWrite(FoundValue Row, HlcTimestamp Befor
 /// <param name="Error">The error; null when the request was executed.</param>
 internal readonly record struct PlannedAnswer(TransactionResult? Result, IReadOnlyList<RowAfterWrite>? Written, GeoError? Error)
 {
+    /// <summary>The table in which the request was executed, if that was replaced since; else null.</summary>
+    public TableInfo? Replaced { get; init; }
+
     /// <summary>Converts the answer to a request with a single write.</summary>
     public GeoResult<WriteResult> ToResult(RequestState scope, TableInfo table, ImmutableArray<Datum> key)
     {
@@ -28,7 +31,7 @@ internal readonly record struct PlannedAnswer(TransactionResult? Result, IReadOn
         var at = Result!.CommitTimestamp;
         var written = Written![0];
         scope.AddTimestamp(at);
-        return scope.Ok(new WriteResult(written.Created, key, at, RowMapper.ToRow(table, key, written.Row)?.Row));
+        return scope.Ok(new WriteResult(written.Created, key, at, RowMapper.ToRow(Replaced ?? table, key, written.Row)?.Row));
     }
 }
 

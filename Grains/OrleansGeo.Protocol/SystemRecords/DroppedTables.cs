@@ -58,7 +58,8 @@ internal static class DroppedTables
         DroppedAt(table).AddMillis(VersionRetention.AtLeastDefault(table.Info, defaultMs));
 
     /// <summary>True when a dropped table is kept until its time is over.</summary>
-    public static bool MayBeKept(SystemView view, TableInfo table) => IsKeptName(table.Spec.Name) && HasHome(view, table);
+    public static bool MayBeKept(SystemView view, TableInfo table) =>
+        IsKeptName(table.Spec.Name) && HasHome(view, table) && TableSuccession.HasLine(view, table);
 
     /// <summary>
     /// True when a dropped table still has a place for its rows. It has none if its database was removed, even if a newer one has the name.

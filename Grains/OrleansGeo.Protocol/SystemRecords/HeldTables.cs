@@ -10,7 +10,8 @@ internal static class HeldTables
     public static TableTag Tag { get; } = new(60, static table => table.Hold is not null, Write, Read);
 
     /// <summary>Returns the record with which a new table gets its ranges before its draft is published.</summary>
-    public static TableInfo Hidden(TableInfo table) => table with { Spec = table.Spec with { Name = UnfinishedTables.Name("draft", 0) } };
+    public static TableInfo Hidden(TableInfo table) =>
+        table with { Spec = table.Spec with { Name = UnfinishedTables.Name("draft", 0) }, Lineage = null, FormerNames = [] };
 
     /// <summary>True for the record of a held table that does not exist for other requests.</summary>
     public static bool IsHidden(TableInfo table) => UnfinishedTables.IsName(table.Spec.Name);

@@ -42,6 +42,7 @@ internal static class TableTags
         .. ConstraintTags.All,
         .. UndoTags.All,
         HeldTables.Tag,
+        .. TableSuccession.Tags,
     ];
 
     /// <summary>True if a table has at least one of the fields.</summary>

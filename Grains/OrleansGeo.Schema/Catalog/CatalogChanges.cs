@@ -16,7 +16,9 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
 
     public async Task<GeoResult<DatabaseInfo>> CreateDatabaseAsync(RequestState scope, DatabaseSpec spec)
     {
-        var refusal = CatalogRules.Check(spec, Regions()) ?? PlacementRules.CheckWitness(null, spec)
+        // A node that has just joined may not know the others yet.
+        var late = Regions().IsSupersetOf(spec.Regions) ? null : await core.RefreshSystemAsync(scope);
+        var refusal = late ?? CatalogRules.Check(spec, Regions()) ?? PlacementRules.CheckWitness(null, spec)
             ?? (await _planner.PlaceNewAsync(scope, RangeNeeds.Of(spec, spec.PrimaryRegion, spec.Survive), "survive")).Error;
         if (refusal is { } invalid)
         {
@@ -153,8 +155,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
             return late;
         }
 
-        var kept = DroppedTables.KeptIn(core.View, name.Database).Select(static table => table.Info.Spec.Name)
-            .FirstOrDefault(one => DroppedTables.PlainName(one) == name.Table);
+        var kept = DroppedTables.KeptIn(core.View, name.Database).Where(static table => table.Info.Successor == 0)
+            .Select(static table => table.Info.Spec.Name).FirstOrDefault(one => DroppedTables.PlainName(one) == name.Table);
         return kept is null ? null : new(
             GeoErrorKind.Conflict, "ambiguous-table",
             $"{name.Table} names a table in use and a dropped one: purge {kept} to remove the dropped table, or first drop the one in use",

@@ -75,6 +75,11 @@ internal static class TableHistory
 
     private static bool MayMoveOutcomes(TableInfo a, TableInfo b)
     {
+        if (a.Id != b.Id)
+        {
+            return true;
+        }
+
         if ((a.Spec.Locality, b.Spec.Locality) is not (TableLocality.RegionalByRow one, TableLocality.RegionalByRow other))
         {
             return a.Spec.Locality is TableLocality.RegionalByRow || b.Spec.Locality is TableLocality.RegionalByRow;

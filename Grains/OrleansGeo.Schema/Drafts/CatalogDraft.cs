@@ -9,6 +9,9 @@ internal sealed record HeldTable(TableInfo? Before)
 
     /// <summary>True once no other request can write or read its newest rows.</summary>
     public bool IsExclusive { get; init; }
+
+    /// <summary>True for a new table that got the rows of the table that it replaces.</summary>
+    public bool IsFilled { get; init; }
 }
 
 /// <summary>
@@ -79,8 +82,11 @@ internal sealed class CatalogDraft : ICatalogDraft
 
     public bool Has(long table) => _held.ContainsKey(table) || Transaction.Definitions.ContainsKey(table);
 
-    /// <summary>True if one of its tables has no rows but those that its transaction writes.</summary>
+    /// <summary>True if it has created one of its tables.</summary>
     public bool IsNew(long table) => HoldOf(table)?.Before is null;
+
+    /// <summary>True if one of its tables has no rows but those that its transaction writes.</summary>
+    public bool HasOnlyOwnRows(long table) => HoldOf(table) is null or { Before: null, IsFilled: false };
 
     /// <summary>Returns null unless the record of a table names this draft.</summary>
     public HeldTable? HoldOf(long table) => _held.GetValueOrDefault(table);

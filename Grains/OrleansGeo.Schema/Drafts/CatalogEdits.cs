@@ -4,7 +4,7 @@ using OrleansGeo.Schema.Operations;
 namespace OrleansGeo.Schema.Drafts;
 
 /// <summary>One change of a table.</summary>
-/// <param name="Request">The request of REST with the same effect.</param>
+/// <param name="Request">The request of REST with the same effect, or a <see cref="TableReplacement"/>.</param>
 internal sealed record TableEdit(object Request)
 {
     /// <inheritdoc cref="RequestOptions.DroppedId"/>
@@ -18,6 +18,7 @@ internal sealed record TableEdit(object Request)
     {
         CreateTable create => database.Regions.Length + create.Spec.Indexes.Length,
         WorkOnIndex { Work: IndexWork.Add } => 1,
+        TableReplacement change => Successors.IdsOf(change, database),
         _ => 0,
     };
 }
@@ -35,6 +36,9 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
 {
     /// <summary>Test builds only: a sequence continues with the counter that a draft has used before its rollback.</summary>
     public const string BugReusesCounter = "drafts.reuses-counter";
+
+    /// <summary>Test builds only: foreign keys are not tested again after their values were converted.</summary>
+    public const string BugTrustsConvertedKeys = "rewrites.trusts-foreign-keys";
 
     // Stands for the operation that would test the rows. No published record has it.
     private const string Operation = "draft";
@@ -66,6 +70,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         AddForeignKey add => Change(
             add.Table, table => Constrain(table, ValidationPlans.OfForeignKey(table, ForeignKeyRules.AsGiven(add.Key), Operation))),
         ValidateForeignKey key => Change(key.Table, table => Constrain(table, ValidationPlans.OfValidation(table, key.Name, Operation))),
+        TableReplacement change => Change(change.Table, table => Replace(table, change)),
         _ => throw new ArgumentOutOfRangeException(nameof(edit)),
     };
 
@@ -128,6 +133,38 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         return Write(table, indexed);
     }
 
+    private GeoError? Replace(TableInfo table, TableReplacement change)
+    {
+        var (work, error) = Successors.Plan(View, database, table, change, ref _nextId);
+        if (work is null)
+        {
+            return error;
+        }
+
+        var children = ForeignKey.To(View, table).Select(static key => HeldTables.WithoutHold(key.Child))
+            .Where(child => child.Id != table.Id).DistinctBy(static child => child.Id)
+            .Select(child => TableSuccession.Relinked(IndexSteps.Newer(child), table.Id, work.Table.Id));
+        TableInfo[] changed = [work.Table, DroppedTables.Kept(table), .. children];
+        Work.Add(work);
+        return Write([.. changed.Select(static one => WriteOf(one, SystemRecords.Encode(one)))]) ?? TestConvertedKeys(work);
+    }
+
+    // A converted value may name another parent, or none.
+    private GeoError? TestConvertedKeys(RowWork.Replace work)
+    {
+        foreach (var (id, name) in PlantedBug.Is(BugTrustsConvertedKeys) ? [] : Successors.ConvertedKeysOf(View, work))
+        {
+            var table = HeldTables.WithoutHold(View.TableOf(id)!.Info);
+            var child = ForeignKeyStates.Change(table, key => key.Name == name, static key => key with { Valid = false });
+            if (Constrain(child, ValidationPlans.OfValidation(child, name, Operation)) is { } error)
+            {
+                return error;
+            }
+        }
+
+        return null;
+    }
+
     private GeoError? Constrain(TableInfo table, (ValidationPlan? Plan, GeoError? Error) planned)
     {
         var error = planned.Error ?? (planned.Plan!.Table is { } begun ? Write(table, begun) : null);
@@ -145,7 +182,11 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
     private GeoError? Write(TableInfo? before, TableInfo after)
     {
         ImmutableArray<KeyWrite> writes = [WriteOf(after, SystemRecords.Encode(before is null ? after : WithNewCounters(before, after)))];
-        writes = before is null || before.Spec.Name == after.Spec.Name ? writes : writes.Add(WriteOf(before, record: default));
+        return Write(before is null || before.Spec.Name == after.Spec.Name ? writes : writes.Add(WriteOf(before, record: default)));
+    }
+
+    private GeoError? Write(ImmutableArray<KeyWrite> writes)
+    {
         var (plan, error) = ForeignKeyRecords.AreConcerned(View, writes) ? ForeignKeyRecords.Follow(View, writes) : (new(writes), null);
         if (plan is not null)
         {

@@ -30,7 +30,7 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
         }
 
         var alone = table with { Spec = table.Spec with { Indexes = [index] }, IndexStates = [table.IndexStates[position]] };
-        var error = draft.IsNew(table.Id) ? null
+        var error = draft.HasOnlyOwnRows(table.Id) ? null
             : await holds.MakeExclusiveAsync(scope, [table.Id]) ?? await holds.ChangeAsync(scope, [table.Id], now => Noted(now, work.Index))
             ?? await FillAsync(scope, draft.Usable(alone), 0, draft.Transaction.Writes);
         return error ?? await AddOwnRowsAsync(scope, alone);

@@ -17,6 +17,9 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
 
     private readonly TableRecord[] _held = HeldTables.Of(view, draft);
 
+    /// <summary>The timestamp of the rows of the draft; null if it has committed none.</summary>
+    public HlcTimestamp? RowsAt { get; init; }
+
     public static GeoError TooLarge { get; } = new GeoError(
         GeoErrorKind.TooLarge, "draft-too-large", "the transaction changes too many tables at once; divide it into several")
         .WithState(SqlStates.LimitExceeded);
@@ -58,16 +61,19 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
             records[key] = new(WriteKind.Delete, key, default, Precondition.VersionIs(record.Version));
         }
 
-        var others = new List<KeyWrite>();
+        var (others, successors) = (new List<KeyWrite>(), FindSuccessors());
         foreach (var record in _held)
         {
             var (before, added) = (record.Info, record.Info.Hold!.Indexes.Union(addedIndexes(record.Info.Id)).ToArray());
             var next = result.GetValueOrDefault(before.Id);
-            var after = next is null ? Restored(before) : Published(before, next, added, now);
+            var after = next is null ? Restored(before) : InLine(before, Published(before, next, added, now), successors, now);
             var key = next is null ? HeldTables.KeyOf(view, before) : KeyOf(after);
             records[key] = new(
                 WriteKind.Put, key, SystemRecords.Encode(after), records.GetValueOrDefault(key)?.Precondition ?? Precondition.Absent);
-            others.AddRange(TableNames.Release(view, before, before.FormerNames.Except(after.FormerNames)));
+            var heir = successors.GetValueOrDefault(before.Id) ?? after;
+            others.AddRange(TableNames.Release(view, before, before.FormerNames.Except(heir.FormerNames)));
+            var inherited = heir.Id == after.Id ? [] : heir.FormerNames;
+            others.AddRange(inherited.Select(name => TableNames.Reserve(new(heir.Database, name), heir.Id)));
 
             // The removal of a hidden table takes its entries with it.
             var former = HeldTables.IsHidden(after) ? [] : IdsOf(before).Union(added).Except(IdsOf(after));
@@ -79,6 +85,27 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
         KeyWrite removal = new(WriteKind.Delete, SystemKeys.Draft(draft), default, Precondition.VersionIs(ended.Version));
         return [removal, .. records.Values, .. others];
     }
+
+    // By the ids of the tables that they replace. Others have never seen a predecessor that the draft has created.
+    private Dictionary<long, TableInfo> FindSuccessors() => _held.Where(static record => HeldTables.IsHidden(record.Info))
+        .Select(record => result.GetValueOrDefault(record.Info.Id)).OfType<TableInfo>()
+        .Where(table => table.Lineage is { } line && view.TableOf(line.Predecessor) is { } former && !HeldTables.IsHidden(former.Info))
+        .ToDictionary(static table => table.Lineage!.Predecessor);
+
+    // A table is replaced when the rows of its draft commit, and without rows by this write.
+    private TableInfo InLine(TableInfo record, TableInfo published, Dictionary<long, TableInfo> successors, HlcTimestamp now) =>
+        successors.TryGetValue(record.Id, out var successor) ? published with { Successor = successor.Id, DroppedAt = RowsAt }
+        : !HeldTables.IsHidden(record) || published.Lineage is not { } line ? published
+        : !successors.ContainsKey(line.Predecessor) ? published with { Lineage = null }
+        : published with
+        {
+            Lineage = line with { FilledAt = RowsAt ?? now },
+
+            // Clients know the table by its name. Its version must rise, and its minimum tells them that it was altered.
+            MinSchemaVersion = 1,
+            SchemaVersion = Math.Max(published.SchemaVersion, view.TableOf(line.Predecessor)!.Info.SchemaVersion + 1),
+            Earlier = TableSuccession.EarlierAfter(HeldTables.WithoutHold(view.TableOf(line.Predecessor)!.Info), now),
+        };
 
     private static IEnumerable<long> IdsOf(TableInfo table) => table.IndexStates.Select(static index => index.Id);
 

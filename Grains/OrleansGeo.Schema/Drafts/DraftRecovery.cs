@@ -96,7 +96,7 @@ internal sealed class DraftRecovery(GatewayServices core, CatalogCommit commit) 
         var result = HeldTables.Of(view, draft.Id).Select(static record => record.Info.Hold!.Next).OfType<TableInfo>()
             .Where(_ => rowsAt is not null).ToDictionary(static table => table.Id);
         core.Host.TryObserve(rowsAt ?? HlcTimestamp.Zero);
-        var writes = new DraftPublication(view, draft.Id, result).Writes(
+        var writes = new DraftPublication(view, draft.Id, result) { RowsAt = rowsAt }.Writes(
             HlcTimestamp.Later(core.Host.Clock, rowsAt ?? HlcTimestamp.Zero), static _ => [],
             () => OperationRecords.NewId(core, draft.Database, null));
         writes = rowsAt is not { } at || result.Count == 0 ? writes

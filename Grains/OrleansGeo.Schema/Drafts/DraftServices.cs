@@ -8,9 +8,13 @@ internal sealed class DraftServices
     /// <summary>The code of the error for rows that violate a new constraint or index.</summary>
     public const string ViolationCode = "rows-violate";
 
+    private static readonly TimeSpan s_stallMax = TimeSpan.FromMinutes(1);
+
+    private readonly GatewayServices _core;
+
     public DraftServices(GatewayServices core, RowServices rows)
     {
-        (Rows, Commit, Fences, Placement) = (rows, new(core), new(core), new(core));
+        (_core, Rows, Commit, Fences, Placement) = (core, rows, new(core), new(core), new(core));
         (Reads, Tests, Recovery) = (new(core, rows.TransactionReads), new(core, rows.FixedReads, rows.Reads), new(core, Commit));
     }
 
@@ -31,11 +35,47 @@ internal sealed class DraftServices
     public static GeoError Violation(string state, string detail) => DefinitionErrors.Of(state, ViolationCode, detail, "sql");
 
     /// <summary>Returns the error for work that has failed. Its writes belong to the draft, so their outcome does not matter.</summary>
-    public static GeoError Unfinished(RequestState scope, string what) => scope.LastError switch
+    public static GeoError Unfinished(RequestState scope, string what) => Unfinished(scope.LastError, what);
+
+    /// <summary>Does the same for the error of the last call, or null.</summary>
+    public static GeoError Unfinished(GeoError? last, string what) => last switch
     {
-        { Kind: GeoErrorKind.StorageFull or GeoErrorKind.QuorumUnavailable or GeoErrorKind.RegionUnavailable } error => error,
-        var error => GatewayServices.Deadline(error is null ? $"{what} in time" : $"{what}: {error.Detail}"),
+        { Kind: GeoErrorKind.StorageFull or GeoErrorKind.QuorumUnavailable or GeoErrorKind.RegionUnavailable } => last,
+        _ => GatewayServices.Deadline(last is null ? $"{what} in time" : $"{what}: {last.Detail}"),
     };
+
+    /// <summary>Returns the state for one step of long work. It has no tables, and its cost does not add up.</summary>
+    public static RequestState Step(RequestState scope)
+    {
+        var step = scope.Fork(s_stallMax);
+        step.ForgetTables();
+        return step;
+    }
+
+    /// <summary>Repeats a step of long work while ranges are unavailable, so that a short outage does not undo hours.</summary>
+    public async Task<(T Value, GeoError? Error)> RepeatAsync<T>(RequestState scope, Func<RequestState, Task<(T, GeoError?)>> work)
+    {
+        var step = Step(scope);
+        for (var round = 0; ; round++)
+        {
+            var (value, error) = await work(step);
+            if (error is null || !SortedRuns.IsOutage(error) || step.IsOver)
+            {
+                return (value, error is null ? null : Unfinished(error, "the rows could not be copied"));
+            }
+
+            await _core.BackOffAsync(step, round);
+        }
+    }
+
+    /// <summary>Reads stored keys at a timestamp, as such a step.</summary>
+    public Task<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> ReadAsync(RequestState scope, Key[] keys, HlcTimestamp at) =>
+        RepeatAsync<Dictionary<Key, FoundValue>?>(scope, async step =>
+        {
+            Key[] sorted = [.. keys.Distinct().Order()];
+            var (found, failed) = sorted.Length == 0 ? ([], default) : await Rows.Reads.ReadPinnedAsync(step, sorted, Tests.Pin(at));
+            return (found, found is null ? failed.Error ?? CatalogReader.Unexpected(failed.Outcome) : null);
+        });
 
     /// <summary>Returns the request that publishes a draft without rows.</summary>
     public static CatalogRequest PublicationOf(string database, string? idempotencyKey) =>

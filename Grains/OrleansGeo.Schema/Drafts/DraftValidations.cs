@@ -18,7 +18,7 @@ internal sealed class DraftValidations(GatewayServices core, DraftServices servi
     public async Task<GeoError?> TestAsync(RequestState scope, RowWork.TestRows work)
     {
         var (own, pending) = (PlantedBug.Is(BugSkipsOwnRows) ? [] : draft.RowsWrittenTo(work.Table), draft.Transaction.Writes);
-        var isNew = draft.IsNew(work.Table.Id);
+        var isNew = draft.HasOnlyOwnRows(work.Table.Id);
         if (isNew && own.Length == 0)
         {
             return null;

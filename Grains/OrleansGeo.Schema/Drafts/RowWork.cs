@@ -16,6 +16,19 @@ internal abstract record RowWork
     /// <summary>Gives each row its entry in the index with an id.</summary>
     public sealed record BuildIndex(TableInfo Table, long Index) : RowWork(Table);
 
+    /// <summary>Fills a table that replaces another one.</summary>
+    /// <param name="Table">The successor.</param>
+    /// <param name="Former">The table that it replaces.</param>
+    /// <param name="Origins">One for each column of the successor.</param>
+    /// <param name="NumberIndex">An index id that the successor does not use.</param>
+    public sealed record Replace(TableInfo Table, TableInfo Former, ImmutableArray<ColumnOrigin> Origins, long NumberIndex) : RowWork(Table)
+    {
+        /// <summary>False if the successor begins without rows.</summary>
+        public bool CopiesRows { get; init; }
+
+        public override IEnumerable<TableInfo> Tables => [Table, Former];
+    }
+
     /// <summary>Tests each row for a constraint.</summary>
     public sealed record TestRows(TableInfo Table, NewConstraint Constraint) : RowWork(Table)
     {

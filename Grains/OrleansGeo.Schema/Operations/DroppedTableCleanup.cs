@@ -103,7 +103,14 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
             .Select(static entry => new KeyWrite(WriteKind.Delete, entry.Key, default, Precondition.VersionIs(entry.Version))));
         writes.Add(HasFeed(table.Info)
             ? DroppedTableRequests.WriteTrace(table.Info.Id, trace) : KeyWrite.Nothing(SystemKeys.Removed(table.Info.Id)));
-        writes.AddRange(core.View.Removed.Where(other => !core.View.Dropped.ContainsKey(other.Key) && IsObsolete(other.Value))
+        if (table.Info is { Lineage: { } line, Successor: 0 } && HasFeed(table.Info))
+        {
+            // The feed of one table knows only the first id of its line.
+            writes.Add(DroppedTableRequests.WriteTrace(line.Identity, trace));
+        }
+
+        writes.AddRange(core.View.Removed
+            .Where(other => !core.View.Dropped.ContainsKey(other.Key) && other.Key != table.Info.Identity && IsObsolete(other.Value))
             .Take(TracesRemovedMax).Select(static other => KeyWrite.Nothing(SystemKeys.Removed(other.Key))));
         await commit.WriteOnceAsync(scope, writes.ToImmutable());
 

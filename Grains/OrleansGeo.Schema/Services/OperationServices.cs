@@ -41,6 +41,7 @@ internal sealed class OperationServices
             new QuorumRecoveryJob(core, reader, commit),
             Backups.Scheduler,
             new DraftRecovery(core, commit),
+            new RewriteJob(core, commit),
             new DroppedDatabaseCleanup(core, commit),
             new DroppedTableCleanup(core, reader, commit, fences),
             new OperationCleanup(core, commit, progress),

@@ -8,6 +8,7 @@ internal static class SchemaExpressions
 {
     private static readonly Clause s_check = new("check constraints");
     private static readonly Clause s_default = new("DEFAULT expressions");
+    private static readonly Clause s_conversion = new("transform expressions");
 
     /// <summary>Reads the name of a type.</summary>
     /// <exception cref="SqlException">The text is not a supported type.</exception>
@@ -28,23 +29,35 @@ internal static class SchemaExpressions
         BindCheck(check, table, columns, new BindingContext(catalog: null, [], context));
 
     /// <summary>Does the same in a context, which then has the names of the columns that the condition uses.</summary>
-    public static Expression BindCheck(ExpressionSyntax check, string table, IReadOnlyList<SqlColumn> columns, BindingContext statement)
+    public static Expression BindCheck(ExpressionSyntax check, string table, IReadOnlyList<SqlColumn> columns, BindingContext statement) =>
+        ExpressionBinder.BindCondition(check, ScopeOfRow(table, columns, statement) with { Clause = s_check }, "CHECK");
+
+    /// <summary>Binds the USING of a new type, with the cast to that type. The id of each column is its position.</summary>
+    /// <exception cref="SqlException">The expression is wrong.</exception>
+    public static Expression BindConversion(
+        ExpressionSyntax value, string table, IReadOnlyList<SqlColumn> columns, SqlType type, EvaluationContext context) =>
+        BindWithoutSession(
+            value, ScopeOfRow(table, columns, new(catalog: null, [], context)) with { Clause = s_conversion }, type, "USING");
+
+    /// <summary>Binds the default of a column, with the cast to its type.</summary>
+    /// <exception cref="SqlException">The expression is wrong.</exception>
+    public static Expression BindDefault(ExpressionSyntax value, SqlType type, EvaluationContext context) =>
+        BindWithoutSession(value, Scope.Outermost(new(catalog: null, [], context)) with { Clause = s_default }, type, "DEFAULT");
+
+    private static Scope ScopeOfRow(string table, IReadOnlyList<SqlColumn> columns, BindingContext statement)
     {
         var scope = Scope.Outermost(statement);
         var values = columns.Select(column =>
             new NamedValue(column.Name, new ColumnRef(scope.AddColumn(column.Name, column.Type).Id, column.Type)));
-        return ExpressionBinder.BindCondition(check, scope with { Clause = s_check, Relations = [new(table, [.. values])] }, "CHECK");
+        return scope with { Relations = [new(table, [.. values])] };
     }
 
-    /// <summary>Binds the default of a column, with the cast to its type.</summary>
-    /// <exception cref="SqlException">The expression is wrong.</exception>
-    public static Expression BindDefault(ExpressionSyntax value, SqlType type, EvaluationContext context)
+    // Writes without SQL compute defaults too, and no session computes the rows of a rewrite.
+    private static Expression BindWithoutSession(ExpressionSyntax value, Scope scope, SqlType type, string construct)
     {
-        // Writes without SQL compute defaults too.
-        var scope = Scope.Outermost(new(catalog: null, [], context)) with { Clause = s_default };
-        var bound = ExpressionBinder.BindAs(value, scope, type, "DEFAULT");
+        var bound = ExpressionBinder.BindAs(value, scope, type, construct);
         return (scope.Resolver.UsedTraits & (FunctionTraits.ReadsSession | FunctionTraits.ReadsDefinitions)) == FunctionTraits.None ? bound
-            : throw SqlException.Unsupported("a default that reads the session or the system tables", value.Offset);
+            : throw SqlException.Unsupported($"a {construct} expression that reads the session or the system tables", value.Offset);
     }
 
     private static T Whole<T>(string text, Func<TokenCursor, T> parse)

@@ -156,6 +156,12 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             return await AttemptAsync(request);
         }
 
+        await (plan.FilledAt > block.State.ReadAt ? new BlockTables(sql, block, scope).ReachAsync(plan) : Task.CompletedTask);
+        if (LargeTruncation.MayApply(sql.Core, request) && await new LargeTruncation(sql, request, plan).TryInBlockAsync(block) is { } done)
+        {
+            return done;
+        }
+
         using var memory = sql.Memory.Open(scope);
         var run = new PartRun(sql.Core, sql.Rows, request, prepared, memory) { MayLeave = mayLeave && !plan.HasRegionalTable };
         try

@@ -44,6 +44,14 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
         return block.Draft is not { } draft || await AdmitToDraftAsync(plan, draft);
     }
 
+    /// <summary>Lets the block read those of the tables of a plan that have replaced others after its timestamp.</summary>
+    public async Task ReachAsync(PartPlan plan)
+    {
+        scope.UseTablesOf(block.State);
+        var newest = plan.Tables.MaxBy(static table => table.Lineage?.FilledAt)!;
+        StepErrors.Require(await sql.Drafts.Reads.ReachAsync(scope, block.State, newest));
+    }
+
     /// <summary>Executes LOCK TABLE, which closes its tables until the transaction ends.</summary>
     public async Task<SqlResult> LockAsync(PartRequest request, SessionStatement.LockTable statement)
     {
@@ -83,6 +91,12 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
     private async Task<bool> AdmitToDraftAsync(PartPlan plan, CatalogDraft draft)
     {
         StepErrors.Require(draft.FindLoss());
+        if (plan.FirstWritten is not null && DraftRun.WithDroppedKeys(draft).Any() && !PlantedBug.Is(DraftRun.BugKeepsDroppedKey))
+        {
+            await new DraftRun(sql, draft).RemoveDroppedKeysAsync(scope);
+            return false;
+        }
+
         var followsKeys = ReachedByKeys(plan).Any();
         long[] own = [.. plan.Tables.Select(static table => table.Id).Where(draft.Has)];
         long[] open =

@@ -106,6 +106,12 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             }
         }
 
+        if (error is null && !isPaused && Draft is not null
+            && request is { Step.End: SqlStepEnd.Commit } or { Statements.IsEmpty: true, Step.MayOutlastCall: true })
+        {
+            error = await RemoveDroppedKeysAsync(scope, Draft);
+        }
+
         if (error is not null || isPaused)
         {
             random.NoteAllShown();
@@ -187,6 +193,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             CommittedAt = NewestCommit,
             WrittenTables = step.From == sql.Core.Host.Self.Id.Value ? [] : WrittenTables(),
             HasDraft = Draft is not null,
+            HasDroppedKeys = Draft is not null && DraftRun.WithDroppedKeys(Draft).Any(),
             Changes = changes,
         };
 
@@ -221,6 +228,20 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         foreach (var name in names.Where(name => !State.Savepoints.Exists(one => one.Name == name)))
         {
             State.TryAddSavepoint(name, Locks.Transaction.Count);
+        }
+    }
+
+    private async Task<GeoError?> RemoveDroppedKeysAsync(RequestState scope, CatalogDraft draft)
+    {
+        try
+        {
+            scope.Draft = draft;
+            await new DraftRun(sql, draft).RemoveDroppedKeysAsync(scope);
+            return null;
+        }
+        catch (Exception failure) when (SqlErrors.OfFailure(failure, "") is { } error)
+        {
+            return error;
         }
     }
 

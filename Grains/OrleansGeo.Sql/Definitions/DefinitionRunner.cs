@@ -1,5 +1,6 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Rights;
+using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -39,8 +40,13 @@ internal sealed class DefinitionRunner(SqlServices sql)
     }
 
     /// <summary>Returns the context in which the expressions of a definition are evaluated.</summary>
-    public static EvaluationContext ContextOf(HlcTimestamp now, string region) =>
-        new() { NowUnixMicroseconds = now.WallMillis * 1_000, TimeZones = SystemTimeZones.Instance, GatewayRegion = region };
+    public static EvaluationContext ContextOf(HlcTimestamp now, string region, Prng? random = null) => new()
+    {
+        NowUnixMicroseconds = now.WallMillis * 1_000,
+        TimeZones = SystemTimeZones.Instance,
+        GatewayRegion = region,
+        Random = random ?? new(0),
+    };
 
     /// <summary>Returns null if the caller has the right for a change, so that no statement is refused after its first steps.</summary>
     public static GeoError? RefusalOf(DefinitionRequest request, DefinitionStatement statement)
@@ -64,7 +70,8 @@ internal sealed class DefinitionRunner(SqlServices sql)
         StepErrors.Require(RefusalOf(request, statement));
         var hasDrafts = statement is not DatabaseStatement && await sql.HasDraftsAsync(request.Scope);
         var origin = await new StatementOrigins(core, request).FindAsync(statement, DatabaseOf(request, statement), hasDrafts);
-        var (context, version) = (ContextOf(origin.At, origin.Region), core.View.Version);
+        var context = ContextOf(origin.At, origin.Region);
+        var version = origin.MayDraft || core.View.Version < ClusterVersion.Third ? core.View.Version : ClusterVersion.TaggedFields;
         var plan = await core.Host.ScanBesideAsync(
             () => DefinitionPlanner.Plan(statement, origin.Database, origin.Tables, context, version));
         if (request.IdempotencyKey is null && HeldTableOf(plan) is { } held)
@@ -75,15 +82,17 @@ internal sealed class DefinitionRunner(SqlServices sql)
             return await RunAsync(request, statement);
         }
 
-        await new PlanRun(sql, request, plan, origin).RunAsync();
-        return new([], []) { Command = statement.Command, Notices = [.. plan.Notices] };
+        return await new PlanRun(sql, request, plan, origin).TryRunAsync() is { } notices
+            ? new([], []) { Command = statement.Command, Notices = [.. notices] }
+            : await RunAsync(request, statement);
     }
 
     private static string DatabaseOf(DefinitionRequest request, DefinitionStatement statement) =>
         (statement as DatabaseStatement)?.Name.Text ?? request.Database;
 
     private TableInfo? HeldTableOf(DefinitionPlan plan) => plan.Steps
-        .Select(static step => (step.Request as TableRequest<TableInfo>)?.Table ?? (step.Request as TableRequest<OperationInfo>)?.Table)
+        .Select(static step => (step.Request as TableRequest<TableInfo>)?.Table ?? (step.Request as TableRequest<OperationInfo>)?.Table
+            ?? (step.Request as TableReplacement)?.Table)
         .Select(name => name is { } table ? sql.Core.View.FindTable(table)?.Info : null)
         .FirstOrDefault(static table => table?.Hold is not null);
 }

@@ -10,11 +10,37 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
 {
+    /// <summary>Test builds only: the rows of a table stay stored by a key that was dropped.</summary>
+    public const string BugKeepsDroppedKey = "rewrites.keeps-dropped-key";
+
     private readonly GatewayServices _core = sql.Core;
     private readonly DraftHolds _holds = new(sql.Core, sql.Drafts, draft);
 
     /// <summary>The steps of the last plan, as the audit log names them.</summary>
     public ImmutableArray<AuditName> Changes { get; private set; } = [];
+
+    /// <summary>True if the commit follows at once, so that closing a table early costs others nothing.</summary>
+    public bool IsLastStatement { get; init; }
+
+    /// <summary>Returns the tables whose key a draft has dropped, and whose rows are still stored by it.</summary>
+    public static IEnumerable<TableInfo> WithDroppedKeys(CatalogDraft draft) => draft.Transaction.Definitions.Values.Where(table =>
+        PrimaryKeys.IsDropped(table.Spec) && !DroppedTables.IsKeptName(table.Spec.Name)
+        && !(draft.HoldOf(table.Lineage is { } line && draft.IsNew(table.Id) ? line.Predecessor : table.Id)?.Before is { } before
+            && PrimaryKeys.IsDropped(before.Spec)));
+
+    /// <summary>Rewrites these tables, and returns the notices. Call it before they are written, and before the commit.</summary>
+    /// <inheritdoc cref="RunAsync" path="/exception"/>
+    public async Task<List<string>> RemoveDroppedKeysAsync(RequestState scope)
+    {
+        var (notices, context) = (new List<string>(), DefinitionRunner.ContextOf(_core.Host.WallTime, _core.Host.Self.Region));
+        while (!PlantedBug.Is(BugKeepsDroppedKey) && WithDroppedKeys(draft).FirstOrDefault() is { Id: var id })
+        {
+            notices.AddRange(await RunAsync(
+                scope, view => DefinitionPlanner.PlanWithoutKey(draft.Database.Spec, view.TableOf(id)!.Info, context)));
+        }
+
+        return notices;
+    }
 
     /// <summary>Executes one statement, and returns its notices.</summary>
     /// <param name="scope">The state of the request.</param>
@@ -43,8 +69,15 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             if (!ReferenceEquals(error, DraftHolds.Outdated) || scope.IsOver)
             {
                 StepErrors.Require(error);
-                await CompleteAsync(scope, edits, causes, isOnlyStep: plan.Steps.Count == 1);
-                return plan.Notices;
+                try
+                {
+                    await CompleteAsync(scope, edits, causes, isOnlyStep: plan.Steps.Count == 1);
+                    return plan.Notices;
+                }
+                catch (SqlException failure) when (plan.NeedsRewrite(failure))
+                {
+                    return await RunAsync(scope, next => makePlan(next) is var again && again.WithRewrite is { } make ? make() : again);
+                }
             }
         }
     }
@@ -85,6 +118,16 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
         }
     }
 
+    // Tables that are closed one after the other can each wait for a transaction that waits for the other.
+    private Task<GeoError?> ReplaceAsync(RequestState scope, RowWork.Replace work, CatalogEdits edits)
+    {
+        var (now, region) = (_core.Host.WallTime, scope.Region ?? _core.Host.Self.Region);
+        var along = IsLastStatement ? edits.Changed.Keys
+            : edits.Work.OfType<RowWork.Replace>().Where(static other => !other.CopiesRows).Select(static other => other.Former.Id);
+        return new DraftReplacement(_core, sql.Drafts, draft, work)
+            .RunAsync(scope, along, random => DefinitionRunner.ContextOf(now, region, random));
+    }
+
     // Returns the step of each piece of work.
     private static List<DefinitionStep> Apply(DefinitionPlan plan, CatalogEdits edits)
     {
@@ -114,6 +157,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             {
                 RowWork.TestRows test when IsEnforced(test, step) => validations.TestEnforcedAsync(scope, test),
                 RowWork.TestRows test => validations.TestAsync(scope, test),
+                RowWork.Replace replace => ReplaceAsync(scope, replace, edits),
                 _ => new DraftIndexes(_core, sql.Drafts, draft, _holds).BuildAsync(scope, (RowWork.BuildIndex)work),
             });
             if (error is not null)

@@ -24,7 +24,26 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
     private bool _hasChanged;
     private bool _isInLastStep;
 
-    public async Task RunAsync()
+    /// <summary>Returns the notices; null if nothing was done, and the statement must be planned again.</summary>
+    public async Task<List<string>?> TryRunAsync()
+    {
+        try
+        {
+            await RunAsync();
+            return plan.Notices;
+        }
+        catch (SqlException failure) when (!_hasChanged && plan.NeedsRewrite(failure))
+        {
+            return await new PlanRun(sql, request, await _core.Host.ScanBesideAsync(plan.WithRewrite!), origin).TryRunAsync();
+        }
+        catch (SqlException failure) when (!_hasChanged && failure.State == SqlStates.SerializationFailure
+            && request.IdempotencyKey is null && !_scope.IsOver)
+        {
+            return null;
+        }
+    }
+
+    private async Task RunAsync()
     {
         // A draft would wait for the end of a build that the statement is to cancel.
         DefinitionStep[] steps = [.. plan.Steps.OrderBy(step => !(origin.MayDraft && CancelsBuild(step)))];
@@ -49,13 +68,17 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
         }
     }
 
+    // The draft rewrites a table whose key was dropped.
+    private static bool NeedsDraft(DefinitionStep step) =>
+        step.Request is TableReplacement or AlterTable { Alteration: TableAlteration.NamePrimaryKey { Name: "" } };
+
     private bool CancelsBuild(DefinitionStep step) => step.Request is WorkOnIndex { Work: IndexWork.Drop }
         && origin.Tables.Any(table => table.IndexStates.Any(index => index.Id == step.DroppedId && index.Phase != IndexPhase.Ready));
 
     private DefinitionStep[] DraftedOf(DefinitionStep[] rest)
     {
         DefinitionStep[] steps = [.. rest.TakeWhile(step => step.FitsDraft && !CancelsBuild(step))];
-        return steps is [var single] && !SparesTransactions(single) ? [] : steps;
+        return steps is [var single] && !NeedsDraft(single) && !SparesTransactions(single) ? [] : steps;
     }
 
     // A draft waits for the open transactions that the call would abort. But it must not wait for a job, which may take hours.

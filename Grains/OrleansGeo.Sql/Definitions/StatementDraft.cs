@@ -84,7 +84,9 @@ internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request,
     private Exception? Audited(Exception? failure)
     {
         var error = failure is null ? null : SqlErrors.OfFailure(failure, "");
-        sql.Audit([.. steps.Select(static step => step.Audited)], error, request.Scope);
+        // TruncateAudit logs that statement.
+        var changes = steps.Where(static step => step.Request is not TableReplacement.Truncate).Select(static step => step.Audited);
+        sql.Audit([.. changes], error, request.Scope);
         return failure;
     }
 
@@ -99,8 +101,9 @@ internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request,
         var (draft, part) = (new CatalogDraft(_core, database, SqlTransaction.Begin(_core, request.Database, false), holder), scope.Fork());
         try
         {
-            var run = new DraftRun(sql, draft);
+            var run = new DraftRun(sql, draft) { IsLastStatement = true };
             _notices = await run.RunAsync(part, _ => new DefinitionPlan { Steps = [.. steps] });
+            _notices.AddRange(await run.RemoveDroppedKeysAsync(part));
             await run.MakeExclusiveAsync(part, draft.Result.Keys);
 
             var commit = part.Fork(s_commitTimeout);

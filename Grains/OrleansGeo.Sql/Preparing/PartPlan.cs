@@ -33,6 +33,7 @@ internal sealed class PartPlan
         SetsSequences = Queries.Any(static query => query.SetsSequences);
         LocksRows = Queries.Any(static query => query.LocksRows);
         Truncated = TablesOf(Queries.Where(static query => query.Truncates));
+        FilledAt = Tables.Max(static table => table.Lineage?.FilledAt) ?? HlcTimestamp.Zero;
         NeedsPresent = FirstWritten is not null || UsesSequences || LocksRows;
         ReadsDefinitions = Queries.Any(static query => query.ReadsDefinitions);
         IsLight = !ReadsDefinitions && PlanWeight.AreLight(Queries);
@@ -83,6 +84,9 @@ internal sealed class PartPlan
     public bool LocksRows { get; }
 
     public ImmutableArray<TableInfo> Truncated { get; }
+
+    /// <summary>The latest <see cref="TableLineage.FilledAt"/> of its tables; zero if none has replaced another.</summary>
+    public HlcTimestamp FilledAt { get; }
 
     /// <summary>True if the statements cannot run on stale rows.</summary>
     public bool NeedsPresent { get; }

@@ -162,10 +162,11 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
             catch (PastDefinitionNeededException needed)
             {
                 past ??= Pin(request.Scope, needed.Bound);
-                request.Scope.SetSubject(needed.Table);
-                var (then, error) = await new PastCatalog(core, fixedReads).FindAsync(
-                    request.Scope, new(request.Whole.Database, needed.Name), needed.Table, (ReadBound.At)past.Bound);
-                past.Add(needed.Name, then ?? throw new StoreFailedException(error!));
+                request.Scope.SetSubject(needed.Table.Info);
+                var (table, error) = catalog.AsOf(request.Scope, needed.Table, ((ReadBound.At)past.Bound).Timestamp);
+                (var then, error) = table is null ? new(null, error) : await new PastCatalog(core, fixedReads).FindAsync(
+                    request.Scope, new(request.Whole.Database, needed.Name), table.Info, (ReadBound.At)past.Bound);
+                past.Add(needed.Name, needed.Table, table!, then ?? throw new StoreFailedException(error!));
             }
         }
     }

@@ -12,7 +12,7 @@ namespace OrleansGeo.Sql;
 /// <param name="oldest">They read at this timestamp or a later one; exactly at it once definitions are added.</param>
 internal sealed class PastDefinitions(ReadBound bound, HlcTimestamp oldest)
 {
-    private readonly Dictionary<string, TableInfo> _byName = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (long Id, TableRecord Stored, TableInfo Then)> _byName = new(StringComparer.Ordinal);
 
     public ReadBound Bound => bound;
 
@@ -25,7 +25,15 @@ internal sealed class PastDefinitions(ReadBound bound, HlcTimestamp oldest)
     }
 
     /// <summary>Adds the definition of the table that a name meant.</summary>
-    public void Add(string name, TableInfo then) => _byName[name] = then;
+    /// <param name="name">The name.</param>
+    /// <param name="today">The table that it means now.</param>
+    /// <param name="stored">The table that has the rows of that time: the same, or one that it has replaced.</param>
+    /// <param name="then">The definition that this had.</param>
+    public void Add(string name, TableRecord today, TableRecord stored, TableInfo then) => _byName[name] = (today.Info.Id, stored, then);
+
+    /// <summary>Returns the table that has the rows of a name at the timestamp, as far as that is known.</summary>
+    public TableRecord StoredFor(string name, TableRecord today) =>
+        _byName.TryGetValue(name, out var known) && known.Id == today.Info.Id && known.Stored.Info.Id != known.Id ? known.Stored : today;
 
     /// <summary>Returns a table with the columns that it had.</summary>
     /// <exception cref="PastDefinitionNeededException">Its definition has not been added yet.</exception>
@@ -36,10 +44,10 @@ internal sealed class PastDefinitions(ReadBound bound, HlcTimestamp oldest)
             return today;
         }
 
-        var now = record.Info;
-        if (!_byName.TryGetValue(name, out var then) || then.Id != now.Id)
+        var (now, then) = (record.Info, _byName.GetValueOrDefault(name).Then);
+        if (then?.Id != now.Id)
         {
-            throw new PastDefinitionNeededException(bound, name, now);
+            throw new PastDefinitionNeededException(bound, name, record);
         }
 
         var kept = today.Columns.Zip(now.ColumnIds, (column, id) => then.ColumnIds.IndexOf(id) is >= 0 and var at
@@ -76,12 +84,12 @@ internal sealed class PastDefinitions(ReadBound bound, HlcTimestamp oldest)
 }
 
 /// <summary>The binder needs the definition that a table had at a timestamp, which only the node's thread can read.</summary>
-internal sealed class PastDefinitionNeededException(ReadBound bound, string name, TableInfo table)
+internal sealed class PastDefinitionNeededException(ReadBound bound, string name, TableRecord table)
     : Exception("the statements need an earlier definition of a table")
 {
     public string Name => name;
 
-    public TableInfo Table => table;
+    public TableRecord Table => table;
 
     public ReadBound Bound => bound;
 }

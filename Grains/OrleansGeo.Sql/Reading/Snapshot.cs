@@ -149,7 +149,8 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
 
     // Reads name tables, columns and indexes. After a change, these names may mean something else than when the statement was bound.
     private TableRecord RecordOf(TableInfo table) =>
-        core.View.FindTable(NameOf(table)) is { } now && (now.Info.Id, now.Info.SchemaVersion) == (table.Id, table.SchemaVersion)
+        (core.View.FindTable(NameOf(table)) ?? DroppedTables.Find(core.View, NameOf(table))) is { } now
+        && (now.Info.Id, now.Info.SchemaVersion) == (table.Id, table.SchemaVersion)
             ? now
             : throw new StoreFailedException(GatewayServices.Outdated);
 

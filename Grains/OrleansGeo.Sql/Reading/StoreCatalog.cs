@@ -31,11 +31,13 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     {
         var record = view.FindTable(new(database, name));
         Named[name] = record?.Info;
-        if (UnfinishedTables.IsName(name) || record is not { Info: var table })
+        if (UnfinishedTables.IsName(name) || record is null)
         {
             return null;
         }
 
+        record = Past?.StoredFor(name, record) ?? record;
+        var table = record.Info;
         var today = _used.GetValueOrDefault(table.Id) ?? (_used[table.Id] = Describe(table));
         return Past?.Describe(name, record, today) ?? today;
     }
@@ -51,7 +53,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         var addedName = table.Spec.Indexes.FirstOrDefault(static index => index.Role == IndexRole.PrimaryKey)?.Name;
         var added = secondary.FirstOrDefault(index => index.IsUnique && index.Name == addedName);
         return new(
-            table.Spec.Name,
+            DroppedTables.PlainName(table.Spec.Name),
             [.. table.Spec.Columns.Select((_, position) => ColumnOf(RowLayout.Of(table), position))],
             key.IsUnique ? [.. key.Columns.Select(static column => column.Column)] : [],
             [.. (key.IsUnique ? secondary : secondary.Prepend(key)).Where(static index => !index.Columns.IsEmpty)])

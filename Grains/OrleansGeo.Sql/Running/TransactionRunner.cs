@@ -7,7 +7,7 @@ namespace OrleansGeo.Sql;
 /// in one other region, it sends the text there, so that the whole transaction crosses the wide-area network once. Tables that are regional
 /// by row have no home. A transaction on them is sent on if the first rows that it needs are in one other region.
 /// </summary>
-internal sealed class TransactionRunner(GatewayServices core, RowServices rows, Preparer preparer, SharedLimit allMemory)
+internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, RowServices rows, Preparer preparer)
 {
     // A conflict gives the request a position in the queue of the row, and others wait while it pauses.
     private const int RoundsWithoutPause = 2;
@@ -103,14 +103,14 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
     {
         var named = request.Name.IsSome || !request.Part.Changes ? request
             : request with { Name = RequestForwarder.NameOf(core.RandomId()), RecordRegion = home.Region };
-        var sql = request.Whole.Sql with
+        var text = request.Whole.Sql with
         {
             Text = request.Whole.Sql.Text.Substring(request.Part.Offset, request.Part.Length),
             GatewayRegion = core.Host.Self.Region,
             RecordRegion = named.RecordRegion,
         };
         return core.Forwarder.RunAsync(
-            request.Scope, home, request.Whole with { Sql = sql }, named.Name,
+            request.Scope, home, request.Whole with { Sql = text }, named.Name,
             [.. part.Plan.Tables.Select(static table => KeyValuePair.Create(new TableRef(table.Database, table.Spec.Name), table))],
             isOpen => RunHereAsync(isOpen ? named : request, part, mayLeave: false).AsTask(),
             mayBeLarge: request.Part.Changes && !part.Plan.IsLight);
@@ -119,10 +119,16 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
     // An error is a result here, because the forwarder may still get an answer from the other node.
     private async ValueTask<GeoResult<SqlResults>> RunHereAsync(PartRequest request, PreparedPart part, bool mayLeave)
     {
-        using var memory = allMemory.Open(request.Scope);
+        using var memory = sql.Memory.Open(request.Scope);
         var run = new PartRun(core, rows, request, part, memory) { MayLeave = mayLeave };
         try
         {
+            if (LargeTruncation.MayApply(core, request)
+                && await new LargeTruncation(sql, request, part.Plan).TryAloneAsync(_records) is { } done)
+            {
+                return done;
+            }
+
             return request.Part.FirstWritten is null && !part.Plan.LocksRows && !(request.Name.IsSome && part.Plan.SetsSequences)
                 ? await new QueryAttempts(run).RunAsync()
                 : await new WriteAttempts(run, _records).RunAsync(this);

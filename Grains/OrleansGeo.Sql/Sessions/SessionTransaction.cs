@@ -45,6 +45,13 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             return new(step.Results, step.Error);
         }
 
+        // A step of its own has the time of a change of the schema.
+        if (state.Block.HasDroppedKeys && (commits || Array.Exists(queries, static query => query.Writes))
+            && (await DefineAsync(part => StepAsync(part, [], commits: false).AsTask())).Error is { } unfinished)
+        {
+            return new([], unfinished);
+        }
+
         if (commits && state.Block.TableLocks is { Held.IsEmpty: false } locks
             && await sql.TableLocks.ConfirmAsync(scope, locks) is { } lost)
         {
@@ -308,7 +315,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             // An error within the pieces would hide that writes have committed.
             MayStream = _mayStream && end != SqlStepEnd.Commit,
             MayPause = MayPause,
-            MayOutlastCall = queries is [{ IsDefinition: true }],
+            MayOutlastCall = queries is [{ IsDefinition: true }] || (queries is [] && end == SqlStepEnd.None),
             Caller = request.Batch.Caller,
             CallerOpenMax = request.Batch.CallerOpenMax,
         });

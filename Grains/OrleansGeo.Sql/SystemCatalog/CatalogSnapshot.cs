@@ -40,6 +40,8 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     private ObjectOids Oids => field ??= new();
 
+    private Dictionary<long, CatalogTable> TablesById => field ??= Tables.ToDictionary(static one => one.Info.Id);
+
     private Dictionary<long, CatalogRelation> RelationsByOid => field ??= Relations.ToDictionary(static one => one.Oid);
 
     private ILookup<string, CatalogRelation> RelationsByName =>
@@ -83,11 +85,11 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
     private IEnumerable<CatalogConstraint> ListForeignKeys() =>
         from table in Tables
         from key in table.Spec.ForeignKeys
-        let parent = key is { IsTentative: false, Link: { } link } ? RelationsByOid.GetValueOrDefault(ObjectOids.Of(link.Parent)) : null
+        let parent = key is { IsTentative: false, Link: { } link } ? TablesById.GetValueOrDefault(link.Parent) : null
         where parent is not null
         select new CatalogConstraint(Oids.Take(table.Info, $"reference {key.Name}"), key.Name, ConstraintKind.ForeignKey, table)
         {
-            Reference = new(key, (CatalogTable)parent),
+            Reference = new(key, parent),
         };
 
     // The oids of PostgreSQL's own tables are below 10,000. Higher ones are its views.

@@ -10,7 +10,7 @@ internal sealed class CatalogTable : CatalogRelation
     private const int FirstHiddenNumber = -7;
 
     public CatalogTable(TableInfo info, ObjectOids oids)
-        : base(ObjectOids.Of(info.Id), BuiltInObjects.PublicSchema, info.Spec.Name, RelationKind.Table)
+        : base(ObjectOids.Of(info.Identity), BuiltInObjects.PublicSchema, info.Spec.Name, RelationKind.Table)
     {
         var spec = Spec = (Info = info).Spec;
         IEnumerable<(IndexSpec Spec, long Id)> indexes = spec.Indexes.Zip(info.IndexStates)

@@ -21,7 +21,7 @@ internal sealed class ObjectOids
     /// </summary>
     public long Take(TableInfo table, string part)
     {
-        var hash = $"{table.Id} {part}".Aggregate(2_166_136_261u, static (sum, next) => unchecked((sum ^ next) * 16_777_619u));
+        var hash = $"{table.Identity} {part}".Aggregate(2_166_136_261u, static (sum, next) => unchecked((sum ^ next) * 16_777_619u));
         var oid = FirstHashed + (hash % FirstHashed);
         while (!_taken.Add(oid))
         {

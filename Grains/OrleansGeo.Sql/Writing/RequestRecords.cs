@@ -67,7 +67,10 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
         foreach (var place in table.Earlier.GroupBy(earlier => AnchorOf(request, earlier.Table)).Where(place => place.Key != now))
         {
             var fenceVersion = place.Any(static earlier => earlier.LeftAt == HlcTimestamp.Zero) ? table.MinSchemaVersion : 0;
-            if (!PlantedBug.Is(BugForgetsEarlierPlaces) && await FindAsync(request, place.Key, fenceVersion) is { } known)
+            var found = PlantedBug.Is(BugForgetsEarlierPlaces) ? null : await (place.First().Table is var then && then.Id != table.Id
+                ? FormerOutcomes.AskAsync(core, request.Scope, then, part => FindAsync(request with { Scope = part }, place.Key, 0))
+                : FindAsync(request, place.Key, fenceVersion));
+            if (found is { } known)
             {
                 return known;
             }

@@ -1,4 +1,5 @@
 using OrleansGeo.Schema;
+using OrleansGeo.Schema.Drafts;
 
 namespace OrleansGeo.Sql;
 
@@ -42,6 +43,9 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
             var isCached = counter.Block > 1 && run.Scope.Draft?.Has(table.Id) != true;
             var error = await run.Core.Sequences.SetAsync(run.Scope, table, column, given, isCalled)
                 ?? (isCached ? await SequenceCaches.DropAsync(run.Core, run.Scope, table) : null);
+            error ??= FormerOf(table, column) is { } former && former.CheckBounds(given) is null
+                ? await run.Core.Sequences.SetAsync(ScopeOf(former), former.Table, former.Position, given, isCalled)
+                : null;
             return error is null ? true : throw Refused(error);
         }
 
@@ -51,6 +55,30 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
     }
 
     private static StoreFailedException Refused(GeoError error) => new(SqlErrors.OfRefusal(error));
+
+    // If the transaction has replaced the table, a rollback returns to this counter. That must not hand out the same values.
+    private SequenceCounter? FormerOf(TableInfo table, int column)
+    {
+        if (table.Lineage is not { } line || run.Scope.Draft is not CatalogDraft draft
+            || draft.HoldOf(line.Predecessor)?.Before is not { } former
+            || former.ColumnIds.IndexOf(table.ColumnIds[column]) is not (>= 0 and var at))
+        {
+            return null;
+        }
+
+        var (then, now) = (former.Spec.Columns[at], table.Spec.Columns[column]);
+        return then.Sequence is not null && then.SequenceGeneration == now.SequenceGeneration
+            ? new(run.Core, draft.Usable(former), at)
+            : null;
+    }
+
+    private RequestState ScopeOf(SequenceCounter former)
+    {
+        var part = run.Scope.Fork();
+        part.ForgetTables();
+        part.AddTable(former.Table);
+        return part;
+    }
 
     private async Task<long[]> TakeAsync(TableInfo table, int column, int count)
     {
@@ -62,6 +90,12 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
 
         var (taken, error) = await run.Core.Sequences.NextAsync(run.Scope, table, column, count - reused.Length);
         run.Taken.Add(table, column, taken ?? throw Refused(error!));
+        if (FormerOf(table, column) is { } former && taken is [.., var last])
+        {
+            var (_, unwritten) = await former.AdvanceAsync(ScopeOf(former), last);
+            StepErrors.Require(unwritten is { Kind: not GeoErrorKind.Unprocessable } ? SqlErrors.OfRefusal(unwritten) : null);
+        }
+
         return [.. reused, .. taken];
     }
 }

@@ -29,6 +29,24 @@ public sealed class BackupResidencyTests
     }
 
     [Fact]
+    [Long]
+    public void The_home_of_a_table_binds_the_rows_of_the_table_that_it_has_replaced()
+    {
+        var table = Create("east", new TableLocality.Regional(East));
+        var before = _story.BackUp(new(new("main", "b"), new(Own))).At;
+        _story.Do((store, options) =>
+            store.ExecuteSqlAsync(Own, new("ALTER TABLE east ADD n serial", []), ReadBound.Strong, options, default));
+        Bind(table);
+
+        var restore = new RestoreSpec(new("main", "b"), Own) { Tables = Pairs(("east", "again")) };
+        Assert.Equal("rows-leave-region", _story.Try((store, options) => store.RestoreBackupAsync(restore, options, default)).Error?.Code);
+        _story.End(_story.Do((store, options) => store.CopyTableAsync(table, "copy", before, options, default)));
+        Assert.Equal(["k=a v=x"], _story.Rows(new(Own, "copy")));
+        Assert.All(
+            _story.Host.RangeOf(new(Own, "copy")).Configuration.Members(), node => Assert.Equal(Europe, ScenarioHost.RegionOf(node)));
+    }
+
+    [Fact]
     public void A_dropped_table_follows_a_new_super_region_and_returns_there()
     {
         var table = Create("dropped", new TableLocality.Regional());

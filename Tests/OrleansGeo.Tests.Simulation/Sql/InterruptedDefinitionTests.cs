@@ -19,7 +19,8 @@ public sealed class InterruptedDefinitionTests
     public void A_statement_with_several_changes_leaves_nothing_and_an_operation_continues()
     {
         var before = _host.ShowCreate("t");
-        Assert.Equal("57P03", _host.Define("ALTER TABLE t ADD PRIMARY KEY (a)", options: new(TimeSpan.FromSeconds(5))).State());
+        const string Change = "ALTER TABLE t ALTER a SET NOT NULL, ADD UNIQUE (a)";
+        Assert.Equal("57P03", _host.Define(Change, options: new(TimeSpan.FromSeconds(5))).State());
         Assert.Equal(before, _host.ShowCreate("t"));
         Assert.DoesNotContain("idempotency", Interrupt("CREATE INDEX ON t (b)"), StringComparison.Ordinal);
     }

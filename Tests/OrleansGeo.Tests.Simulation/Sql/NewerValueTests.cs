@@ -39,16 +39,14 @@ public sealed class NewerValueTests
     }
 
     [Fact]
-    public void A_change_from_jsonb_to_json_keeps_the_texts_or_is_refused()
+    public void A_change_from_jsonb_to_json_keeps_the_texts()
     {
         _host.Expect("""
             ok CREATE TABLE t (id int PRIMARY KEY, j jsonb DEFAULT '{"aa":1,"b":2}')
             ok INSERT INTO t VALUES (1, '1.50'), (2, NULL), (3, '[1,2]')
-            0A000 ALTER TABLE t ALTER j TYPE json
-            ok DELETE FROM t WHERE id = 3
             ok ALTER TABLE t ALTER j TYPE json
             ok INSERT INTO t VALUES (4)
             """);
-        Assert.Equal("""1.50; null; {"b": 2, "aa": 1}""", _host.Define("SELECT j::text FROM t ORDER BY id").Text());
+        Assert.Equal("""1.50; null; [1, 2]; {"b": 2, "aa": 1}""", _host.Define("SELECT j::text FROM t ORDER BY id").Text());
     }
 }

@@ -106,14 +106,14 @@ public sealed class TableDefinitionTests
             notice ALTER TABLE t ADD IF NOT EXISTS a int UNIQUE, DROP IF EXISTS z, DROP CONSTRAINT IF EXISTS z
             42P16 ALTER TABLE t ADD PRIMARY KEY (b)
             42P16 ALTER TABLE t ALTER a DROP NOT NULL
-            0A000 ALTER TABLE t DROP a
+            42703 ALTER TABLE t DROP a, DROP nosuch
             42701 ALTER TABLE t RENAME a TO b
             42P07 ALTER TABLE t RENAME TO plain
             42704 ALTER TABLE t DROP CONSTRAINT plain
             42710 ALTER TABLE t ADD CONSTRAINT t_b_key CHECK (true)
             42804 ALTER TABLE t ALTER c TYPE int
-            0A000 ALTER TABLE t ALTER d TYPE text
-            0A000 ALTER TABLE t ALTER d TYPE bigint USING d + 1
+            42804 ALTER TABLE t ALTER d TYPE uuid
+            42703 ALTER TABLE t ALTER d TYPE bigint USING nosuch + 1
             55000 ALTER TABLE t ALTER d ADD GENERATED ALWAYS AS IDENTITY
             55000 ALTER TABLE t ALTER d DROP IDENTITY
             42601 ALTER TABLE t ALTER i DROP DEFAULT
@@ -143,7 +143,7 @@ public sealed class TableDefinitionTests
             23514 ALTER TABLE t DROP CONSTRAINT t_w_check, ADD UNIQUE (n), ADD CHECK (id > 1)
             22012 ALTER TABLE t ADD CHECK (1 / (id - 1) > 0)
             22001 ALTER TABLE t ALTER name TYPE varchar(3)
-            0A000 ALTER TABLE t ADD x serial
+            23514 ALTER TABLE t ADD x serial CHECK (x > 1)
             """);
         Assert.Equal(before, _host.ShowCreate("t"));
 
@@ -186,17 +186,15 @@ public sealed class TableDefinitionTests
             42P16 ALTER TABLE loose ALTER a DROP NOT NULL
             ok ALTER INDEX loose_pkey RENAME TO first
             2BP01 DROP INDEX first
-            notice ALTER TABLE keyed DROP CONSTRAINT keyed_pkey
+            ok ALTER TABLE keyed DROP CONSTRAINT keyed_pkey
             42704 ALTER TABLE keyed DROP CONSTRAINT keyed_pkey
-            0A000 ALTER TABLE keyed ADD PRIMARY KEY (b)
             ok ALTER TABLE keyed ADD CONSTRAINT "PK_Keyed" PRIMARY KEY (a)
             """);
 
         Assert.Equal("PK_Keyed", _host.TableOf("keyed").Spec.PrimaryKeyName);
         Assert.True(_host.TableOf("loose").Spec is
         {
-            PrimaryKey: ["rowid"], Columns: [{ Nullable: false }, _, { Sequence: not null }],
-            Indexes: [{ Name: "first", Unique: true, Role: IndexRole.PrimaryKey }],
+            PrimaryKey: ["a"], PrimaryKeyName: "first", Columns: [{ Nullable: false }, { Sequence: not null }], Indexes: [],
         });
         Ok(_host.Define("ALTER TABLE loose DROP CONSTRAINT first; CREATE INDEX i ON loose (a); DROP INDEX i; DROP TABLE keyed, keyed"));
         Assert.Empty(_host.TableOf("loose").Spec.Indexes);
@@ -220,8 +218,8 @@ public sealed class TableDefinitionTests
             23505 ALTER TABLE t DROP a, ADD IF NOT EXISTS a int DEFAULT 1, ADD UNIQUE (a)
             23514 ALTER TABLE t DROP a, ALTER m SET NOT VISIBLE, ADD CONSTRAINT t_a_check CHECK (n > 5)
             23505 ALTER TABLE t DROP CONSTRAINT t_a_key, ADD CONSTRAINT t_a_key UNIQUE (n)
-            0A000 ALTER TABLE t DROP a, ALTER id TYPE numeric
-            0A000 ALTER TABLE t DROP CONSTRAINT chk, ALTER m TYPE numeric
+            23505 ALTER TABLE t DROP a, ALTER id TYPE numeric USING 1
+            22003 ALTER TABLE t DROP CONSTRAINT chk, ALTER m TYPE numeric(1,1)
             """);
         Assert.Equal(before, Parts());
         Assert.Equal("1 10 5 7; 2 20 5 7", _host.Query(7, "SELECT * FROM t ORDER BY id").Text());

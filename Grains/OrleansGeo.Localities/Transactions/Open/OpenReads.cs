@@ -19,6 +19,9 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     /// <summary>Test builds only: a scan accepts the answers of its partitions although they are from different timestamps.</summary>
     public const string BugScansAtManyTimestamps = "transactions.scans-at-many-timestamps";
 
+    /// <summary>Test builds only: a transaction reads a table at a timestamp before it has replaced its predecessor.</summary>
+    public const string BugReadsBeforeFilled = "rewrites.reads-before-filled";
+
     private const int RoundsMax = 16;
 
     /// <summary>Reads stored rows by key, at the transaction's timestamp. They are added to the transaction's reads.</summary>
@@ -128,6 +131,15 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         transaction.ReadAt = to;
         return null;
     }
+
+    /// <summary>
+    /// Lets a transaction read a table that may have replaced another one after its timestamp. Returns null, or the error that ends it.
+    /// <see cref="NearbyReads"/> does that for every change of a table.
+    /// </summary>
+    public async ValueTask<GeoError?> ReachAsync(RequestState scope, OpenTransaction transaction, TableInfo table) =>
+        transaction.Nearby is null && transaction.ReadAt < table.Lineage?.FilledAt && !PlantedBug.Is(BugReadsBeforeFilled)
+            ? await MoveTimestampAsync(scope, transaction, table.Lineage!.FilledAt)
+            : null;
 
     /// <summary>Does <see cref="TransactionReads.ReadRangesAsync"/> at the replicas from which a transaction reads.</summary>
     public Task<RangeReads> ReadRangesAsync(

@@ -57,7 +57,7 @@ internal sealed class OpenSteps(
         var rows = new RowLocations[reads.Length];
         for (var i = 0; i < reads.Length; i++)
         {
-            var (table, error) = await catalog.TableAsync(scope, new(transaction.Database, reads[i].Table));
+            var (table, error) = await TableAsync(scope, transaction, reads[i].Table);
             var key = default(Key);
             if ((error ?? RowMapper.TryKey(table!.Info, reads[i].Key, out key)
                 ?? RowLayout.Of(table.Info).Regions?.PartitionOf(reads[i].Key.AsSpan()).Error) is { } refused)
@@ -111,7 +111,7 @@ internal sealed class OpenSteps(
             return new(page.IsOk ? new TransactionAnswer.Page(page.Value) : null, page.Error, page.Meta);
         }
 
-        var (table, error) = await catalog.TableAsync(scope, name);
+        var (table, error) = await TableAsync(scope, transaction, name.Table);
         var (builder, span) = ((ScanPageBuilder)null!, default(KeySpan));
         if ((error ?? ScanPageBuilder.TryPlan(
             table!.Info, name, scan.Request, core.Host, out builder, out span, out _)) is { } refused)
@@ -154,7 +154,7 @@ internal sealed class OpenSteps(
         var tables = new (TableInfo? Table, GeoError? Error)[given.Length];
         for (var i = 0; i < given.Length && (i == 0 || tables[i - 1].Error is null); i++)
         {
-            var (table, error) = await catalog.TableAsync(scope, new(transaction.Database, given[i].Table));
+            var (table, error) = await TableAsync(scope, transaction, given[i].Table);
             tables[i] = (table?.Info, error);
         }
 
@@ -252,4 +252,11 @@ internal sealed class OpenSteps(
     }
 
     private static GeoResult<TransactionAnswer> Fail(RequestState scope, GeoError error) => scope.Fail<TransactionAnswer>(error);
+
+    private async ValueTask<(TableRecord? Table, GeoError? Error)> TableAsync(RequestState scope, OpenTransaction transaction, string name)
+    {
+        var (table, error) = await catalog.TableAsync(scope, new(transaction.Database, name));
+        error ??= await _reads.ReachAsync(scope, transaction, table!.Info);
+        return error is null ? (table, null) : (null, error);
+    }
 }

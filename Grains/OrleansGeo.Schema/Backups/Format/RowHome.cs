@@ -23,8 +23,27 @@ internal sealed record RowHome(string Region, ImmutableArray<string> Within)
     /// <param name="partition">The partition.</param>
     /// <param name="at">The moment of the rows; null for any. A partition that its table had left by then has none, and binds none.</param>
     public static RowHome? Current(SystemView view, long partition, HlcTimestamp? at = null) =>
-        view.TableOf(partition)?.Info is { } table && view.DatabaseOrDropped(table.Database) is { } database && database.Id < table.Id
-            ? Of(database.Spec, table, at is { } moment && IsLeft(table, partition, moment) ? table.Id : partition) : null;
+        view.TableOf(partition)?.Info is { } table ? Current(view, table, partition, at) : null;
+
+    /// <summary>The same for a partition of a table whose record may be gone. A successor binds the rows of the same region.</summary>
+    public static RowHome? Current(SystemView view, TableInfo then, long partition, HlcTimestamp? at = null)
+    {
+        if (TableSuccession.TodayOf(view, then) is not { } table || view.DatabaseOrDropped(table.Database) is not { } database
+            || database.Id > table.Id)
+        {
+            return null;
+        }
+
+        if (table.Id != then.Id)
+        {
+            var region = (at is { } past ? PastTables.At(then, past) : then).HomeOf(partition);
+            var own = table.Partitions.Where(one => region is { Length: > 0 } && one.Region == region).Select(static one => one.Id);
+            return Of(database.Spec, table, own.FirstOrDefault(table.Id));
+        }
+
+        return table.HomeOf(partition) is null ? null
+            : Of(database.Spec, table, at is { } moment && IsLeft(table, partition, moment) ? table.Id : partition);
+    }
 
     public bool IsSame(RowHome other) => Region == other.Region && Within.ToHashSet().SetEquals(other.Within);
 

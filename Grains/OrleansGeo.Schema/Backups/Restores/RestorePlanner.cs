@@ -73,9 +73,9 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         // The name means the table of that moment. If there was none, the table of today may have had another name then.
         // A dropped table is in no schema after its drop, and no longer changes.
         var dropped = DroppedTables.Find(core.View, name);
-        var current = (dropped ?? core.View.FindTable(name))?.Info.Id;
+        var current = (dropped ?? core.View.FindTable(name))?.Info.Identity;
         if ((schema.Tables.FirstOrDefault(table => BackupCatalog.IsAmong(table, [name.Table]))
-            ?? schema.Tables.FirstOrDefault(table => table.Id == current)
+            ?? schema.Tables.FirstOrDefault(table => table.Identity == current)
             ?? (dropped is not null && DroppedTables.DroppedAt(dropped) <= schema.At ? dropped.Info : null))
             is not { } original)
         {
@@ -113,7 +113,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
     // The locality that a table had at the moment of a copy may let its rows leave the regions to which they are bound now.
     private (TableInfo Table, GeoError? Error) KeptAtHome(TableInfo original, DatabaseSpec database)
     {
-        var left = original.Partitions.Select(partition => RowHome.Current(core.View, partition.Id) is { } home
+        var left = original.Partitions.Select(partition => RowHome.Current(core.View, original, partition.Id) is { } home
             && !home.Allows(RowHome.Of(database, original, partition.Id)) ? home : null).FirstOrDefault(static home => home is not null);
         if (left is null || original.Spec.Locality is TableLocality.RegionalByRow)
         {
@@ -123,7 +123,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
                 + "regional by row; export it as of that moment, and import the rows into another table", "at"));
         }
 
-        var now = DroppedTables.FitTo(database, core.View.TableOf(original.Id)!.Info).Spec;
+        var now = DroppedTables.FitTo(database, TableSuccession.TodayOf(core.View, original)!).Spec;
         var locality = now.Locality as TableLocality.Regional ?? new(left.Region);
         return (original with { Spec = original.Spec with { Locality = locality, Survive = now.Survive, Failover = now.Failover } }, null);
     }
@@ -132,11 +132,12 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
     // home allows the rows to leave.
     private ImmutableArray<BackupPart> HomesOf(BackupManifest manifest, ManifestTable table, RegionMapping regions)
     {
+        var original = table.DecodeTable();
         var isHere = !manifest.Backup.IsForeign(core.View)
             && core.View.Databases.GetValueOrDefault(manifest.Backup.Database)?.Id == manifest.DecodeDatabase().Id
-            && core.View.TableOf(table.DecodeTable().Id)?.Info.Database == manifest.Backup.Database;
+            && TableSuccession.TodayOf(core.View, original)?.Database == manifest.Backup.Database;
         return !isHere ? table.Parts : table.Parts.AddRange(table.Parts.Select(part =>
-            RowHome.Current(core.View, part.Partition, manifest.Backup.At) is { } home && !regions.Names(home.Region)
+            RowHome.Current(core.View, original, part.Partition, manifest.Backup.At) is { } home && !regions.Names(home.Region)
                 ? part with { Home = part.Home with { Within = home.Within } } : part));
     }
 

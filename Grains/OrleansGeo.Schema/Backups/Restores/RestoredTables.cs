@@ -62,6 +62,8 @@ internal static class RestoredTables
             FormerLayouts = [],
             Earlier = [],
             FormerNames = [],
+            Lineage = null,
+            Successor = 0,
         };
         nextId = next;
         return table;

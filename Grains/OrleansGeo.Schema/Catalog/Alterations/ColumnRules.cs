@@ -45,7 +45,7 @@ internal static class ColumnRules
             TableAlteration.RenameColumn rename =>
                 InUse(name, "be renamed", column.Hidden && table.Becomes is null ? null : RegionUse(table, name))
                 ?? CheckName(table, name, rename.Name),
-            TableAlteration.SetDefault set => InUse(name, "get another default", KeyUse(table, name) ?? RegionUse(table, name))
+            TableAlteration.SetDefault set => InUse(name, "get another default", RegionUse(table, name))
                 ?? ColumnDefinitions.Check(ColumnChanges.WithDefault(column, set), out _),
             TableAlteration.SetHidden => null,
             TableAlteration.RestartSequence restart => ColumnDefinitions.CheckRestart(column, restart.Value),

@@ -42,6 +42,8 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
     {
         TableAlteration.KeepVersions keep => KeepVersionsRules.CheckAsync(core, scope, keep.Time),
         TableAlteration.DropFormerName or TableAlteration.DropCheck or TableAlteration.DropForeignKey => default,
+        TableAlteration.SetDefault set when core.View.Version < ClusterVersion.Third && altered.Spec.PrimaryKey.Contains(set.Column) =>
+            core.RequireVersionAsync(scope, ClusterVersion.Third, "a column of the primary key gets another default", null),
         _ => DefinitionErrors.CheckVersionAsync(core, scope, altered.Spec),
     };
 

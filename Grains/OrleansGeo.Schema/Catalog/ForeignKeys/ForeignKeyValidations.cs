@@ -18,6 +18,8 @@ internal static class ForeignKeyValidations
     public static (TableInfo Table, KeyWrite[] Writes) OfUndropped(GatewayServices core, TableInfo table)
     {
         var view = core.View;
+        table = table.Spec.ForeignKeys.Select(static key => key.Link!.Parent)
+            .Aggregate(table, (child, parent) => TableSuccession.Relinked(child, parent, TableSuccession.NewestOf(view, parent)));
         var kept = table.Spec.ForeignKeys.Where(key =>
             !key.IsTentative && ForeignKey.Of(view, table, key) is { } linked && ForeignKeyRules.Fits(key, table, linked.Parent.Table));
         return Begin(core, ForeignKeyStates.With(table, kept), WasValid);

@@ -81,14 +81,14 @@ internal sealed class DroppedTableRequests(
         }
 
         var (database, counter) = (found!.Values[2], found.Values[3]);
-        var kept = DroppedTables.KeptIn(core.View, dropped.Database).FirstOrDefault(
-            table => table.Info.Spec.Name == dropped.Table || DroppedTables.PlainName(table.Info.Spec.Name) == dropped.Table);
+        var kept = DroppedTables.KeptIn(core.View, dropped.Database).FirstOrDefault(table => table.Info.Spec.Name == dropped.Table
+            || (table.Info.Successor == 0 && DroppedTables.PlainName(table.Info.Spec.Name) == dropped.Table));
         if (database.Value is null || kept is null)
         {
             return (null, database.Value is null ? CatalogReader.NoDatabase(dropped.Database) : NotKept(dropped));
         }
 
-        if ((TableNames.CheckFree(target, found.Values[0], found.Values[1])
+        if ((CheckNotReplaced(kept.Info) ?? TableNames.CheckFree(target, found.Values[0], found.Values[1])
             ?? await DefinitionErrors.CheckVersionAsync(core, scope, kept.Info.Spec with { Name = target.Table })) is { } taken)
         {
             return (null, taken);
@@ -110,6 +110,12 @@ internal sealed class DroppedTableRequests(
         return await placement.PlanReturnAsync(
             scope, table, database, counter, [removal, .. UnfinishedWork.DropLeavingIndexes(core, table), .. validation, .. referrers]);
     }
+
+    // Its successor needs it unchanged, for reads of the past and for change feeds.
+    private static GeoError? CheckNotReplaced(TableInfo kept) => kept.Successor == 0 ? null : new(
+        GeoErrorKind.Unprocessable, "table-replaced",
+        $"{kept.Spec.Name} has the rows from before its table was rewritten or truncated, and cannot be brought back; copy it instead",
+        "table");
 
     private static GeoError NotKept(TableRef name) => new(
         GeoErrorKind.NotFound, "dropped-table-not-found",

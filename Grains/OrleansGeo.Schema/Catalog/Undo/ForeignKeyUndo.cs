@@ -35,7 +35,7 @@ internal static class ForeignKeyUndo
 
     private static UndroppedForeignKey ReportOwn(SystemView view, ForeignKeySpec key, TableInfo table)
     {
-        if (Find(table, key) is { } restored)
+        if (Find(view, table, key) is { } restored)
         {
             return new(table.Spec.Name, restored, ForeignKeyOutcome.Restored);
         }
@@ -51,7 +51,7 @@ internal static class ForeignKeyUndo
             return new(removed.TableName, removed.Key, ForeignKeyOutcome.TableDropped);
         }
 
-        return Find(child, removed.Key) is { } restored
+        return Find(view, child, removed.Key) is { } restored
             ? new(child.Spec.Name, restored, ForeignKeyOutcome.Restored)
             : new(child.Spec.Name, removed.Key, ObstacleOf(removed.Key, child, parent) ?? ForeignKeyOutcome.TableChanged);
     }
@@ -71,8 +71,9 @@ internal static class ForeignKeyUndo
     private static TableInfo With(TableInfo child, ForeignKeySpec key, TableInfo parent) =>
         ForeignKeyStates.With(child, child.Spec.ForeignKeys.Add(ForeignKeyRecords.WithNames(key, child, parent)));
 
-    private static ForeignKeySpec? Find(TableInfo table, ForeignKeySpec key) =>
-        table.Spec.ForeignKeys.FirstOrDefault(one => one.Name == key.Name && one.Link!.Parent == key.Link!.Parent);
+    private static ForeignKeySpec? Find(SystemView view, TableInfo table, ForeignKeySpec key) => table.Spec.ForeignKeys
+        .FirstOrDefault(one => one.Name == key.Name && one.Link!.Parent == TableSuccession.NewestOf(view, key.Link!.Parent));
 
-    private static TableRecord? InUse(SystemView view, long table) => view.Dropped.ContainsKey(table) ? null : view.TableOf(table);
+    private static TableRecord? InUse(SystemView view, long table) =>
+        TableSuccession.NewestOf(view, table) is var newest && view.Dropped.ContainsKey(newest) ? null : view.TableOf(newest);
 }

@@ -28,6 +28,14 @@ internal static class AlterTableParser
         return isConstraint ? new TableAction.RenameConstraint(former, name) : new TableAction.RenameColumn(former, name);
     }
 
+    private static TableAction.AlterPrimaryKey ParsePrimaryKey(TokenCursor tokens)
+    {
+        var offset = tokens.Offset;
+        tokens.Expect("using", "columns");
+        var columns = tokens.TakeListInParentheses(static t => new IndexColumnSyntax(t.TakeName()));
+        return new(new(null, IndexForm.PrimaryKey, columns, offset));
+    }
+
     private static TableAction ParseAction(TokenCursor tokens)
     {
         if (tokens.Accept("add"))
@@ -37,7 +45,8 @@ internal static class AlterTableParser
         if (tokens.Accept("validate", "constraint"))
             return new TableAction.ValidateConstraint(tokens.TakeName());
         tokens.Refuse("ALTER CONSTRAINT", "alter", "constraint");
-        tokens.Refuse("ALTER PRIMARY KEY", "alter", "primary", "key");
+        if (tokens.Accept("alter", "primary", "key"))
+            return ParsePrimaryKey(tokens);
         if (tokens.Accept("alter", "column") || tokens.Accept("alter"))
             return ParseColumnAction(tokens, tokens.TakeName());
         if (tokens.Accept("set", "locality"))

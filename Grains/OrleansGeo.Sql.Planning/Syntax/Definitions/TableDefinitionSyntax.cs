@@ -123,6 +123,8 @@ internal abstract record TableAction
 
     public sealed record SetType(Identifier Column, TypeSyntax Type, Identifier? Collation, ExpressionSyntax? Using) : TableAction;
 
+    public sealed record AlterPrimaryKey(IndexSyntax Key) : TableAction;
+
     public sealed record AddIdentity(Identifier Column, IdentitySyntax Identity) : TableAction;
 
     public sealed record SetGenerated(Identifier Column, bool IsAlways) : TableAction;

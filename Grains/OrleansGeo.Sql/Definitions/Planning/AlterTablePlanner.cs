@@ -34,6 +34,11 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         List<TableAction> all = [.. actions];
         foreach (var pass in Enum.GetValues<Pass>())
         {
+            if (pass == Pass.Placement)
+            {
+                steps.FinishRewrite();
+            }
+
             foreach (var action in all.FindAll(action => PassOf(action) == pass))
             {
                 steps.Plan.Offset = action.Offset;
@@ -58,7 +63,7 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         TableAction.SetType => Pass.Type,
         TableAction.AddColumn => Pass.AddColumn,
         TableAction.SetNullable => Pass.NotNull,
-        TableAction.AddConstraint { Constraint: IndexSyntax } => Pass.AddIndex,
+        TableAction.AddConstraint { Constraint: IndexSyntax } or TableAction.AlterPrimaryKey => Pass.AddIndex,
         TableAction.SetLocality or TableAction.SetSurvival => Pass.Placement,
         TableAction.RestartIdentity => Pass.Restart,
         _ => Pass.Other,
@@ -70,6 +75,9 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         {
             case TableAction.AddConstraint add:
                 _constraints.Add(add.Constraint);
+                break;
+            case TableAction.AlterPrimaryKey alter:
+                new KeyPlanner(steps).Alter(alter);
                 break;
             case TableAction.DropConstraint drop:
                 _constraints.Drop(drop.Constraint, drop.IfExists, drop.Cascades);

@@ -4,7 +4,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>Plans the changes of the columns of an existing table. No change rewrites rows.</summary>
+/// <summary>Plans the changes of the columns of an existing table.</summary>
 internal sealed class ColumnPlanner(TableSteps steps)
 {
     private readonly TableDraft _table = steps.Table;
@@ -27,9 +27,14 @@ internal sealed class ColumnPlanner(TableSteps steps)
         var column = ColumnSpecs.Of(add.Column, _table);
         var isGenerated = column.Sequence is not null || (column.DefaultFunction is not null
             && SchemaExpressions.BindDefault(add.Column.Default!.Syntax, RowLayout.TypeOf(column).Sql, _table.Context).IsVolatile);
-        if (isGenerated)
+        if (isGenerated && steps.CanRewrite)
         {
-            AddGenerated(column);
+            steps.AddColumn(column);
+            steps.Rewrite.IsNeeded = true;
+        }
+        else if (isGenerated)
+        {
+            AddToEmptyTable(column, name.Offset);
         }
         else if (column is { Nullable: false, Default: null, DefaultFunction: null })
         {
@@ -54,7 +59,8 @@ internal sealed class ColumnPlanner(TableSteps steps)
                 steps.Plan.Skip(drop.IfExists, _table.Missing(drop.Column));
                 break;
             case TableAction.DropColumn drop:
-                Drop(Ordinary(drop.Column, "dropping"), drop.Column.Offset, drop.Cascades);
+                DropKeyWith(drop);
+                Drop(OutOfKey(drop.Column, "dropping"), drop.Column.Offset, drop.Cascades);
                 break;
             case TableAction.RenameColumn rename:
                 Rename(_table.ColumnOf(rename.Column), rename.Name);
@@ -75,7 +81,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
                     set.IsHidden);
                 break;
             case TableAction.SetType set:
-                TypePlanner.Add(steps, set);
+                new TypePlanner(steps, set).Add();
                 break;
             default:
                 ChangeIdentity(action);
@@ -86,10 +92,10 @@ internal sealed class ColumnPlanner(TableSteps steps)
     private static bool IsIdentity(ColumnSpec column) => column.Sequence is { Kind: not SequenceKind.Serial };
 
     // Each existing row would need a value of its own. The search for nulls shows that there is no such row.
-    private void AddGenerated(ColumnSpec column)
+    private void AddToEmptyTable(ColumnSpec column, int offset)
     {
         steps.AddColumn(column with { Nullable = true, Sequence = null, DefaultFunction = null });
-        steps.ForbidNull(column.Name, SqlException.Unsupported("adding a column with a sequence or volatile default to a table with rows"));
+        steps.ForbidNull(column.Name, TableSteps.CannotRewrite("a new column with a sequence or a volatile default", offset));
         if (column.Sequence is not null)
         {
             steps.SetSequence(column.Name, column.Sequence);
@@ -102,6 +108,15 @@ internal sealed class ColumnPlanner(TableSteps steps)
         if (column.Nullable)
         {
             steps.AllowNull(column.Name);
+        }
+    }
+
+    private void DropKeyWith(TableAction.DropColumn drop)
+    {
+        if (steps.CanRewrite && _table.Spec.PrimaryKey.Contains(drop.Column.Text) && PrimaryKeys.NameOfStored(_table.Spec) is not null)
+        {
+            ForeignKeySteps.Drop(steps, key => key.Columns.Contains(drop.Column.Text));
+            new KeyPlanner(steps).Drop($"column {drop.Column.Text}", drop.Cascades);
         }
     }
 
@@ -144,7 +159,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
 
     private void AllowNull(ColumnSpec column, Identifier name) => steps.AllowNull(PrimaryKeys.ColumnsOf(_table.Spec).Contains(column.Name)
         ? throw new SqlException(SqlStates.InvalidTableDefinition, $"column \"{column.Name}\" is in a primary key", name.Offset)
-        : Ordinary(name, "allowing null in").Name);
+        : OutOfKey(name, "allowing null in").Name);
 
     private void ChangeIdentity(TableAction action)
     {
@@ -194,10 +209,24 @@ internal sealed class ColumnPlanner(TableSteps steps)
     private bool IsInternal(Identifier name) => _table.ColumnOf(name).Hidden
         && (PrimaryKeys.IsRowId(_table.ColumnOf(name)) || (_table.Spec.Locality as TableLocality.RegionalByRow)?.Column == name.Text);
 
-    // Returns a column that does not decide where its row is stored.
+    // Returns a column that the store does not need for itself.
     private ColumnSpec Ordinary(Identifier name, string change) =>
-        _table.Spec.PrimaryKey.Contains(name.Text) ? throw SqlException.Unsupported($"{change} a column of the stored key", name.Offset)
+        PrimaryKeys.HasRowId(_table.Spec) && _table.Spec.PrimaryKey[0] == name.Text
+            ? throw SqlException.Unsupported($"{change} a generated rowid", name.Offset)
         : (_table.Spec.Locality as TableLocality.RegionalByRow)?.Column == name.Text
             ? throw SqlException.Unsupported($"{change} the region column", name.Offset)
         : _table.ColumnOf(name);
+
+    // Does the same for a change that a key does not allow. If the column is in a key that was dropped, the rows get another one.
+    private ColumnSpec OutOfKey(Identifier name, string change)
+    {
+        var column = Ordinary(name, change);
+        if (_table.Spec.PrimaryKey.Contains(column.Name))
+        {
+            steps.RequireRewrites($"{change} a column of the stored key", name.Offset);
+            steps.Rewrite.IsNeeded = true;
+        }
+
+        return column;
+    }
 }

@@ -19,7 +19,7 @@ internal sealed class ConstraintPlanner(TableSteps steps)
                 ForeignKeySteps.Add(steps, _table.Spec.ForeignKeys[^1]);
                 break;
             case IndexSyntax { Form: IndexForm.PrimaryKey } key:
-                AddPrimaryKey(key);
+                new KeyPlanner(steps).Add(key);
                 break;
             default:
                 steps.AddIndex(_table.IndexOf((IndexSyntax)constraint));
@@ -43,10 +43,7 @@ internal sealed class ConstraintPlanner(TableSteps steps)
         }
         else if (name.Text == PrimaryKeys.NameOfStored(_table.Spec))
         {
-            ForeignKeySteps.DropDependents(steps, _table.Spec with { PrimaryKeyName = "" }, $"constraint {name.Text}", cascades);
-            steps.NamePrimaryKey("");
-            steps.Plan.Notices.Add(
-                $"rows of \"{_table.Spec.Name}\" are still stored by ({string.Join(", ", _table.Spec.PrimaryKey)}), which stays unique");
+            new KeyPlanner(steps).Drop($"constraint {name.Text}", cascades);
         }
         else
         {
@@ -107,27 +104,4 @@ internal sealed class ConstraintPlanner(TableSteps steps)
 
     private SqlException Missing(Identifier name) =>
         new(SqlStates.UndefinedObject, $"constraint \"{name.Text}\" of relation \"{_table.Spec.Name}\" does not exist", name.Offset);
-
-    private void AddPrimaryKey(IndexSyntax syntax)
-    {
-        var key = PrimaryKeys.ColumnsOf(_table.Spec).IsEmpty ? _table.IndexOf(syntax) : throw _table.SecondPrimaryKey(syntax.Offset);
-        if (PrimaryKeys.HasRowId(_table.Spec))
-        {
-            foreach (var column in key.Columns)
-            {
-                steps.ForbidNull(column);
-            }
-
-            steps.AddIndex(key);
-        }
-        else if (key.Columns.Order().SequenceEqual(_table.Spec.PrimaryKey.Order()))
-        {
-            steps.NamePrimaryKey(key.Name);
-        }
-        else
-        {
-            throw SqlException.Unsupported(
-                $"a primary key other than ({string.Join(", ", _table.Spec.PrimaryKey)}), by which the rows are stored,", syntax.Offset);
-        }
-    }
 }

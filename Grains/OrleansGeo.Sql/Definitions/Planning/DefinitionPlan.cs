@@ -16,6 +16,18 @@ internal sealed class DefinitionPlan
     /// <summary>The place in the text that the next steps come from.</summary>
     public int Offset { get; set; }
 
+    /// <summary>True if it rewrites the rows wherever a new type may round a value.</summary>
+    public bool PrefersRewrite { get; init; }
+
+    /// <summary>True if a step gives a column a type without a rewrite, and fails with 0A000 if that would round a value.</summary>
+    public bool MayRound { get; set; }
+
+    /// <summary>Makes the plan for that case; null unless <see cref="MayRound"/>.</summary>
+    public Func<DefinitionPlan>? WithRewrite { get; set; }
+
+    /// <summary>True if <see cref="WithRewrite"/> avoids an error of this plan.</summary>
+    public bool NeedsRewrite(SqlException failure) => WithRewrite is not null && failure.State == SqlStates.FeatureNotSupported;
+
     public void Add(DefinitionStep step) => Steps.Add(step with { Offset = Offset });
 
     /// <summary>Fails, unless the statement has IF [NOT] EXISTS. Then the error is only a notice.</summary>
@@ -62,6 +74,14 @@ internal abstract record DefinitionStep
         public override object Request => Call;
 
         public override AuditName Audited => Call.Audited!.Value;
+    }
+
+    /// <summary>A change that REST does not have. Only a draft can make it.</summary>
+    public sealed record Replace(TableReplacement Change) : DefinitionStep
+    {
+        public override object Request => Change;
+
+        public override AuditName Audited => new("rewriteTable", $"{Change.Table.Database}/{Change.Table.Table}");
     }
 
     public sealed record OnDatabase(StoreRequest<DatabaseInfo> Call) : DefinitionStep

@@ -12,9 +12,9 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
     /// <exception cref="SqlException">The statement is wrong.</exception>
     public static DefinitionPlan Plan(
         DefinitionStatement statement, DatabaseRecord? database, IReadOnlyList<TableInfo> tables, EvaluationContext context,
-        ClusterVersion version)
+        ClusterVersion version, bool prefersRewrite = false)
     {
-        var plan = new DefinitionPlan { Offset = statement.Offset };
+        var plan = new DefinitionPlan { Offset = statement.Offset, PrefersRewrite = prefersRewrite };
         if (statement is DatabaseStatement ofDatabase)
         {
             new DatabasePlanner(database, tables, plan).Add(ofDatabase, context.GatewayRegion);
@@ -24,7 +24,17 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             new DefinitionPlanner(new(database!.Spec, tables) { Version = version }, context, plan).Add(statement);
         }
 
+        plan.WithRewrite = plan.MayRound ? () => Plan(statement, database, tables, context, version, prefersRewrite: true) : null;
         return plan;
+    }
+
+    /// <summary>Plans the rewrite of a table whose rows are still stored by a key that was dropped.</summary>
+    public static DefinitionPlan PlanWithoutKey(DatabaseSpec database, TableInfo table, EvaluationContext context)
+    {
+        var steps = new TableSteps(new(new(database, [table]) { Version = ClusterVersion.Third }, table.Spec, context), new());
+        steps.Rewrite.IsNeeded = true;
+        steps.FinishRewrite();
+        return steps.Plan;
     }
 
     private void Add(DefinitionStatement statement)

@@ -1,8 +1,8 @@
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Tells the key under which rows are stored from the primary key that SQL sees. They differ if a table was created without a primary key,
-/// or if that was dropped.
+/// Tells the key under which rows are stored from the primary key that SQL sees. They differ if a table has no primary key, and while
+/// its transaction has dropped that. Before cluster version 3, an added key became an index, and a dropped one stayed the stored key.
 /// </summary>
 internal static class PrimaryKeys
 {
@@ -23,13 +23,19 @@ internal static class PrimaryKeys
     public static bool HasRowId(TableSpec table) =>
         table.PrimaryKey is [var key] && table.Columns.Any(one => one.Name == key && IsRowId(one));
 
+    /// <summary>True if the rows are stored by a key that was dropped.</summary>
+    public static bool IsDropped(TableSpec table) => table.PrimaryKeyName is "" && !HasRowId(table);
+
+    /// <summary>True for a primary key that is not the stored key.</summary>
+    public static bool IsAdded(IndexSpec index) => index.Role == IndexRole.PrimaryKey;
+
     /// <summary>Returns the name of the stored key as a constraint; null if it is not one.</summary>
     public static string? NameOfStored(TableSpec table) =>
         table.PrimaryKeyName is "" || table.PrimaryKey.IsEmpty || HasRowId(table) ? null : table.KeyName();
 
     /// <summary>Returns the columns of the primary key that SQL sees; none if there is none.</summary>
     public static ImmutableArray<string> ColumnsOf(TableSpec table) => NameOfStored(table) is not null ? table.PrimaryKey
-        : table.Indexes.FirstOrDefault(static index => index.Role == IndexRole.PrimaryKey)?.Columns ?? [];
+        : table.Indexes.FirstOrDefault(IsAdded)?.Columns ?? [];
 
     /// <summary>Returns the names of the indexes and of the primary key.</summary>
     public static IEnumerable<string> IndexNamesOf(TableSpec table) =>

@@ -21,6 +21,30 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     /// <summary>The table before the statement.</summary>
     public TableInfo Before { get; } = table.Catalog.InfoOf(table.Spec.Name);
 
+    public RewritePlanner Rewrite => field ??= new(Before);
+
+    /// <summary>False until all nodes are upgraded.</summary>
+    public bool CanRewrite => table.Catalog.Version >= ClusterVersion.Third;
+
+    public static SqlException CannotRewrite(string change, int offset) => new(
+        SqlStates.FeatureNotSupported, $"{change} would rewrite rows, which needs the newest build on all nodes", offset);
+
+    /// <summary>Refuses a change unless rows can be rewritten.</summary>
+    public void RequireRewrites(string change, int offset) => _ = CanRewrite ? true : throw CannotRewrite(change, offset);
+
+    /// <summary>Lets one rewrite make all changes so far, if one of them needs that.</summary>
+    public void FinishRewrite()
+    {
+        new KeyPlanner(this).ReplaceDropped();
+        if (Rewrite.IsNeeded)
+        {
+            Rewrite.Replace(plan, table.Spec);
+            _droppedColumns.Clear();
+            _droppedIndexes.Clear();
+            _droppedChecks.Clear();
+        }
+    }
+
     public DefinitionStep.OnTable StepOf(TableAlteration alteration) => new(new AlterTable(table.Name, alteration));
 
     /// <summary>Returns the step for a call, with a test of whether the table has its effect.</summary>
@@ -34,6 +58,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     {
         FreeColumnName(column.Name);
         table.AddColumn(column, plan.Offset);
+        Rewrite.NoteAdded(column);
         plan.Add(new DefinitionStep.OnTable(new ChangeTable(table.Name, new([column]))) { Excuse = excuse });
     }
 
@@ -90,6 +115,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
 
         RenameColumn(name, next);
         table.RenameUnusedColumn(name, next);
+        Rewrite.NoteRenamed(name, next);
         plan.Notices.Add($"the hidden column \"{name}\" is renamed to \"{next}\"");
     }
 
@@ -133,6 +159,11 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     public void SetSequence(string name, ColumnSequence? sequence)
     {
         Alter(new TableAlteration.SetSequence(name, sequence));
+        if (sequence is null)
+        {
+            Rewrite.NoteNewCounter(name);
+        }
+
         table.SetColumn(table.FindColumn(name)! with { Sequence = sequence });
     }
 

@@ -1,74 +1,134 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>Plans ALTER COLUMN … TYPE. Stored values stay as they are, so the store tests whether they fit a narrower type.</summary>
-internal static class TypePlanner
+/// <summary>
+/// Plans ALTER COLUMN … TYPE. If the stored values can stay, the store only tests whether they fit. Otherwise the rows are rewritten.
+/// </summary>
+internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
 {
-    public static void Add(TableSteps steps, TableAction.SetType set)
+    private readonly ColumnSpec _column = steps.Table.ColumnOf(set.Column);
+    private readonly StoredType _to = ColumnSpecs.TypeOf(set.Type, set.Collation);
+
+    private StoredType From => field ??= RowLayout.TypeOf(_column);
+
+    private int Offset => set.Type.Offset;
+
+    private bool DecidesRegion => steps.Table.ComputesRegionFrom(_column.Name)
+        || (steps.Table.Spec.Locality as TableLocality.RegionalByRow)?.Column == _column.Name;
+
+    private bool IsInForeignKey => steps.Table.Spec.ForeignKeys.Any(key => key.Columns.Contains(_column.Name))
+        || steps.Before.Referrers.Any(one => one.ColumnIds.Contains(steps.Before.ColumnIds[steps.Before.IndexOf(_column.Name)]));
+
+    private bool MayRound => !_to.Holds(From);
+
+    public void Add()
     {
-        var column = steps.Table.ColumnOf(set.Column);
-        var (from, to, offset) = (RowLayout.TypeOf(column), ColumnSpecs.TypeOf(set.Type, set.Collation), set.Type.Offset);
-        if (column.Sequence is { Kind: not SequenceKind.Serial })
+        if (_column.Sequence is { Kind: not SequenceKind.Serial })
         {
-            ColumnSpecs.RequireIdentityType(to.Sql, offset);
+            ColumnSpecs.RequireIdentityType(_to.Sql, Offset);
         }
 
-        if (set.Using is { } conversion && !IsPlain(conversion, column, to.Sql))
-        {
-            throw SqlException.Unsupported("USING with more than the column, which would rewrite rows,", conversion.Offset);
-        }
-
-        if (set.Using is not CastSyntax && !Conversions.Exists(from.Sql, to.Sql, CastContext.Assignment))
+        if (set.Using is null && !Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment))
         {
             throw new SqlException(
-                SqlStates.DatatypeMismatch, $"column \"{column.Name}\" cannot be cast automatically to type {to.Sql.Name}", offset);
+                SqlStates.DatatypeMismatch, $"column \"{_column.Name}\" cannot be cast automatically to type {_to.Sql.Name}", Offset);
         }
 
-        if (from.Storage != to.Storage && !DatumWidening.Widens(from.Storage, to.Storage))
+        if (!steps.Rewrite.TryNoteConversion(_column.Name, BindConversion()))
         {
-            throw SqlException.Unsupported($"a change from {from.Sql.Name} to {to.Sql.Name}, which would rewrite rows,", offset);
+            throw new SqlException(SqlStates.FeatureNotSupported, $"cannot alter type of column \"{_column.Name}\" twice", Offset);
         }
 
-        if (from.Storage != to.Storage && StoredUseOf(column, steps) is { } use)
+        if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound))
         {
-            throw SqlException.Unsupported($"a change from {from.Sql.Name} to {to.Sql.Name} of a column {use}", offset);
+            AddInPlace();
         }
-
-        steps.FreeColumn(column.Name);
-        var call = new SetSqlType(steps.Table.Name, column.Name, to.Sql.ToString());
-        steps.Plan.Add(steps.StepOf(call, now => now.Spec.Columns.Any(one => one.Name == column.Name && one.SqlType == call.SqlType)));
-        if (from.Storage != to.Storage)
+        else
         {
-            steps.Alter(new TableAlteration.DropFormerType(column.Name));
+            AddRewrite();
         }
-
-        if (from.Sql.Kind == TypeKind.Char && to.Sql.Kind != TypeKind.Char)
-        {
-            ForeignKeySteps.ValidateReferrers(steps, column.Name);
-        }
-
-        steps.Table.SetColumn(column with
-        {
-            Type = to.Storage,
-            SqlType = call.SqlType,
-            Default = column.Default is { } value ? DatumWidening.To(to.Storage, value) : null,
-        });
     }
 
-    // The store refuses these too, but only after the earlier steps of the statement.
-    private static string? StoredUseOf(ColumnSpec column, TableSteps steps) =>
-        steps.Table.Spec.PrimaryKey.Contains(column.Name) ? "in the stored key"
-        : steps.IsIndexed(column.Name) ? "in an index"
-        : steps.Table.Spec.ForeignKeys.Any(key => key.Columns.Contains(column.Name)) ? "in a foreign key"
-        : column.Sequence is not null ? "with a sequence"
-        : steps.Table.ComputesRegionFrom(column.Name) ? "from which the region is computed"
-        : null;
+    private Expression BindConversion() => SchemaExpressions.BindConversion(
+        set.Using ?? new ColumnSyntax([], set.Column, set.Column.Offset), steps.Before.Spec.Name,
+        [.. steps.Before.Spec.Columns.Select(static one => new SqlColumn(one.Name, RowLayout.TypeOf(one).Sql, one.Nullable))], _to.Sql,
+        steps.Table.Context);
 
-    private static bool IsPlain(ExpressionSyntax conversion, ColumnSpec column, SqlType type) =>
-        (conversion is CastSyntax cast && SchemaExpressions.TypeOf(cast.Type).WithoutModifiers == type.WithoutModifiers
-            && (cast.Type.Modifiers.IsEmpty || SchemaExpressions.TypeOf(cast.Type) == type) ? cast.Operand : conversion)
-        is ColumnSyntax { Qualifier.IsEmpty: true } named && named.Name.Text == column.Name;
+    // Keys and index entries have the encoding of their type.
+    private bool KeepsStoredValues() => (set.Using is not { } conversion || IsPlain(conversion))
+        && Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment)
+        && (From.Storage == _to.Storage || (DatumWidening.Widens(From.Storage, _to.Storage)
+            && !steps.Table.Spec.PrimaryKey.Contains(_column.Name) && !steps.IsIndexed(_column.Name) && !DecidesRegion
+            && !steps.Table.Spec.ForeignKeys.Any(key => key.Columns.Contains(_column.Name)) && _column.Sequence is null));
+
+    // A cast cuts a text that is too long, where an assignment refuses it.
+    private bool IsPlain(ExpressionSyntax conversion) => conversion is CastSyntax cast
+        ? IsColumn(cast.Operand) && SchemaExpressions.TypeOf(cast.Type) is var type && type.WithoutModifiers == _to.Sql.WithoutModifiers
+            && (cast.Type.Modifiers.IsEmpty || (type == _to.Sql && !(steps.CanRewrite && MayRound && (type.Element ?? type).IsString)))
+        : IsColumn(conversion);
+
+    private bool IsColumn(ExpressionSyntax value) =>
+        value is ColumnSyntax { Qualifier.IsEmpty: true } named && named.Name.Text == _column.Name;
+
+    private void AddInPlace()
+    {
+        var name = _column.Name;
+        steps.FreeColumn(name);
+        var call = new SetSqlType(steps.Table.Name, name, _to.Sql.ToString());
+        steps.Plan.Add(steps.StepOf(call, now => now.Spec.Columns.Any(one => one.Name == name && one.SqlType == call.SqlType)));
+        steps.Plan.MayRound |= MayRound && steps.CanRewrite;
+        if (From.Storage != _to.Storage)
+        {
+            steps.Alter(new TableAlteration.DropFormerType(name));
+        }
+
+        if (From.Sql.Kind == TypeKind.Char && _to.Sql.Kind != TypeKind.Char)
+        {
+            ForeignKeySteps.ValidateReferrers(steps, name);
+        }
+
+        steps.Table.SetColumn(Converted(_column.Default is { } value ? DatumWidening.To(_to.Storage, value) : null));
+    }
+
+    private void AddRewrite()
+    {
+        var change = $"a change from {From.Sql.Name} to {_to.Sql.Name}";
+        var use = DecidesRegion ? "that decides the region of a row" : PrimaryKeys.IsRowId(_column) ? "that is a generated rowid" : null;
+        if (use is not null)
+        {
+            throw SqlException.Unsupported($"{change} that converts the values of a column {use}", Offset);
+        }
+
+        // A real is stored by its printed digits, so it would find a parent that no join finds.
+        if (From.Storage == _to.Storage && (From.Sql == SqlType.Real) != (_to.Sql == SqlType.Real) && IsInForeignKey)
+        {
+            throw SqlException.Unsupported($"{change} of a column in a foreign key", Offset);
+        }
+
+        steps.RequireRewrites(change, set.Using?.Offset ?? Offset);
+        steps.Rewrite.IsNeeded = true;
+        steps.Table.SetColumn(Converted(ConvertedDefault()));
+    }
+
+    // As in PostgreSQL, USING does not apply to the default.
+    private Datum? ConvertedDefault()
+    {
+        if (_column is not { Default: null, DefaultFunction: null, Sequence: null }
+            && !Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment))
+        {
+            throw new SqlException(
+                SqlStates.DatatypeMismatch, $"default for column \"{_column.Name}\" cannot be cast automatically to type {_to.Sql.Name}",
+                Offset);
+        }
+
+        return _column.Sequence is not null && !_to.Sql.IsInteger
+            ? throw SqlException.Unsupported($"a serial column of the type {_to.Sql.Name}", Offset)
+            : _column.Default is { } value ? From.Convert(_to, value, steps.Table.Context) : null;
+    }
+
+    private ColumnSpec Converted(Datum? constant) => _column with { Type = _to.Storage, SqlType = _to.Sql.ToString(), Default = constant };
 }

@@ -1,4 +1,5 @@
 using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Sql;
 using OrleansGeo.Tests.Simulation.Sql.Scripts;
 
 namespace OrleansGeo.Tests.Simulation.Sql.Drafts;
@@ -8,7 +9,11 @@ namespace OrleansGeo.Tests.Simulation.Sql.Drafts;
 public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFixture<ReferenceServer>
 {
     private const int Statements = 400;
+    private const int SeedsWithoutRewrites = 12;
     private const string Guard = "SAVEPOINT guard";
+
+    // A transaction can have 100 savepoints.
+    private const int GuardsMax = 70;
     private const string Recovery = "ROLLBACK TO guard";
 
     private static readonly string[] s_tables = ["t1", "t2", "t3"];
@@ -26,8 +31,9 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
     private readonly List<string> _sent = [];
     private Prng _prng = null!;
     private bool _isInBlock;
+    private int _guards;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 12)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 2 * SeedsWithoutRewrites)];
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -39,9 +45,22 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
         Assert.True(host.Define("DROP TABLE zonal, regional").IsOk);
         var session = new SqlClientSession(host, seed % 2 == 0 ? 1 : LockStory.Europe);
         _prng = new((ulong)seed);
+        PlantedBug.Active = seed > SeedsWithoutRewrites ? LargeTruncation.Always : null;
+        try
+        {
+            Run(session, reference, rewrites: seed > SeedsWithoutRewrites);
+        }
+        finally
+        {
+            PlantedBug.Active = null;
+        }
+    }
+
+    private void Run(SqlClientSession session, PostgresSession reference, bool rewrites)
+    {
         for (var i = 0; i < Statements; i++)
         {
-            var statement = Draw(i);
+            var statement = rewrites && _prng.Chance(0.2) ? DrawRewrite() : Draw(i);
             Compare(session, reference, statement);
             foreach (var query in statement.StartsWith("ROLLBACK", StringComparison.Ordinal) || _prng.Chance(0.1) ? s_queries : [])
             {
@@ -55,6 +74,7 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
     {
         var guarded = _isInBlock && !statement.StartsWith("BEGIN", StringComparison.Ordinal) ? $"{Guard}; {statement}" : statement;
         var answer = session.Query(guarded);
+        _guards += _isInBlock ? 1 : 0;
         if (answer.State is not null && _isInBlock)
         {
             Assert.Null(session.Query(Recovery).State);
@@ -74,9 +94,9 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
 
     private string Draw(int number)
     {
-        if (_prng.Chance(_isInBlock ? 0.1 : 0.4))
+        if (_prng.Chance(_isInBlock ? 0.1 : 0.4) || _guards > GuardsMax)
         {
-            _isInBlock = !_isInBlock;
+            (_isInBlock, _guards) = (!_isInBlock, 0);
             return _isInBlock ? $"BEGIN ISOLATION LEVEL {Pick("SERIALIZABLE", "READ COMMITTED")}; SAVEPOINT s"
                 : Pick("COMMIT", "COMMIT", "ROLLBACK");
         }
@@ -102,6 +122,18 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
             $"INSERT INTO {table} (id) VALUES ({number + 10})",
             $"UPDATE {table} SET {column} = {Pick("id", "NULL", $"{value}")} WHERE id = {value}",
             Pick($"DELETE FROM {table} WHERE id = {value}", $"SELECT id FROM {table} WHERE {column} = {value} ORDER BY id"));
+    }
+
+    // The rows keep distinct ids, by which they are compared.
+    private string DrawRewrite()
+    {
+        var (table, column, other) = (Pick(s_tables), Pick("a", "b", "c"), Pick("id", "a", "b"));
+        return $"ALTER TABLE {table} " + Pick(
+            $"ALTER {column} TYPE {Pick("int", "bigint")} USING {Pick(other, $"{column} + 1", $"{column} / 2", $"coalesce({column}, id)")}",
+            $"ALTER id TYPE {Pick("int", "bigint")} USING {Pick("id + 1", "id * 1")}",
+            $"ADD UNIQUE (id), DROP CONSTRAINT {table}_pkey {Pick("", "CASCADE")}",
+            $"ADD PRIMARY KEY ({Pick("id", $"id, {column}", $"{column}, id")})",
+            $"ADD {column} int DEFAULT random() * 0 + 2");
     }
 
     private string Pick(params string[] items) => items[_prng.Below(items.Length)];

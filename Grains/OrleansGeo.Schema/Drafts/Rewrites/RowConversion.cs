@@ -1,0 +1,168 @@
+using System.Buffers.Binary;
+using OrleansGeo.Expressions;
+using OrleansGeo.Sql;
+
+namespace OrleansGeo.Schema.Drafts;
+
+/// <summary>
+/// Computes what the successor of a table stores for a row. The result depends only on the row and its number, also for random values.
+/// So the copy of a row that changes can be found and removed again. Pure; one thread at a time may use it.
+/// </summary>
+internal sealed class RowConversion
+{
+    private readonly RowLayout _from;
+    private readonly RowLayout _to;
+    private readonly ImmutableArray<ColumnOrigin> _origins;
+    private readonly ImmutableArray<byte> _salt;
+    private readonly Func<Prng, EvaluationContext> _contextWith;
+    private readonly Evaluator?[] _evaluators;
+    private readonly int[] _inputs;
+    private readonly EvaluationContext? _sharedContext;
+    private readonly bool _mayKeyCollide;
+    private readonly RowIndex[] _mayCollide;
+
+    /// <summary>Compiles the conversions.</summary>
+    /// <param name="work">The tables.</param>
+    /// <param name="salt">Random bytes, from which the random values of all rows follow.</param>
+    /// <param name="contextWith">Returns the context of expressions, with the same time for each row.</param>
+    public RowConversion(RowWork.Replace work, ImmutableArray<byte> salt, Func<Prng, EvaluationContext> contextWith)
+    {
+        (_from, _to, _origins) = (RowLayout.Of(work.Former), RowLayout.Of(work.Table), work.Origins);
+        (_salt, _contextWith) = (salt, contextWith);
+        Expression?[] expressions = [.. _origins.Select(static origin => origin.Conversion ?? DefaultOf(origin.Added))];
+        var inputs = new SortedSet<int>();
+        _evaluators = Array.ConvertAll(expressions, one => one is null ? null : ExpressionCompiler.Compile(one, Input));
+        _inputs = [.. inputs];
+        _sharedContext = Array.Exists(expressions, static one => one is { IsVolatile: true }) ? null : contextWith(new(0));
+        _mayKeyCollide = _to.Regions is { FollowsFromKey: false } && !IsKnownUnique(work.Table.Spec.PrimaryKey);
+        var acrossRegions = _to.Indexes.Where(static index => index is { Spec.Unique: true, IsUniqueInPartition: false });
+        _mayCollide = [.. acrossRegions.Where(index => !IsKnownUnique(index.Spec.Columns))];
+
+        int Input(int position)
+        {
+            inputs.Add(position);
+            return position;
+        }
+    }
+
+    /// <summary>True if a new column has a sequence, so that each row needs a number.</summary>
+    public bool NeedsNumbers => _origins.Any(static origin => origin.Added?.Sequence is not null);
+
+    /// <summary>Returns the partition of the successor for a stored row of the table.</summary>
+    public long PartitionFor(Key stored) =>
+        _from.Regions is { } regions ? _to.Table.PartitionIn(regions.PartitionOf(stored).Region)!.Id : _to.Table.Id;
+
+    /// <summary>Adds the inserts of a row and of its index entries. Returns null, or the reason why the row does not fit.</summary>
+    /// <param name="row">The stored row.</param>
+    /// <param name="number">The number of values that its sequences hand out before those of this row.</param>
+    /// <param name="writes">Receives the inserts.</param>
+    public GeoError? TryAdd(FoundValue row, long number, List<KeyWrite> writes)
+    {
+        var key = RowMapper.KeyOf(row.Key);
+        Datum[] values;
+        try
+        {
+            values = Convert(row, _from.Decode(key.AsSpan(), row.Key, row.Value), number);
+        }
+        catch (SqlException error)
+        {
+            return Fault(key, error.State, error.Message);
+        }
+
+        if (RowMapper.TryMapRow(_to, WriteKind.Insert, values, out _, out var write) is { } refused)
+        {
+            return Fault(key, refused.Facts?.GetValueOrDefault(SqlFacts.State) ?? SqlStates.LimitExceeded, refused.Detail);
+        }
+
+        var partition = PartitionFor(row.Key);
+        write = _to.Regions is not { } regions ? write
+            : write with { Key = regions.In(regions.Partitions.First(one => one.Id == partition), write.Key) };
+        writes.Add(write);
+        var stored = _to.Indexes.IsEmpty ? [] : _to.Decode(RowMapper.KeyOf(write.Key).AsSpan(), write.Key, write.Value.Span);
+        foreach (var index in _to.Indexes)
+        {
+            var entry = index.EntryOf(stored, partition);
+            if (entry.CheckSize(0, index.State.Id) is not null)
+            {
+                return Fault(key, SqlStates.LimitExceeded, $"its entry in the index {index.Spec.Name} would be too large");
+            }
+
+            writes.Add(new(WriteKind.Insert, entry.Key, entry.Value, Precondition.None));
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the keys in other partitions that must be free for an insert of <see cref="TryAdd"/> to be unique.</summary>
+    public IEnumerable<Key> RivalsOf(KeyWrite insert)
+    {
+        if ((!_mayKeyCollide && _mayCollide.Length == 0) || !TableKeys.TryDecodeRow(insert.Key.Span, out _, out var id, out var columns))
+        {
+            return [];
+        }
+
+        var mayCollide = id == TableKeys.PrimaryIndex ? _mayKeyCollide
+            : Array.Exists(_mayCollide, index => index.State.Id == id) && !Array.Exists(columns, static value => value.IsNull);
+        return mayCollide ? _to.Regions!.InAll(_to.Regions.NameOf(insert.Key)).Remove(insert.Key) : [];
+    }
+
+    /// <summary>Returns the error for a key of the successor that two rows need.</summary>
+    public GeoError Duplicate(Key taken)
+    {
+        TableKeys.TryDecodeRow(taken.Span, out _, out var id, out var values);
+        var (spec, index) = (_to.Table.Spec, _to.Indexes.FirstOrDefault(one => one.State.Id == id && one.Spec.Unique)?.Spec);
+        return DraftServices.Violation(
+            SqlStates.UniqueViolation,
+            $"{(index is null ? $"the key {spec.KeyName()}" : $"the index {index.Name}")} must be unique, but two rows would have "
+            + $"{Show(values)} in {string.Join(", ", index?.Columns ?? spec.PrimaryKey)}");
+    }
+
+    private static Expression? DefaultOf(ColumnSpec? added) =>
+        added is { DefaultFunction: not null, HasRandomUuid: false } ? RowDefaults.Bind(added) : null;
+
+    private static string Show(IEnumerable<Datum> values) => string.Join('/', values.Select(static value => DatumText.Format(value)));
+
+    private static GeoError Fault(ImmutableArray<Datum> key, string state, string why) =>
+        DraftServices.Violation(state, $"the row {Show(key)} cannot be rewritten: {why}");
+
+    private Datum[] Convert(FoundValue row, Datum[] before, long number)
+    {
+        var (values, arguments) = (new Datum[_origins.Length], _inputs.Length == 0 ? [] : new SqlValue[before.Length]);
+        var context = _sharedContext ?? _contextWith(new(BinaryPrimitives.ReadUInt64LittleEndian(RequestIds.Hash(NameOf(row)).AsSpan())));
+        foreach (var position in _inputs)
+        {
+            arguments[position] = _from.Types[position].ToSql(before[position], context);
+        }
+
+        for (var i = 0; i < values.Length; i++)
+        {
+            values[i] = (_evaluators[i], _origins[i].Added) switch
+            {
+                ({ } evaluator, _) => _to.Types[i].Store(context.EvaluateBounded(evaluator, arguments)),
+                (_, null) => before[_origins[i].Position],
+                (_, { Sequence: { } sequence } column) => ValueOf(sequence, number, column.Name),
+                (_, { HasRandomUuid: true } column) => Datum.FromUuid(RowMapper.GeneratedUuid(NameOf(row), column.Name)),
+                (_, var column) => column.Default ?? Datum.Null,
+            };
+        }
+
+        return values;
+    }
+
+    private static Datum ValueOf(ColumnSequence sequence, long number, string column) =>
+        sequence.Start + ((decimal)number * sequence.Increment) is >= long.MinValue and <= long.MaxValue and var value
+            ? Datum.FromInt64((long)value)
+            : throw new SqlException(SqlStates.SequenceExhausted, $"the sequence of {column} has reached the end of its type");
+
+    private byte[] NameOf(FoundValue row) => [.. _salt, .. row.Key.Span];
+
+    // True if the table has kept these values unique across its partitions, or if one of them is a new random UUID.
+    private bool IsKnownUnique(ImmutableArray<string> elements)
+    {
+        ColumnOrigin[] origins = [.. elements.Select(element => _origins[_to.PositionOf(IndexSpec.ColumnOf(element))])];
+        var unique = _from.Indexes.Where(static index => index.Spec.Unique).Select(static index => index.Spec.Columns);
+        return Array.Exists(origins, static origin => origin.Added is { HasRandomUuid: true })
+            || (Array.TrueForAll(origins, static origin => origin.KeepsValues)
+                && unique.Append(_from.Table.Spec.PrimaryKey).Any(columns => columns.All(elements.Contains)));
+    }
+}

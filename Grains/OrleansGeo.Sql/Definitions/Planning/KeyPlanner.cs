@@ -1,0 +1,110 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Plans the changes of the primary key of an existing table. Another key needs a rewrite. A dropped key at first only loses its name, so
+/// that a migration which adds it again copies nothing. Until all nodes are upgraded, the stored key never changes.
+/// </summary>
+internal sealed class KeyPlanner(TableSteps steps)
+{
+    private readonly TableDraft _table = steps.Table;
+
+    public void Add(IndexSyntax syntax)
+    {
+        // PostgreSQL reports an unknown column first.
+        syntax.Columns.ToList().ForEach(column => _table.ColumnOf(column.Name));
+        var key = PrimaryKeys.ColumnsOf(_table.Spec).IsEmpty ? _table.IndexOf(syntax) : throw _table.SecondPrimaryKey(syntax.Offset);
+        var (stored, hasRowId) = (_table.Spec.PrimaryKey, PrimaryKeys.HasRowId(_table.Spec));
+        if (steps.CanRewrite && !(hasRowId && key.Columns.SequenceEqual(stored)))
+        {
+            Set(key.Columns, key.Name);
+        }
+        else if (hasRowId)
+        {
+            foreach (var column in key.Columns)
+            {
+                steps.ForbidNull(column);
+            }
+
+            steps.AddIndex(key);
+        }
+        else
+        {
+            steps.NamePrimaryKey(key.Columns.Order().SequenceEqual(stored.Order()) ? key.Name
+                : throw TableSteps.CannotRewrite($"a primary key other than ({string.Join(", ", stored)})", syntax.Offset));
+        }
+    }
+
+    /// <summary>Plans ALTER PRIMARY KEY. As in CockroachDB, the former key stays unique, so foreign keys can still refer to it.</summary>
+    public void Alter(TableAction.AlterPrimaryKey alter)
+    {
+        steps.RequireRewrites("ALTER PRIMARY KEY", alter.Offset);
+        var (former, index) = (PrimaryKeys.ColumnsOf(_table.Spec), _table.Spec.Indexes.FirstOrDefault(PrimaryKeys.IsAdded));
+        var (key, name) = (_table.IndexOf(alter.Key), index?.Name ?? PrimaryKeys.NameOfStored(_table.Spec));
+        if (key.Columns.Any(column => PrimaryKeys.IsRowId(_table.FindColumn(column)!)))
+        {
+            throw SqlException.Unsupported("ALTER PRIMARY KEY to a generated rowid", alter.Offset);
+        }
+
+        _table.Spec = _table.Spec with { Indexes = _table.Spec.Indexes.RemoveAll(PrimaryKeys.IsAdded) };
+        Set(key.Columns, name ?? key.Name);
+        if (!former.IsEmpty && !ForeignKeySpecs.HasKey(_table.Spec, former))
+        {
+            var columns = former.Select(column => new IndexColumnSyntax(new(column, IsQuoted: true, alter.Offset)));
+            steps.AddIndex(_table.IndexOf(new(null, IndexForm.UniqueConstraint, [.. columns], alter.Offset)));
+        }
+    }
+
+    /// <summary>Drops the stored key as a constraint.</summary>
+    /// <param name="what">The object that the statement drops.</param>
+    /// <param name="cascades">The statement has CASCADE.</param>
+    public void Drop(string what, bool cascades)
+    {
+        ForeignKeySteps.DropDependents(steps, _table.Spec with { PrimaryKeyName = "" }, what, cascades);
+        steps.NamePrimaryKey("");
+        if (!steps.CanRewrite)
+        {
+            steps.Plan.Notices.Add(
+                $"rows of \"{_table.Spec.Name}\" are still stored by ({string.Join(", ", _table.Spec.PrimaryKey)}), which stays unique");
+        }
+    }
+
+    /// <summary>Lets a table that is rewritten store its rows by a rowid, if its key was dropped.</summary>
+    public void ReplaceDropped()
+    {
+        if (steps.Rewrite.IsNeeded && PrimaryKeys.IsDropped(_table.Spec))
+        {
+            var rowId = PrimaryKeys.NewRowId(name => _table.FindColumn(name) is not null);
+            steps.AddColumn(rowId);
+            _table.Spec = _table.Spec with { PrimaryKey = [rowId.Name], PrimaryKeyName = null };
+        }
+    }
+
+    private string ClientNotice(ImmutableArray<string> columns) =>
+        $"clients of REST and .NET must now name the rows of \"{_table.Spec.Name}\" by ({string.Join(", ", columns)})";
+
+    private void Set(ImmutableArray<string> columns, string name)
+    {
+        var (stored, hadRowId) = (_table.Spec.PrimaryKey, PrimaryKeys.HasRowId(_table.Spec));
+        if (!columns.SequenceEqual(stored))
+        {
+            steps.Rewrite.IsNeeded = true;
+            steps.Plan.Notices.AddRange(hadRowId ? [] : [ClientNotice(columns)]);
+        }
+
+        steps.NamePrimaryKey(name);
+
+        // Every index contains the stored key.
+        _table.Spec = _table.Spec with
+        {
+            PrimaryKey = columns,
+            Columns = [.. _table.Spec.Columns.Select(column => columns.Contains(column.Name) ? column with { Nullable = false } : column)],
+            Indexes = [.. _table.Spec.Indexes.Select(index => index with { Storing = [.. index.Storing.Except(columns)] })],
+        };
+        if (hadRowId && !steps.IsUsed(stored[0]) && !_table.Spec.ForeignKeys.Any(key => key.Columns.Contains(stored[0])))
+        {
+            steps.DropColumn(stored[0], cascades: false);
+        }
+    }
+}
