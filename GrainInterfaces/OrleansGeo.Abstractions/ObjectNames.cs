@@ -11,6 +11,10 @@ internal static class ObjectNames
         name.Length is > 0 and <= GeoLimits.NameCharsMax && MayBegin(name[0], isWide)
         && name.All(c => MayBegin(c, isWide) || char.IsAsciiDigit(c) || c is '-' or '_');
 
+    /// <summary>Returns whether a name is a wide one, with or without a schema other than public.</summary>
+    public static bool IsOfTable(string name) => IsValid(QualifiedNames.SchemaOf(name), isWide: true)
+        && IsValid(QualifiedNames.LocalOf(name), isWide: true) && !name.StartsWith($"{QualifiedNames.Public}.", StringComparison.Ordinal);
+
     /// <summary>Describes the characters of a name.</summary>
     public static string FormOf(bool isWide) => isWide
         ? "letters, digits, '-', '_' and '~', not beginning with a digit or '-'"

@@ -42,6 +42,13 @@ public sealed record DatabaseSpec(
 {
     /// <summary>Groups of regions. Data whose home is in a group never leaves it. A region belongs to at most one group.</summary>
     public ImmutableArray<SuperRegion> SuperRegions { get; init; } = [];
+
+    /// <summary>The schemas of a new database.</summary>
+    internal static ImmutableArray<string> FirstSchemas { get; } = [QualifiedNames.Public];
+
+    /// <summary>The names of its schemas of SQL, in their ordinal order. Only the catalog has them; no request or response does.</summary>
+    [NotEncoded]
+    internal ImmutableArray<string> Schemas { get; init; } = FirstSchemas;
 }
 
 /// <summary>A group of regions. Data whose home is in one of them stays within the group, except that of global tables.</summary>
@@ -145,7 +152,7 @@ public sealed record TableSpec(
     public ImmutableArray<ForeignKeySpec> ForeignKeys { get; init => field = value.IsDefault ? [] : value; } = [];
 
     /// <summary>Returns the name by which errors refer to the primary key.</summary>
-    internal string KeyName() => string.IsNullOrEmpty(PrimaryKeyName) ? $"{Name}_pkey" : PrimaryKeyName;
+    internal string KeyName() => string.IsNullOrEmpty(PrimaryKeyName) ? $"{QualifiedNames.LocalOf(Name)}_pkey" : PrimaryKeyName;
 }
 
 /// <summary>The definition of a secondary index, which finds rows by its columns, in their order.</summary>

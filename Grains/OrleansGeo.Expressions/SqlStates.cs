@@ -62,9 +62,11 @@ internal static class SqlStates
     public const string CannotCoerce = "42846";
     public const string UndefinedFunction = "42883";
     public const string GeneratedAlways = "428C9";
+    public const string ReservedName = "42939";
     public const string UndefinedTable = "42P01";
     public const string UndefinedParameter = "42P02";
     public const string DuplicateDatabase = "42P04";
+    public const string DuplicateSchema = "42P06";
     public const string DuplicateTable = "42P07";
     public const string AmbiguousParameter = "42P08";
     public const string AmbiguousAlias = "42P09";

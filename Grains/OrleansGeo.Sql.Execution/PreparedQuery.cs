@@ -53,9 +53,8 @@ internal sealed class PreparedQuery
         Copy = query.Copy is not { } copy ? null
             : copy.IsFrom ? nodes.OfType<CopyNode>().Single().Layout : CopyBinder.LayoutOf(copy, Columns);
         Plan = options.Optimizes ? Optimizer.Optimize(bound) : Optimizer.AddResultProjection(bound);
-        ReadsDefinitions = bound.ReadsDefinitions
-            || (nodes.Exists(node => node is SystemScanNode)
-                && Plan.Descendants().Any(node => node is SystemScanNode { Table.ShowsDefinitions: true }));
+        ReadsDefinitions = bound.ReadsDefinitions || (nodes.Exists(node => node is SystemScanNode)
+            && SystemTable.NeedDefinitions([.. Plan.Descendants().OfType<SystemScanNode>().Select(scan => scan.Table)]));
         _pushed = options is { Optimizes: true, PushesDown: true }
             ? Pushdown.Find(Plan, scan => options.TakesFragments(scan, written.Count > 0 || bound.LocksRows))
             : null;

@@ -46,7 +46,7 @@ internal static class AlterationReader
     public static string? TableName(JsonMembers members, bool required)
     {
         var name = members.Text("name", required);
-        members.Refuse(SpecReader.WrongName(name, "name", isWide: true));
+        members.Refuse(SpecReader.WrongTableName(name));
         return name;
     }
 }

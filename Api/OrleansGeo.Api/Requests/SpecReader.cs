@@ -36,7 +36,7 @@ internal static partial class SpecReader
         var survive = members.Choice("survive", SchemaWords.Goals);
         var indexes = members.Objects(members.Items("indexes", countMax: GeoLimits.IndexesMax), Index);
         var failover = members.Texts("failover");
-        members.Refuse(WrongName(name, "name", isWide: true));
+        members.Refuse(WrongTableName(name));
         var specs = members.Objects(columns, column => Column(column, primaryKey));
         var locality = LocalityReader.Read(members, specs) ?? new TableLocality.Regional();
         var expiry = members.Object("expiry", ExpiryReader.Read);
@@ -88,6 +88,10 @@ internal static partial class SpecReader
             path, "bad-name",
             $"'{path}' must be 1 to {GeoLimits.NameCharsMax} characters: {ObjectNames.FormOf(isWide)}; it is {DatumText.Quote(name)}.");
     }
+
+    /// <summary>Does the same for the name of a table, which may have a schema.</summary>
+    public static GeoError? WrongTableName(string? name) =>
+        name is not null && ObjectNames.IsOfTable(name) ? null : WrongName(name, "name", isWide: true);
 
     private static ColumnSpec Column(JsonMembers members, ImmutableArray<string> primaryKey)
     {

@@ -98,14 +98,14 @@ internal sealed class CommandFactory(CliHost host)
     {
         var table = new Argument<TableName>("TABLE")
         {
-            Description = "the table as DATABASE.TABLE, such as shop.users",
+            Description = "the table as DATABASE.TABLE, such as shop.users, or as DATABASE.SCHEMA.TABLE",
             HelpName = "TABLE",
             CustomParser = static result =>
             {
                 var parts = result.Tokens[0].Value.Split('.');
-                if (parts.Length == 2 && parts.All(static part => part.Length > 0))
+                if (parts.Length is 2 or 3 && parts.All(static part => part.Length > 0))
                 {
-                    return new(parts[0], parts[1]);
+                    return new(parts[0], parts is [_, var schema, var name] ? QualifiedNames.Join(schema, name) : parts[1]);
                 }
 
                 result.AddError($"a table has the form DATABASE.TABLE, such as shop.users; '{result.Tokens[0].Value}' has not.");

@@ -42,7 +42,8 @@ internal sealed class Resolver(EvaluationContext context)
             throw new SqlException(SqlStates.CannotCoerce, $"cannot cast type {operand.Type.Name} to {type.Name}");
         }
 
-        UsedTraits |= (type.Element ?? type).Kind == TypeKind.RegClass ? FunctionTraits.ReadsDefinitions : FunctionTraits.None;
+        UsedTraits |= (type.Element ?? type).Kind is TypeKind.RegClass or TypeKind.RegNamespace
+            ? FunctionTraits.ReadsDefinitions : FunctionTraits.None;
         if (operand is Constant { Type.Kind: TypeKind.Unknown } literal)
         {
             var plain = type.WithoutModifiers;

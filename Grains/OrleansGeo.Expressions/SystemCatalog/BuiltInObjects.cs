@@ -22,7 +22,7 @@ internal sealed record BuiltInType(long Oid, string Name, SqlType Type, BuiltInO
 internal static class BuiltInObjects
 {
     public const string CatalogSchema = "pg_catalog";
-    public const string PublicSchema = "public";
+    public const string PublicSchema = QualifiedNames.Public;
     public const string InformationSchema = "information_schema";
 
     /// <summary>The oid of the only role, which stands for the caller.</summary>

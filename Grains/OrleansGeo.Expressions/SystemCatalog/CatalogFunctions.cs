@@ -27,6 +27,7 @@ internal static class CatalogFunctions
     {
         var (oid, text, flag) = (SqlType.Oid, SqlType.Text, SqlType.Boolean);
         Add("to_regclass", [text], SqlType.RegClass, (known, call) => ToRegClass(known, call[0].AsText));
+        Add("to_regnamespace", [text], SqlType.RegNamespace, (_, call) => RegNamespaceBehavior.TryFind(call[0].AsText, call.Context));
         Add("pg_table_is_visible", [oid], flag,
             (known, call) => known.IsVisible(call[0].AsInt64) is { } visible ? SqlValue.Boolean(visible) : default);
         Add("pg_get_indexdef", [oid], text, (known, call) => SqlValue.Text(known.DescribeIndex(call[0].AsInt64, 0, isPretty: false)));

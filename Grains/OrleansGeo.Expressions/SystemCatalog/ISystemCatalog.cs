@@ -3,6 +3,12 @@ namespace OrleansGeo.Expressions;
 /// <summary>The definitions of one database at one moment, for the functions that describe them. An unknown oid gives null.</summary>
 internal interface ISystemCatalog
 {
+    /// <summary>All schemas, also the built-in ones.</summary>
+    IReadOnlyList<BuiltInObject> Schemas { get; }
+
+    /// <summary>The path of the session.</summary>
+    SearchPath Path { get; }
+
     /// <summary>Returns the oid of the table, index or sequence that a name means. The name may have quotes and a schema.</summary>
     /// <exception cref="SqlException">The name is malformed, or its schema does not exist.</exception>
     long? FindRelation(string text);

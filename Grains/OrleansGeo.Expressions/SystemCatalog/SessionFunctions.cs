@@ -17,15 +17,24 @@ internal static class SessionFunctions
         catalog.Add("current_setting", [text], text, Setting, ReadsSession);
         catalog.Add("current_setting", [text, SqlType.Boolean], text, Setting, ReadsSession);
 
-        var (system, own) = (SqlValue.Text(BuiltInObjects.CatalogSchema), SqlValue.Text(BuiltInObjects.PublicSchema));
-        catalog.Add("current_schema", [], name, _ => own, FunctionTraits.Stable);
-        catalog.Add("current_schemas", [SqlType.Boolean], name.ToArray(),
-            call => SqlValue.Array(call[0].IsTrue ? [system, own] : [own]), FunctionTraits.Stable);
+        catalog.Add("current_schema", [], name, call => SqlValue.Text(PathOf(call.Context).FirstOrDefault()), FunctionTraits.Stable);
+        catalog.Add("current_schemas", [SqlType.Boolean], name.ToArray(), Schemas, FunctionTraits.Stable);
         catalog.Add("pg_encoding_to_char", SqlType.Integer, name,
             number => SqlValue.Text(number.AsInt64 == BuiltInObjects.Utf8 ? "UTF8" : ""));
 
         // No function takes an advisory lock, so there is none to release.
         catalog.Add("pg_advisory_unlock_all", [], SqlType.Void, _ => SqlValue.Text(""), FunctionTraits.Volatile);
+    }
+
+    // A default can use the path, so a write without SQL has that of a new session. A plan for all sessions must not depend on it.
+    private static ImmutableArray<string> PathOf(EvaluationContext context) => context.Catalog?.Path.Listed
+        ?? (context.ParameterCasts is null ? SearchPath.Public.Listed : throw SqlException.Unsupported("the search path in this place"));
+
+    private static SqlValue Schemas(Invocation call)
+    {
+        var path = PathOf(call.Context);
+        path = call[0].IsTrue && !path.Contains(BuiltInObjects.CatalogSchema) ? path.Insert(0, BuiltInObjects.CatalogSchema) : path;
+        return SqlValue.Array([.. path.Select(SqlValue.Text)]);
     }
 
     private static SqlValue Setting(Invocation call) =>

@@ -72,6 +72,44 @@ internal sealed class RegClassBehavior() : NamedOidBehavior(SqlType.RegClass)
     protected override string? NameOf(SqlValue value) => value.Reference as string;
 }
 
+/// <summary>The value keeps the name of a schema that is not built in, as a regclass does.</summary>
+internal sealed class RegNamespaceBehavior() : NamedOidBehavior(SqlType.RegNamespace)
+{
+    public override SqlValue FromOid(long oid, EvaluationContext context) =>
+        SchemasOf(context).FirstOrDefault(one => one.Oid == oid) is { } found ? ValueOf(found) : SqlValue.Int64(oid);
+
+    // Nodes that know only the built-in schemas read the oid alone.
+    public override void Encode(CodecWriter writer, SqlValue value)
+    {
+        writer.WriteInt64(value.Reference is string ? ~value.AsInt64 : value.AsInt64);
+        if (value.Reference is string name)
+        {
+            writer.WriteUtf16(name);
+        }
+    }
+
+    public override SqlValue Decode(ref CodecReader reader) =>
+        reader.ReadInt64() is var oid && oid < 0 ? SqlValue.Object(reader.ReadUtf16(), ~oid) : SqlValue.Int64(oid);
+
+    /// <summary>Returns the schema that a text names; null if there is none.</summary>
+    public static SqlValue TryFind(string text, EvaluationContext context) => SearchPath.TrySplit(text) is [var name]
+        ? SchemasOf(context).FirstOrDefault(one => one.Name == name) is { } found ? ValueOf(found) : SqlValue.Null
+        : throw new SqlException(SqlStates.InvalidName, "invalid name syntax");
+
+    protected override SqlValue Find(string text, EvaluationContext context) => TryFind(text, context) is { IsNull: false } found ? found
+        : throw (text.StartsWith("pg_", StringComparison.Ordinal)
+            ? SqlException.Unsupported($"the oid of the schema {ValueLimits.Excerpt(text)}")
+            : new SqlException(SqlStates.UndefinedSchema, $"schema \"{ValueLimits.Excerpt(text)}\" does not exist"));
+
+    protected override string? NameOf(SqlValue value) =>
+        value.Reference as string ?? BuiltInObjects.Schemas.FirstOrDefault(one => one.Oid == value.AsInt64)?.Name;
+
+    private static IReadOnlyList<BuiltInObject> SchemasOf(EvaluationContext context) => context.Catalog?.Schemas ?? BuiltInObjects.Schemas;
+
+    private static SqlValue ValueOf(BuiltInObject schema) =>
+        BuiltInObjects.Schemas.Contains(schema) ? SqlValue.Int64(schema.Oid) : SqlValue.Object(Identifiers.Quote(schema.Name), schema.Oid);
+}
+
 /// <summary>An oid of a fixed list of objects, whose names need no quotes.</summary>
 internal sealed class ListedOidBehavior(SqlType type, ImmutableArray<BuiltInObject> objects, string kind, string missingState)
     : NamedOidBehavior(type)

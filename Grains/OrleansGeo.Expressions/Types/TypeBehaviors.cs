@@ -29,7 +29,7 @@ internal static class TypeBehaviors
         TypeKind.RegType => new RegTypeBehavior(),
         TypeKind.Oid or TypeKind.Xid => new OidBehavior(new(kind)),
         TypeKind.RegClass => new RegClassBehavior(),
-        TypeKind.RegNamespace => new ListedOidBehavior(new(kind), BuiltInObjects.Schemas, "schema", SqlStates.UndefinedSchema),
+        TypeKind.RegNamespace => new RegNamespaceBehavior(),
         TypeKind.RegProc => new ListedOidBehavior(new(kind), BuiltInObjects.Functions, "function", SqlStates.UndefinedFunction),
         TypeKind.Name => new NameBehavior(),
         TypeKind.Letter => new LetterBehavior(),

@@ -19,8 +19,7 @@ internal sealed record DraftCommit(HlcTimestamp RowsAt)
         s_format.Decode(bytes) with { PublishedAt = version };
 
     /// <summary>True if the rows of some draft had committed at a timestamp, but the catalog did not have its definitions yet.</summary>
-    public static bool IsAnyBetween(SystemView view, HlcTimestamp at) =>
-        view.DraftCommits.Values.Any(commit => commit.RowsAt <= at && at < commit.PublishedAt);
+    public static bool IsAnyBetween(SystemView view, HlcTimestamp at) => view.DraftCommits.Values.Any(commit => commit.IsBetween(at));
 
     /// <summary>Returns the definition that fits the rows of a table at a timestamp, given its record at that timestamp.</summary>
     /// <param name="view">A catalog in which the drafts that were announced then have ended.</param>
@@ -29,6 +28,9 @@ internal sealed record DraftCommit(HlcTimestamp RowsAt)
     public static TableInfo DefinitionAt(SystemView view, TableInfo then, HlcTimestamp at) =>
         then.Hold is { Next: { } next } hold && view.DraftCommits.GetValueOrDefault(hold.Draft)?.RowsAt <= at ? next
         : HeldTables.WithoutHold(then);
+
+    /// <summary>Does the same as <see cref="IsAnyBetween"/> for this draft.</summary>
+    public bool IsBetween(HlcTimestamp at) => RowsAt <= at && at < PublishedAt;
 
     public byte[] Encode() => s_format.Encode(this);
 }

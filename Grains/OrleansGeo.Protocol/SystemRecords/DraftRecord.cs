@@ -25,6 +25,9 @@ internal sealed record DraftRecord(string Id, string Database, LockOwner Owner)
     /// </summary>
     public bool IsAbandoned { get; init; }
 
+    /// <summary>The schemas that it creates and drops; none until it is announced.</summary>
+    public ImmutableArray<SchemaChange> Schemas { get; init; } = [];
+
     /// <summary>The version of the record, for conditional changes.</summary>
     [NotEncoded]
     public HlcTimestamp Version { get; init; }

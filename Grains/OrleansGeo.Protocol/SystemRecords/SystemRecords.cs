@@ -25,6 +25,9 @@ internal static class SystemRecords
     // Tables that are changing their locality: with partitions that accept no rows, or with a future locality.
     private const byte BetweenLocalities = 3;
 
+    // Databases with other schemas than public alone.
+    private const byte WithSchemas = 3;
+
     // Tables with secondary indexes.
     private const byte WithIndexes = 4;
 
@@ -104,7 +107,8 @@ internal static class SystemRecords
     /// <summary>Encodes a database.</summary>
     public static byte[] Encode(long id, DatabaseSpec spec)
     {
-        var writer = Begin(spec.SuperRegions.IsEmpty ? Version : WithLocalities);
+        var format = DatabaseSchemas.AreNewer(spec.Schemas) ? WithSchemas : spec.SuperRegions.IsEmpty ? Version : WithLocalities;
+        var writer = Begin(format);
         writer.WriteInt64(id);
         writer.WriteString(spec.Name);
         writer.WriteString(spec.PrimaryRegion);
@@ -113,9 +117,14 @@ internal static class SystemRecords
         writer.WriteByte((byte)spec.Placement);
         writer.WriteOptional(spec.SecondaryRegion);
         writer.WriteOptional(spec.WitnessRegion);
-        if (!spec.SuperRegions.IsEmpty)
+        if (format >= WithLocalities)
         {
             writer.WriteList(spec.SuperRegions, StoreCodec.Write);
+        }
+
+        if (format >= WithSchemas)
+        {
+            writer.WriteStrings(spec.Schemas);
         }
 
         return writer.ToArray();
@@ -125,7 +134,7 @@ internal static class SystemRecords
     public static DatabaseRecord DecodeDatabase(ReadOnlySpan<byte> bytes, HlcTimestamp version)
     {
         var reader = new CodecReader(bytes);
-        var format = reader.ReadVersion("a database record", WithLocalities);
+        var format = reader.ReadVersion("a database record", WithSchemas);
         var id = reader.ReadInt64();
         var (name, primary) = (reader.ReadString(), reader.ReadString());
         var regions = reader.ReadStrings();
@@ -134,6 +143,7 @@ internal static class SystemRecords
             reader.ReadOptionalString(), reader.ReadOptionalString())
         {
             SuperRegions = format >= WithLocalities ? reader.ReadList(StoreCodec.ReadSuperRegion) : [],
+            Schemas = format >= WithSchemas ? reader.ReadStrings() : DatabaseSpec.FirstSchemas,
         };
         reader.ExpectEnd("a database record");
         return new(id, spec, version);

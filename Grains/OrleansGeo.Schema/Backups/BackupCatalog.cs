@@ -12,6 +12,9 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
     /// <summary>Test builds only: a backup has the rows of a draft without its new tables.</summary>
     public const string BugIgnoresDrafts = "drafts.backup-ignores-commit";
 
+    /// <summary>Test builds only: a backup has the rows of a draft without its changes of schemas.</summary>
+    public const string BugIgnoresSchemas = "drafts.backup-ignores-schemas";
+
     /// <summary>
     /// Reads the schema at a given moment, or at one that includes all acknowledged writes to some tables. The view must be up to date.
     /// </summary>
@@ -70,7 +73,9 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
             .Where(table => table.Database == database)
             .Where(static table => !UnfinishedTables.IsName(table.Spec.Name) && !DroppedTables.IsKeptName(table.Spec.Name))
             .OrderBy(static table => table.Spec.Name, StringComparer.Ordinal);
-        return (error is null ? new(at, SystemRecords.DecodeDatabase(owner.Value, owner.Version), [.. tables]) : null, error);
+        var record = SystemRecords.DecodeDatabase(owner.Value, owner.Version);
+        (record, error) = error is null ? await AddSchemaChangesAsync(scope, record, at) : (record, error);
+        return (error is null ? new(at, record, [.. tables]) : null, error);
     }
 
     /// <summary>Returns the folders of a location, or those of one name together with their manifests. A job gives no scope.</summary>
@@ -143,6 +148,25 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
         }
 
         return error;
+    }
+
+    // Until such a draft is published, only its own record has its changes of schemas.
+    private async Task<(DatabaseRecord Database, GeoError? Error)> AddSchemaChangesAsync(
+        RequestState scope, DatabaseRecord database, HlcTimestamp at)
+    {
+        foreach (var (id, _) in core.View.DraftCommits.Where(one => one.Value.IsBetween(at) && !PlantedBug.Is(BugIgnoresSchemas)))
+        {
+            var end = await core.AskAsync(scope, SystemKeys.Draft(id), new RangeOperation.Get([SystemKeys.Draft(id)], at));
+            if (end.Outcome is not RangeOutcome.Found { Values: [var found] })
+            {
+                return (database, end.Error ?? CatalogReader.Unexpected(end.Outcome));
+            }
+
+            var draft = found.Value is null ? null : DraftRecord.Decode(found.Value, found.Version);
+            database = draft?.Database == database.Spec.Name ? DatabaseSchemas.After(database, draft.Schemas) : database;
+        }
+
+        return (database, null);
     }
 
     // The system range may keep its versions for longer than the tables do.

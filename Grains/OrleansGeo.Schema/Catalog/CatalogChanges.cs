@@ -208,7 +208,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
             return (null, invalid);
         }
 
-        if (TableNames.CheckFree(new(database, spec.Name), found[0], found[3]) is { } taken)
+        TableRef name = new(database, spec.Name);
+        if ((TableNames.CheckSchema(owner.Schemas, name) ?? TableNames.CheckFree(name, found[0], found[3])) is { } taken)
         {
             return (null, taken);
         }

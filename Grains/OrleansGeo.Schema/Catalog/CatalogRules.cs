@@ -203,8 +203,9 @@ internal static class CatalogRules
             field);
 
     /// <summary>Returns null when users can give a name to a table.</summary>
-    public static GeoError? CheckTableName(string name) => CheckName(name, "name", isWide: true)
-        ?? (!UnfinishedTables.IsName(name) ? null : DefinitionErrors.Of(
+    public static GeoError? CheckTableName(string name) =>
+        (name is not null && ObjectNames.IsOfTable(name) ? null : CheckName(name!, "name", isWide: true))
+        ?? (!UnfinishedTables.IsName(QualifiedNames.LocalOf(name!)) && !UnfinishedTables.IsName(name!) ? null : DefinitionErrors.Of(
             SqlStates.InvalidName, "bad-name", $"names such as {name} are reserved for tables that are being restored", "name"));
 
     private static GeoError? CheckRegion(string region, string field, IReadOnlySet<string> known) => known.Contains(region)

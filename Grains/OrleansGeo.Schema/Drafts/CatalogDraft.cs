@@ -23,7 +23,7 @@ internal sealed class CatalogDraft : ICatalogDraft
     private readonly GatewayServices _core;
     private readonly SortedDictionary<long, HeldTable> _held = [];
     private readonly Dictionary<long, ImmutableArray<long>> _addedIndexes = [];
-    private (SystemView Shared, object Definitions, SystemView Own)? _view;
+    private (SystemView Shared, object Definitions, ImmutableArray<SchemaChange> Schemas, SystemView Own)? _view;
     private bool _isLost;
 
     /// <summary>Begins the draft of a transaction. Its end must release the locks of the transaction.</summary>
@@ -58,12 +58,13 @@ internal sealed class CatalogDraft : ICatalogDraft
     {
         get
         {
-            var (shared, definitions) = (_core.View, Transaction.Definitions);
-            if (_view is not { } known || !ReferenceEquals(known.Shared, shared) || known.Definitions != definitions)
+            var (shared, definitions, schemas) = (_core.View, Transaction.Definitions, Transaction.Schemas);
+            if (_view is not { } known || !ReferenceEquals(known.Shared, shared) || known.Definitions != definitions
+                || known.Schemas != schemas)
             {
                 var unchanged = _held.Where(one => !definitions.ContainsKey(one.Key)).Select(static one => one.Value.Before);
                 TableInfo[] own = [.. definitions.Values.Concat(unchanged.OfType<TableInfo>()).Select(Usable)];
-                _view = (shared, definitions, DraftViews.With(shared, own));
+                _view = (shared, definitions, schemas, DraftViews.With(DraftViews.With(shared, own), Record.Database, schemas));
             }
 
             return _view.Value.Own;
@@ -76,6 +77,9 @@ internal sealed class CatalogDraft : ICatalogDraft
     public ImmutableSortedDictionary<long, TableInfo> Result => Transaction.Definitions.RemoveRange(
         Transaction.Definitions.Where(one => IsNew(one.Key) && DroppedTables.IsKeptName(one.Value.Spec.Name))
             .Select(static one => one.Key));
+
+    /// <summary>True if a commit changes the catalog.</summary>
+    public bool HasChanges => !Transaction.Schemas.IsEmpty || !Result.IsEmpty;
 
     /// <summary>The tables that it holds and that others know, as it has found them.</summary>
     public IEnumerable<TableInfo> SharedTables => _held.Values.Select(static held => held.Before).OfType<TableInfo>();

@@ -1,10 +1,11 @@
+using OrleansGeo.Expressions;
 using OrleansGeo.Requests;
 using OrleansGeo.Schema.Operations;
 
 namespace OrleansGeo.Schema.Drafts;
 
-/// <summary>One change of a table.</summary>
-/// <param name="Request">The request of REST with the same effect, or a <see cref="TableReplacement"/>.</param>
+/// <summary>One change of a table or schema.</summary>
+/// <param name="Request">The same request of REST, a <see cref="TableReplacement"/> or a <see cref="SchemaChange"/>.</param>
 internal sealed record TableEdit(object Request)
 {
     /// <inheritdoc cref="RequestOptions.DroppedId"/>
@@ -53,6 +54,9 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
     /// <summary>The tables that the changes have created, changed or dropped, by their ids.</summary>
     public ImmutableSortedDictionary<long, TableInfo> Changed { get; private set; } = ImmutableSortedDictionary<long, TableInfo>.Empty;
 
+    /// <summary>The schemas that the changes have created and dropped, in their order.</summary>
+    public List<SchemaChange> Schemas { get; } = [];
+
     /// <summary>The work on rows, in the order in which it must be done.</summary>
     public List<RowWork> Work { get; } = [];
 
@@ -71,6 +75,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
             add.Table, table => Constrain(table, ValidationPlans.OfForeignKey(table, ForeignKeyRules.AsGiven(add.Key), Operation))),
         ValidateForeignKey key => Change(key.Table, table => Constrain(table, ValidationPlans.OfValidation(table, key.Name, Operation))),
         TableReplacement change => Change(change.Table, table => Replace(table, change)),
+        SchemaChange change => ChangeSchema(change),
         _ => throw new ArgumentOutOfRangeException(nameof(edit)),
     };
 
@@ -81,6 +86,20 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
     private GeoError? Change(TableRef name, Func<TableInfo, GeoError?> change) =>
         View.Tables.GetValueOrDefault((name.Database, name.Table)) is { } table ? change(HeldTables.WithoutHold(table.Info))
         : CatalogReader.NoTable(name);
+
+    // The planner has checked this, but a statement that is repeated after a conflict has been planned on an earlier catalog.
+    private GeoError? ChangeSchema(SchemaChange change)
+    {
+        if (DatabaseSchemas.In(View, database.Name).Contains(change.Name) != change.Existed
+            || DatabaseSchemas.TablesIn(View, database.Name, change.Name).Any())
+        {
+            return DraftPublication.SchemaConflict(change.Name).WithState(SqlStates.SerializationFailure);
+        }
+
+        Schemas.Add(change);
+        View = DraftViews.With(View, database.Name, [change]);
+        return null;
+    }
 
     // A new table has no rows, and the parents of its keys are closed before it is published.
     private GeoError? Create(TableSpec spec)

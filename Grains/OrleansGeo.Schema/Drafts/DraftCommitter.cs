@@ -24,7 +24,7 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
 
     // The definitions take effect now, so the transaction must come after all that have used the earlier ones.
     private HlcTimestamp? NotBefore =>
-        draft.Result.IsEmpty || PlantedBug.Is(BugKeepsTimestamp) ? null : HlcTimestamp.Later(draft.SettledAt, core.Host.Clock);
+        !draft.HasChanges || PlantedBug.Is(BugKeepsTimestamp) ? null : HlcTimestamp.Later(draft.SettledAt, core.Host.Clock);
 
     /// <summary>
     /// Returns the timestamp of the rows, or the error. After an error, the end of the draft finds out whether they committed.
@@ -34,9 +34,10 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
     /// <param name="idempotencyKey">The key under which the publication is recorded; or null.</param>
     public async Task<(HlcTimestamp At, GeoError? Error)> CommitAsync(RequestState scope, RowCommit commitRows, string? idempotencyKey)
     {
-        var result = draft.Result;
+        var (result, hasChanges) = (draft.Result, draft.HasChanges);
         draft.UpdateTransaction();
-        if (await (result.IsEmpty ? ConfirmAsync(scope) : PrepareAsync(scope, result)) is { } unprepared)
+        var preparing = !hasChanges ? ConfirmAsync(scope) : result.IsEmpty ? PrepareSchemasAsync(scope) : PrepareAsync(scope, result);
+        if (await preparing is { } unprepared)
         {
             return (default, unprepared);
         }
@@ -46,17 +47,34 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
         var (at, error) = isAnnounced
             ? await CommitWithRowsAsync(scope, commitRows, result)
             : await commitRows(RequestName.None, anchor: null, NotBefore);
-        var isPublished = isAnnounced || (result.IsEmpty && idempotencyKey is null);
+        var isPublished = isAnnounced || (!hasChanges && idempotencyKey is null);
         error ??= isPublished ? null : await PublishAsync(scope, result, idempotencyKey);
 
         // The next statement of the client must find the tables free that were only locked.
-        await (result.IsEmpty && error is null ? services.Recovery.EndAsync(draft.Record.Id) : Task.CompletedTask);
+        await (!hasChanges && error is null ? services.Recovery.EndAsync(draft.Record.Id) : Task.CompletedTask);
         return (at, error);
     }
 
     // Without a change, no write of the catalog would show that the locked tables were lost.
     private async Task<GeoError?> ConfirmAsync(RequestState scope) =>
         draft.IsStored ? await core.RefreshSystemAsync(scope) ?? draft.FindLoss() : null;
+
+    // The draft has changed only schemas. It needs its record, and with rows also a held table in which their outcome is recorded.
+    private async Task<GeoError?> PrepareSchemasAsync(RequestState scope)
+    {
+        var (view, writes) = (core.View, draft.Transaction.Writes);
+        var anchor = draft.SharedTables.Any() ? null : draft.Transaction.Tables.All
+            .Where(table => !draft.Has(table.Id) && table.Partitions.Any(one => writes.CountIn(TableKeys.Span(one.Id)) > 0))
+            .MinBy(static table => table.Spec.Locality is TableLocality.Global);
+        if (anchor is not null)
+        {
+            return view.Dropped.ContainsKey(anchor.Id) || view.TableOf(anchor.Id) is null ? OpenTransactionErrors.TableChanged
+                : await _holds.HoldAsync(scope, view, [anchor.Id]);
+        }
+
+        return draft.IsStored ? null
+            : await _holds.WriteAsync(scope, static _ => Task.FromResult<(CatalogPlan?, GeoError?)>((new([]), null)));
+    }
 
     private async Task<GeoError?> PrepareAsync(RequestState scope, ImmutableSortedDictionary<long, TableInfo> result)
     {
@@ -80,7 +98,7 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
         // No other request can remove a held table, so the outcome stays readable.
         var anchor = draft.Usable((result.IsEmpty ? draft.SharedTables : result.Values)
             .MinBy(static table => table.Spec.Locality is TableLocality.Global)!);
-        var announced = draft.Record with { AnchorTable = anchor.Id };
+        var announced = draft.Record with { AnchorTable = anchor.Id, Schemas = draft.Transaction.Schemas };
         if (await _holds.WriteAsync(scope, view => PlanAnnouncementAsync(scope, view, result), announced) is { } unannounced)
         {
             return (default, unannounced);
@@ -116,10 +134,13 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
         return (new([CatalogChanges.Touch(view.Databases[draft.Record.Database]), .. records]), null);
     }
 
+    private DraftPublication PublicationOf(SystemView view, ImmutableSortedDictionary<long, TableInfo> result) =>
+        new(view, draft.Record.Id, result) { Schemas = draft.Transaction.Schemas };
+
     // Another announced draft may have taken names. Its publication then changes the database, so the writes for this view are refused.
     private async Task<GeoError?> FindConflictAsync(RequestState scope, SystemView view, ImmutableSortedDictionary<long, TableInfo> result)
     {
-        var conflict = new DraftPublication(view, draft.Record.Id, result).FindConflict(draft.Database.Spec);
+        var conflict = PublicationOf(view, result).FindConflict(draft.Database.Spec);
         return conflict ?? (view.AnnouncedDraftIn(draft.Record.Database) is null ? null
             : await TableWait.AwaitPublicationAsync(core, scope, draft.Record.Database));
     }
@@ -136,7 +157,7 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
             KeyWrite mark = new(WriteKind.Put, SystemKeys.Definition, Encoding.UTF8.GetBytes(core.Host.Self.Region), Precondition.None);
             var late = isFirst ? null : await core.RefreshSystemAsync(scope);
             (var view, isFirst) = (core.View, false);
-            if (result.IsEmpty)
+            if (!draft.HasChanges)
             {
                 return (new([mark]), null);
             }
@@ -146,7 +167,7 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
                 return (null, error);
             }
 
-            var writes = new DraftPublication(view, draft.Record.Id, result)
+            var writes = PublicationOf(view, result)
                 .Writes(core.Host.Clock, draft.IndexesAddedTo, () => OperationRecords.NewId(core, draft.Record.Database, null));
             return LogEntryLimit.IsExceeded(writes.AsSpan()) ? (null, DraftPublication.TooLarge) : (new([mark, .. writes]), null);
         }

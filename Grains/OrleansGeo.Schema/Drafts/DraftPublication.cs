@@ -15,10 +15,16 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
     /// <summary>Test builds only: a draft is published although another table has one of its names.</summary>
     public const string BugIgnoresNames = "drafts.ignores-taken-names";
 
+    /// <summary>Test builds only: a draft is published although another transaction has changed one of its schemas.</summary>
+    public const string BugIgnoresSchemas = "drafts.ignores-changed-schemas";
+
     private readonly TableRecord[] _held = HeldTables.Of(view, draft);
 
     /// <summary>The timestamp of the rows of the draft; null if it has committed none.</summary>
     public HlcTimestamp? RowsAt { get; init; }
+
+    /// <summary>The schemas that the draft has created and dropped; none for a rollback.</summary>
+    public ImmutableArray<SchemaChange> Schemas { get; init; } = [];
 
     public static GeoError TooLarge { get; } = new GeoError(
         GeoErrorKind.TooLarge, "draft-too-large", "the transaction changes too many tables at once; divide it into several")
@@ -35,6 +41,9 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
             ? OpenTransactionErrors.Conflict($"another transaction has given the name {taken.Spec.Name} to a table")
             : null;
 
+    public static GeoError SchemaConflict(string schema) =>
+        OpenTransactionErrors.Conflict($"another transaction has created or dropped the schema {schema}, or a table in it");
+
     /// <summary>Returns null if the new definitions still fit the catalog.</summary>
     /// <param name="planned">The database for which they were made.</param>
     public GeoError? FindConflict(DatabaseSpec planned)
@@ -44,7 +53,9 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
             return OpenTransactionErrors.Conflict("the regions or goals of the database were changed after the transaction had begun");
         }
 
-        return FindTakenName(view, result);
+        return FindTakenName(view, result)
+            ?? (FindChangedSchema(view.Databases[planned.Name]) is { } schema && !PlantedBug.Is(BugIgnoresSchemas)
+                ? SchemaConflict(schema) : null);
     }
 
     /// <summary>Returns the writes.</summary>
@@ -81,9 +92,20 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
         }
 
         var ended = view.Drafts[draft];
-        others.AddRange(result.Count == 0 ? [] : [CatalogChanges.Touch(view.Databases[ended.Database])]);
+        others.AddRange(result.Count == 0 && Schemas.IsEmpty ? []
+            : [CatalogChanges.Touch(DatabaseSchemas.After(view.Databases[ended.Database], Schemas))]);
         KeyWrite removal = new(WriteKind.Delete, SystemKeys.Draft(draft), default, Precondition.VersionIs(ended.Version));
         return [removal, .. records.Values, .. others];
+    }
+
+    // A schema was empty when the draft created or dropped it, so a table that the draft does not know has come later.
+    private string? FindChangedSchema(DatabaseRecord database)
+    {
+        var after = DatabaseSchemas.After(database, Schemas).Spec.Schemas;
+        return Schemas.FirstOrDefault(change => database.Spec.Schemas.Contains(change.Name) != change.Existed
+                || DatabaseSchemas.TablesIn(view, database.Spec.Name, change.Name).Any(table => !result.ContainsKey(table.Id)))?.Name
+            ?? result.Values.Select(static table => table.Spec.Name).Where(static name => !DroppedTables.IsKeptName(name))
+                .Select(QualifiedNames.SchemaOf).FirstOrDefault(schema => !after.Contains(schema));
     }
 
     // By the ids of the tables that they replace. Others have never seen a predecessor that the draft has created.

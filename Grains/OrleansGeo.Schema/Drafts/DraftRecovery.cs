@@ -96,10 +96,11 @@ internal sealed class DraftRecovery(GatewayServices core, CatalogCommit commit) 
         var result = HeldTables.Of(view, draft.Id).Select(static record => record.Info.Hold!.Next).OfType<TableInfo>()
             .Where(_ => rowsAt is not null).ToDictionary(static table => table.Id);
         core.Host.TryObserve(rowsAt ?? HlcTimestamp.Zero);
-        var writes = new DraftPublication(view, draft.Id, result) { RowsAt = rowsAt }.Writes(
+        var schemas = rowsAt is null ? [] : draft.Schemas;
+        var writes = new DraftPublication(view, draft.Id, result) { RowsAt = rowsAt, Schemas = schemas }.Writes(
             HlcTimestamp.Later(core.Host.Clock, rowsAt ?? HlcTimestamp.Zero), static _ => [],
             () => OperationRecords.NewId(core, draft.Database, null));
-        writes = rowsAt is not { } at || result.Count == 0 ? writes
+        writes = rowsAt is not { } at || (result.Count == 0 && schemas.IsEmpty) ? writes
             : writes.Add(new(WriteKind.Put, SystemKeys.DraftCommit(draft.Id), new DraftCommit(at).Encode(), Precondition.None));
         if ((await commit.WriteOnceAsync(scope, writes)).Outcome is not RangeOutcome.Written written)
         {

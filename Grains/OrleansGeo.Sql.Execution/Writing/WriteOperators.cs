@@ -107,7 +107,7 @@ internal sealed class RowUpdater(SqlTable table, RowUpdate update, Func<IEnumera
             {
                 throw new SqlException(
                     SqlStates.NotNullViolation,
-                    $"null value in column \"{name}\" of relation \"{table.Name}\" violates not-null constraint");
+                    $"null value in column \"{name}\" of relation \"{table.LocalName}\" violates not-null constraint");
             }
         }
     }

@@ -31,8 +31,8 @@ internal static class CopyBinder
     {
         if (TableResolution.FindSystem(syntax.Table, scope.Statement.Catalog) is not null)
             throw SqlException.Unsupported("COPY of a system table without a query", syntax.Table.Offset);
-        var table = TableResolution.Find(syntax.Table, scope.Statement.Catalog);
-        var owner = new Identifier(table.Name, IsQuoted: true, syntax.Offset);
+        var table = TableResolution.Find(TableResolution.InSchema(syntax.Table, scope.Statement.Catalog), scope.Statement.Catalog);
+        var owner = new Identifier(table.LocalName, IsQuoted: true, syntax.Offset);
         var names = ColumnsOf(table, syntax.Columns).Select(column => new Identifier(table.Columns[column].Name, true, syntax.Offset));
 
         // The binder keeps the name of a result by its offset, which all these share.

@@ -66,9 +66,9 @@ internal static class FromBinder
         var table = TableResolution.Find(syntax, scope.Statement.Catalog);
         ImmutableArray<PlanColumn> columns = [.. table.Columns.Select(column => scope.AddColumn(column.Name, column.Type))];
         var version = scope.AddColumn(RowVersion.ColumnName, SqlType.Xid);
-        var relation = Expose(table.Name, columns, syntax.Alias, scope, syntax.Offset, table) with
+        var relation = Expose(table.LocalName, columns, syntax.Alias, scope, syntax.Offset, table) with
         {
-            Schema = syntax.Alias is null ? TableResolution.Schema : null,
+            Schema = syntax.Alias is null ? table.Schema : null,
             IsStored = true,
             Version = table.HasRowVersions ? version.Reference : null,
             NotNull = columns.Where((_, position) => !table.Columns[position].IsNullable).FirstOrDefault()?.Reference,

@@ -56,8 +56,10 @@ internal static class JoinBinder
 
     public static ImmutableArray<Relation> Concatenate(ImmutableArray<Relation> left, ImmutableArray<Relation> right, int offset)
     {
-        var names = left.Select(relation => relation.Name).ToHashSet(StringComparer.Ordinal);
-        return right.FirstOrDefault(relation => relation.Name is not null && names.Contains(relation.Name)) is { } repeated
+        // Tables of different schemas may have the same name.
+        var schemas = left.ToLookup(relation => relation.Name, relation => relation.Schema, StringComparer.Ordinal);
+        return right.FirstOrDefault(relation => relation.Name is not null
+            && schemas[relation.Name].Any(schema => schema is null || (relation.Schema ?? schema) == schema)) is { } repeated
             ? throw new SqlException(SqlStates.DuplicateAlias, $"table name \"{repeated.Name}\" specified more than once", offset)
             : left.AddRange(right);
     }

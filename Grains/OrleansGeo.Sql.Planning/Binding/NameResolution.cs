@@ -93,18 +93,16 @@ internal static class NameResolution
     private static Relation FindRelation(ImmutableArray<Identifier> qualifier, Scope scope)
     {
         var name = qualifier[^1];
-        var found = FindRelation(name, scope);
-        return found is not null && (qualifier.Length == 1 || qualifier[0].Text == found.Schema)
-            ? found
-            : throw new SqlException(SqlStates.UndefinedTable, $"missing FROM-clause entry for table \"{name.Text}\"", qualifier[0].Offset);
+        return FindRelation(name, scope, qualifier.Length == 1 ? null : qualifier[0].Text) ?? throw new SqlException(
+            SqlStates.UndefinedTable, $"missing FROM-clause entry for table \"{name.Text}\"", qualifier[0].Offset);
     }
 
-    private static Relation? FindRelation(Identifier name, Scope scope)
+    private static Relation? FindRelation(Identifier name, Scope scope, string? schema = null)
     {
         foreach (var outer in scope.Outwards().Where(outer => !outer.Relations.IsEmpty))
         {
             scope.Budget.SpendOnSearch(outer.Relations.Length, name.Offset);
-            var found = outer.Relations.RemoveAll(relation => relation.Name != name.Text);
+            var found = outer.Relations.RemoveAll(one => one.Name != name.Text || (schema is not null && one.Schema != schema));
             if (found.Length > 1)
                 throw new SqlException(SqlStates.AmbiguousAlias, $"table reference \"{name.Text}\" is ambiguous", name.Offset);
             if (found is [var relation])

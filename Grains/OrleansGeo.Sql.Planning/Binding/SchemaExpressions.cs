@@ -1,3 +1,4 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -49,7 +50,7 @@ internal static class SchemaExpressions
         var scope = Scope.Outermost(statement);
         var values = columns.Select(column =>
             new NamedValue(column.Name, new ColumnRef(scope.AddColumn(column.Name, column.Type).Id, column.Type)));
-        return scope with { Relations = [new(table, [.. values])] };
+        return scope with { Relations = [new(QualifiedNames.LocalOf(table), [.. values]) { Schema = QualifiedNames.SchemaOf(table) }] };
     }
 
     // Writes without SQL compute defaults too, and no session computes the rows of a rewrite.

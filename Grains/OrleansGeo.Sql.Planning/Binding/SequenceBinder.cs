@@ -1,3 +1,4 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
@@ -16,7 +17,9 @@ internal static class SequenceBinder
     {
         { Name: "pg_get_serial_sequence" } => new Constant(
             FindOwned(call, scope) is { } found
-                ? SqlValue.Text($"{TableResolution.Schema}.{Identifiers.Quote(SequenceCall.NameOf(found.Table, found.Column))}") : default,
+                ? SqlValue.Text(
+                    $"{Identifiers.Quote(found.Table.Schema)}.{Identifiers.Quote(SequenceCall.NameOf(found.Table, found.Column))}")
+                : default,
             SqlType.Text),
         { Name: "nextval", Arguments.Length: 1 } or { Name: "setval", Arguments.Length: 2 or 3 } => BindChange(call, scope),
         { Name: "nextval" or "setval" } => throw Missing(call),
@@ -52,7 +55,7 @@ internal static class SequenceBinder
             throw Missing(call);
         if ((BindName(call, first, scope), BindName(call, second, scope)) is not ({ } tableName, { } columnName))
             return null;
-        var table = TableResolution.Find(RelationNames.Parse(tableName, first.Offset), scope.Statement.Catalog);
+        var table = TableResolution.Find(ParseName(tableName, first.Offset, scope), scope.Statement.Catalog);
         var column = WriteTarget.FindColumn(table, new(columnName, IsQuoted: true, second.Offset));
         return table.Columns[column].Default is ColumnDefault.Sequence ? (table, column) : null;
     }
@@ -62,13 +65,14 @@ internal static class SequenceBinder
         var syntax = call.Arguments[0] is CastSyntax { Type: { Name: "regclass", IsArray: false } } cast ? cast.Operand : call.Arguments[0];
         if (BindName(call, syntax, scope) is not { } text)
             return null;
-        var (parsed, catalog) = (RelationNames.Parse(text, syntax.Offset), scope.Statement.Catalog!);
-        var name = parsed.Schema is null or { Text: TableResolution.Schema } ? parsed.Name.Text
-            : $"{parsed.Schema?.Text}.{parsed.Name.Text}";
-        return FindOwners(name, catalog).ToList() switch
+        var (parsed, catalog) = (ParseName(text, syntax.Offset, scope), scope.Statement.Catalog!);
+        var name = parsed.Name.Text;
+        var schema = catalog.Path.For(parsed.Schema?.Text)
+            .FirstOrDefault(one => catalog.FindTable(QualifiedNames.Join(one, name)) is not null || FindOwners(one, name, catalog).Any());
+        return (schema is null ? [] : FindOwners(schema, name, catalog).ToList()) switch
         {
             [var single] => single,
-            [] when catalog.FindTable(name) is not null =>
+            [] when schema is not null =>
                 throw new SqlException(SqlStates.WrongObjectType, $"\"{name}\" is not a sequence", syntax.Offset),
             [] => throw new SqlException(SqlStates.UndefinedTable, $"relation \"{name}\" does not exist", syntax.Offset),
             _ => throw new SqlException(
@@ -76,11 +80,14 @@ internal static class SequenceBinder
         };
     }
 
+    private static TableSyntax ParseName(string text, int offset, Scope scope) =>
+        TableResolution.InSchema(RelationNames.Parse(text, offset), scope.Statement.Catalog);
+
     // Any underscore can be the one between the table and the column.
-    public static IEnumerable<(SqlTable Table, int Column)> FindOwners(string name, ISqlCatalog catalog) =>
+    public static IEnumerable<(SqlTable Table, int Column)> FindOwners(string schema, string name, ISqlCatalog catalog) =>
         from length in Enumerable.Range(0, name.EndsWith(Suffix, StringComparison.Ordinal) ? name.Length - Suffix.Length : 0)
         where name[length] == '_' && length <= SyntaxLimits.NameBytesMax
-        let table = catalog.FindTable(name[..length])
+        let table = catalog.FindTable(QualifiedNames.Join(schema, name[..length]))
         from column in Enumerable.Range(0, table?.Columns.Length ?? 0)
         where table!.Columns[column].Default is ColumnDefault.Sequence && SequenceCall.NameOf(table, column) == name
         select (table, column);

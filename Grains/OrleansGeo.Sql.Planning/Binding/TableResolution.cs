@@ -1,31 +1,53 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
 
-/// <summary>Finds the table of the catalog that a name means.</summary>
+/// <summary>Finds the table of the catalog that a name means, in its schema or on the search path.</summary>
 internal static class TableResolution
 {
-    public const string Schema = "public";
+    /// <summary>Returns the system table that a name means, or null.</summary>
+    public static SystemTable? FindSystem(TableSyntax syntax, ISqlCatalog? catalog) => Search(syntax, catalog).System;
 
-    /// <summary>Returns the system table that a name means, or null. Without a schema, a table of the database comes first.</summary>
-    public static SystemTable? FindSystem(TableSyntax syntax, ISqlCatalog? catalog) =>
-        catalog?.FindSystemTable(syntax.Schema?.Text ?? BuiltInObjects.CatalogSchema, syntax.Name.Text) is { } table
-        && (syntax.Schema is not null || catalog.FindTable(table.Name) is null) ? table : null;
+    /// <summary>Returns the table of the database that a name means, or null.</summary>
+    public static SqlTable? TryFind(TableSyntax syntax, ISqlCatalog? catalog) => Search(syntax, catalog).Table;
 
     /// <summary>Returns a table of the database.</summary>
     public static SqlTable Find(TableSyntax syntax, ISqlCatalog? catalog)
     {
-        var (schema, name) = (syntax.Schema?.Text, syntax.Name.Text);
-        if (schema is null or Schema && catalog?.FindTable(name) is { } table)
+        var (table, system) = Search(syntax, catalog);
+        if (table is not null)
             return table;
+        var (schema, name) = (syntax.Schema?.Text, syntax.Name.Text);
         var label = schema is null ? name : $"{schema}.{name}";
-        if (FindSystem(syntax, catalog) is not null)
+        if (system is not null)
             throw new SqlException(SqlStates.InsufficientPrivilege, $"the system table {label} can only be read", syntax.Offset);
-        if (schema is null or Schema && catalog is not null && SequenceBinder.FindOwners(name, catalog).Any())
+        if (catalog is not null && catalog.Path.For(schema).Any(one => SequenceBinder.FindOwners(one, name, catalog).Any()))
             throw SqlException.Unsupported("a sequence as a table", syntax.Offset);
-        throw schema is "pg_catalog" or "information_schema" || (schema is null && name.StartsWith("pg_", StringComparison.Ordinal))
+        throw (schema is null ? name.StartsWith("pg_", StringComparison.Ordinal) : SearchPath.IsBuiltIn(schema))
             ? SqlException.Unsupported($"the system table {label}", syntax.Offset)
             : new SqlException(SqlStates.UndefinedTable, $"relation \"{label}\" does not exist", syntax.Offset);
+    }
+
+    /// <summary>Returns a name if its schema exists. Only queries and writes report a missing schema as a missing table.</summary>
+    public static TableSyntax InSchema(TableSyntax syntax, ISqlCatalog? catalog) =>
+        syntax.Schema is { } schema && !SearchPath.IsBuiltIn(schema.Text) && catalog?.HasSchema(schema.Text) != true
+            ? throw NoSchema(schema) : syntax;
+
+    public static SqlException NoSchema(Identifier name) =>
+        new(SqlStates.UndefinedSchema, $"schema \"{name.Text}\" does not exist", name.Offset);
+
+    private static (SqlTable? Table, SystemTable? System) Search(TableSyntax syntax, ISqlCatalog? catalog)
+    {
+        foreach (var schema in catalog?.Path.For(syntax.Schema?.Text) ?? [])
+        {
+            var found = SearchPath.IsBuiltIn(schema) ? (null, catalog!.FindSystemTable(schema, syntax.Name.Text))
+                : (catalog!.FindTable(QualifiedNames.Join(schema, syntax.Name.Text)), (SystemTable?)null);
+            if (found is not (null, null))
+                return found;
+        }
+
+        return default;
     }
 }

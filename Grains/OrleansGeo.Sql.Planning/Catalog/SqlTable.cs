@@ -1,10 +1,18 @@
+using OrleansGeo.Primitives;
+
 namespace OrleansGeo.Sql.Planning.Catalog;
 
 /// <summary>The tables that a statement can name.</summary>
 internal interface ISqlCatalog
 {
-    /// <summary>Returns the table with exactly this name, or null.</summary>
+    /// <summary>The path of the session.</summary>
+    SearchPath Path => SearchPath.Public;
+
+    /// <summary>Returns the table with exactly this stored name, or null. See <see cref="QualifiedNames"/>.</summary>
     SqlTable? FindTable(string name);
+
+    /// <summary>True if the database has a schema that is not built in.</summary>
+    bool HasSchema(string name) => name == QualifiedNames.Public;
 
     /// <summary>Returns a table of pg_catalog or information_schema, or null.</summary>
     SystemTable? FindSystemTable(string schema, string name) => null;
@@ -54,11 +62,17 @@ internal sealed record SqlIndex(string Name, ImmutableArray<SqlIndexColumn> Colu
 }
 
 /// <summary>A table as the binder and the optimiser see it.</summary>
+/// <param name="Name">The stored name, which no table of another schema has.</param>
 /// <param name="PrimaryKey">The positions of the columns of the primary key. It is empty if the table has none.</param>
 /// <param name="Indexes">The secondary indexes that can be read.</param>
 internal sealed record SqlTable(
     string Name, ImmutableArray<SqlColumn> Columns, ImmutableArray<int> PrimaryKey, ImmutableArray<SqlIndex> Indexes)
 {
+    public string Schema => QualifiedNames.SchemaOf(Name);
+
+    /// <summary>The name without the schema.</summary>
+    public string LocalName => QualifiedNames.LocalOf(Name);
+
     /// <summary>The row source's own description of the table.</summary>
     public object? Tag { get; init; }
 

@@ -18,4 +18,12 @@ internal sealed record SystemColumn(string Name, SqlType Type, SystemColumnRole 
 /// <param name="Read">Returns the rows, with the columns at some positions.</param>
 internal sealed record SystemTable(
     long Oid, string Schema, string Name, ImmutableArray<SystemColumn> Columns, bool ShowsDefinitions,
-    Func<EvaluationContext, ImmutableArray<int>, IEnumerable<SqlValue[]>> Read);
+    Func<EvaluationContext, ImmutableArray<int>, IEnumerable<SqlValue[]>> Read)
+{
+    /// <summary>
+    /// Tells whether a query of some tables needs the newest definitions. Drivers join the types with their schemas when they connect.
+    /// That must need no other node, and all types are in pg_catalog.
+    /// </summary>
+    public static bool NeedDefinitions(SystemTable[] tables) =>
+        tables.Any(table => table.ShowsDefinitions && (table.Name != "pg_namespace" || tables.All(other => other.Name != "pg_type")));
+}

@@ -7,14 +7,14 @@ namespace OrleansGeo.Sql.Planning.Plans;
 /// <param name="Arguments">Empty for nextval. For setval, the value and whether it counts as taken.</param>
 internal sealed record SequenceCall(SqlTable Table, int Column, ImmutableArray<Expression> Arguments) : Expression(SqlType.BigInt)
 {
-    /// <summary>The name of the sequence.</summary>
+    /// <summary>The name of the sequence, without its schema.</summary>
     public string Name => NameOf(Table, Column);
 
     public override ImmutableArray<Expression> Children => Arguments;
 
     public override Volatility OwnVolatility => Volatility.Volatile;
 
-    public static string NameOf(SqlTable table, int column) => $"{table.Name}_{table.Columns[column].Name}_seq";
+    public static string NameOf(SqlTable table, int column) => $"{table.LocalName}_{table.Columns[column].Name}_seq";
 
     public static bool IsIn(Expression expression) => expression.Contains(node => node is SequenceCall);
 

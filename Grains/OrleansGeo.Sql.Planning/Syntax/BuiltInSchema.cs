@@ -9,6 +9,7 @@ internal static class BuiltInSchema
         "pg_catalog" => name,
         "public" => $"public.{name}",
         "information_schema" => throw SqlException.Unsupported("the schema information_schema", schema.Offset),
-        _ => throw new SqlException(SqlStates.UndefinedSchema, $"schema \"{schema.Text}\" does not exist", schema.Offset),
+        _ => throw new SqlException(
+            SqlStates.UndefinedSchema, $"schema \"{schema.Text}\" does not exist, or has no functions and types", schema.Offset),
     };
 }

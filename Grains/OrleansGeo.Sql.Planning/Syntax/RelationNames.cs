@@ -31,8 +31,7 @@ internal static class RelationNames
         return parts switch
         {
             [var single] => new(null, single, offset),
-            [var schema, var last] when BuiltInObjects.Schemas.Any(known => known.Name == schema.Text) => new(schema, last, offset),
-            [var schema, _] => throw new SqlException(SqlStates.UndefinedSchema, $"schema \"{schema.Text}\" does not exist", offset),
+            [var schema, var last] => new(schema, last, offset),
             _ => throw SqlException.Unsupported("a name with a database", offset),
         };
     }

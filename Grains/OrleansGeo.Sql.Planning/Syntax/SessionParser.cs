@@ -55,7 +55,7 @@ internal static class SessionParser
             return new SetModes(TransactionParser.ParseModes(tokens), IsDefault: false);
 
         var isNames = tokens.Accept("names");
-        var name = isNames ? "client_encoding" : tokens.Accept("schema") ? "search_path" : TryParseKeywordName(tokens);
+        var name = isNames ? "client_encoding" : tokens.Accept("schema") ? SearchPath.Setting : TryParseKeywordName(tokens);
         if (name is null)
         {
             name = ParseName(tokens);
@@ -68,7 +68,9 @@ internal static class SessionParser
             tokens.Refuse("an interval as the time zone", "interval");
         var isDefault = tokens.Accept("default") || (name == "timezone" && tokens.Accept("local"))
             || (isNames && (tokens.At(";") || tokens.Current.Kind == TokenKind.End));
-        return new Set("SET", name, isDefault ? null : string.Join(", ", tokens.TakeList(ParseValue)), isLocal);
+        var values = isDefault ? null
+            : tokens.TakeList(ParseValue).Select(one => name == SearchPath.Setting ? Identifiers.Quote(one) : one);
+        return new Set("SET", name, values is null ? null : string.Join(", ", values), isLocal);
     }
 
     private static string ParseNameAfter(TokenCursor tokens, string verb)

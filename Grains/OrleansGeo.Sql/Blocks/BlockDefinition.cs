@@ -1,4 +1,5 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -29,9 +30,14 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
         var context = DefinitionRunner.ContextOf(core.Host.WallTime, text.GatewayRegion ?? core.Host.Self.Region);
         _run = new(sql, draft);
         var notices = await _run.RunAsync(
-            request.Scope, view => DefinitionPlanner.Plan(statement, draft.Database, TablesIn(view), context, view.Version));
+            request.Scope,
+            view => DefinitionPlanner.Plan(statement, DatabaseIn(view, draft), TablesIn(view), context, view.Version, text.Connection));
         return new([], []) { Command = statement.Command, Notices = [.. notices] };
     }
+
+    // The regions and goals stay those with which the draft has begun.
+    private DatabaseRecord DatabaseIn(SystemView view, CatalogDraft draft) =>
+        draft.Database with { Spec = draft.Database.Spec with { Schemas = DatabaseSchemas.In(view, block.Database) } };
 
     private TableInfo[] TablesIn(SystemView view) =>
     [

@@ -65,8 +65,9 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
         block.Holder.Timeout = statement.NoWait ? TimeSpan.Zero : block.Holder.Timeout;
         await new DraftRun(sql, await block.DraftAsync(scope)).LockAsync(scope, view =>
         {
-            var catalog = new StoreCatalog(view, block.Database, HlcTimestamp.Max, _core.Host.Self.Region);
-            return statement.Tables.Select(name => StoreCatalog.InfoOf(TableResolution.Find(name, catalog)).Id);
+            var catalog = StoreCatalog.OfNames(view, block.Database, request.Whole.Sql.Connection);
+            return statement.Tables.Select(name => TableResolution.Find(TableResolution.InSchema(name, catalog), catalog))
+                .Select(static table => StoreCatalog.InfoOf(table).Id);
         });
         return new([], []) { Command = statement.Tag };
     }

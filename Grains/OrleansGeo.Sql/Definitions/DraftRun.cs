@@ -149,6 +149,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
     {
         var (transaction, before) = (draft.Transaction, draft.Transaction.Mark);
         transaction.Definitions = transaction.Definitions.SetItems(edits.Changed);
+        transaction.Schemas = edits.Schemas.Aggregate(transaction.Schemas, DatabaseSchemas.Add);
         draft.UpdateTransaction();
         foreach (var (work, step) in edits.Work.Zip(causes))
         {

@@ -4,13 +4,13 @@ namespace OrleansGeo.Sql;
 
 /// <summary>Identifies the plans that hold for all values of their parameters. The statements are compared by reference.</summary>
 internal readonly record struct PlanKey(
-    ImmutableArray<SqlStatement> Statements, string Database, string CallerRegion, SqlType[] Types, bool IsOfConnection)
+    ImmutableArray<SqlStatement> Statements, string Database, string CallerRegion, SqlType[] Types, bool IsOfConnection, string Path)
 {
     public bool Equals(PlanKey other) =>
         (Statements, Database, CallerRegion, IsOfConnection) == (other.Statements, other.Database, other.CallerRegion, other.IsOfConnection)
-        && Types.AsSpan().SequenceEqual(other.Types);
+        && Path == other.Path && Types.AsSpan().SequenceEqual(other.Types);
 
-    public override int GetHashCode() => HashCode.Combine(Statements, Database, CallerRegion);
+    public override int GetHashCode() => HashCode.Combine(Statements, Database, CallerRegion, Path);
 }
 
 /// <summary>The recent plans of a node. A plan holds while the tables that it names are unchanged. Used on the node's thread.</summary>

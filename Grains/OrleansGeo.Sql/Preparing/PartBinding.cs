@@ -27,9 +27,12 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
 
     public SystemView View => node.View;
 
-    public PlanKey Key => new(part.Statements, request.Database, node.CallerRegion, ParameterTypes, request.Sql.Connection is not null);
+    public PlanKey Key =>
+        new(part.Statements, request.Database, node.CallerRegion, ParameterTypes, request.Sql.Connection is not null, Path.Key);
 
-    public ISystemCatalog Catalog => field ??= new CatalogSnapshot(node.View, request.Database, request.Sql.Rights);
+    public ISystemCatalog Catalog => field ??= new CatalogSnapshot(node.View, request.Database, request.Sql.Rights) { Path = Path };
+
+    private SearchPath Path => field ??= SessionSettings.PathOf(request.Sql.Connection, DatabaseSchemas.In(node.View, request.Database));
 
     private string User => request.Sql.Connection?.User ?? EvaluationContext.DefaultUser;
 
@@ -213,5 +216,5 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     };
 
     private StoreCatalog CatalogAt(ReadBound bound, PastDefinitions? past = null) =>
-        new(node.View, request.Database, OldestOf(bound) ?? HlcTimestamp.Max, node.CallerRegion) { Past = past };
+        new(node.View, request.Database, OldestOf(bound) ?? HlcTimestamp.Max, node.CallerRegion, Path) { Past = past };
 }

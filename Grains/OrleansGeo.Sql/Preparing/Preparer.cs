@@ -44,12 +44,13 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
             return await bind(this, request);
         }
         catch (SqlException unknown) when (!FixedTimestampReads.IsLocalOnly(request.Whole.Bound)
-            && unknown.State is SqlStates.UndefinedTable or SqlStates.UndefinedColumn or SqlStates.InvalidColumnReference)
+            && unknown.State is SqlStates.UndefinedTable or SqlStates.UndefinedColumn or SqlStates.InvalidColumnReference
+                or SqlStates.UndefinedSchema)
         {
             // Other nodes may know a table, a column or a unique index already.
             await RefreshAsync(request);
 
-            if (ReferenceEquals(known.Tables, core.View.Tables))
+            if (ReferenceEquals(known.Tables, core.View.Tables) && ReferenceEquals(known.Databases, core.View.Databases))
             {
                 throw;
             }

@@ -7,17 +7,24 @@ namespace OrleansGeo.Sql;
 /// <param name="database">The database.</param>
 /// <param name="oldest">The statements read at this timestamp or a later one. Younger indexes lack entries then.</param>
 /// <param name="caller">The region of new rows that name none.</param>
-internal sealed class StoreCatalog(SystemView view, string database, HlcTimestamp oldest, string caller) : ISqlCatalog
+/// <param name="path">The search path.</param>
+internal sealed class StoreCatalog(SystemView view, string database, HlcTimestamp oldest, string caller, SearchPath path) : ISqlCatalog
 {
     private readonly SortedDictionary<long, SqlTable> _used = [];
 
     public string CallerRegion => caller;
+
+    public SearchPath Path => path;
 
     /// <summary>The names that were looked up, each with its table or null.</summary>
     public Dictionary<string, TableInfo?> Named { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The definitions at the timestamp of the statements; null if they read the present, or choose their timestamp.</summary>
     public PastDefinitions? Past { get; init; }
+
+    /// <summary>Returns a catalog that only finds the tables that the names of a connection mean.</summary>
+    public static StoreCatalog OfNames(SystemView view, string database, SqlConnection? connection) =>
+        new(view, database, HlcTimestamp.Max, caller: "", SessionSettings.PathOf(connection, DatabaseSchemas.In(view, database)));
 
     public static TableInfo InfoOf(SqlTable table) => (TableInfo)table.Tag!;
 
@@ -41,6 +48,8 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         var today = _used.GetValueOrDefault(table.Id) ?? (_used[table.Id] = Describe(table));
         return Past?.Describe(name, record, today) ?? today;
     }
+
+    public bool HasSchema(string name) => DatabaseSchemas.In(view, database).Contains(name);
 
     public SystemTable? FindSystemTable(string schema, string name) => SystemTables.Find(schema, name);
 

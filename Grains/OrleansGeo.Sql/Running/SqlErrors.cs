@@ -82,7 +82,7 @@ internal static class SqlErrors
         var column = table.Spec.Columns[position].Name;
         var error = Make(
             SqlStates.NotNullViolation,
-            $"null value in column \"{column}\" of relation \"{table.Spec.Name}\" violates not-null constraint");
+            $"null value in column \"{column}\" of relation \"{QualifiedNames.LocalOf(table.Spec.Name)}\" violates not-null constraint");
         return With(With(error, SqlFacts.Table, table.Spec.Name), SqlFacts.Column, column);
     }
 

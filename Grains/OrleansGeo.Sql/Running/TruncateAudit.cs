@@ -1,4 +1,5 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -7,14 +8,14 @@ namespace OrleansGeo.Sql;
 internal sealed class TruncateAudit(GatewayServices core, Func<IRequestLog?> log)
 {
     /// <summary>Logs the statements of a part that are a TRUNCATE, with the error that has ended the part, or null.</summary>
-    public void Add(RequestState scope, string database, ScriptPart part, GeoError? error)
+    public void Add(RequestState scope, string database, ScriptPart part, GeoError? error, SqlConnection? connection = null)
     {
         foreach (var statement in part.Queries)
         {
             var query = statement is ExplainStatement { Analyze: true } explain ? explain.Statement : statement as QueryStatement;
             if (query?.Query is TruncateSyntax truncate && log() is { } audit)
             {
-                foreach (var table in TablesOf(database, truncate))
+                foreach (var table in TablesOf(database, truncate, connection))
                 {
                     audit.Changed(new("truncateTable", $"{database}/{table}", error?.Code ?? ChangeEntry.Ok, scope.Options.Source));
                 }
@@ -23,10 +24,15 @@ internal sealed class TruncateAudit(GatewayServices core, Func<IRequestLog?> log
     }
 
     // Another node may have planned the statement.
-    private List<string> TablesOf(string database, TruncateSyntax truncate)
+    private List<string> TablesOf(string database, TruncateSyntax truncate, SqlConnection? connection)
     {
         var (view, seen) = (core.View, new HashSet<string>(StringComparer.Ordinal));
-        List<string> names = [.. truncate.Tables.Select(static table => table.Name.Text).Where(seen.Add)];
+        var catalog = StoreCatalog.OfNames(view, database, connection);
+        List<string> names =
+        [
+            .. truncate.Tables.Select(table => TableResolution.TryFind(table, catalog)?.Name
+                ?? QualifiedNames.Join(table.Schema?.Text ?? catalog.Path.Relations[0], table.Name.Text)).Where(seen.Add),
+        ];
         for (var i = 0; i < names.Count && truncate.Cascades; i++)
         {
             if (view.FindTable(new(database, names[i])) is { } table)

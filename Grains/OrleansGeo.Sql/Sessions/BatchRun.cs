@@ -78,22 +78,29 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     private async ValueTask RunAsync(SessionAction.Run run)
     {
-        var outcomes = await Transaction.RunAsync(run);
+        var early = sql.Core.View.Version < ClusterVersion.Third && run.Queries.Any(LacksPublic)
+            ? await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, "search_path does not have the schema public", "sql") : null;
+        var outcomes = early is null ? await Transaction.RunAsync(run) : new([], SqlErrors.WithState(early, SqlStates.WrongObjectState));
         for (var i = 0; i < (outcomes.IsPaused ? outcomes.Results.Length : run.Queries.Length); i++)
         {
             var hasSucceeded = i < outcomes.Results.Length && run.Commit == CommitCause.None;
-            sql.Truncations.Add(scope, request.Database, run.Queries[i].Part, hasSucceeded ? null : outcomes.Error);
+            var query = run.Queries[i];
+            sql.Truncations.Add(scope, request.Database, query.Part, hasSucceeded ? null : outcomes.Error, query.Sql.Connection);
         }
 
         _machine.Ran(run, outcomes);
     }
+
+    // An older node may execute the statement, and would find the tables of public.
+    private static bool LacksPublic(SessionQuery query) =>
+        !SessionSettings.PathOf(query.Sql.Connection, DatabaseSpec.FirstSchemas).Listed.Contains(QualifiedNames.Public);
 
     private GeoError? RefusalOf(SessionQuery write)
     {
         var refusal = CallerStore.RefusalOfWrites(RequestOf(write.Sql));
         if (refusal is not null)
         {
-            sql.Truncations.Add(scope, request.Database, write.Part, refusal);
+            sql.Truncations.Add(scope, request.Database, write.Part, refusal, write.Sql.Connection);
         }
 
         return refusal;

@@ -34,10 +34,10 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
         StepErrors.Require(await sql.Core.RefreshSystemAsync(scope));
 
         // Other sessions cannot use a name that the block has given.
-        var catalog = new StoreCatalog(sql.Core.View, request.Database, HlcTimestamp.Max, sql.Core.Host.Self.Region);
+        var catalog = StoreCatalog.OfNames(sql.Core.View, request.Database, request.Sql.Connection);
         TableInfo[] tables =
         [
-            .. statement.Tables.Where(name => !closes || catalog.FindTable(name.Name.Text) is not null)
+            .. statement.Tables.Where(name => !closes || TableResolution.TryFind(name, catalog) is not null)
                 .Select(name => StoreCatalog.InfoOf(TableResolution.Find(name, catalog))),
         ];
 

@@ -54,10 +54,7 @@ internal static class SessionSettings
         new("lc_collate", "C.utf8"),
         Duration(LockTimeout, "0"),
         new("max_identifier_length", "63"),
-        new("search_path", "\"$user\", public", ReadSearchPath, "a list with public, which is the only schema")
-        {
-            IsValidInPostgres = static _ => true,
-        },
+        new(SearchPath.Setting, SearchPath.DefaultText, static list => SearchPath.TrySplit(list) is null ? null : list, "a list of names"),
         new("server_encoding", "UTF8") { IsReported = true },
         new("server_version", "15.0") { IsReported = true },
         new("server_version_num", "150000"),
@@ -98,6 +95,10 @@ internal static class SessionSettings
     /// <summary>Returns a setting that is a time; null for zero, which means no limit.</summary>
     public static TimeSpan? DurationOf(ImmutableSortedDictionary<string, string> changed, string name) =>
         MillisecondsOf(ValueOf(changed, name)!) is > 0 and var ms ? TimeSpan.FromMilliseconds(ms) : null;
+
+    /// <summary>Returns the search path of a connection in a database with some schemas. A request of REST has the default.</summary>
+    public static SearchPath PathOf(SqlConnection? connection, ImmutableArray<string> schemas) => SearchPath.Of(
+        connection?.Settings.GetValueOrDefault(SearchPath.Setting), connection?.User ?? EvaluationContext.DefaultUser, schemas);
 
     public static string DisplayName(string name) => ByName.GetValueOrDefault(name)?.Name ?? name;
 
@@ -203,7 +204,4 @@ internal static class SessionSettings
     // Offsets, intervals and the rules of POSIX all have a digit.
     private static bool IsTimeZone(string value) =>
         value.Any(char.IsAsciiDigit) || SystemTimeZones.Instance.OffsetSeconds(value, 0) is not null;
-
-    private static string? ReadSearchPath(string value) =>
-        value.Split(',', StringSplitOptions.TrimEntries).Any(static schema => schema is "public" or "\"public\"") ? value : null;
 }

@@ -29,6 +29,9 @@ internal abstract class CatalogRelation(long oid, string schema, string name, Re
 
     public RelationKind Kind => kind;
 
+    /// <summary>The schema and the name, as a statement writes them.</summary>
+    public string QualifiedName => $"{Identifiers.Quote(schema)}.{Identifiers.Quote(name)}";
+
     /// <summary>The columns. Most queries need those of few relations, so they are listed on demand.</summary>
     public IReadOnlyList<CatalogColumn> Columns => field ??= [.. ListColumns()];
 
@@ -83,7 +86,7 @@ internal sealed record CatalogReference(ForeignKeySpec Key, CatalogTable Parent)
 
 /// <summary>An index, or the primary key of a table.</summary>
 internal sealed class CatalogIndex(long oid, CatalogTable table, IndexSpec spec)
-    : CatalogRelation(oid, BuiltInObjects.PublicSchema, spec.Name, RelationKind.Index)
+    : CatalogRelation(oid, table.Schema, spec.Name, RelationKind.Index)
 {
     public CatalogTable Table => table;
 
@@ -102,7 +105,7 @@ internal sealed class CatalogIndex(long oid, CatalogTable table, IndexSpec spec)
 
 /// <summary>The sequence of a column.</summary>
 internal sealed class CatalogSequence(long oid, CatalogTable table, ColumnSpec column)
-    : CatalogRelation(oid, BuiltInObjects.PublicSchema, NameOf(table, column.Name), RelationKind.Sequence)
+    : CatalogRelation(oid, table.Schema, NameOf(table, column.Name), RelationKind.Sequence)
 {
     public CatalogColumn Owner => table.ColumnOf(column.Name);
 

@@ -17,6 +17,10 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     public string Database => database;
 
+    public SearchPath Path { get; init; } = SearchPath.Public;
+
+    public IReadOnlyList<BuiltInObject> Schemas => field ??= ListSchemas();
+
     public bool IsAdministrator => rights.Everywhere == RightLevel.Admin;
 
     /// <summary>All databases if the caller may list them, and else that of the request.</summary>
@@ -34,9 +38,11 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
     public IReadOnlyList<CatalogConstraint> Constraints =>
         field ??= [.. Tables.SelectMany(static table => table.Constraints), .. ListForeignKeys()];
 
-    /// <summary>The relations, in the order in which a name without a schema finds them.</summary>
+    /// <summary>The relations, in the order in which a name finds those of one schema.</summary>
     public IReadOnlyList<CatalogRelation> Relations =>
         field ??= [.. Tables, .. SystemTables.All.Select(static table => new SystemRelation(table)), .. Indexes, .. Sequences];
+
+    private Dictionary<string, long> SchemaOids => field ??= Schemas.ToDictionary(static one => one.Name, static one => one.Oid);
 
     private ObjectOids Oids => field ??= new();
 
@@ -52,12 +58,17 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
     public long? FindRelation(string text)
     {
         var name = RelationNames.Parse(text, offset: 0);
-        return RelationsByName[name.Name.Text]
-            .FirstOrDefault(one => name.Schema is { } schema ? one.Schema == schema.Text : IsOnPath(one))?.Oid;
+        return name.Schema is { } schema && !SchemaOids.ContainsKey(schema.Text)
+            ? throw new SqlException(SqlStates.UndefinedSchema, $"schema \"{schema.Text}\" does not exist")
+            : Find(name.Schema?.Text, name.Name.Text)?.Oid;
     }
 
-    public string? NameOfRelation(long oid) => RelationsByOid.GetValueOrDefault(oid) is not { } relation ? null
-        : $"{(IsOnPath(relation) ? "" : $"{relation.Schema}.")}{Identifiers.Quote(relation.Name)}";
+    public long OidOfSchema(string name) => SchemaOids[name];
+
+    /// <summary>Returns the name of a relation as a statement must write it, with its schema unless the path leads to it.</summary>
+    public string NameOf(CatalogRelation relation) => IsOnPath(relation) ? Identifiers.Quote(relation.Name) : relation.QualifiedName;
+
+    public string? NameOfRelation(long oid) => RelationsByOid.GetValueOrDefault(oid) is { } relation ? NameOf(relation) : null;
 
     public bool? IsVisible(long oid) => RelationsByOid.GetValueOrDefault(oid) is { } relation ? IsOnPath(relation) : null;
 
@@ -73,13 +84,26 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
     public bool ListsDatabase(string name) => (name == DefaultDatabase || view.Databases.ContainsKey(name))
         && rights.Include(database, new(RightLevel.Read, name));
 
-    private static bool IsOnPath(CatalogRelation relation) => relation.Schema != BuiltInObjects.InformationSchema;
+    private bool IsOnPath(CatalogRelation relation) => Find(schema: null, relation.Name)?.Schema == relation.Schema;
+
+    private CatalogRelation? Find(string? schema, string name) =>
+        Path.For(schema).SelectMany(one => RelationsByName[name].Where(relation => relation.Schema == one)).FirstOrDefault();
+
+    private List<BuiltInObject> ListSchemas()
+    {
+        var (own, oids) = (DatabaseSchemas.In(view, database), new ObjectOids());
+        return
+        [
+            .. BuiltInObjects.Schemas.Where(one => SearchPath.IsBuiltIn(one.Name) || own.Contains(one.Name)),
+            .. own.Where(static name => name != QualifiedNames.Public).Select(name => new BuiltInObject(oids.Take($"schema {name}"), name)),
+        ];
+    }
 
     private List<CatalogTable> ListTables() =>
     [
         .. view.Tables.Values.Select(static table => table.Info)
             .Where(table => table.Database == database && !UnfinishedTables.IsName(table.Spec.Name))
-            .OrderBy(static table => table.Id).Select(table => new CatalogTable(table, Oids)),
+            .OrderBy(static table => table.Id).Select(table => new CatalogTable(table, Oids, this)),
     ];
 
     private IEnumerable<CatalogConstraint> ListForeignKeys() =>

@@ -9,9 +9,10 @@ internal sealed class CatalogTable : CatalogRelation
     // The system columns of PostgreSQL have the numbers -1 to -6.
     private const int FirstHiddenNumber = -7;
 
-    public CatalogTable(TableInfo info, ObjectOids oids)
-        : base(ObjectOids.Of(info.Identity), BuiltInObjects.PublicSchema, info.Spec.Name, RelationKind.Table)
+    public CatalogTable(TableInfo info, ObjectOids oids, CatalogSnapshot catalog) : base(
+        ObjectOids.Of(info.Identity), QualifiedNames.SchemaOf(info.Spec.Name), QualifiedNames.LocalOf(info.Spec.Name), RelationKind.Table)
     {
+        Catalog = catalog;
         var spec = Spec = (Info = info).Spec;
         IEnumerable<(IndexSpec Spec, long Id)> indexes = spec.Indexes.Zip(info.IndexStates)
             .Where(static index => index.Second.Phase == IndexPhase.Ready).Select(static index => (index.First, index.Second.Id));
@@ -36,6 +37,8 @@ internal sealed class CatalogTable : CatalogRelation
         ];
     }
 
+    public CatalogSnapshot Catalog { get; }
+
     public TableInfo Info { get; }
 
     public TableSpec Spec { get; }
@@ -57,7 +60,8 @@ internal sealed class CatalogTable : CatalogRelation
 
     /// <summary>Binds a check. The id of each column is its position in <see cref="CatalogRelation.Columns"/>.</summary>
     public StoredExpression Bind(CheckSpec check) => StoredExpression.OfCheck(
-        check.Expression, Name, [.. Columns.Select(static column => new SqlColumn(column.Name, column.Type, !column.IsRequired))]);
+        check.Expression, Spec.Name,
+        [.. Columns.Select(static column => new SqlColumn(column.Name, column.Type, !column.IsRequired))]);
 
     // A dropped column leaves a gap in the numbers, as in PostgreSQL.
     protected override IEnumerable<CatalogColumn> ListColumns()

@@ -8,11 +8,11 @@ internal static class DefinitionTexts
 {
     public static string Of(CatalogIndex index, bool isPretty) =>
         $"CREATE {(index.Spec.Unique ? "UNIQUE " : "")}INDEX {Identifiers.Quote(index.Name)} ON "
-        + $"{(isPretty ? "" : $"{index.Schema}.")}{Identifiers.Quote(index.Table.Name)} USING btree {ListsOf(index, isPretty)}";
+        + $"{(isPretty ? index.Table.Catalog.NameOf(index.Table) : index.Table.QualifiedName)} USING btree {ListsOf(index, isPretty)}";
 
     public static string Of(CatalogConstraint constraint, bool isPretty) => constraint switch
     {
-        { Reference.Key: { } key } => TablePrinter.ForeignKeyOf(key),
+        { Reference: var (key, parent) } => TablePrinter.ForeignKeyOf(key, parent.Catalog.NameOf(parent)),
         { Index: { } index } => $"{KeywordsOf(constraint.Kind)} {ListsOf(index, isPretty)}",
         _ => $"{KeywordsOf(constraint.Kind)} ({OfCondition(constraint, isPretty)})",
     };
@@ -51,8 +51,8 @@ internal static class DefinitionTexts
     public static string? OfDefault(CatalogColumn column) => column switch
     {
         { Rule: { } rule, Relation: CatalogTable table } => TablePrinter.RuleOf(rule, table.Spec),
-        { Spec.Sequence.Kind: SequenceKind.Serial } =>
-            $"nextval('{Identifiers.Quote(CatalogSequence.NameOf(column.Relation, column.Name))}'::regclass)",
+        { Spec.Sequence.Kind: SequenceKind.Serial, Relation: CatalogTable table } =>
+            $"nextval('{table.Catalog.NameOf(table.Sequences.First(one => one.Owner.Name == column.Name))}'::regclass)",
         { Spec.DefaultFunction: { } text } => OfComputedDefault(text, column.Type),
         { Spec: { Default: { IsNull: false } value } spec } => OfFixedDefault(RowLayout.TypeOf(spec).ToSql(value, new()), column.Type),
         _ => null,

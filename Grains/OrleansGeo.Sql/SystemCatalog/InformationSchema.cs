@@ -20,10 +20,10 @@ internal static class InformationSchema
         .With("table_name", item => table(item).Name);
 
     private static SystemTableBuilder<T> WithConstraint<T>(
-        this SystemTableBuilder<T> view, Func<T, string?> name, string prefix = "") => view
+        this SystemTableBuilder<T> view, Func<T, (string Schema, string Name)?> name, string prefix = "") => view
         .WithContext($"{prefix}constraint_catalog", (item, context) => name(item) is null ? null : context.Database)
-        .With($"{prefix}constraint_schema", item => name(item) is null ? null : BuiltInObjects.PublicSchema)
-        .With($"{prefix}constraint_name", name);
+        .With($"{prefix}constraint_schema", item => name(item)?.Schema)
+        .With($"{prefix}constraint_name", item => name(item)?.Name);
 
     private static SystemTable Schemas() =>
         new SystemTableBuilder<BuiltInObject>(13382, "information_schema.schemata", """
@@ -33,7 +33,7 @@ internal static class InformationSchema
             .WithContext("catalog_name", static (_, context) => context.Database)
             .With("schema_name", static schema => schema.Name)
             .WithContext("schema_owner", static (_, context) => context.User)
-            .Of(BuiltInObjects.Schemas);
+            .Of(static catalog => catalog.Schemas);
 
     private static SystemTable Tables() =>
         new SystemTableBuilder<CatalogRelation>(13425, "information_schema.tables", """
@@ -104,7 +104,7 @@ internal static class InformationSchema
             constraint_catalog constraint_schema constraint_name table_catalog table_schema table_name:name constraint_type is_deferrable
             initially_deferred enforced nulls_distinct:varchar
             """)
-            .WithConstraint(static one => one.Name)
+            .WithConstraint(static one => (one.Table.Schema, one.Name))
             .WithTable(static one => one.Table)
             .With("constraint_type", static one => DefinitionTexts.KeywordsOf(one.Kind))
             .With("nulls_distinct", static one => one.Kind == ConstraintKind.Unique ? "YES" : null)
@@ -115,7 +115,7 @@ internal static class InformationSchema
         new SystemTableBuilder<CatalogConstraint>(13260, "information_schema.check_constraints", """
             constraint_catalog constraint_schema constraint_name:name check_clause:varchar
             """)
-            .WithConstraint(static one => one.Name)
+            .WithConstraint(static one => (one.Table.Schema, one.Name))
             .With("check_clause", static one => $"({DefinitionTexts.OfCondition(one, isPretty: false)})")
             .Of(static catalog => catalog.Constraints.Where(static one => one.Check is not null));
 
@@ -124,8 +124,9 @@ internal static class InformationSchema
             constraint_catalog constraint_schema constraint_name unique_constraint_catalog unique_constraint_schema
             unique_constraint_name:name match_option update_rule delete_rule:varchar
             """)
-            .WithConstraint(static one => one.Name)
-            .WithConstraint(static one => one.Reference!.Index?.Spec is { Role: not IndexRole.Index } key ? key.Name : null, "unique_")
+            .WithConstraint(static one => (one.Table.Schema, one.Name))
+            .WithConstraint(
+            static one => one.Reference!.Index is { Spec.Role: not IndexRole.Index } key ? (key.Schema, key.Name) : null, "unique_")
             .With("update_rule", static one => DefinitionTexts.KeywordsOf(one.Reference!.Key.OnUpdate))
             .With("delete_rule", static one => DefinitionTexts.KeywordsOf(one.Reference!.Key.OnDelete))
             .WithConstant("NONE", "match_option")
@@ -136,7 +137,7 @@ internal static class InformationSchema
             constraint_catalog constraint_schema constraint_name table_catalog table_schema table_name column_name:name ordinal_position
             position_in_unique_constraint:int4
             """)
-            .WithConstraint(static use => use.Key.Name)
+            .WithConstraint(static use => (use.Key.Table.Schema, use.Key.Name))
             .WithTable(static use => use.Key.Table)
             .With("column_name", static use => use.Column.Name)
             .With("ordinal_position", static use => use.Place)
@@ -146,12 +147,12 @@ internal static class InformationSchema
                 .SelectMany(static key => key.Columns.Select((column, i) => (key, column, i + 1))));
 
     private static SystemTable ConstraintColumns() =>
-        new SystemTableBuilder<(string Constraint, CatalogColumn Column)>(13300, "information_schema.constraint_column_usage", """
+        new SystemTableBuilder<(CatalogConstraint Key, CatalogColumn Column)>(13300, "information_schema.constraint_column_usage", """
             table_catalog table_schema table_name column_name constraint_catalog constraint_schema constraint_name:name
             """)
             .WithTable(static use => use.Column.Relation)
             .With("column_name", static use => use.Column.Name)
-            .WithConstraint(static use => use.Constraint)
+            .WithConstraint(static use => (use.Key.Table.Schema, use.Key.Name))
             .Of(static catalog => catalog.Constraints
-                .SelectMany(static one => (one.Reference?.Columns ?? one.Columns).Select(column => (one.Name, column))));
+                .SelectMany(static one => (one.Reference?.Columns ?? one.Columns).Select(column => (one, column))));
 }

@@ -19,9 +19,12 @@ internal sealed class ObjectOids
     /// Returns the oid of a part of a table. Not all parts have an id, so it is a hash (FNV-1a). After a collision it takes the next free
     /// number; so call this for older tables first.
     /// </summary>
-    public long Take(TableInfo table, string part)
+    public long Take(TableInfo table, string part) => Take($"{table.Identity} {part}");
+
+    /// <summary>Does the same for any object that a text identifies.</summary>
+    public long Take(string name)
     {
-        var hash = $"{table.Identity} {part}".Aggregate(2_166_136_261u, static (sum, next) => unchecked((sum ^ next) * 16_777_619u));
+        var hash = name.Aggregate(2_166_136_261u, static (sum, next) => unchecked((sum ^ next) * 16_777_619u));
         var oid = FirstHashed + (hash % FirstHashed);
         while (!_taken.Add(oid))
         {

@@ -19,7 +19,7 @@ internal static class RelationTables
             """)
             .With("oid", static one => one.Oid).WithRole("oid", SystemColumnRole.Relation)
             .With("relname", static one => one.Name)
-            .With("relnamespace", static one => BuiltInObjects.OidOfSchema(one.Schema))
+            .WithContext("relnamespace", static (one, context) => ((CatalogSnapshot)context.Catalog!).OidOfSchema(one.Schema))
             .With("relam", static one =>
                 one.Kind switch { RelationKind.Table => ServerTables.HeapOid, RelationKind.Index => ServerTables.BtreeOid, _ => 0 })
             .With("relhasindex", static one => one is CatalogTable { Indexes.IsEmpty: false })
@@ -97,7 +97,7 @@ internal static class RelationTables
             """)
             .With("oid", static one => one.Oid)
             .With("conname", static one => one.Name)
-            .With("connamespace", static one => BuiltInObjects.OidOfSchema(one.Table.Schema))
+            .With("connamespace", static one => one.Table.Catalog.OidOfSchema(one.Table.Schema))
             .With("contype", static one => one.Kind)
             .With("conrelid", static one => one.Table.Oid)
             .With("conindid", static one => (one.Index ?? one.Reference?.Index)?.Oid ?? 0)

@@ -19,7 +19,7 @@ internal static class ServerTables
     [
         Types(), Functions(), Databases(), Roles(), Collations(), Settings(),
         Named("nspname", 2615, "pg_namespace", "oid:oid nspname:name nspowner:oid nspacl:_text")
-            .WithConstant(Role, "nspowner").Of(BuiltInObjects.Schemas),
+            .WithConstant(Role, "nspowner").Of(static catalog => catalog.Schemas),
         Named("amname", 2601, "pg_am", "oid:oid amname:name amhandler:regproc amtype:char")
             .With("amtype", static method => method.Oid == HeapOid ? 't' : 'i').Of([new(HeapOid, "heap"), new(BtreeOid, "btree")]),
         Named("spcname", 1213, "pg_tablespace", """

@@ -85,7 +85,7 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
         TableInfo table;
         try
         {
-            var catalog = new StoreCatalog(core.View, request.Whole.Database, HlcTimestamp.Max, core.Host.Self.Region);
+            var catalog = StoreCatalog.OfNames(core.View, request.Whole.Database, request.Whole.Sql.Connection);
             table = StoreCatalog.InfoOf(TableResolution.Find(request.Part.FirstWritten!, catalog));
         }
         catch (SqlException)

@@ -28,7 +28,7 @@ public sealed class ManyTablesTests
                 KeyValuePair.Create((table.Database, table.Spec.Name), new TableRecord(table, HlcTimestamp.Zero)))),
         };
         var context = new EvaluationContext { Session = new SessionFacts(new CatalogSnapshot(view, "shop", SqlRights.All)) };
-        var catalog = new StoreCatalog(view, "shop", HlcTimestamp.Max, "us-east1");
+        var catalog = new StoreCatalog(view, "shop", HlcTimestamp.Max, "us-east1", SearchPath.Public);
         var query = new PreparedQuery(SqlParser.Parse(sql).Single(), catalog, [], context, new());
 
         var result = await new MemoryEngine(new()).RunAsync(query);

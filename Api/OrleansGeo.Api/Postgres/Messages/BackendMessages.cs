@@ -1,4 +1,5 @@
 using System.Globalization;
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql;
 
 namespace OrleansGeo.Api.Postgres.Messages;
@@ -9,7 +10,7 @@ internal static class BackendMessages
     private const int TagCharsMax = 40;
 
     private static readonly (char Field, string Fact)[] s_errorFields =
-        [('D', SqlFacts.Detail), ('P', SqlFacts.Position), ('t', SqlFacts.Table), ('c', SqlFacts.Column), ('n', SqlFacts.Constraint)];
+        [('D', SqlFacts.Detail), ('P', SqlFacts.Position), ('c', SqlFacts.Column), ('n', SqlFacts.Constraint)];
 
     public static void AuthenticationOk(this MessageWriter writer) => writer.AddInt32(0).End('R');
 
@@ -102,6 +103,11 @@ internal static class BackendMessages
     public static void ErrorResponse(this MessageWriter writer, GeoError error, bool isFatal = false)
     {
         writer.AddReport(isFatal ? "FATAL" : "ERROR", PostgresError.StateOf(error), error.Detail);
+        if (error.Facts?.GetValueOrDefault(SqlFacts.Table) is { } table)
+        {
+            writer.AddByte('s').AddString(QualifiedNames.SchemaOf(table)).AddByte('t').AddString(QualifiedNames.LocalOf(table));
+        }
+
         foreach (var (field, fact) in s_errorFields)
         {
             if (error.Facts?.GetValueOrDefault(fact) is { } value)

@@ -19,8 +19,9 @@ internal sealed record ReadRow(string Table, ImmutableArray<Datum> Key, HlcTimes
     public byte[]? Value { get; init; }
 }
 
-/// <summary>The writes of an open transaction at one moment, the number of parents that they require, and its changed tables.</summary>
-internal readonly record struct WriteMark(WriteBuffer Writes, int Parents, ImmutableSortedDictionary<long, TableInfo> Definitions);
+/// <summary>The writes of an open transaction at one moment, the number of parents that they require, and its changed objects.</summary>
+internal readonly record struct WriteMark(
+    WriteBuffer Writes, int Parents, ImmutableSortedDictionary<long, TableInfo> Definitions, ImmutableArray<SchemaChange> Schemas);
 
 /// <summary>
 /// The reads and the pending writes of an open transaction. Its reads are checked again at the commit. No other request has to wait for it
@@ -117,6 +118,9 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>The tables that it has created, changed or dropped, by their ids. A dropped one has its kept name.</summary>
     public ImmutableSortedDictionary<long, TableInfo> Definitions { get; set; } = ImmutableSortedDictionary<long, TableInfo>.Empty;
 
+    /// <summary>The schemas of SQL that it has created or dropped.</summary>
+    public ImmutableArray<SchemaChange> Schemas { get; set; } = [];
+
     /// <summary>The catalog with its <see cref="Definitions"/>; null until its first change of the schema.</summary>
     public ICatalogDraft? Draft { get; set; }
 
@@ -143,12 +147,12 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     public List<(string Name, WriteMark Mark, int Locks)> Savepoints { get; } = [];
 
     /// <summary>The moment to which <see cref="ReturnTo"/> can return.</summary>
-    public WriteMark Mark => new(Writes, Parents.Count, Definitions);
+    public WriteMark Mark => new(Writes, Parents.Count, Definitions, Schemas);
 
     /// <summary>Undoes the writes since a moment. The reads stay.</summary>
     public void ReturnTo(WriteMark mark)
     {
-        (Writes, Definitions) = (mark.Writes, mark.Definitions);
+        (Writes, Definitions, Schemas) = (mark.Writes, mark.Definitions, mark.Schemas);
         Parents.KeepFirst(mark.Parents);
     }
 

@@ -12,10 +12,12 @@ namespace OrleansGeo.Schema.Backups;
 /// <param name="Originals">The partitions that a copy reads; null for a restore.</param>
 /// <param name="Sequences">The counters that are still to be written, or null.</param>
 /// <param name="SequencesOf">The id of the table whose counters a copy still has to read, or null.</param>
+/// <param name="Schemas">The schemas that the database gets besides those of the tables, or null.</param>
 internal sealed record RestoreState(
     HlcTimestamp At, ImmutableArray<string> Tables, ImmutableArray<RestoredPart> Parts, string? Location = null,
     string? Folder = null, long? NewDatabase = null, long[]? Originals = null, SavedSequence[]? Sequences = null,
-    long? SequencesOf = null);
+    long? SequencesOf = null,
+    string[]? Schemas = null);
 
 /// <summary>Work on one partition of a new table: rows from files, rows from another partition, or else index entries.</summary>
 /// <param name="Table">The position of the table.</param>
@@ -176,9 +178,11 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
         // that time, and the freshest stale reads see all rows.
         var complete = core.Host.Clock;
         await Task.Delay(TimeSpan.FromMilliseconds(2 * core.Host.ClosedTargetMs), core.Host.Time);
+        var indexes = new IndexNames(core.View, database.Spec.Name, state.Tables);
+        var schemas = state.Tables.Select(QualifiedNames.SchemaOf).Concat(state.Schemas ?? []);
         var named = tables.Zip(state.Tables, (table, name) => table.Info with
         {
-            Spec = table.Info.Spec with { Name = name },
+            Spec = indexes.Take(table.Info.Spec with { Name = name }),
             IndexStates = [.. table.Info.IndexStates.Select(index => index with { ReadableFrom = complete })],
         });
         return new(job)
@@ -186,7 +190,7 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
             IsLast = true,
             Writes =
             [
-                CatalogChanges.Touch(database),
+                CatalogChanges.Touch(DatabaseSchemas.With(database, schemas)),
                 .. tables.Select(Remove),
                 .. named.Select(static table =>
                     new KeyWrite(WriteKind.Put, SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(table),

@@ -24,22 +24,27 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             return (null, error);
         }
 
-        if (manifest.Backup.Format >= BackupHeader.WithNewerValues
-            && await core.RequireVersionAsync(scope, ClusterVersion.Third, "the backup has the format 2", null) is { } early)
+        var (regions, before) = (new RegionMapping(spec.Regions), manifest.DecodeDatabase().Spec);
+        var need = manifest.Backup.Format >= BackupHeader.WithNewerValues ? "the backup has the format 2"
+            : DatabaseSchemas.AreNewer(before.Schemas) ? "the backup has schemas of SQL" : null;
+        if (need is not null && await core.RequireVersionAsync(scope, ClusterVersion.Third, need, null) is { } early)
         {
             return (null, early);
         }
 
-        var (regions, before) = (new RegionMapping(spec.Regions), manifest.DecodeDatabase().Spec);
         var existing = core.View.Databases.GetValueOrDefault(spec.Database);
-        var database = existing ?? new(nextId, regions.Map(before) with { Name = spec.Database }, HlcTimestamp.Zero);
+        var schemas = spec.Tables.IsEmpty ? before.Schemas : DatabaseSpec.FirstSchemas;
+        var database = existing ?? new(nextId, regions.Map(before) with { Name = spec.Database, Schemas = schemas }, HlcTimestamp.Zero);
         if (existing is null
             && CatalogRules.Check(database.Spec, core.View.Nodes.Values.Select(static node => node.Region).ToHashSet()) is { } invalid)
         {
             return (null, invalid with { Detail = $"{invalid.Detail}; map the regions of the backup, or create the database first" });
         }
 
-        var plan = new Plan(id, database, existing is null, nextId, regions, before.Regions);
+        var plan = new Plan(id, database, existing is null, nextId, regions, before.Regions)
+        {
+            Schemas = DatabaseSchemas.AreNewer(schemas) ? [.. schemas] : null,
+        };
         foreach (var table in manifest.Tables.Where(table => spec.Tables.IsEmpty || spec.Tables.ContainsKey(table.Name)))
         {
             var original = WithRows(
@@ -170,6 +175,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         }
 
         if ((RestoredTables.Check(original, name, database, plan.Regions, plan.RegionsBefore)
+            ?? TableNames.CheckSchema(database.Schemas.Add(QualifiedNames.SchemaOf(original.Spec.Name)), new(database.Name, name))
             ?? await KeepVersionsRules.CheckAsync(core, scope, original.Spec.KeepVersions)
             ?? await DefinitionErrors.CheckVersionAsync(core, scope, original.Spec with { Name = name })) is { } refused)
         {
@@ -225,12 +231,14 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
 
         public long? SequencesOf { get; init; }
 
+        public string[]? Schemas { get; init; }
+
         public PlannedOperation Finish(string kind, string what, HlcTimestamp at, string? location = null, string? folder = null)
         {
             long[]? originals = folder is null ? [.. Parts.Select(static part => part.Original).OfType<long>()] : null;
             var state = new RestoreState(
                 at, [.. Tables], [.. Parts], location, folder, IsNew ? Database.Id : null, originals,
-                Sequences.Count == 0 ? null : [.. Sequences], SequencesOf);
+                Sequences.Count == 0 ? null : [.. Sequences], SequencesOf, Schemas);
             var owner = CatalogChanges.Touch(Database);
             var (tables, leftOut) = RestoredForeignKeys.Link(Records, Regions);
             var records = tables.Select(static table => new KeyWrite(

@@ -54,7 +54,9 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
             scope, name, SystemKeys.Table(name.Database, newName), SystemKeys.FormerTableName(name.Database, newName));
 
         // The view shows the open operations, so it must be as new as the read.
-        if ((error ?? TableNames.CheckFree(target, found[2], found[3], table!.Info.Id) ?? await core.RefreshSystemAsync(scope)
+        if ((error ?? TableNames.CheckFree(target, found[2], found[3], table!.Info.Id)
+            ?? TableNames.CheckSchema(SystemRecords.DecodeDatabase(found[1].Value, found[1].Version).Spec.Schemas, target)
+            ?? await core.RefreshSystemAsync(scope)
             ?? CheckIdle(name) ?? await DefinitionErrors.CheckVersionAsync(core, scope, table!.Info.Spec with { Name = newName }))
             is { } refused)
         {

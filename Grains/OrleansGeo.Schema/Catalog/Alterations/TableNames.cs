@@ -1,3 +1,5 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Schema;
 
 /// <summary>
@@ -14,10 +16,17 @@ internal static class TableNames
     public static GeoError? CheckFree(TableRef name, FoundValue table, FoundValue former, long taker = 0) =>
         CheckFree(name, table.Value is not null, former.Value is { } owner && SystemRecords.DecodeNextId(owner) != taker);
 
-    /// <summary>Does the same for a snapshot of the catalog.</summary>
-    public static GeoError? CheckFree(SystemView view, TableRef name, long taker = 0) => CheckFree(
-        name, view.Tables.ContainsKey((name.Database, name.Table)),
-        view.FormerTableNames.GetValueOrDefault((name.Database, name.Table), taker) != taker);
+    /// <summary>Does the same for a snapshot of the catalog, which must also have the schema of the name.</summary>
+    public static GeoError? CheckFree(SystemView view, TableRef name, long taker = 0) =>
+        CheckSchema(DatabaseSchemas.In(view, name.Database), name) ?? CheckFree(
+            name, view.Tables.ContainsKey((name.Database, name.Table)),
+            view.FormerTableNames.GetValueOrDefault((name.Database, name.Table), taker) != taker);
+
+    /// <summary>Returns null if a database has the schema of a name.</summary>
+    public static GeoError? CheckSchema(ImmutableArray<string> schemas, TableRef name) =>
+        QualifiedNames.SchemaOf(name.Table) is var schema && schemas.Contains(schema) ? null : DefinitionErrors.Of(
+            SqlStates.UndefinedSchema, "schema-not-found",
+            $"the database {name.Database} has no schema {schema} for the table {name.Table}; create it with CREATE SCHEMA of SQL", "name");
 
     /// <summary>Returns the write that makes a name a former name of a table.</summary>
     public static KeyWrite Reserve(TableRef name, long table) => new(

@@ -53,9 +53,9 @@ internal static class DatabaseChanges
     /// <summary>True when the change would leave the record as it is.</summary>
     public static bool IsApplied(DatabaseSpec spec, DatabaseChange change) => AreSame(spec, Apply(spec, change));
 
-    /// <summary>True when two records are equal.</summary>
+    /// <summary>True when two records have the same name and placement.</summary>
     public static bool AreSame(DatabaseSpec a, DatabaseSpec b) =>
-        SystemRecords.Encode(0, a).AsSpan().SequenceEqual(SystemRecords.Encode(0, b));
+        SystemRecords.Encode(0, a with { Schemas = b.Schemas }).AsSpan().SequenceEqual(SystemRecords.Encode(0, b));
 
     /// <summary>Describes the change: a kind for programs, and a text for people.</summary>
     public static (string Kind, string What) Describe(DatabaseChange change) => change switch

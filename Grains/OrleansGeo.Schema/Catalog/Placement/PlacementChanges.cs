@@ -85,14 +85,16 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
     public async Task<(CatalogPlan? Plan, GeoError? Error)> PlanReturnAsync(
         RequestState scope, TableInfo table, FoundValue owner, FoundValue counter, IEnumerable<KeyWrite> others)
     {
-        var (plan, database) = (new Plan(counter), SystemRecords.DecodeDatabase(owner.Value, owner.Version).Spec);
+        var record = DatabaseSchemas.With(
+            SystemRecords.DecodeDatabase(owner.Value, owner.Version), [QualifiedNames.SchemaOf(table.Spec.Name)]);
+        var (plan, database) = (new Plan(counter), record.Spec);
         var moved = TableLocalityChanges.Follow(DroppedTables.FitTo(database, table), database, ref plan.NextId);
         if (await AddAsync(scope, plan, new(table, HlcTimestamp.Zero), moved, database) is { } unplaced)
         {
             return (null, unplaced);
         }
 
-        plan.Writes.AddRange(others.Append(CatalogChanges.Touch(owner.Key, owner)));
+        plan.Writes.AddRange(others.Append(CatalogChanges.Touch(record)));
         return (plan.Finish(), null);
     }
 

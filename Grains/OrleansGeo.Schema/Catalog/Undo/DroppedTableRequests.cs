@@ -88,7 +88,9 @@ internal sealed class DroppedTableRequests(
             return (null, database.Value is null ? CatalogReader.NoDatabase(dropped.Database) : NotKept(dropped));
         }
 
-        if ((CheckNotReplaced(kept.Info) ?? TableNames.CheckFree(target, found.Values[0], found.Values[1])
+        var schemas = SystemRecords.DecodeDatabase(database.Value, database.Version).Spec.Schemas;
+        if ((CheckNotReplaced(kept.Info) ?? TableNames.CheckSchema(schemas.Add(QualifiedNames.SchemaOf(kept.Info.Spec.Name)), target)
+            ?? TableNames.CheckFree(target, found.Values[0], found.Values[1])
             ?? await DefinitionErrors.CheckVersionAsync(core, scope, kept.Info.Spec with { Name = target.Table })) is { } taken)
         {
             return (null, taken);
@@ -103,7 +105,8 @@ internal sealed class DroppedTableRequests(
 
         var table = UndoTags.Without(UnfinishedWork.Abandon(kept.Info));
         var version = Math.Max(table.SchemaVersion, enforced);
-        table = table with { Spec = table.Spec with { Name = target.Table }, SchemaVersion = version, MinSchemaVersion = version + 1 };
+        var spec = new IndexNames(core.View, target.Database).Take(table.Spec with { Name = target.Table });
+        table = table with { Spec = spec, SchemaVersion = version, MinSchemaVersion = version + 1 };
         (table, var validation) = ForeignKeyValidations.OfUndropped(core, table);
         var removal = new KeyWrite(WriteKind.Delete, SystemKeys.Dropped(table.Id), default, Precondition.VersionIs(kept.Version));
         var referrers = ForeignKeyUndo.Restore(core, kept.Info.RemovedForeignKeys, table);

@@ -1,3 +1,4 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
@@ -84,12 +85,14 @@ internal static class WriteBinder
     private static List<WriteTarget> TruncatedTables(TruncateSyntax syntax, Scope scope)
     {
         BindingBudget.CheckTables(syntax.Tables.Length, "TRUNCATE", syntax.Offset);
-        var targets = syntax.Tables.Select(table => new WriteTarget(table, scope)).DistinctBy(target => target.Table.Name).ToList();
+        var targets = syntax.Tables.Select(table => new WriteTarget(TableResolution.InSchema(table, scope.Statement.Catalog), scope))
+            .DistinctBy(target => target.Table.Name).ToList();
         for (var i = 0; i < targets.Count; i++)
         {
             foreach (var child in targets[i].Table.ReferencedBy.Where(name => !targets.Exists(target => target.Table.Name == name)))
             {
-                var name = new TableSyntax(null, new(child, IsQuoted: true, syntax.Offset), syntax.Offset);
+                var schema = new Identifier(QualifiedNames.SchemaOf(child), IsQuoted: true, syntax.Offset);
+                var name = new TableSyntax(schema, schema with { Text = QualifiedNames.LocalOf(child) }, syntax.Offset);
                 targets.Add(syntax.Cascades ? new(name, scope) : throw new SqlException(
                     SqlStates.FeatureNotSupported,
                     $"cannot truncate \"{targets[i].Table.Name}\", to which \"{child}\" refers; truncate both, or use TRUNCATE … CASCADE",

@@ -16,7 +16,7 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
 
     /// <summary>The parts of the statement that may write this table, including this one.</summary>
     public IEnumerable<WriteSyntax> Writers =>
-        scope.Statement.Writes.Where(write => write.Table.Name.Text.Equals(Table.Name, StringComparison.OrdinalIgnoreCase));
+        scope.Statement.Writes.Where(write => write.Table.Name.Text.Equals(Table.LocalName, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>The primary key and the unique indexes.</summary>
     public IEnumerable<SqlIndex> UniqueKeys => Table.Indexes.Where(index => index.IsUnique).Concat(Table.ConflictKeys)
@@ -28,7 +28,7 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
         var found = NameMatch.FindBest(name, match => table.Columns.Index()
             .Where(column => match.Accepts(name.Text, column.Item.Name, column.Item.IsImplicit)));
         return found is [var single] ? single.Index : throw new SqlException(
-            SqlStates.UndefinedColumn, $"column \"{name.Text}\" of relation \"{table.Name}\" does not exist", name.Offset);
+            SqlStates.UndefinedColumn, $"column \"{name.Text}\" of relation \"{table.LocalName}\" does not exist", name.Offset);
     }
 
     public int FindColumn(TargetSyntax target)
@@ -50,9 +50,9 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
     }
 
     /// <summary>Makes a written row visible under the name that the statement gives to the table.</summary>
-    public Relation Expose(ImmutableArray<Expression> row) => Expose(row, syntax.Alias?.Name.Text ?? Table.Name) with
+    public Relation Expose(ImmutableArray<Expression> row) => Expose(row, syntax.Alias?.Name.Text ?? Table.LocalName) with
     {
-        Schema = syntax.Alias is null ? TableResolution.Schema : null,
+        Schema = syntax.Alias is null ? Table.Schema : null,
         IsStored = true,
         Version = Table.HasRowVersions ? RowVersion.OfWrittenRow : null,
     };
@@ -125,7 +125,7 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
     /// <summary>Returns the value of a computed column in a row, or null for another column.</summary>
     public Expression? Compute(int column, ImmutableArray<Expression> row) =>
         Table.Columns[column].Default is ColumnDefault.Computed computed
-            ? BindDefinition(computed.Text, column, [Expose(row, Table.Name)]) : null;
+            ? BindDefinition(computed.Text, column, [Expose(row, Table.LocalName)]) : null;
 
     private Expression BindDefinition(string text, int column, ImmutableArray<Relation> relations)
     {

@@ -7,6 +7,8 @@ internal static class AlterTableParser
     {
         var ifExists = tokens.Accept("if", "exists");
         var table = FromParser.ParseTableName(tokens);
+        if (tokens.At("set", "schema"))
+            return new(table, ifExists, [Placed(tokens, ParseSchema)]);
         return new(table, ifExists, tokens.At("rename") ? [Placed(tokens, ParseRename)] : tokens.TakeList(t => Placed(t, ParseAction)));
     }
 
@@ -14,6 +16,12 @@ internal static class AlterTableParser
     {
         var offset = tokens.Offset;
         return parse(tokens) with { Offset = offset };
+    }
+
+    private static TableAction.SetSchema ParseSchema(TokenCursor tokens)
+    {
+        tokens.Expect("set", "schema");
+        return new(tokens.TakeName());
     }
 
     private static TableAction ParseRename(TokenCursor tokens)

@@ -3,7 +3,8 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 /// <summary>Parses the statements about the catalog, and refuses those for objects that OrleansGeo does not have.</summary>
 internal static class DefinitionParser
 {
-    public static bool Begins(Token token) => token.Word is "create" or "alter" or "drop" or "show" or "vacuum" or "analyze" or "analyse";
+    public static bool Begins(Token token) =>
+        token.Word is "create" or "alter" or "drop" or "do" or "show" or "vacuum" or "analyze" or "analyse";
 
     public static DefinitionStatement Parse(TokenCursor tokens)
     {
@@ -17,12 +18,16 @@ internal static class DefinitionParser
             "create" when tokens.Accept("database") => DatabaseParser.ParseCreate(tokens),
             "create" when tokens.Accept("table") => CreateTableParser.Parse(tokens),
             "create" when tokens.At("index") || tokens.At("unique") => IndexParser.ParseCreate(tokens),
+            "create" when tokens.Accept("schema") => SchemaParser.ParseCreate(tokens),
+            "alter" when tokens.Accept("schema") => SchemaParser.ParseAlter(tokens),
             "alter" when tokens.Accept("database") => DatabaseParser.ParseAlter(tokens),
             "alter" when tokens.Accept("table") => AlterTableParser.Parse(tokens),
             "alter" when tokens.Accept("index") => IndexParser.ParseAlter(tokens),
             "drop" when tokens.Accept("database") => DatabaseParser.ParseDrop(tokens),
             "drop" when tokens.Accept("table") => ParseDropTable(tokens),
             "drop" when tokens.Accept("index") => IndexParser.ParseDrop(tokens),
+            "drop" when tokens.Accept("schema") => SchemaParser.ParseDrop(tokens),
+            "do" => SchemaParser.ParseBlock(tokens, verb.Offset),
             _ => throw RefuseOtherObject(tokens, verb),
         };
         return statement with { Offset = verb.Offset, Length = tokens.TakenEnd - verb.Offset, Text = $"{tokens.TextFrom(verb.Offset)}" };

@@ -52,6 +52,18 @@ internal sealed record RenameIndexStatement(IndexName Index, bool IfExists, Iden
 internal sealed record DropIndexStatement(ImmutableArray<IndexName> Indexes, bool IfExists, bool Cascades)
     : DefinitionStatement("DROP INDEX");
 
+/// <summary>A statement about schemas.</summary>
+internal abstract record SchemaStatement(string Command) : DefinitionStatement(Command);
+
+/// <summary>CREATE SCHEMA.</summary>
+/// <param name="Name">Null for the name of the owner.</param>
+/// <param name="Owner">The role after AUTHORIZATION; null for the caller.</param>
+internal sealed record CreateSchemaStatement(Identifier? Name, bool IfNotExists, Identifier? Owner) : SchemaStatement("CREATE SCHEMA");
+
+internal sealed record RenameSchemaStatement(Identifier Schema, Identifier Name) : SchemaStatement("ALTER SCHEMA");
+
+internal sealed record DropSchemaStatement(ImmutableArray<Identifier> Names, bool IfExists, bool Cascades) : SchemaStatement("DROP SCHEMA");
+
 /// <summary>VACUUM or ANALYZE. Neither has an effect, but the tables and columns must exist.</summary>
 internal sealed record MaintenanceStatement(string Command, ImmutableArray<(TableSyntax Table, ImmutableArray<Identifier> Columns)> Tables)
     : DefinitionStatement(Command)

@@ -143,6 +143,8 @@ internal abstract record TableAction
 
     public sealed record Rename(Identifier Name) : TableAction;
 
+    public sealed record SetSchema(Identifier Schema) : TableAction;
+
     public sealed record SetLocality(LocalitySyntax Locality) : TableAction;
 
     /// <summary>Sets the goal of the table; null for that of the database.</summary>

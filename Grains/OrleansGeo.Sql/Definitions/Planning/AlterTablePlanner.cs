@@ -56,6 +56,15 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         steps.Finish();
     }
 
+    /// <summary>Gives the table another stored name. Unlike a rename by REST, it frees the former one at once.</summary>
+    public void Rename(string name)
+    {
+        var former = _table.Spec.Name;
+        steps.Alter(new TableAlteration.Rename(name));
+        _table.Spec = _table.Spec with { Name = name };
+        steps.Alter(new TableAlteration.DropFormerName(former));
+    }
+
     private static Pass PassOf(TableAction action) => action switch
     {
         TableAction.DropColumn or TableAction.DropConstraint or TableAction.DropIdentity or TableAction.SetDefault { Value: null }
@@ -89,7 +98,10 @@ internal sealed class AlterTablePlanner(TableSteps steps)
                 _constraints.Rename(rename.Constraint, rename.Name);
                 break;
             case TableAction.Rename rename:
-                Rename(rename.Name);
+                Rename(QualifiedNames.Beside(_table.Spec.Name, _table.FreeRelationName(rename.Name)));
+                break;
+            case TableAction.SetSchema set:
+                SetSchema(set.Schema);
                 break;
             case TableAction.SetLocality set:
                 _placement.SetLocality(set.Locality);
@@ -103,12 +115,22 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         }
     }
 
-    private void Rename(Identifier name)
+    private void SetSchema(Identifier schema)
     {
-        var former = _table.Spec.Name;
-        steps.Alter(new TableAlteration.Rename(
-            _table.HasRelation(name.Text) ? throw DefinitionCatalog.Exists(name) : DefinitionNames.Checked(name)));
-        _table.Spec = _table.Spec with { Name = name.Text };
-        steps.Alter(new TableAlteration.DropFormerName(former));
+        var (catalog, name) = (_table.Catalog, QualifiedNames.LocalOf(_table.Spec.Name));
+        if (catalog.CheckSchema(schema) is { } wrong)
+        {
+            throw wrong;
+        }
+
+        if (schema.Text == QualifiedNames.SchemaOf(_table.Spec.Name))
+        {
+            return;
+        }
+
+        var taken = PrimaryKeys.IndexNamesOf(_table.Spec).Prepend(name)
+            .FirstOrDefault(one => catalog.HasRelation(QualifiedNames.Join(schema.Text, one)));
+        Rename(taken is null ? QualifiedNames.Join(schema.Text, name) : throw new SqlException(
+            SqlStates.DuplicateTable, $"relation \"{taken}\" already exists in schema \"{schema.Text}\"", schema.Offset));
     }
 }

@@ -103,7 +103,7 @@ internal static class ColumnSpecs
     {
         var type = RowLayout.TypeOf(column).Sql;
         RequireIdentityType(type, identity.Offset);
-        RequireName(identity.Name, $"{table.Spec.Name}_{column.Name}_seq");
+        RequireName(identity.Name, $"{table.LocalName}_{column.Name}_seq", table);
         var increment = identity.Increment ?? 1;
         var highest = type.Kind switch { TypeKind.SmallInt => short.MaxValue, TypeKind.Integer => int.MaxValue, _ => long.MaxValue };
         var (min, max) = increment < 0 ? (-highest - 1, -1L) : (1L, highest);
@@ -135,12 +135,13 @@ internal static class ColumnSpecs
     }
 
     // The catalog does not store the name of a sequence.
-    private static void RequireName(TableSyntax? given, string name)
+    private static void RequireName(TableSyntax? given, string name, TableDraft table)
     {
-        if (given is not null && (given.Name.Text != name || DefinitionCatalog.CheckSchema(given.Schema) is not null))
+        var schema = QualifiedNames.SchemaOf(table.Spec.Name);
+        if (given is not null && (given.Name.Text != name || (given.Schema?.Text ?? schema) != schema))
         {
-            throw DefinitionCatalog.CheckSchema(given.Schema)
-                ?? SqlException.Unsupported($"a SEQUENCE NAME other than \"{name}\"", given.Offset);
+            throw table.Catalog.CheckSchema(given.Schema)
+                ?? SqlException.Unsupported($"a SEQUENCE NAME other than \"{name}\" in the schema of its table", given.Offset);
         }
     }
 

@@ -103,5 +103,5 @@ internal sealed class ConstraintPlanner(TableSteps steps)
     private bool IsForeignKey(string name) => _table.Spec.ForeignKeys.Any(key => key.Name == name);
 
     private SqlException Missing(Identifier name) =>
-        new(SqlStates.UndefinedObject, $"constraint \"{name.Text}\" of relation \"{_table.Spec.Name}\" does not exist", name.Offset);
+        new(SqlStates.UndefinedObject, $"constraint \"{name.Text}\" of relation \"{_table.LocalName}\" does not exist", name.Offset);
 }

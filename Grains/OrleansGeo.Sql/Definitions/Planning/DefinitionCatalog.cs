@@ -4,8 +4,9 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// The relations of a database. As in PostgreSQL, tables, indexes and primary keys share their names. Unlike in queries, a name must have
-/// the exact case, so that no statement drops what it does not name.
+/// The relations of a database, by their stored names (<see cref="QualifiedNames"/>). As in PostgreSQL, the tables, indexes and primary
+/// keys of a schema share their names. Unlike in queries, a name must have the exact case, so that no statement drops what it does not
+/// name.
 /// </summary>
 internal sealed class DefinitionCatalog
 {
@@ -26,7 +27,8 @@ internal sealed class DefinitionCatalog
         ];
         Database = database;
         _tables = specs.ToDictionary(static table => table.Name, StringComparer.Ordinal);
-        _owners = specs.SelectMany(PrimaryKeys.IndexNamesOf, static (table, index) => (Index: index, Table: table))
+        _owners = specs
+            .SelectMany(PrimaryKeys.IndexNamesOf, static (table, index) => (Index: QualifiedNames.Beside(table.Name, index), Table: table))
             .ToLookup(static one => one.Index, static one => one.Table, StringComparer.Ordinal);
     }
 
@@ -35,23 +37,47 @@ internal sealed class DefinitionCatalog
     /// <summary>The version of the cluster.</summary>
     public ClusterVersion Version { get; init; }
 
+    /// <summary>The connection of the statement; null for a request of REST.</summary>
+    public SqlConnection? Connection { get; init; }
+
+    public SearchPath Path => field ??= SessionSettings.PathOf(Connection, Database.Schemas);
+
     /// <summary>The tables as they were before the statement.</summary>
     public IEnumerable<TableInfo> Tables => _infos.Values.OrderBy(static table => table.Id);
-
-    /// <summary>Returns the error for a schema other than the one that exists; otherwise null.</summary>
-    public static SqlException? CheckSchema(Identifier? schema) => schema switch
-    {
-        null or { Text: TableResolution.Schema } => null,
-        { Text: "pg_catalog" or "information_schema" or "pg_temp" } name =>
-            SqlException.Unsupported($"the schema {name.Text}", name.Offset),
-        { } name => new(SqlStates.UndefinedSchema, $"schema \"{name.Text}\" does not exist", name.Offset),
-    };
 
     public static SqlException Exists(Identifier name) =>
         new(SqlStates.DuplicateTable, $"relation \"{name.Text}\" already exists", name.Offset);
 
-    public static SqlException Missing(TableSyntax name) =>
-        CheckSchema(name.Schema) ?? new(SqlStates.UndefinedTable, $"relation \"{name.Name.Text}\" does not exist", name.Offset);
+    /// <summary>Returns the error for a schema that cannot have tables of users; otherwise null.</summary>
+    public SqlException? CheckSchema(Identifier? schema) => schema switch
+    {
+        { Text: "pg_catalog" or "information_schema" or "pg_temp" } name =>
+            SqlException.Unsupported($"the schema {name.Text}", name.Offset),
+        { } name when !Database.Schemas.Contains(name.Text) => TableResolution.NoSchema(name),
+        _ => null,
+    };
+
+    public SqlException Missing(TableSyntax name) => CheckSchema(name.Schema) ?? new(
+        SqlStates.UndefinedTable, $"relation \"{(name.Schema is { } schema ? $"{schema.Text}." : "")}{name.Name.Text}\" does not exist",
+        name.Offset);
+
+    /// <summary>Returns the stored name of a new table.</summary>
+    /// <exception cref="SqlException">It has no schema that can take it.</exception>
+    public string NewNameOf(TableSyntax name)
+    {
+        var schema = name.Schema ?? name.Name with
+        {
+            Text = Path.Listed.FirstOrDefault()
+                ?? throw new SqlException(SqlStates.UndefinedSchema, "no schema has been selected to create in", name.Offset),
+        };
+        return CheckSchema(schema) is { } wrong ? throw wrong : QualifiedNames.Join(schema.Text, name.Name.Text);
+    }
+
+    /// <summary>Returns the stored name of the relation that a name means; null if there is none.</summary>
+    /// <param name="name">The name.</param>
+    /// <param name="created">The stored name of a table that the statement creates, or null.</param>
+    public string? Resolve(TableSyntax name, string? created = null) => Path.For(name.Schema?.Text)
+        .Select(schema => QualifiedNames.Join(schema, name.Name.Text)).FirstOrDefault(one => one == created || HasRelation(one));
 
     /// <summary>Returns an existing table as it was before the statement.</summary>
     public TableInfo InfoOf(string table) => _infos[table];
@@ -60,31 +86,33 @@ internal sealed class DefinitionCatalog
 
     public bool HasRelation(string name) => HasTable(name) || _owners.Contains(name);
 
-    public bool IsIndexOrSequence(TableSyntax name) => CheckSchema(name.Schema) is null && name.Name.Text is var text && !HasTable(text)
-        && (_owners.Contains(text) || _tables.Values.Any(table =>
-            table.Columns.Any(column => column.Sequence is not null && text == $"{table.Name}_{column.Name}_seq")));
+    public bool IsIndexOrSequence(TableSyntax name) => Resolve(name) is { } found ? !HasTable(found)
+        : Path.For(name.Schema?.Text).Select(schema => QualifiedNames.Join(schema, name.Name.Text)).Any(text => _tables.Values
+            .Any(table => table.Columns.Any(column => column.Sequence is not null && text == $"{table.Name}_{column.Name}_seq")));
 
     public bool HasUnfinishedUniqueIndex(string name) => _owners[name].Any(table =>
-        RowLayout.Of(_infos[table.Name]).IndexOf(name) is { Spec.Unique: true, State.Phase: not IndexPhase.Ready });
+        RowLayout.Of(_infos[table.Name]).IndexOf(QualifiedNames.LocalOf(name))
+            is { Spec.Unique: true, State.Phase: not IndexPhase.Ready });
 
     /// <summary>Returns the tables that have an index or primary key with a name. REST and the SDK can create several.</summary>
     public IEnumerable<TableSpec> OwnersOf(string index) => _owners[index];
 
     /// <summary>Returns a table, or null.</summary>
     /// <exception cref="SqlException">The name is that of an index.</exception>
-    public TableSpec? FindTable(TableSyntax name) => CheckSchema(name.Schema) is not null ? null
-        : _tables.GetValueOrDefault(name.Name.Text) ?? (_owners.Contains(name.Name.Text)
-            ? throw new SqlException(SqlStates.WrongObjectType, $"\"{name.Name.Text}\" is not a table", name.Offset) : null);
+    public TableSpec? FindTable(TableSyntax name) => Resolve(name) is not { } found ? null : _tables.GetValueOrDefault(found)
+        ?? throw new SqlException(SqlStates.WrongObjectType, $"\"{name.Name.Text}\" is not a table", name.Offset);
 
     /// <summary>Returns the table of an index, or null.</summary>
     /// <exception cref="SqlException">The name is that of a table, or of several indexes.</exception>
     public TableSpec? FindOwner(IndexName index)
     {
         var (name, offset) = (index.Name.Text, index.Name.Offset);
-        return CheckSchema(index.Schema) is not null ? null
-            : _owners[name].Where(table => index.Table is not { } named || named.Text == table.Name).Take(2).ToArray() switch
+        var table = index.Table is { } named ? Resolve(new(index.Schema, named, offset)) ?? "" : null;
+        var stored = table is null ? Resolve(new(index.Schema, index.Name, offset)) : QualifiedNames.Beside(table, name);
+        return stored is null ? null
+            : _owners[stored].Where(owner => (table ?? owner.Name) == owner.Name).Take(2).ToArray() switch
             {
-                [] => HasTable(name) ? throw new SqlException(SqlStates.WrongObjectType, $"\"{name}\" is not an index", offset) : null,
+                [] => HasTable(stored) ? throw new SqlException(SqlStates.WrongObjectType, $"\"{name}\" is not an index", offset) : null,
                 [var owner] => owner,
                 _ => throw new SqlException(
                     SqlStates.AmbiguousAlias, $"several tables have an index \"{name}\"; write table@index", offset),

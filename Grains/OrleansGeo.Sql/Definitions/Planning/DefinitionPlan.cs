@@ -84,6 +84,16 @@ internal abstract record DefinitionStep
         public override AuditName Audited => new("rewriteTable", $"{Change.Table.Database}/{Change.Table.Table}");
     }
 
+    /// <summary>Creates or drops an empty schema. Only a draft can do that.</summary>
+    /// <param name="Database">The name of its database.</param>
+    /// <param name="Change">The change.</param>
+    public sealed record OnSchema(string Database, SchemaChange Change) : DefinitionStep
+    {
+        public override object Request => Change;
+
+        public override AuditName Audited => new(Change.Exists ? "createSchema" : "dropSchema", $"{Database}/{Change.Name}");
+    }
+
     public sealed record OnDatabase(StoreRequest<DatabaseInfo> Call) : DefinitionStep
     {
         public override object Request => Call;

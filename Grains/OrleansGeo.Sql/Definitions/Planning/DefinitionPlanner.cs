@@ -12,7 +12,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
     /// <exception cref="SqlException">The statement is wrong.</exception>
     public static DefinitionPlan Plan(
         DefinitionStatement statement, DatabaseRecord? database, IReadOnlyList<TableInfo> tables, EvaluationContext context,
-        ClusterVersion version, bool prefersRewrite = false)
+        ClusterVersion version, SqlConnection? connection, bool prefersRewrite = false)
     {
         var plan = new DefinitionPlan { Offset = statement.Offset, PrefersRewrite = prefersRewrite };
         if (statement is DatabaseStatement ofDatabase)
@@ -21,10 +21,11 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         }
         else
         {
-            new DefinitionPlanner(new(database!.Spec, tables) { Version = version }, context, plan).Add(statement);
+            new DefinitionPlanner(new(database!.Spec, tables) { Version = version, Connection = connection }, context, plan).Add(statement);
         }
 
-        plan.WithRewrite = plan.MayRound ? () => Plan(statement, database, tables, context, version, prefersRewrite: true) : null;
+        plan.WithRewrite = plan.MayRound
+            ? () => Plan(statement, database, tables, context, version, connection, prefersRewrite: true) : null;
         return plan;
     }
 
@@ -44,6 +45,9 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             case CreateTableStatement create:
                 CreateTable(create);
                 break;
+            case SchemaStatement ofSchema:
+                new SchemaPlanner(catalog, context, plan).Add(ofSchema);
+                break;
             case AlterTableStatement { Actions.Length: > ActionsMax }:
                 throw new SqlException(SqlStates.LimitExceeded, $"ALTER TABLE can have at most {ActionsMax} actions", statement.Offset);
             case AlterTableStatement alter when catalog.IsIndexOrSequence(alter.Table):
@@ -52,7 +56,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
                 new AlterTablePlanner(StepsOf(table)).Add(alter.Actions);
                 break;
             case AlterTableStatement alter:
-                plan.Skip(alter.IfExists, DefinitionCatalog.Missing(alter.Table));
+                plan.Skip(alter.IfExists, catalog.Missing(alter.Table));
                 break;
             case DropTableStatement drop:
                 DropTables(drop);
@@ -60,14 +64,15 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             case CreateIndexStatement create:
                 CreateIndex(create);
                 break;
-            case RenameIndexStatement { Index.Name: var other } when catalog.HasTable(other.Text) && !catalog.OwnersOf(other.Text).Any():
+            case RenameIndexStatement { Index: (var within, _, var other) }
+                when catalog.Resolve(new(within, other, other.Offset)) is { } found && !catalog.OwnersOf(found).Any():
                 throw SqlException.Unsupported("ALTER INDEX of a table", other.Offset);
             case RenameIndexStatement rename when catalog.FindOwner(rename.Index) is { } owner:
                 new ConstraintPlanner(StepsOf(owner)).RenameIndex(rename.Index.Name.Text, rename.Name);
                 break;
             case RenameIndexStatement rename:
                 var (schema, _, name) = rename.Index;
-                plan.Skip(rename.IfExists, DefinitionCatalog.Missing(new(schema, name, name.Offset)));
+                plan.Skip(rename.IfExists, catalog.Missing(new(schema, name, name.Offset)));
                 break;
             default:
                 DropIndexes((DropIndexStatement)statement);
@@ -79,13 +84,8 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
 
     private void CreateTable(CreateTableStatement create)
     {
-        if (DefinitionCatalog.CheckSchema(create.Table.Schema) is { } wrongSchema)
-        {
-            throw wrongSchema;
-        }
-
         var exists = DefinitionCatalog.Exists(create.Table.Name);
-        if (catalog.HasRelation(create.Table.Name.Text))
+        if (catalog.HasRelation(catalog.NewNameOf(create.Table)))
         {
             plan.Skip(create.IfNotExists, exists);
             return;
@@ -98,12 +98,12 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         });
     }
 
-    private void DropTables(DropTableStatement drop)
+    public void DropTables(DropTableStatement drop)
     {
         var (tables, steps) = (new List<TableInfo>(), new Dictionary<long, DefinitionStep>());
-        foreach (var name in drop.Tables.DistinctBy(static table => (table.Schema?.Text ?? "public", table.Name.Text)))
+        foreach (var name in drop.Tables.DistinctBy(table => catalog.Resolve(table) ?? $"{table.Schema?.Text}.{table.Name.Text}"))
         {
-            var missing = DefinitionCatalog.CheckSchema(name.Schema)
+            var missing = catalog.CheckSchema(name.Schema)
                 ?? new(SqlStates.UndefinedTable, $"table \"{name.Name.Text}\" does not exist", name.Offset);
             if (catalog.FindTable(name) is not { } table)
             {
@@ -127,17 +127,17 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
 
     private void CreateIndex(CreateIndexStatement create)
     {
-        var steps = StepsOf(catalog.FindTable(create.Table) ?? throw DefinitionCatalog.Missing(create.Table));
+        var steps = StepsOf(catalog.FindTable(create.Table) ?? throw catalog.Missing(create.Table));
         if (create is not { IfNotExists: true, Index.Name: { } name })
         {
             steps.AddIndex(steps.Table.IndexOf(create.Index));
         }
-        else if (catalog.HasUnfinishedUniqueIndex(name.Text))
+        else if (catalog.HasUnfinishedUniqueIndex(QualifiedNames.Beside(steps.Table.Spec.Name, name.Text)))
         {
             throw new SqlException(
                 SqlStates.ObjectInUse, $"the unique index \"{name.Text}\" is being built or removed; wait for its operation", name.Offset);
         }
-        else if (catalog.HasRelation(name.Text))
+        else if (catalog.HasRelation(QualifiedNames.Beside(steps.Table.Spec.Name, name.Text)))
         {
             plan.Skip(isExcused: true, DefinitionCatalog.Exists(name));
         }
@@ -155,7 +155,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         foreach (var index in drop.Indexes)
         {
             var (name, offset) = (index.Name.Text, index.Name.Offset);
-            var missing = DefinitionCatalog.CheckSchema(index.Schema)
+            var missing = catalog.CheckSchema(index.Schema)
                 ?? new(SqlStates.UndefinedObject, $"index \"{name}\" does not exist", offset);
             if (catalog.FindOwner(index) is not { } owner)
             {

@@ -15,9 +15,9 @@ internal static class ForeignKeySpecs
         }
 
         var name = syntax.Name is { } given ? table.FreeConstraintName(given)
-            : DefinitionNames.Generated(table.Spec.Name, syntax.Columns.Select(static column => column.Text), "fkey", table.HasConstraint);
-        var parent = syntax.Table.Name.Text == table.Spec.Name && DefinitionCatalog.CheckSchema(syntax.Table.Schema) is null ? table.Spec
-            : table.Catalog.FindTable(syntax.Table) ?? throw DefinitionCatalog.Missing(syntax.Table);
+            : DefinitionNames.Generated(table.LocalName, syntax.Columns.Select(static column => column.Text), "fkey", table.HasConstraint);
+        var parent = table.Catalog.Resolve(syntax.Table, table.Spec.Name) == table.Spec.Name ? table.Spec
+            : table.Catalog.FindTable(syntax.Table) ?? throw table.Catalog.Missing(syntax.Table);
         var (columns, referenced) = (ColumnsOf(table.Spec, syntax.Columns), ReferencedOf(parent, syntax));
         if (columns.Length != referenced.Length)
         {

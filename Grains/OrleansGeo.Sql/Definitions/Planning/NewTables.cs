@@ -8,7 +8,7 @@ internal static class NewTables
 {
     public static TableSpec SpecOf(CreateTableStatement create, DefinitionCatalog catalog, EvaluationContext context, List<string> notices)
     {
-        var name = DefinitionNames.Checked(create.Table.Name);
+        var name = QualifiedNames.Beside(catalog.NewNameOf(create.Table), DefinitionNames.Checked(create.Table.Name));
         var table = new TableDraft(
             catalog, new(name, [], [], LocalityOf(create.Locality, catalog), GoalOf(create.SurvivesRegion)), context);
         var region = create.Locality is { Form: LocalityForm.RegionalByRow } byRow ? RegionColumns.Choose(create, byRow, notices) : null;

@@ -15,15 +15,18 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
 
     public TableRef Name => new(catalog.Database.Name, Spec.Name);
 
+    /// <summary>The name without the schema.</summary>
+    public string LocalName => QualifiedNames.LocalOf(Spec.Name);
+
     public ColumnSpec? FindColumn(string name) => Spec.Columns.FirstOrDefault(column => column.Name == name);
 
     public ColumnSpec ColumnOf(Identifier name) => FindColumn(name.Text) ?? throw Missing(name);
 
     public SqlException Missing(Identifier column) =>
-        new(SqlStates.UndefinedColumn, $"column \"{column.Text}\" of relation \"{Spec.Name}\" does not exist", column.Offset);
+        new(SqlStates.UndefinedColumn, $"column \"{column.Text}\" of relation \"{LocalName}\" does not exist", column.Offset);
 
     public SqlException Exists(Identifier column) =>
-        new(SqlStates.DuplicateColumn, $"column \"{column.Text}\" of relation \"{Spec.Name}\" already exists", column.Offset);
+        new(SqlStates.DuplicateColumn, $"column \"{column.Text}\" of relation \"{LocalName}\" already exists", column.Offset);
 
     public void AddColumn(ColumnSpec column, int offset) => Spec =
         FindColumn(column.Name) is not null ? throw Exists(new(column.Name, IsQuoted: true, offset))
@@ -85,7 +88,7 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
         }
 
         var name = syntax.Name is { } given ? FreeConstraintName(given)
-            : DefinitionNames.Generated(Spec.Name, ColumnsIn(condition) is [var only] ? [only] : [], "check", HasConstraint);
+            : DefinitionNames.Generated(LocalName, ColumnsIn(condition) is [var only] ? [only] : [], "check", HasConstraint);
         var check = new CheckSpec(name, syntax.Condition.Text);
         Spec = Spec with { Checks = Spec.Checks.Add(check) };
         return check;
@@ -114,7 +117,7 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
         string[] included = [.. syntax.Included.Select(column => ColumnOf(column).Name)];
         var parts = syntax.Columns.Select(static column => column.IsLower ? "lower" : column.Name.Text).Concat(included);
         var name = syntax.Name is { } given ? FreeIndexName(given, role) : DefinitionNames.Generated(
-            Spec.Name, role == IndexRole.PrimaryKey ? [] : parts, label, one => HasRelation(one) || HasConstraint(one));
+            LocalName, role == IndexRole.PrimaryKey ? [] : parts, label, one => HasRelation(one) || HasConstraint(one));
 
         // Every index contains the stored key.
         return new(name, columns, Unique: syntax.Form != IndexForm.Index)
@@ -129,16 +132,21 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
         : throw new SqlException(SqlStates.LimitExceeded, $"tables can have at most {GeoLimits.IndexesMax} indexes", offset);
 
     public SqlException SecondPrimaryKey(int offset) =>
-        new(SqlStates.InvalidTableDefinition, $"multiple primary keys for table \"{Spec.Name}\" are not allowed", offset);
+        new(SqlStates.InvalidTableDefinition, $"multiple primary keys for table \"{LocalName}\" are not allowed", offset);
 
-    public bool HasRelation(string name) => name == Spec.Name || catalog.HasTable(name) || PrimaryKeys.IndexNamesOf(Spec).Contains(name)
-        || catalog.OwnersOf(name).Any(owner => owner.Name != Spec.Name);
+    /// <summary>True if a relation in the schema of the table has a name.</summary>
+    public bool HasRelation(string name) => QualifiedNames.Beside(Spec.Name, name) is var stored
+        && (stored == Spec.Name || catalog.HasTable(stored) || PrimaryKeys.IndexNamesOf(Spec).Contains(name)
+            || catalog.OwnersOf(stored).Any(owner => owner.Name != Spec.Name));
 
     public bool HasConstraint(string name) => name == PrimaryKeys.NameOfStored(Spec) || Spec.Checks.Any(check => check.Name == name)
         || Spec.Indexes.Any(index => index.Name == name && index.Role != IndexRole.Index) || Spec.ForeignKeys.Any(key => key.Name == name);
 
     public string FreeConstraintName(Identifier name) => !HasConstraint(name.Text) ? DefinitionNames.Checked(name) : throw new SqlException(
-        SqlStates.DuplicateObject, $"constraint \"{name.Text}\" for relation \"{Spec.Name}\" already exists", name.Offset);
+        SqlStates.DuplicateObject, $"constraint \"{name.Text}\" for relation \"{LocalName}\" already exists", name.Offset);
+
+    public string FreeRelationName(Identifier name) =>
+        HasRelation(name.Text) ? throw DefinitionCatalog.Exists(name) : DefinitionNames.Checked(name);
 
     public string FreeIndexName(Identifier name, IndexRole role) => HasRelation(name.Text) ? throw DefinitionCatalog.Exists(name)
         : role == IndexRole.Index ? DefinitionNames.Checked(name) : FreeConstraintName(name);

@@ -90,15 +90,26 @@ internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest req
     private async Task<SqlResult> ShowTablesAsync(DatabaseSpec spec, TableSyntax? name)
     {
         var tables = (await TablesOfAsync(spec.Name)).RemoveAll(static one => UnfinishedTables.IsName(one.Spec.Name));
-        return await core.Host.ScanBesideAsync(() => name is null
-            ? Result(
-                [Text("schema_name"), Text("table_name"), Text("type"), Text("locality")], tables,
-                static one => [Of("public"), Of(one.Spec.Name), Of("table"), Of(TablePrinter.LocalityOf(one.Spec.Locality))])
-            : Result(
-                [Text("table_name"), Text("create_statement")],
-                [new DefinitionCatalog(spec, tables).FindTable(name) ?? throw DefinitionCatalog.Missing(name)],
-                found => [Of(found.Name), Of(TablePrinter.Print(tables.First(one => one.Spec.Name == found.Name)))]));
+        var view = request.Scope.View;
+        return await core.Host.ScanBesideAsync(() => name is null ? ListOf(tables) : StatementOf(CatalogOf(spec, tables, view), name));
     }
+
+    private static SqlResult ListOf(ImmutableArray<TableInfo> tables) => Result(
+        [Text("schema_name"), Text("table_name"), Text("type"), Text("locality")],
+        tables.Select(static one => one.Spec).OrderBy(static one => QualifiedNames.SchemaOf(one.Name), StringComparer.Ordinal),
+        static one =>
+        [
+            Of(QualifiedNames.SchemaOf(one.Name)), Of(QualifiedNames.LocalOf(one.Name)), Of("table"),
+            Of(TablePrinter.LocalityOf(one.Locality)),
+        ]);
+
+    // The statement must name the same tables on this path.
+    private static SqlResult StatementOf(DefinitionCatalog catalog, TableSyntax name) => Result(
+        [Text("table_name"), Text("create_statement")], [catalog.FindTable(name) ?? throw catalog.Missing(name)],
+        found => [Of(found.Name), Of(TablePrinter.Print(catalog.InfoOf(found.Name), catalog.Path.Listed is [QualifiedNames.Public, ..]))]);
+
+    private DefinitionCatalog CatalogOf(DatabaseSpec spec, ImmutableArray<TableInfo> tables, SystemView view) =>
+        new(spec with { Schemas = DatabaseSchemas.In(view, spec.Name) }, tables) { Connection = request.Connection };
 
     private async Task<ImmutableArray<TableInfo>> TablesOfAsync(string database)
     {
@@ -111,13 +122,13 @@ internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest req
     private async Task<SqlResult> CheckAsync(MaintenanceStatement statement)
     {
         var spec = (await _calls.ReadAsync(new GetDatabase(request.Database))).Spec;
-        var tables = await TablesOfAsync(request.Database);
+        var (tables, view) = (await TablesOfAsync(request.Database), request.Scope.View);
         return await core.Host.ScanBesideAsync(() =>
         {
-            var catalog = new DefinitionCatalog(spec, tables);
+            var catalog = CatalogOf(spec, tables, view);
             foreach (var (name, columns) in statement.Tables)
             {
-                var table = new TableDraft(catalog, catalog.FindTable(name) ?? throw DefinitionCatalog.Missing(name), new());
+                var table = new TableDraft(catalog, catalog.FindTable(name) ?? throw catalog.Missing(name), new());
                 foreach (var column in columns)
                 {
                     table.ColumnOf(column);

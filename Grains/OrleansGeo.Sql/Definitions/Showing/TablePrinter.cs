@@ -5,7 +5,10 @@ namespace OrleansGeo.Sql;
 /// <summary>Writes the statement that creates an equal table. Pure.</summary>
 internal static class TablePrinter
 {
-    public static string Print(TableInfo table)
+    /// <summary>Returns the statement.</summary>
+    /// <param name="table">The table.</param>
+    /// <param name="omitsPublic">True to name the tables of public without their schema.</param>
+    public static string Print(TableInfo table, bool omitsPublic = true)
     {
         var spec = table.Spec;
         string[] parts =
@@ -14,11 +17,12 @@ internal static class TablePrinter
             .. PrimaryKeys.HasRowId(spec) ? [] : new[] { $"{NameOf(PrimaryKeys.NameOfStored(spec))}PRIMARY KEY {ListOf(spec.PrimaryKey)}" },
             .. spec.Indexes.Where((_, i) => table.IndexStates[i].Phase == IndexPhase.Ready).Select(IndexOf),
             .. spec.Checks.Select(static check => $"{NameOf(check.Name)}CHECK ({Trimmed(check.Expression)})"),
-            .. spec.ForeignKeys.Where(static key => !key.IsTentative).Select(static key => NameOf(key.Name) + ForeignKeyOf(key)),
+            .. spec.ForeignKeys.Where(static key => !key.IsTentative)
+                .Select(key => NameOf(key.Name) + ForeignKeyOf(key, TableOf(key.ReferencedTable, omitsPublic))),
         ];
         var parameters = string.Join(", ", ParametersOf(spec).Where(static one => one.Value is not (null or ""))
             .Select(static one => $"{one.Name} = {Quoted(one.Value!)}"));
-        return $"CREATE TABLE {Name(spec.Name)} (\n    {string.Join(",\n    ", parts)}\n)"
+        return $"CREATE TABLE {TableOf(spec.Name, omitsPublic)} (\n    {string.Join(",\n    ", parts)}\n)"
             + (parameters.Length == 0 ? "" : $" WITH ({parameters})")
             + $" LOCALITY {LocalityOf(spec.Locality)}"
             + (spec.Survive is { } goal ? $" SURVIVE {(goal == SurvivalGoal.Region ? "REGION" : "ZONE")} FAILURE" : "");
@@ -39,8 +43,8 @@ internal static class TablePrinter
     }));
 
     /// <summary>Returns a foreign key without its name, as PostgreSQL prints it.</summary>
-    public static string ForeignKeyOf(ForeignKeySpec key) =>
-        $"FOREIGN KEY {ListOf(key.Columns)} REFERENCES {Name(key.ReferencedTable)}{ListOf(key.ReferencedColumns)}"
+    public static string ForeignKeyOf(ForeignKeySpec key, string parent) =>
+        $"FOREIGN KEY {ListOf(key.Columns)} REFERENCES {parent}{ListOf(key.ReferencedColumns)}"
         + $"{ActionOf("UPDATE", key.OnUpdate)}{ActionOf("DELETE", key.OnDelete)}{(key.Valid ? "" : " NOT VALID")}";
 
     private static string ActionOf(string change, ForeignKeyAction action) =>
@@ -127,6 +131,10 @@ internal static class TablePrinter
 
     private static string ElementOf(string element) =>
         IndexSpec.IsLower(element) ? $"lower({Name(IndexSpec.ColumnOf(element))})" : Name(element);
+
+    private static string TableOf(string stored, bool omitsPublic) =>
+        (QualifiedNames.SchemaOf(stored) is var schema && schema == QualifiedNames.Public && omitsPublic ? "" : $"{Name(schema)}.")
+        + Name(QualifiedNames.LocalOf(stored));
 
     private static string Name(string name) => Identifiers.Quote(name);
 

@@ -19,6 +19,12 @@ public sealed class CatalogClientTests(ReferenceServer server) : IClassFixture<R
     private static readonly string[] s_commands =
         [@"\d", @"\dt", @"\di", @"\dv", @"\df", @"\d rooms", @"\d+ ""Stays""", @"\d by_guest", @"\d rooms_pkey", @"\d rooms_id_seq"];
 
+    private static readonly string[] s_ofSchemas =
+    [
+        "CREATE SCHEMA a; CREATE TABLE a.rooms (id serial PRIMARY KEY, other int REFERENCES rooms)", @"\dn a", @"\dt a.*", @"\d a.rooms",
+        @"\dt rooms", "SET search_path = a", @"\dt", @"\d rooms", @"\d public.rooms",
+    ];
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("geo-catalog-");
 
     public void Dispose() => _folder.Delete(recursive: true);
@@ -47,6 +53,8 @@ public sealed class CatalogClientTests(ReferenceServer server) : IClassFixture<R
         var names = (string[])(await command.ExecuteScalarAsync(TestContext.Current.CancellationToken))!;
         Assert.Equal(["by_guest", "rooms_label_key", "rooms_pkey"], names);
         await CopyAsync(own, source);
+
+        Assert.Equal(Psql(reference.ConnectionString, s_ofSchemas).Replace($"|{theirs}", $"|{ours}"), Psql(own, s_ofSchemas));
     }
 
     // The rows go from psql into the table, through Npgsql into another, and back to psql.

@@ -1,0 +1,79 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>The schemas in which a name without one is looked for: those of the setting search_path that exist.</summary>
+internal sealed class SearchPath
+{
+    public const string Setting = "search_path";
+
+    public const string DefaultText = "\"$user\", public";
+
+    private const string Catalog = BuiltInObjects.CatalogSchema;
+
+    private SearchPath(ImmutableArray<string> listed) =>
+        (Listed, Relations, Key) = (listed, listed.Contains(Catalog) ? listed : listed.Add(Catalog), string.Join('.', listed));
+
+    /// <summary>The path with public alone.</summary>
+    public static SearchPath Public { get; } = new([QualifiedNames.Public]);
+
+    /// <summary>The schemas of the setting. New tables go into the first.</summary>
+    public ImmutableArray<string> Listed { get; }
+
+    /// <summary>The order in which relations are looked for. pg_catalog is last, unless the setting has it.</summary>
+    public ImmutableArray<string> Relations { get; }
+
+    /// <summary>Equal for paths that find the same relations.</summary>
+    public string Key { get; }
+
+    /// <summary>Returns the path of a session.</summary>
+    /// <param name="text">The setting; null for its default.</param>
+    /// <param name="user">The name for which $user stands.</param>
+    /// <param name="schemas">The schemas of the database, in their ordinal order.</param>
+    public static SearchPath Of(string? text, string user, ImmutableArray<string> schemas) =>
+        text is null && !Has(schemas, user) && Has(schemas, QualifiedNames.Public) ? Public : new(
+        [
+            .. (TrySplit(text ?? DefaultText) ?? []).Select(name => name == "$user" ? user : name)
+                .Where(name => IsBuiltIn(name) || Has(schemas, name)).Distinct(StringComparer.Ordinal),
+        ]);
+
+    /// <summary>True for the schemas of the system tables.</summary>
+    public static bool IsBuiltIn(string schema) => schema is Catalog or BuiltInObjects.InformationSchema;
+
+    /// <summary>Returns the names in a list with commas, which follow the rules of a statement; null if it is malformed.</summary>
+    public static List<string>? TrySplit(string text)
+    {
+        var (names, rest) = (new List<string>(), text.Trim());
+        for (var hasMore = rest.Length > 0; hasMore; rest = hasMore ? rest[1..].TrimStart() : rest)
+        {
+            var length = rest is ['"', ..] ? LengthOfQuoted(rest) : rest.TakeWhile(static c => c != ',' && !char.IsWhiteSpace(c)).Count();
+            var (name, after) = (rest[..length], rest[length..].TrimStart());
+            if (length == 0 || after is [not ',', ..])
+            {
+                return null;
+            }
+
+            names.Add(name[0] == '"' ? name[1..^1].Replace("\"\"", "\"") : string.Concat(name.Select(LowerOf)));
+            (rest, hasMore) = (after, after.Length > 0);
+        }
+
+        return names;
+    }
+
+    /// <summary>Returns the schemas in which a name is looked for, given its own or null.</summary>
+    public ImmutableArray<string> For(string? schema) => schema is null ? Relations : [schema];
+
+    private static bool Has(ImmutableArray<string> schemas, string name) => schemas.BinarySearch(name, StringComparer.Ordinal) >= 0;
+
+    private static char LowerOf(char c) => char.IsAsciiLetterUpper(c) ? char.ToLowerInvariant(c) : c;
+
+    // Returns zero if the quote is not closed.
+    private static int LengthOfQuoted(string text)
+    {
+        var end = text.IndexOf('"', 1);
+        while (end >= 0 && end + 1 < text.Length && text[end + 1] == '"')
+        {
+            end = text.IndexOf('"', end + 2);
+        }
+
+        return end + 1;
+    }
+}

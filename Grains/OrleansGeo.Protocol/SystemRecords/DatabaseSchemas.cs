@@ -1,0 +1,48 @@
+namespace OrleansGeo.Protocol;
+
+/// <summary>A schema that a transaction has created or dropped, perhaps more than once.</summary>
+/// <param name="Name">The name.</param>
+/// <param name="Existed">Whether the transaction has found it before its first change.</param>
+/// <param name="Exists">Whether it exists after its last change.</param>
+[Encoded]
+internal sealed record SchemaChange(string Name, bool Existed, bool Exists);
+
+/// <summary>
+/// The schemas of SQL, which are a list of names in the record of their database. Every write that gives a name to a table writes that
+/// record too, so no table is left without its schema. Pure. See docs/adr/0054.
+/// </summary>
+internal static class DatabaseSchemas
+{
+    /// <summary>Every change of a table writes all names again.</summary>
+    public const int CountMax = 1_000;
+
+    /// <summary>True if a record with these schemas needs <see cref="ClusterVersion.Third"/>.</summary>
+    public static bool AreNewer(ImmutableArray<string> schemas) => schemas is not [QualifiedNames.Public];
+
+    /// <summary>Returns the schemas of a database; those of a new one if the view does not have it.</summary>
+    public static ImmutableArray<string> In(SystemView view, string database) =>
+        view.Databases.GetValueOrDefault(database)?.Spec.Schemas ?? DatabaseSpec.FirstSchemas;
+
+    /// <summary>Returns a database with those of some schemas that it lacks.</summary>
+    public static DatabaseRecord With(DatabaseRecord database, IEnumerable<string> schemas) =>
+        Of(database, database.Spec.Schemas.Union(schemas, StringComparer.Ordinal));
+
+    /// <summary>Returns a database after the changes of a transaction.</summary>
+    public static DatabaseRecord After(DatabaseRecord database, ImmutableArray<SchemaChange> changes) => changes.IsEmpty ? database : Of(
+        database,
+        database.Spec.Schemas.Except(changes.Select(static one => one.Name), StringComparer.Ordinal)
+            .Concat(changes.Where(static one => one.Exists).Select(static one => one.Name)));
+
+    /// <summary>Returns the changes of a transaction after a further one.</summary>
+    public static ImmutableArray<SchemaChange> Add(ImmutableArray<SchemaChange> changes, SchemaChange next) =>
+        changes.FirstOrDefault(one => one.Name == next.Name) is { } earlier
+            ? changes.Replace(earlier, earlier with { Exists = next.Exists }) : changes.Add(next);
+
+    /// <summary>Returns the tables in a schema, in the order of their names.</summary>
+    public static IEnumerable<TableInfo> TablesIn(SystemView view, string database, string schema) =>
+        view.Tables.Values.Select(static table => table.Info).Where(table =>
+            table.Database == database && !UnfinishedTables.IsName(table.Spec.Name) && QualifiedNames.SchemaOf(table.Spec.Name) == schema);
+
+    private static DatabaseRecord Of(DatabaseRecord database, IEnumerable<string> schemas) =>
+        database with { Spec = database.Spec with { Schemas = [.. schemas.Order(StringComparer.Ordinal)] } };
+}

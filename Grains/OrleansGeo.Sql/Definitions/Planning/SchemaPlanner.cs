@@ -1,0 +1,110 @@
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Plans the statements about schemas. The name of a table has its schema, so a new name of a schema renames its tables.</summary>
+internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext context, DefinitionPlan plan)
+{
+    private ImmutableArray<string> Schemas => catalog.Database.Schemas;
+
+    public void Add(SchemaStatement statement)
+    {
+        switch (statement)
+        {
+            case CreateSchemaStatement create:
+                Create(create);
+                break;
+            case RenameSchemaStatement rename:
+                Rename(rename.Schema, rename.Name);
+                break;
+            default:
+                Drop((DropSchemaStatement)statement);
+                break;
+        }
+    }
+
+    private static SqlException Exists(Identifier name) =>
+        new(SqlStates.DuplicateSchema, $"schema \"{name.Text}\" already exists", name.Offset);
+
+    private static void CheckName(Identifier name)
+    {
+        if (name.Text.StartsWith("pg_", StringComparison.Ordinal) || UnfinishedTables.IsName(DefinitionNames.Checked(name)))
+        {
+            throw new SqlException(SqlStates.ReservedName, $"unacceptable schema name \"{name.Text}\"", name.Offset);
+        }
+    }
+
+    private bool Has(Identifier name) => Schemas.Contains(name.Text) || SearchPath.IsBuiltIn(name.Text);
+
+    private TableInfo[] TablesIn(string schema) => [.. catalog.Tables.Where(table => QualifiedNames.SchemaOf(table.Spec.Name) == schema)];
+
+    private void Create(CreateSchemaStatement create)
+    {
+        var user = catalog.Connection?.User ?? EvaluationContext.DefaultUser;
+        if (create.Owner is { } owner && owner.Text != user)
+        {
+            throw SqlException.Unsupported("a schema of another role than the caller", owner.Offset);
+        }
+
+        var name = create.Name ?? new Identifier(user, IsQuoted: true, create.Offset);
+        CheckName(name);
+        if (!Has(name))
+        {
+            Change(Schemas.Length < DatabaseSchemas.CountMax ? name : throw new SqlException(
+                SqlStates.LimitExceeded, $"a database can have at most {DatabaseSchemas.CountMax} schemas", name.Offset), exists: true);
+        }
+        else if (create.Command != SchemaParser.BlockCommand)
+        {
+            plan.Skip(create.IfNotExists, Exists(name));
+        }
+    }
+
+    private void Rename(Identifier schema, Identifier name)
+    {
+        if ((catalog.CheckSchema(schema) ?? (Has(name) ? Exists(name) : null)) is { } error)
+        {
+            throw error;
+        }
+
+        CheckName(name);
+        Change(name, exists: true);
+        foreach (var table in TablesIn(schema.Text))
+        {
+            new AlterTablePlanner(new(new(catalog, table.Spec, context), plan))
+                .Rename(QualifiedNames.Join(name.Text, QualifiedNames.LocalOf(table.Spec.Name)));
+        }
+
+        Change(schema, exists: false);
+    }
+
+    private void Drop(DropSchemaStatement drop)
+    {
+        var (names, tables) = (new List<Identifier>(), new List<TableSyntax>());
+        foreach (var name in drop.Names.DistinctBy(static one => one.Text))
+        {
+            if (!Has(name))
+            {
+                plan.Skip(drop.IfExists, TableResolution.NoSchema(name));
+                continue;
+            }
+
+            names.Add(catalog.CheckSchema(name) is { } builtIn ? throw builtIn : name);
+            foreach (var table in TablesIn(name.Text).Select(static one => one.Spec.Name))
+            {
+                plan.Notices.Add(drop.Cascades ? $"drop cascades to table {table}" : throw new SqlException(
+                    SqlStates.DependentObjects,
+                    $"cannot drop schema {name.Text} because table {table} depends on it; use CASCADE to drop that too", name.Offset));
+                tables.Add(new(name, name with { Text = QualifiedNames.LocalOf(table) }, name.Offset));
+            }
+        }
+
+        new DefinitionPlanner(catalog, context, plan).DropTables(new([.. tables], IfExists: false, Cascades: true));
+        names.ForEach(name => Change(name, exists: false));
+    }
+
+    private void Change(Identifier name, bool exists) => plan.Add(catalog.Version >= ClusterVersion.Third
+        ? new DefinitionStep.OnSchema(catalog.Database.Name, new(name.Text, Existed: !exists, exists))
+        : throw new SqlException(
+            SqlStates.WrongObjectState, "schemas need the cluster version 3; upgrade all nodes first", name.Offset));
+}
