@@ -6,7 +6,12 @@ namespace OrleansGeo;
 /// <param name="Name">The name, with the rules of column names. It is unique in the table.</param>
 /// <param name="Expression">An expression of SQL on the columns of the row, which always gives the same result for the same row.</param>
 [Encoded]
-public sealed record CheckSpec(string Name, string Expression);
+public sealed record CheckSpec(string Name, string Expression)
+{
+    /// <summary>Its comment of SQL, or null.</summary>
+    [NotEncoded]
+    internal string? Comment { get; init; }
+}
 
 /// <summary>The counter of a column of whole numbers. Its values are unique, but may have gaps.</summary>
 /// <param name="Kind">How the column was declared.</param>

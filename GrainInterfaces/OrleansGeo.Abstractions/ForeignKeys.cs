@@ -34,6 +34,10 @@ public sealed record ForeignKeySpec(
 
     /// <summary>True if the key is removed again unless its <see cref="Validation"/> succeeds.</summary>
     internal bool IsTentative { get; init; }
+
+    /// <summary>Its comment of SQL, or null.</summary>
+    [NotEncoded]
+    internal string? Comment { get; init; }
 }
 
 /// <summary>The effect on a child when its parent is deleted, or gets other values in the referenced columns.</summary>

@@ -20,47 +20,6 @@ public enum PlacementPolicy : byte
     Restricted = 2,
 }
 
-/// <summary>The definition of a database.</summary>
-/// <param name="Name">1 to 63 characters: lower-case letters, digits, '-' and '_', beginning with a letter.</param>
-/// <param name="PrimaryRegion">The home region of tables that set no other; one of <paramref name="Regions"/>.</param>
-/// <param name="Regions">The regions where its data may be, including the primary region; each only once.</param>
-/// <param name="Survive">The survival goal of tables without their own goal.</param>
-/// <param name="Placement">Whether regions without a voter keep replicas.</param>
-/// <param name="SecondaryRegion">The region that takes over leases first when the primary region fails. Requires the region goal.</param>
-/// <param name="WitnessRegion">
-/// A third region that only votes and stores no data, for databases with two regions and the region goal.
-/// </param>
-[Encoded]
-public sealed record DatabaseSpec(
-    string Name,
-    string PrimaryRegion,
-    ImmutableArray<string> Regions,
-    SurvivalGoal Survive = SurvivalGoal.Zone,
-    PlacementPolicy Placement = PlacementPolicy.Default,
-    string? SecondaryRegion = null,
-    string? WitnessRegion = null)
-{
-    /// <summary>Groups of regions. Data whose home is in a group never leaves it. A region belongs to at most one group.</summary>
-    public ImmutableArray<SuperRegion> SuperRegions { get; init; } = [];
-
-    /// <summary>The schemas of a new database.</summary>
-    internal static ImmutableArray<string> FirstSchemas { get; } = [QualifiedNames.Public];
-
-    /// <summary>The names of its schemas of SQL, in their ordinal order. Only the catalog has them; no request or response does.</summary>
-    [NotEncoded]
-    internal ImmutableArray<string> Schemas { get; init; } = FirstSchemas;
-}
-
-/// <summary>A group of regions. Data whose home is in one of them stays within the group, except that of global tables.</summary>
-/// <param name="Name">The name, with the rules of database names. It is unique in the database.</param>
-/// <param name="Regions">At least one region.</param>
-[Encoded]
-public sealed record SuperRegion(string Name, ImmutableArray<string> Regions);
-
-/// <summary>A database.</summary>
-[Encoded]
-public sealed record DatabaseInfo(long Id, DatabaseSpec Spec, ImmutableArray<string> Tables);
-
 /// <summary>The definition of a column.</summary>
 /// <param name="Name">1 to 63 characters: letters, digits, '-', '_' and '~', not beginning with a digit or '-'. Case counts.</param>
 /// <param name="Type">The type of the values.</param>
@@ -80,6 +39,10 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     /// </summary>
     [Since(2)]
     public string? SqlType { get; init; }
+
+    /// <summary>Its comment of SQL, or null.</summary>
+    [NotEncoded]
+    internal string? Comment { get; init; }
 
     /// <summary>The counter that numbers the rows that are written without a value; null if the column has none.</summary>
     [Since(2)]
@@ -153,6 +116,18 @@ public sealed record TableSpec(
 
     /// <summary>Returns the name by which errors refer to the primary key.</summary>
     internal string KeyName() => string.IsNullOrEmpty(PrimaryKeyName) ? $"{QualifiedNames.LocalOf(Name)}_pkey" : PrimaryKeyName;
+
+    /// <summary>Its comment of SQL, or null.</summary>
+    [NotEncoded]
+    internal string? Comment { get; init; }
+
+    /// <summary>The comment of the primary key as an index, or null.</summary>
+    [NotEncoded]
+    internal string? KeyIndexComment { get; init; }
+
+    /// <summary>The comment of the primary key as a constraint, or null.</summary>
+    [NotEncoded]
+    internal string? KeyComment { get; init; }
 }
 
 /// <summary>The definition of a secondary index, which finds rows by its columns, in their order.</summary>
@@ -170,6 +145,14 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
     /// <summary>The kind of constraint or index that SQL has declared.</summary>
     [Since(2)]
     public IndexRole Role { get; init => field = value == default ? IndexRole.Index : value; } = IndexRole.Index;
+
+    /// <summary>Its comment of SQL, or null.</summary>
+    [NotEncoded]
+    internal string? Comment { get; init; }
+
+    /// <summary>The comment of the constraint that it enforces, or null.</summary>
+    [NotEncoded]
+    internal string? ConstraintComment { get; init; }
 
     /// <summary>Returns the element of <see cref="Columns"/> that indexes a string column without its letter case.</summary>
     public static string Lower(string column) => $"lower({column})";

@@ -37,6 +37,11 @@ internal static class CatalogFunctions
             (known, call) => SqlValue.Text(known.DescribeConstraint(call[0].AsInt64, isPretty: false)));
         Add("pg_get_constraintdef", [oid, flag], text,
             (known, call) => SqlValue.Text(known.DescribeConstraint(call[0].AsInt64, call[1].IsTrue)));
+        Add("obj_description", [oid], text, (known, call) => SqlValue.Text(known.CommentOf(call[0].AsInt64, 0, table: null)));
+        Add("obj_description", [oid, SqlType.Identifier], text,
+            (known, call) => SqlValue.Text(known.CommentOf(call[0].AsInt64, 0, call[1].AsText)));
+        Add("col_description", [oid, SqlType.Integer], text,
+            (known, call) => SqlValue.Text(known.CommentOf(call[0].AsInt64, call[1].AsInt64, "pg_class")));
         Add("has_database_privilege", [text, text], flag, (known, call) =>
             call[1].AsText.Equals("connect", StringComparison.OrdinalIgnoreCase) ? SqlValue.Boolean(known.ListsDatabase(call[0].AsText))
             : throw SqlException.Unsupported("a privilege other than CONNECT"));
@@ -60,14 +65,11 @@ internal static class CatalogFunctions
                 ? describe(found) : default);
     }
 
-    // No database has comments, triggers, statistics objects, publications or partitioned tables. The catalog has no sizes either.
+    // No database has a comment, triggers, statistics objects, publications or partitioned tables. The catalog has no sizes either.
     private static void AddAbsentObjects(FunctionCatalog catalog)
     {
         var (oid, name, text) = (SqlType.Oid, SqlType.Identifier, SqlType.Text);
-        AddNull("obj_description", [oid], text);
-        AddNull("obj_description", [oid, name], text);
         AddNull("shobj_description", [oid, name], text);
-        AddNull("col_description", [oid, SqlType.Integer], text);
         AddNull("pg_get_triggerdef", [oid], text);
         AddNull("pg_get_triggerdef", [oid, SqlType.Boolean], text);
         AddNull("pg_get_statisticsobjdef_columns", [oid], text);

@@ -28,6 +28,11 @@ internal interface ISystemCatalog
     /// <param name="isPretty">Whether to leave out needless parentheses.</param>
     string? DescribeConstraint(long oid, bool isPretty);
 
+    /// <summary>Returns the comment of an object, or null.</summary>
+    /// <param name="column">The number of a column, or 0 for the object itself.</param>
+    /// <param name="table">The system table that lists the object; null for any.</param>
+    string? CommentOf(long oid, long column, string? table);
+
     /// <summary>Tells if pg_database lists a database.</summary>
     bool ListsDatabase(string name);
 }

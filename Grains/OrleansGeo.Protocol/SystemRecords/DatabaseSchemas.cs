@@ -1,11 +1,18 @@
 namespace OrleansGeo.Protocol;
 
-/// <summary>A schema that a transaction has created or dropped, perhaps more than once.</summary>
+/// <summary>A schema that a transaction has created, dropped or given a comment, perhaps more than once.</summary>
 /// <param name="Name">The name.</param>
 /// <param name="Existed">Whether the transaction has found it before its first change.</param>
 /// <param name="Exists">Whether it exists after its last change.</param>
 [Encoded]
-internal sealed record SchemaChange(string Name, bool Existed, bool Exists);
+internal sealed record SchemaChange(string Name, bool Existed, bool Exists)
+{
+    /// <summary>Its comment afterwards, or null.</summary>
+    public string? Comment { get; init; }
+
+    /// <summary>True if only its comment has changed.</summary>
+    public bool KeepsTables { get; init; }
+}
 
 /// <summary>
 /// The schemas of SQL, which are a list of names in the record of their database. Every write that gives a name to a table writes that
@@ -16,8 +23,16 @@ internal static class DatabaseSchemas
     /// <summary>Every change of a table writes all names again.</summary>
     public const int CountMax = 1_000;
 
-    /// <summary>True if a record with these schemas needs <see cref="ClusterVersion.Third"/>.</summary>
-    public static bool AreNewer(ImmutableArray<string> schemas) => schemas is not [QualifiedNames.Public];
+    /// <summary>True if the record of a database needs <see cref="ClusterVersion.Third"/>.</summary>
+    public static bool AreNewer(DatabaseSpec database) =>
+        database.Schemas is not [QualifiedNames.Public] || !database.SchemaComments.IsEmpty;
+
+    /// <summary>Returns a database with the schemas of another one, or for null with those of a new one.</summary>
+    public static DatabaseSpec As(DatabaseSpec database, DatabaseSpec? other) => database with
+    {
+        Schemas = other?.Schemas ?? DatabaseSpec.FirstSchemas,
+        SchemaComments = other?.SchemaComments ?? DatabaseSpec.NoComments,
+    };
 
     /// <summary>Returns the schemas of a database; those of a new one if the view does not have it.</summary>
     public static ImmutableArray<string> In(SystemView view, string database) =>
@@ -28,20 +43,26 @@ internal static class DatabaseSchemas
         Of(database, database.Spec.Schemas.Union(schemas, StringComparer.Ordinal));
 
     /// <summary>Returns a database after the changes of a transaction.</summary>
-    public static DatabaseRecord After(DatabaseRecord database, ImmutableArray<SchemaChange> changes) => changes.IsEmpty ? database : Of(
-        database,
-        database.Spec.Schemas.Except(changes.Select(static one => one.Name), StringComparer.Ordinal)
-            .Concat(changes.Where(static one => one.Exists).Select(static one => one.Name)));
+    public static DatabaseRecord After(DatabaseRecord database, ImmutableArray<SchemaChange> changes) =>
+        changes.Aggregate(database, After);
 
     /// <summary>Returns the changes of a transaction after a further one.</summary>
     public static ImmutableArray<SchemaChange> Add(ImmutableArray<SchemaChange> changes, SchemaChange next) =>
         changes.FirstOrDefault(one => one.Name == next.Name) is { } earlier
-            ? changes.Replace(earlier, earlier with { Exists = next.Exists }) : changes.Add(next);
+            ? changes.Replace(earlier, next with { Existed = earlier.Existed, KeepsTables = earlier.KeepsTables && next.KeepsTables })
+            : changes.Add(next);
 
     /// <summary>Returns the tables in a schema, in the order of their names.</summary>
     public static IEnumerable<TableInfo> TablesIn(SystemView view, string database, string schema) =>
         view.Tables.Values.Select(static table => table.Info).Where(table =>
             table.Database == database && !UnfinishedTables.IsName(table.Spec.Name) && QualifiedNames.SchemaOf(table.Spec.Name) == schema);
+
+    private static DatabaseRecord After(DatabaseRecord database, SchemaChange change)
+    {
+        var (others, comments) = (database.Spec.Schemas.Remove(change.Name), database.Spec.SchemaComments.Remove(change.Name));
+        var spec = database.Spec with { SchemaComments = change.Comment is { } text ? comments.Add(change.Name, text) : comments };
+        return Of(database with { Spec = spec }, change.Exists ? others.Add(change.Name) : others);
+    }
 
     private static DatabaseRecord Of(DatabaseRecord database, IEnumerable<string> schemas) =>
         database with { Spec = database.Spec with { Schemas = [.. schemas.Order(StringComparer.Ordinal)] } };

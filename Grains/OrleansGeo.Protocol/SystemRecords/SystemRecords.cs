@@ -25,7 +25,7 @@ internal static class SystemRecords
     // Tables that are changing their locality: with partitions that accept no rows, or with a future locality.
     private const byte BetweenLocalities = 3;
 
-    // Databases with other schemas than public alone.
+    // Databases with other schemas than public alone, or with a comment on that.
     private const byte WithSchemas = 3;
 
     // Tables with secondary indexes.
@@ -107,7 +107,7 @@ internal static class SystemRecords
     /// <summary>Encodes a database.</summary>
     public static byte[] Encode(long id, DatabaseSpec spec)
     {
-        var format = DatabaseSchemas.AreNewer(spec.Schemas) ? WithSchemas : spec.SuperRegions.IsEmpty ? Version : WithLocalities;
+        var format = DatabaseSchemas.AreNewer(spec) ? WithSchemas : spec.SuperRegions.IsEmpty ? Version : WithLocalities;
         var writer = Begin(format);
         writer.WriteInt64(id);
         writer.WriteString(spec.Name);
@@ -125,6 +125,7 @@ internal static class SystemRecords
         if (format >= WithSchemas)
         {
             writer.WriteStrings(spec.Schemas);
+            writer.WriteStrings([.. spec.Schemas.Select(schema => spec.SchemaComments.GetValueOrDefault(schema, ""))]);
         }
 
         return writer.ToArray();
@@ -145,8 +146,9 @@ internal static class SystemRecords
             SuperRegions = format >= WithLocalities ? reader.ReadList(StoreCodec.ReadSuperRegion) : [],
             Schemas = format >= WithSchemas ? reader.ReadStrings() : DatabaseSpec.FirstSchemas,
         };
+        var comments = spec.Schemas.Zip(format >= WithSchemas ? reader.ReadStrings() : [], KeyValuePair.Create);
         reader.ExpectEnd("a database record");
-        return new(id, spec, version);
+        return new(id, spec with { SchemaComments = spec.SchemaComments.SetItems(comments.Where(static one => one.Value != "")) }, version);
     }
 
     /// <summary>Encodes a table.</summary>

@@ -43,6 +43,7 @@ internal static class TableTags
         .. UndoTags.All,
         HeldTables.Tag,
         .. TableSuccession.Tags,
+        TableComments.Tag,
     ];
 
     /// <summary>True if a table has at least one of the fields.</summary>

@@ -4,8 +4,14 @@ using OrleansGeo.Schema.Operations;
 
 namespace OrleansGeo.Schema.Drafts;
 
+/// <summary>Sets or removes a comment in a table. REST has no such request.</summary>
+internal sealed record CommentChange(TableRef Table, TableComment Comment);
+
 /// <summary>One change of a table or schema.</summary>
-/// <param name="Request">The same request of REST, a <see cref="TableReplacement"/> or a <see cref="SchemaChange"/>.</param>
+/// <param name="Request">
+/// The request of REST with the same effect, or a <see cref="TableReplacement"/>, <see cref="SchemaChange"/> or
+/// <see cref="CommentChange"/>.
+/// </param>
 internal sealed record TableEdit(object Request)
 {
     /// <inheritdoc cref="RequestOptions.DroppedId"/>
@@ -76,6 +82,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         ValidateForeignKey key => Change(key.Table, table => Constrain(table, ValidationPlans.OfValidation(table, key.Name, Operation))),
         TableReplacement change => Change(change.Table, table => Replace(table, change)),
         SchemaChange change => ChangeSchema(change),
+        CommentChange change => Change(change.Table, table => SetComment(table, change.Comment)),
         _ => throw new ArgumentOutOfRangeException(nameof(edit)),
     };
 
@@ -91,7 +98,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
     private GeoError? ChangeSchema(SchemaChange change)
     {
         if (DatabaseSchemas.In(View, database.Name).Contains(change.Name) != change.Existed
-            || DatabaseSchemas.TablesIn(View, database.Name, change.Name).Any())
+            || (!change.KeepsTables && DatabaseSchemas.TablesIn(View, database.Name, change.Name).Any()))
         {
             return DraftPublication.SchemaConflict(change.Name).WithState(SqlStates.SerializationFailure);
         }
@@ -99,6 +106,15 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         Schemas.Add(change);
         View = DraftViews.With(View, database.Name, [change]);
         return null;
+    }
+
+    private GeoError? SetComment(TableInfo table, TableComment comment)
+    {
+        var spec = TableComments.With(table.Spec, comment);
+        return !TableComments.PartsOf(spec).Contains(comment) ? Successors.Changed
+            : TableComments.Of(spec).Sum(static one => one.Text!.Length) > TableComments.CharsMax ? DefinitionErrors.Of(
+                SqlStates.LimitExceeded, "invalid", $"the comments of a table can have {TableComments.CharsMax} characters", "sql")
+            : Write(table, IndexSteps.Newer(table) with { Spec = spec });
     }
 
     // A new table has no rows, and the parents of its keys are closed before it is published.

@@ -103,7 +103,8 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
     {
         var after = DatabaseSchemas.After(database, Schemas).Spec.Schemas;
         return Schemas.FirstOrDefault(change => database.Spec.Schemas.Contains(change.Name) != change.Existed
-                || DatabaseSchemas.TablesIn(view, database.Spec.Name, change.Name).Any(table => !result.ContainsKey(table.Id)))?.Name
+                || (!change.KeepsTables
+                    && DatabaseSchemas.TablesIn(view, database.Spec.Name, change.Name).Any(table => !result.ContainsKey(table.Id))))?.Name
             ?? result.Values.Select(static table => table.Spec.Name).Where(static name => !DroppedTables.IsKeptName(name))
                 .Select(QualifiedNames.SchemaOf).FirstOrDefault(schema => !after.Contains(schema));
     }

@@ -22,8 +22,9 @@ internal sealed record SystemTable(
 {
     /// <summary>
     /// Tells whether a query of some tables needs the newest definitions. Drivers join the types with their schemas when they connect.
-    /// That must need no other node, and all types are in pg_catalog.
+    /// That must need no other node, and all types are in pg_catalog, without comments.
     /// </summary>
     public static bool NeedDefinitions(SystemTable[] tables) =>
-        tables.Any(table => table.ShowsDefinitions && (table.Name != "pg_namespace" || tables.All(other => other.Name != "pg_type")));
+        tables.Any(table => table.ShowsDefinitions
+            && (table.Name is not ("pg_namespace" or "pg_description") || tables.All(other => other.Name != "pg_type")));
 }

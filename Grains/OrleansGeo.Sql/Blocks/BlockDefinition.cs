@@ -37,7 +37,7 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
 
     // The regions and goals stay those with which the draft has begun.
     private DatabaseRecord DatabaseIn(SystemView view, CatalogDraft draft) =>
-        draft.Database with { Spec = draft.Database.Spec with { Schemas = DatabaseSchemas.In(view, block.Database) } };
+        draft.Database with { Spec = DatabaseSchemas.As(draft.Database.Spec, view.Databases.GetValueOrDefault(block.Database)?.Spec) };
 
     private TableInfo[] TablesIn(SystemView view) =>
     [

@@ -70,7 +70,8 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
 
     // The draft rewrites a table whose key was dropped.
     private static bool NeedsDraft(DefinitionStep step) =>
-        step.Request is SchemaChange or TableReplacement or AlterTable { Alteration: TableAlteration.NamePrimaryKey { Name: "" } };
+        step.Request is SchemaChange or CommentChange or TableReplacement
+            or AlterTable { Alteration: TableAlteration.NamePrimaryKey { Name: "" } };
 
     private bool CancelsBuild(DefinitionStep step) => step.Request is WorkOnIndex { Work: IndexWork.Drop }
         && origin.Tables.Any(table => table.IndexStates.Any(index => index.Id == step.DroppedId && index.Phase != IndexPhase.Ready));

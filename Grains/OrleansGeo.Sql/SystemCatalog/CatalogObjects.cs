@@ -70,9 +70,18 @@ internal sealed record CatalogConstraint(long Oid, string Name, ConstraintKind K
 
     public CatalogReference? Reference { get; init; }
 
+    public string? Comment => Check?.Comment ?? Index?.Spec.ConstraintComment ?? Reference?.Key.Comment;
+
     public IEnumerable<CatalogColumn> Columns => Check is not null ? Table.Bind(Check).Columns.Select(Table.ColumnOf)
         : Index?.Keys ?? Reference!.Key.Link!.ColumnIds.Select(Table.ColumnWithId);
 }
+
+/// <summary>A row of pg_description.</summary>
+/// <param name="Oid">The oid of the object.</param>
+/// <param name="Table">The system table that lists the object.</param>
+/// <param name="Text">The comment; null if the object has none.</param>
+/// <param name="Column">The number of a column, or 0 for the object itself.</param>
+internal sealed record CatalogComment(long Oid, string Table, string? Text, int Column = 0);
 
 /// <summary>The parent's side of a foreign key.</summary>
 internal sealed record CatalogReference(ForeignKeySpec Key, CatalogTable Parent)

@@ -42,6 +42,10 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
     public IReadOnlyList<CatalogRelation> Relations =>
         field ??= [.. Tables, .. SystemTables.All.Select(static table => new SystemRelation(table)), .. Indexes, .. Sequences];
 
+    /// <summary>The comments, by the oids of their objects and the numbers of their columns.</summary>
+    public ILookup<(long Oid, long Column), CatalogComment> Comments =>
+        field ??= ListComments().Where(static one => one.Text is not null).ToLookup(static one => (one.Oid, (long)one.Column));
+
     private Dictionary<string, long> SchemaOids => field ??= Schemas.ToDictionary(static one => one.Name, static one => one.Oid);
 
     private ObjectOids Oids => field ??= new();
@@ -81,6 +85,9 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
     public string? DescribeConstraint(long oid, bool isPretty) =>
         ConstraintsByOid.GetValueOrDefault(oid) is { } constraint ? DefinitionTexts.Of(constraint, isPretty) : null;
 
+    public string? CommentOf(long oid, long column, string? table) =>
+        Comments[(oid, column)].FirstOrDefault(one => (table ?? one.Table) == one.Table)?.Text;
+
     public bool ListsDatabase(string name) => (name == DefaultDatabase || view.Databases.ContainsKey(name))
         && rights.Include(database, new(RightLevel.Read, name));
 
@@ -88,6 +95,18 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     private CatalogRelation? Find(string? schema, string name) =>
         Path.For(schema).SelectMany(one => RelationsByName[name].Where(relation => relation.Schema == one)).FirstOrDefault();
+
+    private IEnumerable<CatalogComment> ListComments() =>
+    [
+        .. (view.Databases.GetValueOrDefault(database)?.Spec.SchemaComments ?? DatabaseSpec.NoComments)
+            .Select(one => new CatalogComment(OidOfSchema(one.Key), "pg_namespace", one.Value)),
+        .. Tables.Select(static table => new CatalogComment(table.Oid, "pg_class", table.Spec.Comment)),
+        .. Tables.Where(static table => table.Spec.Columns.Any(static column => column.Comment is not null))
+            .SelectMany(static table => table.Columns)
+            .Select(static column => new CatalogComment(column.Relation.Oid, "pg_class", column.Spec!.Comment, column.Number)),
+        .. Indexes.Select(static index => new CatalogComment(index.Oid, "pg_class", index.Spec.Comment)),
+        .. Constraints.Select(static one => new CatalogComment(one.Oid, "pg_constraint", one.Comment)),
+    ];
 
     private List<BuiltInObject> ListSchemas()
     {

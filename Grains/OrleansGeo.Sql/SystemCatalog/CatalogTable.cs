@@ -18,7 +18,8 @@ internal sealed class CatalogTable : CatalogRelation
             .Where(static index => index.Second.Phase == IndexPhase.Ready).Select(static index => (index.First, index.Second.Id));
         if (PrimaryKeys.NameOfStored(spec) is { } key)
         {
-            indexes = indexes.Prepend((new(key, spec.PrimaryKey, Unique: true) { Role = IndexRole.PrimaryKey }, -1));
+            IndexSpec stored = new(key, spec.PrimaryKey, Unique: true) { Role = IndexRole.PrimaryKey };
+            indexes = indexes.Prepend((stored with { Comment = spec.KeyIndexComment, ConstraintComment = spec.KeyComment }, -1));
         }
 
         Indexes = [.. indexes.Select(index => new CatalogIndex(oids.Take(info, $"index {index.Id}"), this, index.Spec))];

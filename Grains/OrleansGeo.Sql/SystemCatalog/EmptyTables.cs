@@ -37,7 +37,6 @@ internal static class EmptyTables
             oid prpubid prrelid:oid prqual:text prattrs:int2vector
             """),
         Empty(6237, "pg_publication_namespace", "oid pnpubid pnnspid:oid"),
-        Empty(2609, "pg_description", "objoid classoid:oid objsubid:int4 description:text"),
         Empty(3079, "pg_extension", """
             oid:oid extname:name extowner extnamespace:oid extrelocatable:bool extversion:text extconfig:_oid extcondition:_text
             """),

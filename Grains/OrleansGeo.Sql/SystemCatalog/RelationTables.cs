@@ -8,7 +8,7 @@ internal static class RelationTables
     private const long ClassesOid = 1259;
 
     public static SystemTable[] Create() =>
-        [Classes(), Attributes(), Defaults(), Indexes(), Constraints(), Sequences(), Dependencies(), TableList(), IndexList()];
+        [Classes(), Attributes(), Defaults(), Indexes(), Constraints(), Sequences(), Dependencies(), Comments(), TableList(), IndexList()];
 
     private static SystemTable Classes() =>
         new SystemTableBuilder<CatalogRelation>(1259, "pg_class", """
@@ -146,6 +146,14 @@ internal static class RelationTables
             .With("deptype", static one => one.Spec.Kind == SequenceKind.Serial ? 'a' : 'i')
             .WithConstant(ClassesOid, "classid", "refclassid")
             .Of(static catalog => catalog.Sequences);
+
+    private static SystemTable Comments() =>
+        new SystemTableBuilder<CatalogComment>(2609, "pg_description", "objoid classoid:oid objsubid:int4 description:text")
+            .With("objoid", static one => one.Oid)
+            .With("classoid", static one => SystemTables.Find(BuiltInObjects.CatalogSchema, one.Table)!.Oid)
+            .With("objsubid", static one => one.Column)
+            .With("description", static one => one.Text)
+            .Of(static catalog => catalog.Comments.SelectMany(static all => all));
 
     private static SystemTable TableList() =>
         new SystemTableBuilder<CatalogRelation>(12033, "pg_tables", """

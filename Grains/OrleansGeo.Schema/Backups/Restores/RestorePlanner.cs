@@ -26,15 +26,15 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
 
         var (regions, before) = (new RegionMapping(spec.Regions), manifest.DecodeDatabase().Spec);
         var need = manifest.Backup.Format >= BackupHeader.WithNewerValues ? "the backup has the format 2"
-            : DatabaseSchemas.AreNewer(before.Schemas) ? "the backup has schemas of SQL" : null;
+            : DatabaseSchemas.AreNewer(before) ? "the backup has schemas of SQL" : null;
         if (need is not null && await core.RequireVersionAsync(scope, ClusterVersion.Third, need, null) is { } early)
         {
             return (null, early);
         }
 
         var existing = core.View.Databases.GetValueOrDefault(spec.Database);
-        var schemas = spec.Tables.IsEmpty ? before.Schemas : DatabaseSpec.FirstSchemas;
-        var database = existing ?? new(nextId, regions.Map(before) with { Name = spec.Database, Schemas = schemas }, HlcTimestamp.Zero);
+        var restored = DatabaseSchemas.As(regions.Map(before), spec.Tables.IsEmpty ? before : null);
+        var database = existing ?? new(nextId, restored with { Name = spec.Database }, HlcTimestamp.Zero);
         if (existing is null
             && CatalogRules.Check(database.Spec, core.View.Nodes.Values.Select(static node => node.Region).ToHashSet()) is { } invalid)
         {
@@ -43,7 +43,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
 
         var plan = new Plan(id, database, existing is null, nextId, regions, before.Regions)
         {
-            Schemas = DatabaseSchemas.AreNewer(schemas) ? [.. schemas] : null,
+            Schemas = DatabaseSchemas.AreNewer(restored) ? [.. restored.Schemas] : null,
         };
         foreach (var table in manifest.Tables.Where(table => spec.Tables.IsEmpty || spec.Tables.ContainsKey(table.Name)))
         {

@@ -32,7 +32,7 @@ internal static class ConstraintNames
                 changed = ForeignKeyStates.Change(changed, one => one.Name == key, one => one with { Name = name });
                 return spec.ForeignKeys.Any(one => one.Name == key) ? null : ForeignKeyRules.Missing(table, key);
             default:
-                changed = changed with { Spec = spec with { PrimaryKeyName = ((TableAlteration.NamePrimaryKey)alteration).Name } };
+                changed = changed with { Spec = TableComments.WithKeyName(spec, ((TableAlteration.NamePrimaryKey)alteration).Name) };
                 return null;
         }
     }

@@ -21,6 +21,11 @@ internal static class NewerValues
             }
         }
 
+        if (TableComments.Of(table).Any())
+        {
+            return "the table has comments";
+        }
+
         if (table.Checks.FirstOrDefault(check => UsesJson(CompiledCheck.Bind(check, table).Bound)) is { } found)
         {
             return $"the check {found.Name} uses the type json";

@@ -55,7 +55,7 @@ internal static class DatabaseChanges
 
     /// <summary>True when two records have the same name and placement.</summary>
     public static bool AreSame(DatabaseSpec a, DatabaseSpec b) =>
-        SystemRecords.Encode(0, a with { Schemas = b.Schemas }).AsSpan().SequenceEqual(SystemRecords.Encode(0, b));
+        SystemRecords.Encode(0, DatabaseSchemas.As(a, b)).AsSpan().SequenceEqual(SystemRecords.Encode(0, b));
 
     /// <summary>Describes the change: a kind for programs, and a text for people.</summary>
     public static (string Kind, string What) Describe(DatabaseChange change) => change switch

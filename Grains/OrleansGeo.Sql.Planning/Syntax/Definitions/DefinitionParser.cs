@@ -4,7 +4,7 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 internal static class DefinitionParser
 {
     public static bool Begins(Token token) =>
-        token.Word is "create" or "alter" or "drop" or "do" or "show" or "vacuum" or "analyze" or "analyse";
+        token.Word is "create" or "alter" or "drop" or "comment" or "do" or "show" or "vacuum" or "analyze" or "analyse";
 
     public static DefinitionStatement Parse(TokenCursor tokens)
     {
@@ -27,6 +27,7 @@ internal static class DefinitionParser
             "drop" when tokens.Accept("table") => ParseDropTable(tokens),
             "drop" when tokens.Accept("index") => IndexParser.ParseDrop(tokens),
             "drop" when tokens.Accept("schema") => SchemaParser.ParseDrop(tokens),
+            "comment" => CommentParser.Parse(tokens, verb.Offset),
             "do" => SchemaParser.ParseBlock(tokens, verb.Offset),
             _ => throw RefuseOtherObject(tokens, verb),
         };

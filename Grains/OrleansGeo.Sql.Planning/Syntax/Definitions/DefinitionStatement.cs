@@ -64,6 +64,22 @@ internal sealed record RenameSchemaStatement(Identifier Schema, Identifier Name)
 
 internal sealed record DropSchemaStatement(ImmutableArray<Identifier> Names, bool IfExists, bool Cascades) : SchemaStatement("DROP SCHEMA");
 
+internal enum CommentSubject
+{
+    Schema,
+    Table,
+    Index,
+    Column,
+    Constraint,
+}
+
+/// <summary>COMMENT ON.</summary>
+/// <param name="Name">The schema, table or index.</param>
+/// <param name="Part">The column or constraint of the table; else null.</param>
+/// <param name="Comment">Null to remove the comment.</param>
+internal sealed record CommentStatement(CommentSubject Subject, TableSyntax Name, Identifier? Part, string? Comment)
+    : DefinitionStatement("COMMENT");
+
 /// <summary>VACUUM or ANALYZE. Neither has an effect, but the tables and columns must exist.</summary>
 internal sealed record MaintenanceStatement(string Command, ImmutableArray<(TableSyntax Table, ImmutableArray<Identifier> Columns)> Tables)
     : DefinitionStatement(Command)

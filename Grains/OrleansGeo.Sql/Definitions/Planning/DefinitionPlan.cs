@@ -84,14 +84,23 @@ internal abstract record DefinitionStep
         public override AuditName Audited => new("rewriteTable", $"{Change.Table.Database}/{Change.Table.Table}");
     }
 
-    /// <summary>Creates or drops an empty schema. Only a draft can do that.</summary>
+    /// <summary>Sets a comment in a table. Only a draft can do that.</summary>
+    public sealed record Comment(CommentChange Change) : DefinitionStep
+    {
+        public override object Request => Change;
+
+        public override AuditName Audited => new("setComment", $"{Change.Table.Database}/{Change.Table.Table}");
+    }
+
+    /// <summary>Creates or drops an empty schema, or sets its comment. Only a draft can do that.</summary>
     /// <param name="Database">The name of its database.</param>
     /// <param name="Change">The change.</param>
     public sealed record OnSchema(string Database, SchemaChange Change) : DefinitionStep
     {
         public override object Request => Change;
 
-        public override AuditName Audited => new(Change.Exists ? "createSchema" : "dropSchema", $"{Database}/{Change.Name}");
+        public override AuditName Audited =>
+            new(Change.KeepsTables ? "setComment" : Change.Exists ? "createSchema" : "dropSchema", $"{Database}/{Change.Name}");
     }
 
     public sealed record OnDatabase(StoreRequest<DatabaseInfo> Call) : DefinitionStep

@@ -48,6 +48,9 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             case SchemaStatement ofSchema:
                 new SchemaPlanner(catalog, context, plan).Add(ofSchema);
                 break;
+            case CommentStatement comment:
+                plan.Add(new CommentPlanner(catalog, comment).Plan());
+                break;
             case AlterTableStatement { Actions.Length: > ActionsMax }:
                 throw new SqlException(SqlStates.LimitExceeded, $"ALTER TABLE can have at most {ActionsMax} actions", statement.Offset);
             case AlterTableStatement alter when catalog.IsIndexOrSequence(alter.Table):

@@ -68,7 +68,7 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
         }
 
         CheckName(name);
-        Change(name, exists: true);
+        Change(name, exists: true, catalog.Database.SchemaComments.GetValueOrDefault(schema.Text));
         foreach (var table in TablesIn(schema.Text))
         {
             new AlterTablePlanner(new(new(catalog, table.Spec, context), plan))
@@ -103,8 +103,8 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
         names.ForEach(name => Change(name, exists: false));
     }
 
-    private void Change(Identifier name, bool exists) => plan.Add(catalog.Version >= ClusterVersion.Third
-        ? new DefinitionStep.OnSchema(catalog.Database.Name, new(name.Text, Existed: !exists, exists))
+    private void Change(Identifier name, bool exists, string? comment = null) => plan.Add(catalog.Version >= ClusterVersion.Third
+        ? new DefinitionStep.OnSchema(catalog.Database.Name, new(name.Text, Existed: !exists, exists) { Comment = comment })
         : throw new SqlException(
             SqlStates.WrongObjectState, "schemas need the cluster version 3; upgrade all nodes first", name.Offset));
 }

@@ -39,6 +39,14 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         if (Rewrite.IsNeeded)
         {
             Rewrite.Replace(plan, table.Spec);
+
+            // The rewrite has replaced the step that drops the key, and with it its comments.
+            var lost = TableComments.Of(Before.Spec).Except(TableComments.Of(table.Spec));
+            foreach (var comment in lost.Where(static one => one.Target is CommentTarget.Key or CommentTarget.KeyIndex))
+            {
+                plan.Add(new DefinitionStep.Comment(new(table.Name, comment with { Text = null })));
+            }
+
             _droppedColumns.Clear();
             _droppedIndexes.Clear();
             _droppedChecks.Clear();
@@ -224,7 +232,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     {
         FreeConstraintName(name);
         Alter(new TableAlteration.NamePrimaryKey(name));
-        table.Spec = table.Spec with { PrimaryKeyName = name };
+        table.Spec = TableComments.WithKeyName(table.Spec, name);
     }
 
     private static bool Contains(IndexSpec index, string column) => index.ColumnNames().Concat(index.Storing).Contains(column);

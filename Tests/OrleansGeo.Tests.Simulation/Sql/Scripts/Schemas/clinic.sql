@@ -28,7 +28,6 @@ CREATE INDEX ON visits (took);
 > CREATE INDEX
 CREATE TABLE readings (patient int, taken timestamp without time zone, kind varchar, value double precision, raw json);
 > CREATE TABLE
--- refused: 0A000
 COMMENT ON TABLE readings IS 'One row for each measurement';
 > COMMENT
 
