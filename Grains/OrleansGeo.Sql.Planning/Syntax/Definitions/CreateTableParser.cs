@@ -10,12 +10,13 @@ internal static class CreateTableParser
         tokens.Refuse("a typed table", "of");
         tokens.Refuse("PARTITION OF", "partition");
         RefuseQuery(tokens);
-        var (columns, constraints) = (new List<ColumnDefinition>(), new List<ConstraintSyntax>());
+        var (columns, constraints, likes) = (new List<ColumnDefinition>(), new List<ConstraintSyntax>(), new List<LikeSyntax>());
         tokens.Expect("(");
         for (var isFirst = true; isFirst ? !tokens.At(")") : tokens.Accept(","); isFirst = false)
         {
-            tokens.Refuse("CREATE TABLE … LIKE", "like");
-            if (IndexParser.AtInlineIndex(tokens))
+            if (tokens.Accept("like"))
+                likes.Add(ParseLike(tokens, columns.Count));
+            else if (IndexParser.AtInlineIndex(tokens))
                 constraints.Add(IndexParser.ParseInline(tokens));
             else if (ConstraintParser.AtTableConstraint(tokens))
                 constraints.Add(ConstraintParser.ParseOfTable(tokens));
@@ -32,6 +33,7 @@ internal static class CreateTableParser
         ConstraintParser.SkipTablespace(tokens);
         return new(table, ifNotExists, [.. columns], [.. constraints])
         {
+            Likes = [.. likes],
             Parameters = parameters,
             Locality = tokens.Accept("locality") ? ParseLocality(tokens) : null,
             SurvivesRegion = tokens.Accept("survive") ? ParseGoal(tokens) : null,
@@ -55,6 +57,31 @@ internal static class CreateTableParser
 
     /// <summary>Parses the words after SURVIVE. Returns null for DEFAULT, which is the goal of the database.</summary>
     public static bool? ParseGoal(TokenCursor tokens) => tokens.Accept("default") ? null : DatabaseParser.ParseGoal(tokens);
+
+    private static LikeSyntax ParseLike(TokenCursor tokens, int position)
+    {
+        var (table, parts) = (DefinitionParser.ParseName(tokens), LikeParts.None);
+        while (tokens.Current.Word is "including" or "excluding")
+        {
+            var includes = tokens.Take().Is("including");
+            var part = tokens.Current.Word switch
+            {
+                "comments" => LikeParts.Comments,
+                "constraints" => LikeParts.Constraints,
+                "defaults" => LikeParts.Defaults,
+                "generated" => LikeParts.Generated,
+                "identity" => LikeParts.Identity,
+                "indexes" => LikeParts.Indexes,
+                "all" => LikeParts.All,
+                "compression" or "statistics" or "storage" => LikeParts.None,
+                _ => throw tokens.Unexpected(),
+            };
+            tokens.Take();
+            parts = includes ? parts | part : parts & ~part;
+        }
+
+        return new(table, parts, position);
+    }
 
     // The query and the options before it may follow a list of names without types.
     private static void RefuseQuery(TokenCursor tokens)

@@ -27,6 +27,8 @@ internal sealed record CreateTableStatement(
     TableSyntax Table, bool IfNotExists, ImmutableArray<ColumnDefinition> Columns, ImmutableArray<ConstraintSyntax> Constraints)
     : DefinitionStatement("CREATE TABLE")
 {
+    public ImmutableArray<LikeSyntax> Likes { get; init; } = [];
+
     /// <summary>The storage parameters that have an effect.</summary>
     public ImmutableArray<StorageParameter> Parameters { get; init; } = [];
 

@@ -80,6 +80,24 @@ internal sealed record IndexSyntax(Identifier? Name, IndexForm Form, ImmutableAr
     public ImmutableArray<Identifier> Included { get; init; } = [];
 }
 
+/// <summary>The parts of a table that LIKE copies besides its columns.</summary>
+[Flags]
+internal enum LikeParts
+{
+    None = 0,
+    Comments = 1,
+    Constraints = 2,
+    Defaults = 4,
+    Generated = 8,
+    Identity = 16,
+    Indexes = 32,
+    All = Comments | Constraints | Defaults | Generated | Identity | Indexes,
+}
+
+/// <summary>LIKE in CREATE TABLE.</summary>
+/// <param name="Position">The number of columns that the statement declares before it.</param>
+internal sealed record LikeSyntax(TableSyntax Table, LikeParts Parts, int Position);
+
 internal enum LocalityForm
 {
     Regional,

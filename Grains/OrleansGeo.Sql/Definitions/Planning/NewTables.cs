@@ -11,10 +11,24 @@ internal static class NewTables
         var name = QualifiedNames.Beside(catalog.NewNameOf(create.Table), DefinitionNames.Checked(create.Table.Name));
         var table = new TableDraft(
             catalog, new(name, [], [], LocalityOf(create.Locality, catalog), GoalOf(create.SurvivesRegion)), context);
-        var region = create.Locality is { Form: LocalityForm.RegionalByRow } byRow ? RegionColumns.Choose(create, byRow, notices) : null;
-        foreach (var column in create.Columns)
+        var likes = create.Likes.Select(like => new LikeClause(table, like)).ToList();
+        if (likes.Count > 0 && create.Locality is { Form: LocalityForm.RegionalByRow, Name: { } given }
+            && create.Columns.All(column => column.Name.Text != given.Text))
         {
+            throw SqlException.Unsupported("REGIONAL BY ROW AS with a column that LIKE copies", given.Offset);
+        }
+
+        var region = create.Locality is { Form: LocalityForm.RegionalByRow } byRow ? RegionColumns.Choose(create, byRow, notices) : null;
+        foreach (var (position, column) in create.Columns.Index())
+        {
+            likes.FindAll(like => like.Position == position).ForEach(static like => like.AddColumns());
             table.AddColumn(column == region ? RegionColumns.SpecOf(column, table) : ColumnSpecs.Of(column, table), column.Name.Offset);
+        }
+
+        likes.FindAll(like => like.Position == create.Columns.Length).ForEach(static like => like.AddColumns());
+        if (region is not null && !create.Columns.Contains(region) && table.FindColumn(region.Name.Text) is not null)
+        {
+            throw SqlException.Unsupported($"REGIONAL BY ROW if LIKE copies a column \"{region.Name.Text}\"", region.Name.Offset);
         }
 
         if (region is not null && table.FindColumn(region.Name.Text) is null)
@@ -27,7 +41,8 @@ internal static class NewTables
             table.AddCheck(check);
         }
 
-        AddIndexes(table, create);
+        AddIndexes(table, create, likes.Select(static like => like.Key).OfType<IndexSyntax>());
+        likes.ForEach(static like => like.AddConstraints());
         if (region is not null)
         {
             var rule = region.Computed is { } computed ? new RegionRuleReader(table).Read(computed) : null;
@@ -58,9 +73,9 @@ internal static class NewTables
         null => null,
     };
 
-    private static void AddIndexes(TableDraft table, CreateTableStatement create)
+    private static void AddIndexes(TableDraft table, CreateTableStatement create, IEnumerable<IndexSyntax> copiedKeys)
     {
-        var indexes = WithoutRepeatedKeys(create.Constraints.OfType<IndexSyntax>());
+        List<IndexSyntax> indexes = [.. WithoutRepeatedKeys(create.Constraints.OfType<IndexSyntax>()), .. copiedKeys];
         var keys = indexes.FindAll(static index => index.Form == IndexForm.PrimaryKey);
         if (keys.Count > 1)
         {

@@ -1,0 +1,100 @@
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Copies the parts of another table into a new one. The new table gets implicit columns of its own.</summary>
+internal sealed class LikeClause(TableDraft table, LikeSyntax like)
+{
+    private readonly TableInfo _source =
+        table.Catalog.InfoOf((table.Catalog.FindTable(like.Table) ?? throw table.Catalog.Missing(like.Table)).Name);
+
+    /// <inheritdoc cref="LikeSyntax.Position"/>
+    public int Position => like.Position;
+
+    /// <summary>The primary key that the new table gets, or null.</summary>
+    public IndexSyntax? Key => Has(LikeParts.Indexes) && PrimaryKeys.ColumnsOf(Spec) is [_, ..] columns
+        ? SyntaxOf(new("", columns) { Role = IndexRole.PrimaryKey }) : null;
+
+    private TableSpec Spec => _source.Spec;
+
+    private int Offset => like.Table.Offset;
+
+    public void AddColumns()
+    {
+        foreach (var column in Spec.Columns.Where(column => !ImplicitColumns.IsImplicit(_source, column)))
+        {
+            table.AddColumn(CopyOf(column), Offset);
+        }
+    }
+
+    /// <summary>Adds the checks and the other indexes, after the table has got its key.</summary>
+    public void AddConstraints()
+    {
+        foreach (var check in Has(LikeParts.Constraints) ? Spec.Checks : [])
+        {
+            var condition = new WrittenExpression(SchemaExpressions.Parse(check.Expression), check.Expression);
+            table.AddCheck(new(new(check.Name, IsQuoted: true, Offset), condition, Offset));
+            SetComment(new(CommentTarget.Constraint, check.Name, check.Comment));
+        }
+
+        var indexes = Spec.Indexes.Where((_, i) => Has(LikeParts.Indexes) && _source.IndexStates[i].Phase == IndexPhase.Ready);
+        foreach (var index in indexes.Where(static one => !PrimaryKeys.IsAdded(one)))
+        {
+            table.AddIndex(table.IndexOf(SyntaxOf(index)), Offset);
+            SetComment(new(CommentTarget.Index, table.Spec.Indexes[^1].Name, index.Comment));
+        }
+
+        if (Key is not null)
+        {
+            SetComment(new(CommentTarget.KeyIndex, "", Spec.KeyIndexComment));
+        }
+    }
+
+    private bool Has(LikeParts part) => like.Parts.HasFlag(part);
+
+    private void SetComment(TableComment comment) =>
+        table.Spec = Has(LikeParts.Comments) ? TableComments.With(table.Spec, comment) : table.Spec;
+
+    private ColumnSpec CopyOf(ColumnSpec column)
+    {
+        var byRow = Spec.Locality is TableLocality.RegionalByRow locality && locality.Column == column.Name ? locality : null;
+        if (byRow?.As is not null && Has(LikeParts.Generated))
+        {
+            throw SqlException.Unsupported($"LIKE … INCLUDING GENERATED with the computed region column \"{column.Name}\"", Offset);
+        }
+
+        // In PostgreSQL, both tables would take their values from one sequence.
+        var isSerial = column.Sequence?.Kind == SequenceKind.Serial;
+        if (isSerial && Has(LikeParts.Defaults))
+        {
+            throw SqlException.Unsupported($"LIKE … INCLUDING DEFAULTS with the serial column \"{column.Name}\"", Offset);
+        }
+
+        return new(column.Name, column.Type, column.Nullable && byRow is null && !_source.IsKey(column.Name))
+        {
+            Default = Has(LikeParts.Defaults) ? column.Default : null,
+            DefaultFunction = Has(LikeParts.Defaults) ? column.DefaultFunction : null,
+            Sequence = Has(LikeParts.Identity) && !isSerial ? column.Sequence : null,
+            Comment = Has(LikeParts.Comments) ? column.Comment : null,
+            SqlType = column.SqlType,
+            Hidden = column.Hidden,
+        };
+    }
+
+    private IndexSyntax SyntaxOf(IndexSpec index)
+    {
+        var form = index.Role switch
+        {
+            IndexRole.PrimaryKey => IndexForm.PrimaryKey,
+            IndexRole.Unique => IndexForm.UniqueConstraint,
+            _ => index.Unique ? IndexForm.UniqueIndex : IndexForm.Index,
+        };
+        var columns = index.Columns.Select(one => new IndexColumnSyntax(NameOf(IndexSpec.ColumnOf(one)), IndexSpec.IsLower(one)));
+        return new(Name: null, form, [.. columns], Offset) { Included = [.. index.Storing.Select(NameOf)] };
+    }
+
+    private Identifier NameOf(string column) => ImplicitColumns.IsImplicit(_source, Spec.Columns[_source.IndexOf(column)])
+        ? throw SqlException.Unsupported($"LIKE … INCLUDING INDEXES with an index on the hidden column \"{column}\"", Offset)
+        : new(column, IsQuoted: true, Offset);
+}
