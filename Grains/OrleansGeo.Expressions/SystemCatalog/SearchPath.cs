@@ -9,6 +9,9 @@ internal sealed class SearchPath
 
     private const string Catalog = BuiltInObjects.CatalogSchema;
 
+    // Every statement asks for its path.
+    private static readonly Parsed?[] s_recent = new Parsed?[256];
+
     private SearchPath(ImmutableArray<string> listed) =>
         (Listed, Relations, Key) = (listed, listed.Contains(Catalog) ? listed : listed.Add(Catalog), string.Join('.', listed));
 
@@ -28,12 +31,22 @@ internal sealed class SearchPath
     /// <param name="text">The setting; null for its default.</param>
     /// <param name="user">The name for which $user stands.</param>
     /// <param name="schemas">The schemas of the database, in their ordinal order.</param>
-    public static SearchPath Of(string? text, string user, ImmutableArray<string> schemas) =>
-        text is null && !Has(schemas, user) && Has(schemas, QualifiedNames.Public) ? Public : new(
-        [
-            .. (TrySplit(text ?? DefaultText) ?? []).Select(name => name == "$user" ? user : name)
-                .Where(name => IsBuiltIn(name) || Has(schemas, name)).Distinct(StringComparer.Ordinal),
-        ]);
+    public static SearchPath Of(string? text, string user, ImmutableArray<string> schemas)
+    {
+        if (text is null && !Has(schemas, user) && Has(schemas, QualifiedNames.Public))
+        {
+            return Public;
+        }
+
+        ref var slot = ref s_recent[(uint)HashCode.Combine(text, user, schemas) % s_recent.Length];
+        var recent = slot;
+        if (recent is null || (recent.Text, recent.User, recent.Schemas) != (text, user, schemas))
+        {
+            slot = recent = new(text, user, schemas, Parse(text ?? DefaultText, user, schemas));
+        }
+
+        return recent.Path;
+    }
 
     /// <summary>True for the schemas of the system tables.</summary>
     public static bool IsBuiltIn(string schema) => schema is Catalog or BuiltInObjects.InformationSchema;
@@ -61,6 +74,12 @@ internal sealed class SearchPath
     /// <summary>Returns the schemas in which a name is looked for, given its own or null.</summary>
     public ImmutableArray<string> For(string? schema) => schema is null ? Relations : [schema];
 
+    private static SearchPath Parse(string text, string user, ImmutableArray<string> schemas) => new(
+    [
+        .. (TrySplit(text) ?? []).Select(name => name == "$user" ? user : name)
+            .Where(name => IsBuiltIn(name) || Has(schemas, name)).Distinct(StringComparer.Ordinal),
+    ]);
+
     private static bool Has(ImmutableArray<string> schemas, string name) => schemas.BinarySearch(name, StringComparer.Ordinal) >= 0;
 
     private static char LowerOf(char c) => char.IsAsciiLetterUpper(c) ? char.ToLowerInvariant(c) : c;
@@ -76,4 +95,6 @@ internal sealed class SearchPath
 
         return end + 1;
     }
+
+    private sealed record Parsed(string? Text, string User, ImmutableArray<string> Schemas, SearchPath Path);
 }

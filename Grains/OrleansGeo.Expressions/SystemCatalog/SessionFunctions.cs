@@ -26,6 +26,9 @@ internal static class SessionFunctions
         catalog.Add("pg_advisory_unlock_all", [], SqlType.Void, _ => SqlValue.Text(""), FunctionTraits.Volatile);
     }
 
+    /// <summary>True for a call whose result depends on the search path.</summary>
+    public static bool ReadsPath(Expression node) => node is Call { Function.Name: "current_schema" or "current_schemas" };
+
     // A default can use the path, so a write without SQL has that of a new session. A plan for all sessions must not depend on it.
     private static ImmutableArray<string> PathOf(EvaluationContext context) => context.Catalog?.Path.Listed
         ?? (context.ParameterCasts is null ? SearchPath.Public.Listed : throw SqlException.Unsupported("the search path in this place"));

@@ -93,7 +93,7 @@ internal sealed class RegNamespaceBehavior() : NamedOidBehavior(SqlType.RegNames
 
     /// <summary>Returns the schema that a text names; null if there is none.</summary>
     public static SqlValue TryFind(string text, EvaluationContext context) => SearchPath.TrySplit(text) is [var name]
-        ? SchemasOf(context).FirstOrDefault(one => one.Name == name) is { } found ? ValueOf(found) : SqlValue.Null
+        ? SchemasOf(context, name).FirstOrDefault(one => one.Name == name) is { } found ? ValueOf(found) : SqlValue.Null
         : throw new SqlException(SqlStates.InvalidName, "invalid name syntax");
 
     protected override SqlValue Find(string text, EvaluationContext context) => TryFind(text, context) is { IsNull: false } found ? found
@@ -104,7 +104,11 @@ internal sealed class RegNamespaceBehavior() : NamedOidBehavior(SqlType.RegNames
     protected override string? NameOf(SqlValue value) =>
         value.Reference as string ?? BuiltInObjects.Schemas.FirstOrDefault(one => one.Oid == value.AsInt64)?.Name;
 
-    private static IReadOnlyList<BuiltInObject> SchemasOf(EvaluationContext context) => context.Catalog?.Schemas ?? BuiltInObjects.Schemas;
+    // A plan for all sessions must not assume that public exists.
+    private static IReadOnlyList<BuiltInObject> SchemasOf(EvaluationContext context, string? wanted = null) => context.Catalog?.Schemas
+        ?? (wanted == QualifiedNames.Public && context.ParameterCasts is not null
+            ? throw SqlException.Unsupported("the oid of public in this place")
+            : BuiltInObjects.Schemas);
 
     private static SqlValue ValueOf(BuiltInObject schema) =>
         BuiltInObjects.Schemas.Contains(schema) ? SqlValue.Int64(schema.Oid) : SqlValue.Object(Identifiers.Quote(schema.Name), schema.Oid);

@@ -77,7 +77,7 @@ internal static class FromBinder
         columns = columns.Add(version);
         foreach (var column in columns)
             scope.Columns[column.Id] = scope.Columns[column.Id] with { PrimaryKey = primaryKey };
-        return new(new ScanNode(table, syntax.Alias?.Name.Text ?? table.Name, columns), [relation]);
+        return new(new ScanNode(table, syntax.Alias?.Name.Text ?? table.LocalName, columns), [relation]);
     }
 
     private static BoundFrom BindSystemTable(SystemTable table, TableSyntax syntax, Scope scope)

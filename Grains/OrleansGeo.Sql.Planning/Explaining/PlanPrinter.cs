@@ -64,7 +64,7 @@ internal sealed class PlanPrinter
 
     private static string Title(PlanNode node) => node switch
     {
-        ScanNode scan => $"Scan {scan.Table.Name}{(scan.Alias == scan.Table.Name ? "" : $" {scan.Alias}")} by "
+        ScanNode scan => $"Scan {scan.Table.Name}{(scan.Alias == scan.Table.LocalName ? "" : $" {scan.Alias}")} by "
             + (scan.Access.Index is { } index ? $"index {index.Name}" : "primary key"),
         ValuesNode values => $"Values: {values.Rows.Length} {(values.Rows.Length == 1 ? "row" : "rows")}",
         SystemScanNode scan => $"System table {scan.Table.Name}",
@@ -121,7 +121,7 @@ internal sealed class PlanPrinter
         InsertNode insert => [
             .. List(insert.OnConflict is null ? "Skip conflicts on" : "Update conflicts on", insert.Arbiters.Select(item => item.Key.Name)),
             .. DescribeUpdate(insert.Table, insert.OnConflict?.Update),
-            .. _describeScan?.Invoke(new(insert.Table, insert.Table.Name, []))?.Split('\n') ?? []],
+            .. _describeScan?.Invoke(new(insert.Table, insert.Table.LocalName, []))?.Split('\n') ?? []],
         UpdateNode update => DescribeUpdate(update.Table, update.Update),
         _ => [],
     };

@@ -38,6 +38,11 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
             throw new StoreFailedException(missing);
         }
 
+        if (MayMissHidingTable(request))
+        {
+            StepErrors.Require(await TableWait.AwaitPublicationAsync(core, request.Scope, request.Whole.Database));
+        }
+
         var known = core.View;
         try
         {
@@ -58,6 +63,11 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
             return await bind(this, request);
         }
     }
+
+    // A table that is committed and not yet published may hide one that is later on the path.
+    private bool MayMissHidingTable(PartRequest request) =>
+        core.View.AnnouncedDraftIn(request.Whole.Database) is not null && !FixedTimestampReads.IsLocalOnly(request.Whole.Bound)
+        && SessionSettings.PathOf(request.Whole.Sql.Connection, DatabaseSchemas.In(core.View, request.Whole.Database)).Listed.Length > 1;
 
     // A read of the past may use fewer indexes, and EXPLAIN shows the values.
     private static bool MayKeepPlan(PartRequest request) => request.Whole is

@@ -10,8 +10,13 @@ internal sealed class IndexNames(SystemView view, string database, params IEnume
         .Where(table => table.Database == database && !UnfinishedTables.IsName(table.Spec.Name))
         .SelectMany(static table => NamesOf(table.Spec)).Concat(newTables).ToHashSet(StringComparer.Ordinal);
 
+    // Indexes that shared a name in a backup share it again.
+    private readonly HashSet<string> _returned = new(StringComparer.Ordinal);
+
     /// <summary>Returns a table in which each name that is taken has the first number that makes it free, as in PostgreSQL.</summary>
-    public TableSpec Take(TableSpec table)
+    /// <param name="table">The table.</param>
+    /// <param name="keepsIndexes">Only constraints get numbers, because programs know the table with its indexes.</param>
+    public TableSpec Take(TableSpec table, bool keepsIndexes = false)
     {
         var isOfSql = table.PrimaryKeyName is not null || table.Columns.Any(one => one.Hidden && table.PrimaryKey.Contains(one.Name));
         string[] own = [.. NamesOf(table).Select(QualifiedNames.LocalOf), .. table.Checks.Select(static check => check.Name),
@@ -19,16 +24,18 @@ internal sealed class IndexNames(SystemView view, string database, params IEnume
         var named = table with
         {
             PrimaryKeyName = table.PrimaryKeyName is { Length: > 0 } name ? Free(name) : table.PrimaryKeyName,
-            Indexes = [.. table.Indexes.Select(index => isOfSql || IsOfSql(index) ? index with { Name = Free(index.Name) } : index)],
+            Indexes = [.. table.Indexes.Select(index => MayChange(index) ? index with { Name = Free(index.Name) } : index)],
         };
         _taken.UnionWith(NamesOf(named));
+        _returned.UnionWith(NamesOf(named).Intersect(NamesOf(table)));
         return named;
+
+        bool MayChange(IndexSpec index) => index.Role != IndexRole.Index
+            || (isOfSql && !keepsIndexes && !_returned.Contains(QualifiedNames.Beside(table.Name, index.Name)));
 
         string Free(string wanted) => Enumerable.Range(0, int.MaxValue).Select(number => Numbered(wanted, number == 0 ? "" : $"{number}"))
             .First(one => (one == wanted || !own.Contains(one)) && _taken.Add(QualifiedNames.Beside(table.Name, one)));
     }
-
-    private static bool IsOfSql(IndexSpec index) => index.Role != IndexRole.Index || index.Name.EndsWith("_idx", StringComparison.Ordinal);
 
     private static string Numbered(string name, string number) =>
         name[..Math.Min(name.Length, GeoLimits.NameCharsMax - number.Length)] + number;

@@ -89,7 +89,7 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
         if (syntax.Constraint is { } name)
         {
             return [target.UniqueKeys.FirstOrDefault(key => key.Name == name.Text) ?? throw new SqlException(
-                SqlStates.UndefinedObject, $"table \"{target.Table.Name}\" has no unique constraint \"{name.Text}\"", name.Offset)];
+                SqlStates.UndefinedObject, $"table \"{target.Table.LocalName}\" has no unique constraint \"{name.Text}\"", name.Offset)];
         }
 
         if (syntax.Keys.IsEmpty)

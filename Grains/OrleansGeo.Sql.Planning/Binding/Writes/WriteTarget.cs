@@ -45,7 +45,8 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
         scope.Budget.Spend(Table.Columns.Length, syntax.Offset);
         ImmutableArray<PlanColumn> columns = [.. Table.Columns.Select(column => scope.AddColumn(column.Name, column.Type))];
         var (version, handle) = (scope.AddColumn(RowVersion.ColumnName, SqlType.Xid), scope.AddColumn("row", SqlType.Bytea));
-        var scan = new ScanNode(Table, syntax.Alias?.Name.Text ?? Table.Name, [.. columns, version, handle]) { Locking = RowLocking.Wait };
+        var alias = syntax.Alias?.Name.Text ?? Table.LocalName;
+        var scan = new ScanNode(Table, alias, [.. columns, version, handle]) { Locking = RowLocking.Wait };
         return new(scan, [.. columns.Select(column => column.Reference)], version.Reference, handle.Reference);
     }
 

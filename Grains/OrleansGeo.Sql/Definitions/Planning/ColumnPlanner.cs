@@ -25,8 +25,9 @@ internal sealed class ColumnPlanner(TableSteps steps)
         }
 
         var column = ColumnSpecs.Of(add.Column, _table);
-        var isGenerated = column.Sequence is not null || (column.DefaultFunction is not null
-            && SchemaExpressions.BindDefault(add.Column.Default!.Syntax, RowLayout.TypeOf(column).Sql, _table.Context).IsVolatile);
+        var value = column.Sequence is not null || column.DefaultFunction is null ? null : _table.ForExistingRows(
+            SchemaExpressions.BindDefault(add.Column.Default!.Syntax, RowLayout.TypeOf(column).Sql, _table.Context), name.Offset);
+        var isGenerated = column.Sequence is not null || value is { IsVolatile: true };
         if (isGenerated && steps.CanRewrite)
         {
             steps.AddColumn(column);
@@ -164,7 +165,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
     private void ChangeIdentity(TableAction action)
     {
         SqlException Wrong(Identifier column, string what) =>
-            new(SqlStates.WrongObjectState, $"column \"{column.Text}\" of relation \"{_table.Spec.Name}\" {what}", column.Offset);
+            new(SqlStates.WrongObjectState, $"column \"{column.Text}\" of relation \"{_table.LocalName}\" {what}", column.Offset);
         switch (action)
         {
             case TableAction.AddIdentity add:
@@ -203,7 +204,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
 
     private ColumnSpec WithoutIdentity(Identifier name) => _table.ColumnOf(name) is var column && !IsIdentity(column) ? column
         : throw new SqlException(
-            SqlStates.SyntaxError, $"column \"{name.Text}\" of relation \"{_table.Spec.Name}\" is an identity column", name.Offset);
+            SqlStates.SyntaxError, $"column \"{name.Text}\" of relation \"{_table.LocalName}\" is an identity column", name.Offset);
 
     // The table has such a column only because of how it is stored.
     private bool IsInternal(Identifier name) => _table.ColumnOf(name).Hidden

@@ -53,6 +53,12 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
         condition, Spec.Name, [.. Spec.Columns.Select(static one => new SqlColumn(one.Name, RowLayout.TypeOf(one).Sql, one.Nullable))],
         context);
 
+    /// <summary>Returns an expression that the rows of the table are to get. They are computed with the path of a new session.</summary>
+    public Expression ForExistingRows(Expression value, int offset) =>
+        catalog.Path.Key != SearchPath.Public.Key && value.Contains(SessionFunctions.ReadsPath)
+            ? throw SqlException.Unsupported("a value for existing rows that depends on the search path", offset)
+            : value;
+
     /// <summary>Returns the names of the columns that a bound condition uses.</summary>
     public List<string> ColumnsIn(Expression condition)
     {

@@ -38,7 +38,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
                 SqlStates.DatatypeMismatch, $"column \"{_column.Name}\" cannot be cast automatically to type {_to.Sql.Name}", Offset);
         }
 
-        if (!steps.Rewrite.TryNoteConversion(_column.Name, BindConversion()))
+        if (!steps.Rewrite.TryNoteConversion(_column.Name, steps.Table.ForExistingRows(BindConversion(), Offset)))
         {
             throw new SqlException(SqlStates.FeatureNotSupported, $"cannot alter type of column \"{_column.Name}\" twice", Offset);
         }

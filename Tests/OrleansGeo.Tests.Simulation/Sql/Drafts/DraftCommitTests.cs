@@ -111,6 +111,17 @@ public sealed class DraftCommitTests
     }
 
     [Fact]
+    public void A_committed_table_hides_one_that_is_later_on_the_search_path()
+    {
+        Ok(Host.Define("CREATE SCHEMA later; CREATE TABLE later.fresh (id int PRIMARY KEY)"));
+        CommitWithoutPublication();
+        var answer = _story.StartWaiting(_story.Connect(2), "SET search_path = public, later; SELECT count(*) FROM fresh");
+        Host.Cluster.Net.Loses = null;
+
+        Assert.Equal("1", _story.Finish(answer).Text);
+    }
+
+    [Fact]
     [ShowsPlantedBug(DraftGate.BugIgnoresAnnouncement, Part)]
     public void A_request_of_REST_finds_the_name_of_a_committed_table_taken()
     {

@@ -43,6 +43,37 @@ public sealed class ConcurrentSchemaTests
         Assert.Equal((schemas, "0; 0; 0; 0"), (Host.Query(2, Schemas).Text(), _story.Values()));
     }
 
+    [Theory]
+    [InlineData("FOR UPDATE OF jobs")]
+    [InlineData("FOR UPDATE")]
+    public void A_query_locks_rows_of_a_table_in_a_schema(string clause)
+    {
+        Ok(Host.Define("CREATE SCHEMA s; CREATE TABLE s.jobs (id int PRIMARY KEY); INSERT INTO s.jobs VALUES (1), (2)"));
+        var next = $"SELECT id FROM s.jobs ORDER BY id LIMIT 1 {clause} SKIP LOCKED";
+        _story.Begin(1, ReadCommitted, next);
+
+        Assert.Equal("2", _story.Send(_story.Begin(2, ReadCommitted), next));
+    }
+
+    [Theory]
+    [InlineData("s", "ADD tenant text DEFAULT current_schema()", "0A000")]
+    [InlineData("s", "ALTER n TYPE text USING current_schemas(false)", "0A000")]
+    [InlineData("public", "ADD tenant text DEFAULT current_schema(); SELECT tenant FROM public.items LIMIT 1", "public")]
+    public void Existing_rows_do_not_get_the_path_of_another_session(string path, string change, string answer)
+    {
+        Ok(Host.Define("CREATE SCHEMA s"));
+
+        Assert.Equal(answer, _story.Send(_story.Connect(1), $"SET search_path = {path}; ALTER TABLE public.items {change}"));
+    }
+
+    [Fact]
+    public void The_name_of_a_dropped_public_schema_has_no_oid()
+    {
+        Ok(Host.Define("DROP SCHEMA public CASCADE"));
+
+        Assert.Equal("3F000", Host.Query(Europe, "SELECT 'public'::regnamespace").State());
+    }
+
     [Fact]
     public void Changes_of_different_schemas_do_not_conflict()
     {

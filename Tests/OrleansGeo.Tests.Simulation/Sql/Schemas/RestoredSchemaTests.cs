@@ -103,6 +103,24 @@ public sealed class RestoredSchemaTests
     }
 
     [Fact]
+    public void Indexes_that_shared_a_name_keep_it_when_their_tables_return()
+    {
+        Ok(Host.Define("CREATE TABLE a (id int PRIMARY KEY, n int); CREATE TABLE b (id int PRIMARY KEY, n int)"));
+        TableRef[] tables = [s_orders with { Table = "a" }, s_orders with { Table = "b" }];
+        Array.ForEach(tables, table => _story.End(_story.Do((store, options) =>
+            store.WorkOnIndexAsync(table, new IndexWork.Add(new("shared", ["n"])), options, default))));
+        _story.BackUp(BackupStory.Spec("full"));
+
+        Ok(Host.Define("DROP TABLE b"));
+        _story.Do((store, options) => store.UndropTableAsync(tables[1], null, options, default));
+        Assert.Equal("b_pkey; shared", IndexesOf("b"));
+
+        Ok(Host.Define("DROP TABLE a, b"));
+        Restore(SqlHost.Database, ("a", "a"), ("b", "b"));
+        Assert.Equal(("a_pkey; shared", "b_pkey; shared"), (IndexesOf("a"), IndexesOf("b")));
+    }
+
+    [Fact]
     public void Indexes_of_REST_keep_their_names_in_a_copy()
     {
         Copy(_story.Create("users", new TableLocality.Regional()), "copied");
