@@ -25,14 +25,21 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
             return ConnectionRows.Of(await sql.DefineAsync(request, statement), text.Connection!.BinaryColumns);
         }
 
-        await CheckAsync(statement);
-        var draft = await block.DraftAsync(request.Scope);
+        var draft = await BeginAsync(statement);
         var context = DefinitionRunner.ContextOf(core.Host.WallTime, text.GatewayRegion ?? core.Host.Self.Region);
         _run = new(sql, draft);
         var notices = await _run.RunAsync(
             request.Scope,
             view => DefinitionPlanner.Plan(statement, DatabaseIn(view, draft), TablesIn(view), context, view.Version, text.Connection));
         return new([], []) { Command = statement.Command, Notices = [.. notices] };
+    }
+
+    /// <summary>Returns the draft in which a change is made.</summary>
+    /// <inheritdoc cref="RunAsync" path="/exception"/>
+    public async Task<CatalogDraft> BeginAsync(DefinitionStatement statement)
+    {
+        await CheckAsync(statement);
+        return await block.DraftAsync(request.Scope);
     }
 
     // The regions and goals stay those with which the draft has begun.

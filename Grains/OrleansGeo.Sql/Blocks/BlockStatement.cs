@@ -41,7 +41,9 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             if (part.Statements[0] is DefinitionStatement definition)
             {
                 Definition = new(sql, block, request);
-                return (await Definition.RunAsync(definition), null);
+                return (await (definition is CreateTableAsStatement create
+                    ? new TableFromQuery(sql, request, create).RunAsync(Definition, RunQueryAsync)
+                    : Definition.RunAsync(definition)), null);
             }
 
             if (part.Statements[0] is SessionStatement.LockTable locking)
@@ -49,20 +51,26 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
                 return (await new BlockTables(sql, block, scope).LockAsync(request, locking), null);
             }
 
-            SqlResult? result = null;
-            block.Locks.Transaction.BeginStatement(block.IsReadCommitted);
-            try
-            {
-                return (result = await RepeatAsync(request), null);
-            }
-            finally
-            {
-                await block.Locks.Transaction.EndStatementAsync(hasFailed: result is null);
-            }
+            return (await RunQueryAsync(request), null);
         }
         catch (Exception failure) when (SqlErrors.OfFailure(failure, text.Text) is { } error)
         {
             return (null, error);
+        }
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<SqlResult> RunQueryAsync(PartRequest request)
+    {
+        SqlResult? result = null;
+        block.Locks.Transaction.BeginStatement(block.IsReadCommitted);
+        try
+        {
+            return result = await RepeatAsync(request);
+        }
+        finally
+        {
+            await block.Locks.Transaction.EndStatementAsync(hasFailed: result is null);
         }
     }
 

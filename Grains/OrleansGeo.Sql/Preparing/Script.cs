@@ -95,6 +95,11 @@ internal sealed class Script
                 "COPY needs a connection to the port of SQL; over REST, use the import or the export of a table", statement.Offset);
         }
 
+        if (statement is CreateTableAsStatement)
+        {
+            throw TableFromQuery.NeedsBlock(statement.Offset);
+        }
+
         var definition = statement is DefinitionStatement { Changes: true } change ? change : null;
         if (_begin is { IsReadOnly: true } && (definition is not null || WrittenBy(statement) is not null))
         {

@@ -233,6 +233,11 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
             return _at.Alone is { } part ? DefineInBlock(part) : new SessionAction.Parse(_at.Text);
         }
 
+        if (definition is CreateTableAsStatement)
+        {
+            throw TableFromQuery.NeedsBlock(definition.Offset);
+        }
+
         if (!definition.Changes || _at.HasCommittedBefore)
         {
             return define;
@@ -258,7 +263,8 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     // A statement that is a whole transaction needs no block.
     private bool JoinsBlock(DefinitionStatement definition) =>
         _hasDrafts && State[SessionSettings.CommitsBeforeDefinition] == "off" && DefinitionRunner.IsTransactional(definition)
-        && (Block.IsExplicit || HasWorkToCommit() || !_at.IsLast || batch is not { EndsImplicitBlock: true, EndsWithError: false });
+        && (Block.IsExplicit || HasWorkToCommit() || !_at.IsLast || batch is not { EndsImplicitBlock: true, EndsWithError: false }
+            || definition is CreateTableAsStatement);
 
     private SessionAction.Run DefineInBlock(ScriptPart part)
     {

@@ -3,13 +3,14 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 /// <summary>Parses CREATE TABLE, with its locality and its survival goal.</summary>
 internal static class CreateTableParser
 {
-    public static CreateTableStatement Parse(TokenCursor tokens)
+    public static DefinitionStatement Parse(TokenCursor tokens)
     {
         var ifNotExists = tokens.Accept("if", "not", "exists");
         var table = DefinitionParser.ParseName(tokens);
         tokens.Refuse("a typed table", "of");
         tokens.Refuse("PARTITION OF", "partition");
-        RefuseQuery(tokens);
+        if (HasQuery(tokens))
+            return ParseWithQuery(tokens, new(table, ifNotExists, [], []));
         var (columns, constraints, likes) = (new List<ColumnDefinition>(), new List<ConstraintSyntax>(), new List<LikeSyntax>());
         tokens.Expect("(");
         for (var isFirst = true; isFirst ? !tokens.At(")") : tokens.Accept(","); isFirst = false)
@@ -26,15 +27,10 @@ internal static class CreateTableParser
         tokens.Expect(")");
         tokens.Refuse("INHERITS", "inherits");
         tokens.Refuse("PARTITION BY", "partition");
-        if (!tokens.Accept("using", "heap"))
-            tokens.Refuse("an access method of a table", "using");
-        var parameters = !tokens.Accept("without", "oids") && tokens.Accept("with") ? StorageParameterParser.ParseOfTable(tokens) : [];
-        tokens.Refuse("ON COMMIT", "on", "commit");
-        ConstraintParser.SkipTablespace(tokens);
-        return new(table, ifNotExists, [.. columns], [.. constraints])
+        return new CreateTableStatement(table, ifNotExists, [.. columns], [.. constraints])
         {
             Likes = [.. likes],
-            Parameters = parameters,
+            Parameters = ParseStorage(tokens),
             Locality = tokens.Accept("locality") ? ParseLocality(tokens) : null,
             SurvivesRegion = tokens.Accept("survive") ? ParseGoal(tokens) : null,
         };
@@ -84,13 +80,34 @@ internal static class CreateTableParser
     }
 
     // The query and the options before it may follow a list of names without types.
-    private static void RefuseQuery(TokenCursor tokens)
+    private static bool HasQuery(TokenCursor tokens)
     {
         var ahead = 0;
         while (tokens.Peek(ahead).Is(ahead == 0 ? "(" : ",") && Keywords.IsName(tokens.Peek(ahead + 1)))
             ahead += 2;
-        var word = tokens.Peek(ahead > 0 && tokens.Peek(ahead).Is(")") ? ahead + 1 : 0);
-        if (word.Word is "as" or "with" or "without" or "using" or "on" or "tablespace")
-            throw SqlException.Unsupported("CREATE TABLE … AS", word.Offset);
+        return tokens.Peek(ahead > 0 && tokens.Peek(ahead).Is(")") ? ahead + 1 : 0).Word
+            is "as" or "with" or "without" or "using" or "on" or "tablespace";
+    }
+
+    private static CreateTableAsStatement ParseWithQuery(TokenCursor tokens, CreateTableStatement create)
+    {
+        var names = tokens.At("(") ? DefinitionParser.ParseNames(tokens) : [];
+        create = create with { Parameters = ParseStorage(tokens) };
+        tokens.Expect("as");
+        tokens.Refuse("CREATE TABLE … AS EXECUTE", "execute");
+        var start = tokens.Offset;
+        var query = new QueryStatement(QueryParser.Parse(tokens), start, tokens.TakenEnd - start);
+        var hasData = tokens.Accept("with", "data") || !tokens.Accept("with", "no", "data");
+        return new(create, names, query, hasData);
+    }
+
+    private static ImmutableArray<StorageParameter> ParseStorage(TokenCursor tokens)
+    {
+        if (!tokens.Accept("using", "heap"))
+            tokens.Refuse("an access method of a table", "using");
+        var parameters = !tokens.Accept("without", "oids") && tokens.Accept("with") ? StorageParameterParser.ParseOfTable(tokens) : [];
+        tokens.Refuse("ON COMMIT", "on", "commit");
+        ConstraintParser.SkipTablespace(tokens);
+        return parameters;
     }
 }

@@ -38,6 +38,14 @@ internal sealed record CreateTableStatement(
     public bool? SurvivesRegion { get; init; }
 }
 
+/// <summary>CREATE TABLE … AS.</summary>
+/// <param name="Create">The table without its columns.</param>
+/// <param name="Names">The names of the first columns. The others have those of the query.</param>
+/// <param name="HasData">False for WITH NO DATA.</param>
+internal sealed record CreateTableAsStatement(
+    CreateTableStatement Create, ImmutableArray<Identifier> Names, QueryStatement Query, bool HasData)
+    : DefinitionStatement("CREATE TABLE AS");
+
 internal sealed record AlterTableStatement(TableSyntax Table, bool IfExists, ImmutableArray<TableAction> Actions)
     : DefinitionStatement("ALTER TABLE");
 

@@ -90,7 +90,9 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         var exists = DefinitionCatalog.Exists(create.Table.Name);
         if (catalog.HasRelation(catalog.NewNameOf(create.Table)))
         {
-            plan.Skip(create.IfNotExists, exists);
+            // PostgreSQL looks for the tables of LIKE first.
+            var missing = create.Likes.FirstOrDefault(like => catalog.FindTable(like.Table) is null);
+            plan.Skip(create.IfNotExists, missing is null || create.IfNotExists ? exists : catalog.Missing(missing.Table));
             return;
         }
 

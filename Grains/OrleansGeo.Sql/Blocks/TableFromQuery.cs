@@ -1,0 +1,77 @@
+using OrleansGeo.Expressions;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Executes CREATE TABLE … AS in a block: it creates a table with the columns of the query, and inserts the rows.</summary>
+/// <param name="sql">The parts of SQL.</param>
+/// <param name="request">The statement.</param>
+/// <param name="statement">Its syntax.</param>
+internal sealed class TableFromQuery(SqlServices sql, PartRequest request, CreateTableAsStatement statement)
+{
+    private int Offset => statement.Query.Offset;
+
+    /// <summary>Returns the error for a transaction that cannot have both a change of the schema and rows.</summary>
+    public static SqlException NeedsBlock(int offset) => new(
+        SqlStates.FeatureNotSupported,
+        "CREATE TABLE … AS needs a connection to the port of SQL, with autocommit_before_ddl off and all nodes upgraded; "
+        + "otherwise use CREATE TABLE and INSERT … SELECT",
+        offset);
+
+    /// <summary>Returns the result.</summary>
+    /// <param name="definition">Changes the catalog.</param>
+    /// <param name="write">Executes a write in the block.</param>
+    /// <inheritdoc cref="BlockDefinition.RunAsync" path="/exception"/>
+    public async Task<SqlResult> RunAsync(BlockDefinition definition, Func<PartRequest, ValueTask<SqlResult>> write)
+    {
+        await definition.BeginAsync(statement);
+        var plan = await PlanAsync();
+        var columns = ColumnsOf(plan);
+        var created = await definition.RunAsync(statement.Create with { Columns = columns, Offset = statement.Offset });
+        if (!statement.HasData || definition.Changes.IsEmpty)
+        {
+            return created with { Command = statement.Command };
+        }
+
+        // PostgreSQL runs the query as if the table did not exist yet.
+        if (plan.ReadsDefinitions || !NamesOf(plan).SequenceEqual(NamesOf(await PlanAsync())))
+        {
+            throw SqlException.Unsupported("CREATE TABLE … AS with a query that would find the new table", Offset);
+        }
+
+        var insert = new InsertSyntax(statement.Create.Table, [.. columns.Select(TargetOf)], statement.Query.Query, Offset);
+        var inserted = await write(RequestOf(statement.Query with { Query = insert }));
+        return created with { Command = "SELECT", RowCount = inserted.RowCount };
+
+        static TargetSyntax TargetOf(ColumnDefinition column) => new(column.Name, HasField: false);
+    }
+
+    private static IEnumerable<string> NamesOf(PartPlan plan) => plan.Tables.Select(static table => table.Spec.Name);
+
+    private PartRequest RequestOf(QueryStatement query) => request with { Part = new(request.Part.First, [query]) };
+
+    private async Task<PartPlan> PlanAsync() => statement.Query is { AsOfSystemTime: null, FirstWritten: null }
+        ? (await sql.Preparer.PrepareAsync(RequestOf(statement.Query))).Plan
+        : throw SqlException.Unsupported("CREATE TABLE … AS with AS OF SYSTEM TIME, or with writes in WITH", Offset);
+
+    private ImmutableArray<ColumnDefinition> ColumnsOf(PartPlan plan)
+    {
+        var (columns, names) = (plan.Queries[0].Columns, statement.Names);
+        return names.Length > columns.Length
+            ? throw new SqlException(SqlStates.SyntaxError, "too many column names were specified", names[columns.Length].Offset)
+            : [.. columns.Select((one, i) => ColumnOf(i < names.Length ? names[i] : new(one.Name, IsQuoted: true, Offset), one.Type))];
+    }
+
+    private ColumnDefinition ColumnOf(Identifier name, SqlType type)
+    {
+        var element = type.Element ?? type;
+        if (element.Kind >= TypeKind.Array)
+        {
+            throw new SqlException(
+                SqlStates.InvalidTableDefinition, $"column \"{name.Text}\" has pseudo-type {TypeNames.Display(type)}", Offset);
+        }
+
+        int?[] modifiers = [element.Length, element.Precision, element.Scale];
+        return new(name, new(TypeNames.Short(type), [.. modifiers.OfType<int>()], type is { Element: not null, IsVector: false }, Offset));
+    }
+}
