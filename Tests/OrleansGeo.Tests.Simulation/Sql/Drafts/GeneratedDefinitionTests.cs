@@ -9,7 +9,9 @@ namespace OrleansGeo.Tests.Simulation.Sql.Drafts;
 public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFixture<ReferenceServer>
 {
     private const int Statements = 400;
-    private const int SeedsWithoutRewrites = 12;
+
+    // The second group of seeds also draws rewrites, and the third also schemas.
+    private const int SeedsOfGroup = 12;
     private const string Guard = "SAVEPOINT guard";
 
     // A transaction can have 100 savepoints.
@@ -20,11 +22,12 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
 
     private static readonly string[] s_queries =
     [
-        "SELECT table_name, column_name, data_type, is_nullable, column_default IS NULL FROM information_schema.columns "
-            + "WHERE table_schema = 'public' ORDER BY table_name, ordinal_position",
-        "SELECT tablename, indexname FROM pg_indexes WHERE schemaname = 'public' ORDER BY 1, 2",
+        "SELECT table_schema, table_name, column_name, data_type, is_nullable, column_default IS NULL FROM information_schema.columns "
+            + "WHERE table_name LIKE 't_' ORDER BY 1, 2, ordinal_position",
+        "SELECT schemaname, tablename, indexname FROM pg_indexes WHERE tablename LIKE 't_' ORDER BY 1, 2, 3",
         "SELECT relname, conname, contype FROM pg_constraint JOIN pg_class ON pg_class.oid = conrelid "
-            + "WHERE relname LIKE 't_' ORDER BY 1, 2",
+            + "WHERE relname LIKE 't_' ORDER BY 1, 2, 3",
+        "SELECT oid::regclass::text, coalesce(obj_description(oid, 'pg_class'), '-') FROM pg_class WHERE relname LIKE 't_' ORDER BY 1",
         .. s_tables.Select(static table => $"SELECT * FROM {table} ORDER BY id"),
     ];
 
@@ -33,7 +36,7 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
     private bool _isInBlock;
     private int _guards;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 2 * SeedsWithoutRewrites)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 3 * SeedsOfGroup)];
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -45,10 +48,10 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
         Assert.True(host.Define("DROP TABLE zonal, regional").IsOk);
         var session = new SqlClientSession(host, seed % 2 == 0 ? 1 : LockStory.Europe);
         _prng = new((ulong)seed);
-        PlantedBug.Active = seed > SeedsWithoutRewrites ? LargeTruncation.Always : null;
+        PlantedBug.Active = seed > SeedsOfGroup ? LargeTruncation.Always : null;
         try
         {
-            Run(session, reference, rewrites: seed > SeedsWithoutRewrites);
+            Run(session, reference, rewrites: seed > SeedsOfGroup, schemas: seed > 2 * SeedsOfGroup);
         }
         finally
         {
@@ -56,11 +59,11 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
         }
     }
 
-    private void Run(SqlClientSession session, PostgresSession reference, bool rewrites)
+    private void Run(SqlClientSession session, PostgresSession reference, bool rewrites, bool schemas)
     {
         for (var i = 0; i < Statements; i++)
         {
-            var statement = rewrites && _prng.Chance(0.2) ? DrawRewrite() : Draw(i);
+            var statement = schemas && _prng.Chance(0.25) ? DrawOfSchemas() : rewrites && _prng.Chance(0.2) ? DrawRewrite() : Draw(i);
             Compare(session, reference, statement);
             foreach (var query in statement.StartsWith("ROLLBACK", StringComparison.Ordinal) || _prng.Chance(0.1) ? s_queries : [])
             {
@@ -134,6 +137,19 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
             $"ADD UNIQUE (id), DROP CONSTRAINT {table}_pkey {Pick("", "CASCADE")}",
             $"ADD PRIMARY KEY ({Pick("id", $"id, {column}", $"{column}, id")})",
             $"ADD {column} int DEFAULT random() * 0 + 2");
+    }
+
+    private string DrawOfSchemas()
+    {
+        var (schema, next, table, other) = (Pick("x", "y"), Pick("x", "y", "public"), Pick(s_tables), Pick(s_tables));
+        return Pick(
+            $"CREATE SCHEMA {schema}",
+            Pick($"DROP SCHEMA {schema}", $"DROP SCHEMA {schema} CASCADE", $"ALTER SCHEMA {schema} RENAME TO {Pick("x", "y")}"),
+            $"SET {(_isInBlock ? Pick("", "LOCAL") : "")} search_path = {Pick("public", $"{schema}, public", $"public, {schema}", "x, y")}",
+            $"ALTER TABLE {Pick(table, $"{schema}.{table}")} SET SCHEMA {next}",
+            $"CREATE TABLE {next}.{table} AS SELECT * FROM {other} WHERE id > {_prng.Below(3)}; ALTER TABLE {next}.{table} ADD UNIQUE (id)",
+            $"CREATE TABLE {next}.{table} (LIKE {other} INCLUDING ALL)",
+            $"COMMENT ON TABLE {table} IS {Pick("'one'", "'two'", "NULL")}");
     }
 
     private string Pick(params string[] items) => items[_prng.Below(items.Length)];
