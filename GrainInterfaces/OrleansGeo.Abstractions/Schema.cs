@@ -58,6 +58,14 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     /// <summary>The first value of this generation, if it comes from a restart; null for the start of the sequence.</summary>
     internal long? SequenceRestart { get; init; }
 
+    /// <summary>Null unless its table is a sequence of CREATE SEQUENCE.</summary>
+    [NotEncoded]
+    internal SequenceLimits? SequenceLimits { get; init; }
+
+    /// <summary>The stored name of the sequence that is dropped with the column, or null.</summary>
+    [NotEncoded]
+    internal string? OwnedSequence { get; init; }
+
     /// <summary>The form in which values for the column are read from a text.</summary>
     internal ValueForm Form => ValueForms.Of(SqlType);
 

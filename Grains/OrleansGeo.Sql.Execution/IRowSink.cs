@@ -28,6 +28,12 @@ internal interface IRowSink
 
     /// <summary>Sets the sequence of a column as setval does, or lets it begin again if the value is null.</summary>
     ValueTask SetSequenceAsync(SqlTable table, int column, long? value, bool isCalled);
+
+    /// <summary>Returns currval for the sequence of a column, or lastval for no table.</summary>
+    ValueTask<long> CurrentValueAsync(SqlTable? table, int column) => throw SqlException.Unsupported("currval or lastval");
+
+    /// <summary>Returns the state of a sequence of CREATE SEQUENCE.</summary>
+    ValueTask<(long Last, bool IsCalled)> ReadSequenceAsync(SqlTable sequence) => throw SqlException.Unsupported("a sequence as a table");
 }
 
 /// <summary>A change of one row. Values have the types of their columns, with the modifiers applied.</summary>

@@ -38,6 +38,10 @@ internal sealed record SqlResult(ImmutableArray<SqlResultColumn> Columns, Immuta
     /// <summary>The number of savepoints after SAVEPOINT, RELEASE or any ROLLBACK; else null.</summary>
     [Since(3)]
     public int? Savepoints { get; init; }
+
+    /// <summary>The values that a statement of a connection has got from sequences; null for none.</summary>
+    [Since(3)]
+    public SqlSequenceValues? Sequences { get; init; }
 }
 
 /// <summary>Rows in the format of PostgreSQL's protocol.</summary>

@@ -34,6 +34,10 @@ internal sealed record SqlSession(string User, ImmutableSortedDictionary<string,
     /// <summary>The position in the log of the catalog that has the last change of the schema by this session.</summary>
     public long CatalogIndex { get; init; }
 
+    /// <summary>The values that it has got from sequences; null for none. No rollback changes them.</summary>
+    [NotEncoded]
+    public SqlSequenceValues? Sequences { get; init; }
+
     /// <summary>True if the connection is in the process of its node. Only then do the properties that are not encoded arrive.</summary>
     [NotEncoded]
     public bool IsInProcess { get; init; }

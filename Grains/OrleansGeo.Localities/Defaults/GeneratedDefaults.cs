@@ -142,8 +142,8 @@ internal sealed class GeneratedDefaults(GatewayServices core)
     private async Task<(DefaultsNote? Note, GeoError? Error)> ChooseAsync(
         RequestState scope, TableInfo table, KeyValuePair<int, int>[] columns, RequestName? name)
     {
-        var numbered = Array.FindAll(columns, column => table.Spec.Columns[column.Key].Sequence is not null);
-        var taken = await scope.InParallelAsync(numbered, (part, one) => core.Sequences.NextAsync(part, table, one.Key, one.Value));
+        var numbered = Array.FindAll(columns, column => SequenceObjects.IsNumbered(table.Spec.Columns[column.Key]));
+        var taken = await scope.InParallelAsync(numbered, (part, one) => NumbersAsync(part, table, one.Key, one.Value));
         var error = taken.Select(static one => one.Error).FirstOrDefault(static error => error is not null);
         var numbers = numbered.Zip(taken).Where(static one => one.Second.Values is not null)
             .ToImmutableSortedDictionary(one => table.ColumnIds[one.First.Key], static one => one.Second.Values!);
@@ -168,6 +168,21 @@ internal sealed class GeneratedDefaults(GatewayServices core)
         return Array.TrueForAll(numbered, column => numbers.GetValueOrDefault(table.ColumnIds[column.Key])?.Length == column.Value)
             ? (first with { Numbers = numbers }, null)
             : (null, error ?? IdempotencyTable.Mismatch);
+    }
+
+    private async Task<(long[]? Values, GeoError? Error)> NumbersAsync(RequestState scope, TableInfo table, int position, int count)
+    {
+        var column = table.Spec.Columns[position];
+        if (SequenceObjects.UsedBy(column) is not { } name)
+        {
+            return await core.Sequences.NextAsync(scope, table, position, count);
+        }
+
+        var (found, error) = await new CatalogReader(core).TableAsync(scope, new(table.Database, name));
+        return found is not null && SequenceObjects.Is(found.Info.Spec) ? await core.Sequences.NextAsync(scope, found.Info, 0, count)
+            : error is { Kind: not GeoErrorKind.NotFound } ? (null, error)
+            : (null, new RowViolation(SqlStates.UndefinedTable, column.Name, null) { Message = $"its sequence {name} does not exist" }
+                .ToError(table));
     }
 
     private async Task<(DefaultsNote? Note, GeoError? Error)> FindInPredecessorsAsync(
@@ -198,7 +213,7 @@ internal sealed class GeneratedDefaults(GatewayServices core)
                 var (column, columnId) = (table.Spec.Columns[position], table.ColumnIds[position]);
                 try
                 {
-                    writes[i] = defaults.With(writes[i], position, column.Sequence is not null
+                    writes[i] = defaults.With(writes[i], position, SequenceObjects.IsNumbered(column)
                         ? Datum.FromInt64(note.Numbers[columnId][used[position]++])
                         : defaults.Evaluate(position, new(note.Now, note.Region, SeedOf(id, table.Identity, i, columnId))));
                 }

@@ -6,7 +6,11 @@ namespace OrleansGeo.Localities;
 /// <param name="Next">The first value that no node has taken or reserved.</param>
 /// <param name="Version">Zero if the row is missing.</param>
 /// <param name="Holder">The node that has reserved values with this version, and may not have handed out all; or none.</param>
-internal readonly record struct StoredCounter(decimal Next, HlcTimestamp Version, NodeId Holder);
+internal readonly record struct StoredCounter(decimal Next, HlcTimestamp Version, NodeId Holder)
+{
+    /// <summary>True if a sequence of CREATE SEQUENCE has handed out no value since it began, or was set to begin, at the next.</summary>
+    public bool IsUncalled { get; init; }
+}
 
 /// <summary>
 /// The stored counter of the sequence of a column: a row with the next value, which is missing until the first one is taken. It lies in
@@ -23,6 +27,9 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
 
     private const int ValueId = 1;
     private const int HolderId = 2;
+
+    // The next value when it was set without counting as taken. An addition keeps it, and so makes it differ from the next value.
+    private const int UncalledId = 3;
 
     // Otherwise every insert into a table that is regional by row would ask one region.
     private const int RegionalBlock = 256;
@@ -50,7 +57,11 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
 
     private long First => table.Spec.Columns[position].SequenceRestart ?? Sequence.Start;
 
+    private SequenceLimits? Limits => table.Spec.Columns[position].SequenceLimits;
+
     private string Column => table.Spec.Columns[position].Name;
+
+    private string Label => Limits is null ? $"of {Column}" : table.Spec.Name;
 
     /// <summary>Returns the greatest value of a type of whole numbers.</summary>
     public static long MaxOf(SqlType type) =>
@@ -60,7 +71,9 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
     public static (long Min, long Max) BoundsOf(ColumnSpec column)
     {
         var (sequence, max) = (column.Sequence!, MaxOf(RowLayout.TypeOf(column).Sql));
-        return sequence.Increment > 0 ? (Math.Min(1, sequence.Start), max) : (~max, Math.Max(-1, sequence.Start));
+        return column.SequenceLimits is { } limits ? (limits.Min, limits.Max)
+            : sequence.Increment > 0 ? (Math.Min(1, sequence.Start), max)
+            : (~max, Math.Max(-1, sequence.Start));
     }
 
     /// <summary>Returns the error for a value that the sequence cannot be set to; null for other values.</summary>
@@ -69,23 +82,25 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
         var (min, max) = BoundsOf(table.Spec.Columns[position]);
         return value >= min && value <= max ? null : new GeoError(
             GeoErrorKind.Unprocessable, "out-of-range",
-            FormattableString.Invariant($"{value} is out of the bounds of the sequence of {Column}, which are {min} and {max}"), Column)
+            FormattableString.Invariant($"{value} is out of the bounds of the sequence {Label}, which are {min} and {max}"), Column)
             .WithState(SqlStates.NumericOutOfRange, table, Column);
     }
 
-    /// <summary>Returns up to so many values from a first one. They end with the type of the column.</summary>
+    /// <summary>Returns up to so many values from a first one. They end with the type of the column, or with its limits.</summary>
     public IEnumerable<long> ValuesFrom(decimal first, int count) => Enumerable.Range(0, count)
-        .Select(step => first + ((decimal)step * Sequence.Increment)).TakeWhile(Holds).Select(static value => (long)value);
+        .Select(step => first + ((decimal)step * Sequence.Increment)).TakeWhile(Holds).Select(ValueAt);
 
-    /// <summary>True if the type of the column has a value.</summary>
-    public bool Holds(decimal value) => value >= ~Max && value <= Max;
+    /// <summary>True if the sequence has not ended at a position of its counter.</summary>
+    public bool Holds(decimal value) => Limits is { } limits ? limits.Cycles || limits.Contain(value) : value >= ~Max && value <= Max;
 
     /// <summary>Returns the next value after a setval.</summary>
     public decimal NextAfter(long value, bool isCalled) => value + (isCalled ? (decimal)Sequence.Increment : 0);
 
     public GeoError Exhausted() => new GeoError(
         GeoErrorKind.Unprocessable, "sequence-exhausted",
-        $"the sequence of {Column} in {table.Spec.Name} has reached the end of its type; give the column a wider type", Column)
+        Limits is null ? $"the sequence of {Column} in {table.Spec.Name} has reached the end of its type; give the column a wider type"
+            : $"the sequence {Label} has reached its limit; change that with ALTER SEQUENCE",
+        Column)
         .WithState(SqlStates.SequenceExhausted, table, Column);
 
     /// <summary>Takes values with one write, and returns the first. After an error, the values may be lost.</summary>
@@ -170,8 +185,8 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
     }
 
     /// <summary>Sets the next value. With <paramref name="onlyIfUnused"/>, a counter that exists stays as it is.</summary>
-    public async Task<GeoError?> SetAsync(RequestState scope, decimal next, bool onlyIfUnused = false) =>
-        await WriteAsync(scope, onlyIfUnused ? WriteKind.Insert : WriteKind.Put, Encode(next)) is var end
+    public async Task<GeoError?> SetAsync(RequestState scope, decimal next, bool onlyIfUnused = false, bool isUncalled = false) =>
+        await WriteAsync(scope, onlyIfUnused ? WriteKind.Insert : WriteKind.Put, RowOf(next, isUncalled)) is var end
         && end.Outcome is RangeOutcome.Written or RangeOutcome.Refused { Reason: RefusalReason.Exists } ? null : ErrorOf(end);
 
     /// <summary>Returns the counter now, or at a timestamp.</summary>
@@ -183,10 +198,21 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
             return (default, ErrorOf(end));
         }
 
-        var columns = found.Value is null ? null : RowCodec.DecodeColumns(found.Value, [ValueId, HolderId]);
-        return columns is [var next, var holder]
-            ? (new(next.AsDecimal(), found.Version, holder.IsNull ? NodeId.None : new((int)holder.AsInt64())), null)
-            : (new(First, HlcTimestamp.Zero, NodeId.None), null);
+        var columns = found.Value is null ? null : RowCodec.DecodeColumns(found.Value, [ValueId, HolderId, UncalledId]);
+        return columns is [var next, var holder, var uncalled]
+            ? (new(next.AsDecimal(), found.Version, holder.IsNull ? NodeId.None : new((int)holder.AsInt64()))
+            {
+                IsUncalled = !uncalled.IsNull && uncalled.AsDecimal() == next.AsDecimal(),
+            }, null)
+            : (new(First, HlcTimestamp.Zero, NodeId.None) { IsUncalled = Limits is not null }, null);
+    }
+
+    /// <summary>Returns last_value and is_called of a sequence of CREATE SEQUENCE. It ends the reservation of its values.</summary>
+    public async Task<(long Last, bool IsCalled, GeoError? Error)> ReadLastAsync(RequestState scope)
+    {
+        var (stored, error) = await ReadAsync(scope, at: null);
+        return error is not null || stored.IsUncalled ? ((long)stored.Next, false, error)
+            : (ValueAt(await core.Reservations.TakeBackAsync(scope, Key, stored) - Sequence.Increment), true, null);
     }
 
     public static byte[] Encode(decimal next) => RowCodec.Encode([new ColumnValue(ValueId, Datum.FromDecimal(next))]);
@@ -194,6 +220,11 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
     public static decimal Decode(byte[] row) => RowCodec.Decode(row)[0].Value.AsDecimal();
 
     private static GeoError ErrorOf(CallEnd end) => end.Error ?? CatalogReader.Unexpected(end.Outcome);
+
+    private long ValueAt(decimal next) => Limits?.ValueAt(next, Sequence.Increment) ?? (long)next;
+
+    private byte[] RowOf(decimal next, bool isUncalled) => !isUncalled || Limits is null ? Encode(next)
+        : RowCodec.Encode([new ColumnValue(ValueId, Datum.FromDecimal(next)), new ColumnValue(UncalledId, Datum.FromDecimal(next))]);
 
     // Returns true if the counter has reached the value after the skipped ones. It may have fallen since it was read.
     private async Task<(bool HasPassed, GeoError? Error)> SkipAsync(

@@ -32,7 +32,9 @@ internal sealed class SequenceReservations(GatewayServices core)
         for (var attempt = 0; attempt < ReplacementsMax; attempt++)
         {
             var (stored, error) = await counter.ReadAsync(scope, at: null);
-            if (error is not null)
+
+            // A renewal would make a sequence seem called that has just been set.
+            if (error is not null || (count == 0 && stored.IsUncalled))
             {
                 return (0, error);
             }

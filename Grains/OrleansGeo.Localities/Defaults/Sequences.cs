@@ -88,7 +88,7 @@ internal sealed class Sequences(GatewayServices core)
         }
 
         scope.AddTable(table);
-        var error = await counter.SetAsync(scope, counter.NextAfter(value, isCalled));
+        var error = await counter.SetAsync(scope, counter.NextAfter(value, isCalled), isUncalled: !isCalled);
         _supplies.Remove(counter.Key);
         return error;
     }

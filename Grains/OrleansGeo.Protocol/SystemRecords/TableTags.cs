@@ -44,6 +44,7 @@ internal static class TableTags
         HeldTables.Tag,
         .. TableSuccession.Tags,
         TableComments.Tag,
+        .. SequenceObjects.Tags,
     ];
 
     /// <summary>True if a table has at least one of the fields.</summary>

@@ -1,10 +1,17 @@
+using System.Text.Json.Serialization;
+
 namespace OrleansGeo.Schema.Backups;
 
 /// <summary>The next value of the sequence of a column, in a backup or restore.</summary>
 /// <param name="Table">The id of the table in a backup; its position in a restore.</param>
 /// <param name="Column">The id of the column.</param>
 /// <param name="Next">The value.</param>
-internal sealed record SavedSequence(long Table, int Column, decimal Next);
+internal sealed record SavedSequence(long Table, int Column, decimal Next)
+{
+    /// <inheritdoc cref="StoredCounter.IsUncalled"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsUncalled { get; init; }
+}
 
 /// <summary>Carries the counters of sequences into backups and copies, so that a restored table hands out no value that it has.</summary>
 internal sealed class SavedSequences(GatewayServices core)
@@ -36,7 +43,8 @@ internal sealed class SavedSequences(GatewayServices core)
             var table = tables[value.Table];
             part.Tables = null;
             part.AddTable(table);
-            return new SequenceCounter(core, table, table.ColumnIds.IndexOf(value.Column)).SetAsync(part, value.Next, onlyIfUnused: true);
+            return new SequenceCounter(core, table, table.ColumnIds.IndexOf(value.Column))
+                .SetAsync(part, value.Next, onlyIfUnused: true, value.IsUncalled);
         });
         return Array.Find(errors, static error => error is not null);
     }
@@ -55,7 +63,8 @@ internal sealed class SavedSequences(GatewayServices core)
         then = then.Error?.Kind == GeoErrorKind.TooOld ? now : then;
         var next = counter.Sequence.Increment > 0 ? Math.Max(then.Stored.Next, now.Stored.Next)
             : Math.Min(then.Stored.Next, now.Stored.Next);
-        return (new(table.Id, table.ColumnIds[position], next), then.Error ?? now.Error);
+        var isUncalled = (then.Stored.Next != next || then.Stored.IsUncalled) && (now.Stored.Next != next || now.Stored.IsUncalled);
+        return (new(table.Id, table.ColumnIds[position], next) { IsUncalled = isUncalled }, then.Error ?? now.Error);
     }
 
     private static IEnumerable<(TableInfo Table, int Position)> ColumnsOf(TableInfo table) =>

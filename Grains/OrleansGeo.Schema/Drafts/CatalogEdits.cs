@@ -9,8 +9,8 @@ internal sealed record CommentChange(TableRef Table, TableComment Comment);
 
 /// <summary>One change of a table or schema.</summary>
 /// <param name="Request">
-/// The request of REST with the same effect, or a <see cref="TableReplacement"/>, <see cref="SchemaChange"/> or
-/// <see cref="CommentChange"/>.
+/// The request of REST with the same effect, or a <see cref="TableReplacement"/>, <see cref="SchemaChange"/>,
+/// <see cref="SequenceChange"/> or <see cref="CommentChange"/>.
 /// </param>
 internal sealed record TableEdit(object Request)
 {
@@ -82,6 +82,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         ValidateForeignKey key => Change(key.Table, table => Constrain(table, ValidationPlans.OfValidation(table, key.Name, Operation))),
         TableReplacement change => Change(change.Table, table => Replace(table, change)),
         SchemaChange change => ChangeSchema(change),
+        SequenceChange change => Change(change.Table, table => ChangeSequence(table, change)),
         CommentChange change => Change(change.Table, table => SetComment(table, change.Comment)),
         _ => throw new ArgumentOutOfRangeException(nameof(edit)),
     };
@@ -145,8 +146,24 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         var changed = table;
         var unusable = alteration is not TableAlteration.Rename { Name: var name } ? null
             : CatalogRules.CheckTableName(name) ?? TableNames.CheckFree(View, new(database.Name, name), table.Id);
-        return unusable ?? TableEdits.TryAlter(alteration, ref changed) ?? Write(table, changed);
+        return unusable ?? TableEdits.TryAlter(alteration, ref changed) ?? Write(table, changed)
+            ?? (SequenceObjects.Is(table.Spec) && changed.Spec.Name != table.Spec.Name
+                ? WriteAll(SequenceEdits.Referring(View, table, changed.Spec.Name)) : null);
     }
+
+    private GeoError? ChangeSequence(TableInfo sequence, SequenceChange change)
+    {
+        var (tables, error) = SequenceEdits.Apply(View, sequence, change);
+        if ((error ??= WriteAll(tables)) is null && change is SequenceChange.SetOptions { Counter.SequenceRestart: null })
+        {
+            Work.Add(new RowWork.ContinueCounter(Changed[sequence.Id], sequence));
+        }
+
+        return error;
+    }
+
+    private GeoError? WriteAll(TableInfo[] tables) =>
+        tables.Select(table => Write(View.TableOf(table.Id)!.Info, table)).FirstOrDefault(static error => error is not null);
 
     private GeoError? ChangeIndex(TableInfo table, IndexWork work, long? droppedId)
     {

@@ -29,6 +29,9 @@ internal abstract record RowWork
         public override IEnumerable<TableInfo> Tables => [Table, Former];
     }
 
+    /// <summary>Sets the new counter of a sequence from that of its former definition.</summary>
+    public sealed record ContinueCounter(TableInfo Table, TableInfo Former) : RowWork(Table);
+
     /// <summary>Tests each row for a constraint.</summary>
     public sealed record TestRows(TableInfo Table, NewConstraint Constraint) : RowWork(Table)
     {

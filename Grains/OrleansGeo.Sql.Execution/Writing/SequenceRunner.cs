@@ -12,6 +12,18 @@ internal sealed class SequenceRunner(SequenceCall call) : IDeferredValues
     public async ValueTask AnswerAsync(Frame frame, List<SubqueryRequest> requests, MemoryBudget.Reservation memory)
     {
         var sink = frame.Run.Sink;
+        if (call.Field is { } part)
+        {
+            var value = part switch
+            {
+                SequenceField.LastValue => SqlValue.Int64((await sink.ReadSequenceAsync(call.Table)).Last),
+                SequenceField.IsCalled => SqlValue.Boolean((await sink.ReadSequenceAsync(call.Table)).IsCalled),
+                _ => SqlValue.Int64(await sink.CurrentValueAsync(part == SequenceField.Currval ? call.Table : null, call.Column)),
+            };
+            requests.ForEach(request => request.Row.Known[request.Slot] = new(value));
+            return;
+        }
+
         var taken = call.Arguments.IsEmpty ? await sink.NextValuesAsync(call.Table, call.Column, requests.Count) : null;
         foreach (var (index, request) in requests.Index())
         {

@@ -22,6 +22,7 @@ internal static class Binder
             Writes = statement.Writes,
         };
         var query = QueryBinder.Bind(statement.Query, Scope.Outermost(binding));
+        SequenceBinder.CheckOrder(binding, statement.Offset);
         binding.Budget.Measure(query.Plan, statement.Offset);
         return new(query.Plan, query.Columns, binding.Columns.Count)
         {

@@ -1,4 +1,5 @@
 using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
@@ -29,6 +30,9 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
     public OrderedDictionary<string, SqlTable> SequenceTables { get; } = [];
 
     public bool SetsSequences { get; set; }
+
+    /// <summary>The calls of nextval, setval, currval and lastval; null for none.</summary>
+    public HashSet<SequenceCall>? SequenceCalls { get; set; }
 
     public bool LocksRows { get; set; }
 

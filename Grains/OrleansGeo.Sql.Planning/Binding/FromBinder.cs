@@ -63,6 +63,8 @@ internal static class FromBinder
             return new(common, [Expose(syntax.Name.Text, common.Columns, syntax.Alias, scope, syntax.Offset)]);
         if (TableResolution.FindSystem(syntax, scope.Statement.Catalog) is { } system)
             return BindSystemTable(system, syntax, scope);
+        if (TableResolution.TryFind(syntax, scope.Statement.Catalog) is { IsSequence: true } sequence)
+            return BindSequence(sequence, syntax, scope);
         var table = TableResolution.Find(syntax, scope.Statement.Catalog);
         ImmutableArray<PlanColumn> columns = [.. table.Columns.Select(column => scope.AddColumn(column.Name, column.Type))];
         var version = scope.AddColumn(RowVersion.ColumnName, SqlType.Xid);
@@ -78,6 +80,13 @@ internal static class FromBinder
         foreach (var column in columns)
             scope.Columns[column.Id] = scope.Columns[column.Id] with { PrimaryKey = primaryKey };
         return new(new ScanNode(table, syntax.Alias?.Name.Text ?? table.LocalName, columns), [relation]);
+    }
+
+    private static BoundFrom BindSequence(SqlTable sequence, TableSyntax syntax, Scope scope)
+    {
+        var state = SequenceBinder.StateOf(sequence, scope);
+        var relation = Expose(sequence.LocalName, state.Columns, syntax.Alias, scope, syntax.Offset);
+        return new(state, [relation with { Schema = syntax.Alias is null ? sequence.Schema : null }]);
     }
 
     private static BoundFrom BindSystemTable(SystemTable table, TableSyntax syntax, Scope scope)

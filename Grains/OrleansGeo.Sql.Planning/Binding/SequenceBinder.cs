@@ -6,7 +6,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql.Planning.Binding;
 
 /// <summary>
-/// Binds nextval, setval and pg_get_serial_sequence. Their names must be constant, because the tables of a statement decide where it runs.
+/// Binds the functions of sequences. Their names must be constant, because the tables of a statement decide where it runs.
 /// </summary>
 internal static class SequenceBinder
 {
@@ -22,7 +22,10 @@ internal static class SequenceBinder
                 : default,
             SqlType.Text),
         { Name: "nextval", Arguments.Length: 1 } or { Name: "setval", Arguments.Length: 2 or 3 } => BindChange(call, scope),
-        { Name: "nextval" or "setval" } => throw Missing(call),
+        { Name: "currval", Arguments.Length: 1 } => FindSequence(call, scope) is var (table, column)
+            ? Noted(new(table, column, [], SequenceField.Currval), scope.Statement) : new Constant(default, SqlType.BigInt),
+        { Name: "lastval", Arguments.Length: 0 } => Noted(SequenceCall.Lastval, scope.Statement),
+        { Name: "nextval" or "setval" or "currval" or "lastval" } => throw Missing(call),
         _ => null,
     };
 
@@ -31,14 +34,54 @@ internal static class SequenceBinder
         statement.RequirePresent("changes a sequence", offset: null);
         statement.SequenceTables.TryAdd(table.Name, table);
         statement.SetsSequences |= !arguments.IsEmpty;
-        return new(table, column, arguments);
+        return Noted(new(table, column, arguments), statement);
     }
+
+    /// <summary>Refuses a statement that reads a value which it changes. Its calls are not made row by row, as in PostgreSQL.</summary>
+    public static void CheckOrder(BindingContext statement, int offset)
+    {
+        if (statement.SequenceCalls is not { } calls)
+            return;
+        var changed = calls.Where(call => call.Field is null).Select(call => (call.Table.Name, call.Column)).ToHashSet();
+        if (calls.Any(call => call.Field == SequenceField.Lastval ? changed.Count > 0
+            : call.Field is not null && changed.Contains((call.Table.Name, call.Column))))
+            throw SqlException.Unsupported("a statement that both reads and changes the value of a sequence", offset);
+    }
+
+    /// <summary>Binds the default of a column. A table may have been restored without its sequence.</summary>
+    public static SequenceCall NextOf(ColumnDefault.NextValue next, Scope scope, int offset) =>
+        Create(FindStored(next.Name, scope) ?? throw new SqlException(
+            SqlStates.UndefinedTable, $"the sequence \"{next.Name}\" of a default does not exist", offset), 0, [], scope.Statement);
+
+    /// <summary>Returns the one row of a sequence in FROM. No values are logged ahead, so log_cnt is zero.</summary>
+    public static PlanNode StateOf(SqlTable sequence, Scope scope)
+    {
+        scope.Statement.RequirePresent("reads a sequence", offset: null);
+        scope.Statement.SequenceTables.TryAdd(sequence.Name, sequence);
+        var last = Noted(new(sequence, 0, [], SequenceField.LastValue), scope.Statement);
+        return new ProjectNode(ValuesNode.OneRow,
+        [
+            new(scope.AddColumn("last_value", SqlType.BigInt), last),
+            new(scope.AddColumn("log_cnt", SqlType.BigInt), new Constant(SqlValue.Int64(0), SqlType.BigInt)),
+            new(scope.AddColumn("is_called", SqlType.Boolean), new SequenceCall(sequence, 0, [], SequenceField.IsCalled)),
+        ]);
+    }
+
+    private static SequenceCall Noted(SequenceCall call, BindingContext statement)
+    {
+        (statement.SequenceCalls ??= []).Add(call);
+        return call;
+    }
+
+    private static (SqlTable Table, int Column)? FindSequence(CallSyntax call, Scope scope) =>
+        call.Arguments[0] is CallSyntax { Name: "pg_get_serial_sequence" } owned ? FindOwned(owned, scope) : FindNamed(call, scope);
+
+    private static SqlTable? FindStored(string name, Scope scope) =>
+        scope.Statement.Catalog!.FindTable(name) is { IsSequence: true } sequence ? sequence : null;
 
     private static Expression BindChange(CallSyntax call, Scope scope)
     {
-        var sequence = call.Arguments[0] is CallSyntax { Name: "pg_get_serial_sequence" } owned
-            ? FindOwned(owned, scope)
-            : FindNamed(call, scope);
+        var sequence = FindSequence(call, scope);
         ImmutableArray<Expression> arguments = call.Arguments switch
         {
             [_, var value] => [BindArgument(call, value, SqlType.BigInt, scope), Constant.True],
@@ -57,7 +100,9 @@ internal static class SequenceBinder
             return null;
         var table = TableResolution.Find(ParseName(tableName, first.Offset, scope), scope.Statement.Catalog);
         var column = WriteTarget.FindColumn(table, new(columnName, IsQuoted: true, second.Offset));
-        return table.Columns[column].Default is ColumnDefault.Sequence ? (table, column) : null;
+        return table.Columns[column].Default is ColumnDefault.Sequence ? (table, column)
+            : table.Columns[column].OwnedSequence is { } name && FindStored(name, scope) is { } owned ? (owned, 0)
+            : null;
     }
 
     private static (SqlTable Table, int Column)? FindNamed(CallSyntax call, Scope scope)
@@ -69,6 +114,8 @@ internal static class SequenceBinder
         var name = parsed.Name.Text;
         var schema = catalog.Path.For(parsed.Schema?.Text)
             .FirstOrDefault(one => catalog.FindTable(QualifiedNames.Join(one, name)) is not null || FindOwners(one, name, catalog).Any());
+        if (schema is not null && FindStored(QualifiedNames.Join(schema, name), scope) is { } sequence)
+            return (sequence, 0);
         return (schema is null ? [] : FindOwners(schema, name, catalog).ToList()) switch
         {
             [var single] => single,
@@ -89,7 +136,8 @@ internal static class SequenceBinder
         where name[length] == '_' && length <= SyntaxLimits.NameBytesMax
         let table = catalog.FindTable(QualifiedNames.Join(schema, name[..length]))
         from column in Enumerable.Range(0, table?.Columns.Length ?? 0)
-        where table!.Columns[column].Default is ColumnDefault.Sequence && SequenceCall.NameOf(table, column) == name
+        where !table!.IsSequence && table.Columns[column].Default is ColumnDefault.Sequence
+            && SequenceCall.NameOf(table, column) == name
         select (table, column);
 
     private static Expression BindArgument(CallSyntax call, ExpressionSyntax syntax, SqlType type, Scope scope) =>

@@ -17,6 +17,8 @@ internal static class TableResolution
     public static SqlTable Find(TableSyntax syntax, ISqlCatalog? catalog)
     {
         var (table, system) = Search(syntax, catalog);
+        if (table is { IsSequence: true })
+            throw new SqlException(SqlStates.WrongObjectType, $"\"{table.LocalName}\" is a sequence, and not a table", syntax.Offset);
         if (table is not null)
             return table;
         var (schema, name) = (syntax.Schema?.Text, syntax.Name.Text);

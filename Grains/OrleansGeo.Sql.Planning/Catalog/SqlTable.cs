@@ -31,6 +31,9 @@ internal sealed record SqlColumn(string Name, SqlType Type, bool IsNullable)
 
     /// <summary>Gives a written value the spelling with which it is stored; null if the column keeps every value as it is.</summary>
     public ScalarFunction? AsStored { get; init; }
+
+    /// <summary>The stored name of the sequence of CREATE SEQUENCE that it owns, or null.</summary>
+    public string? OwnedSequence { get; init; }
 }
 
 /// <summary>The source of the values of a column that a statement does not give.</summary>
@@ -49,6 +52,9 @@ internal abstract record ColumnDefault
         /// <summary>Whether the column is a serial and not an identity, so that OVERRIDING USER VALUE keeps its value.</summary>
         public bool IsSerial { get; init; }
     }
+
+    /// <summary>The next value of a sequence of CREATE SEQUENCE, which has this stored name.</summary>
+    public sealed record NextValue(string Name) : ColumnDefault;
 
     /// <summary>An expression on the other columns, which holds after every INSERT and UPDATE. A statement cannot give a value.</summary>
     public sealed record Computed(string Text) : ColumnDefault;
@@ -89,6 +95,9 @@ internal sealed record SqlTable(
     /// Unique keys that serve only ON CONFLICT. Their entries lack the order of SQL, or rows may differ only in what SQL does not see.
     /// </summary>
     public ImmutableArray<SqlIndex> ConflictKeys { get; init; } = [];
+
+    /// <summary>True for a sequence of CREATE SEQUENCE. Its only column has the counter.</summary>
+    public bool IsSequence { get; init; }
 
     /// <summary>Whether its rows must pass checks, which the sink knows.</summary>
     public bool HasChecks { get; init; }

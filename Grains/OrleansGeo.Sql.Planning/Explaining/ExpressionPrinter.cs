@@ -85,6 +85,10 @@ internal sealed class ExpressionPrinter
         ArrayConstructor array => $"ARRAY[{Join(", ", array.Elements.Select(Print))}]",
         Subquery query => PrintSubquery(query),
         SleepCall call => Print("pg_sleep", call.Children),
+        SequenceCall { Field: SequenceField.Lastval } => "lastval()",
+        SequenceCall { Field: SequenceField.Currval } call => Print("currval", [Constant.Unknown(call.Name)]),
+        SequenceCall { Field: { } part } call =>
+            Print(part == SequenceField.IsCalled ? "is_called" : "last_value", [Constant.Unknown(call.Name)]),
         SequenceCall call => Print(call.Arguments.IsEmpty ? "nextval" : "setval", [Constant.Unknown(call.Name), .. call.Arguments]),
         _ => Print(expression.GetType().Name.ToLowerInvariant(), expression.Children),
     };

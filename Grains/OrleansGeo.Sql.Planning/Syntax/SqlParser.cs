@@ -35,7 +35,12 @@ internal static class SqlParser
         if (Keywords.BeginsOtherStatement(tokens.Current))
             throw SqlException.Unsupported(NameStatement(tokens), start);
         var query = tokens.At("truncate") ? WriteParser.ParseTruncate(tokens) : QueryParser.Parse(tokens, allowsWrite: true);
-        return new(query, start, tokens.TakenEnd - start) { SetsSequences = tokens.HasCallFrom(start, "setval") };
+        return new(query, start, tokens.TakenEnd - start)
+        {
+            SetsSequences = tokens.HasCallFrom(start, "setval"),
+            TakesValues = tokens.HasCallFrom(start, "nextval"),
+            ReadsCurrentValues = tokens.HasCallFrom(start, "currval") || tokens.HasCallFrom(start, "lastval"),
+        };
     }
 
     private static string NameStatement(TokenCursor tokens)

@@ -21,6 +21,12 @@ internal sealed record QueryStatement(QuerySyntax Query, int Offset, int Length)
     /// <summary>True if the text calls setval.</summary>
     public bool SetsSequences { get; init; }
 
+    /// <summary>True if the text calls nextval.</summary>
+    public bool TakesValues { get; init; }
+
+    /// <summary>True if the text calls currval or lastval.</summary>
+    public bool ReadsCurrentValues { get; init; }
+
     /// <summary>The first table that the text writes, or null.</summary>
     public TableSyntax? FirstWritten => Writes.FirstOrDefault()?.Table;
 

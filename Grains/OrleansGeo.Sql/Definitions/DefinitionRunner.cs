@@ -92,7 +92,8 @@ internal sealed class DefinitionRunner(SqlServices sql)
 
     private TableInfo? HeldTableOf(DefinitionPlan plan) => plan.Steps
         .Select(static step => (step.Request as TableRequest<TableInfo>)?.Table ?? (step.Request as TableRequest<OperationInfo>)?.Table
-            ?? (step.Request as TableReplacement)?.Table ?? (step.Request as CommentChange)?.Table)
+            ?? (step.Request as TableReplacement)?.Table ?? (step.Request as CommentChange)?.Table
+            ?? (step.Request as SequenceChange)?.Table)
         .Select(name => name is { } table ? sql.Core.View.FindTable(table)?.Info : null)
         .FirstOrDefault(static table => table?.Hold is not null);
 }

@@ -158,6 +158,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             {
                 RowWork.TestRows test when IsEnforced(test, step) => validations.TestEnforcedAsync(scope, test),
                 RowWork.TestRows test => validations.TestAsync(scope, test),
+                RowWork.ContinueCounter next => new DraftCounters(_core, sql.Drafts, draft, _holds).ContinueAsync(scope, next),
                 RowWork.Replace replace => ReplaceAsync(scope, replace, edits),
                 _ => new DraftIndexes(_core, sql.Drafts, draft, _holds).BuildAsync(scope, (RowWork.BuildIndex)work),
             });

@@ -70,7 +70,8 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
 
     // The draft rewrites a table whose key was dropped.
     private static bool NeedsDraft(DefinitionStep step) =>
-        step.Request is SchemaChange or CommentChange or TableReplacement
+        step.Request is SchemaChange or CommentChange or SequenceChange or TableReplacement
+            or CreateTable { Spec.Columns: [{ SequenceLimits: not null }] }
             or AlterTable { Alteration: TableAlteration.NamePrimaryKey { Name: "" } };
 
     private bool CancelsBuild(DefinitionStep step) => step.Request is WorkOnIndex { Work: IndexWork.Drop }

@@ -68,6 +68,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
             [.. (key.IsUnique ? secondary : secondary.Prepend(key)).Where(static index => !index.Columns.IsEmpty)])
         {
             Tag = table,
+            IsSequence = SequenceObjects.Is(table.Spec),
             HasRowVersions = view.Version >= ClusterVersion.Third,
             PrimaryKeyName = KeyNameOf(table),
             AddedPrimaryKey = added is null ? null : [.. added.Columns.Select(static column => column.Column)],
@@ -84,11 +85,13 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         return new(column.Name, type.Sql, column.Nullable && !layout.Table.IsKey(column.Name) && !isRegion)
         {
             IsHidden = column.Hidden,
+            OwnedSequence = column.OwnedSequence,
             IsImplicit = ImplicitColumns.IsImplicit(layout.Table, column),
             AsStored = type is { Form: ValueForm.Canonical, HasSpellings: true } ? AsStored(type, layout.Table.IsKey(column.Name)) : null,
             Default = isRegion ? RegionOf(layout.Table, column)
                 : column.Sequence is { } sequence ?
                     new ColumnDefault.Sequence(sequence.Kind == SequenceKind.Always) { IsSerial = sequence.Kind == SequenceKind.Serial }
+                : SequenceObjects.UsedBy(column) is { } used ? new ColumnDefault.NextValue(used)
                 : column.DefaultFunction is { } text ? new ColumnDefault.Evaluated(text)
                 : column.Default is { IsNull: false } value ? new ColumnDefault.Fixed(type.ToSql(value, new()))
                 : null,

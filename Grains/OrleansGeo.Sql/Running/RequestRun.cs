@@ -88,7 +88,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         }
 
         var rows = query.ReturnsRows ? RowsOf(query, shape) : null;
-        await foreach (var batch in query.RunAsync(this, new StoreSink(run, _thread, _transaction, this), this))
+        var sink = new StoreSink(run, _thread, _transaction, this);
+        await foreach (var batch in query.RunAsync(this, sink, this))
         {
             for (var i = 0; i < batch.Count; i++)
             {
@@ -121,8 +122,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
         var count = query.ChangedRows ?? (query.Command == "SELECT" ? rows!.Count : null);
         return rows is null
-            ? new([], []) { Command = query.Command, RowCount = count }
-            : rows.ToResult() with { Command = query.Command, RowCount = count };
+            ? new([], []) { Command = query.Command, RowCount = count, Sequences = sink.Taken }
+            : rows.ToResult() with { Command = query.Command, RowCount = count, Sequences = sink.Taken };
     }
 
     private IResultRows RowsOf(PreparedQuery query, ResultShape shape) => (query.Copy, run.Request.Whole.Sql.Connection) switch

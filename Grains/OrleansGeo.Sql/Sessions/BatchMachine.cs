@@ -87,6 +87,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         var (results, error) = outcomes;
         int? commitIn = run.Commit switch { CommitCause.None => null, CommitCause.EndOfBatch => BatchResults.AtEnd, _ => _at.Index };
         _results.Add(run.Queries, results, error is null ? null : Reported(error), commitIn);
+        State.NoteSequences(run.Queries, outcomes);
         if (outcomes.IsPaused)
         {
             _results.Pause();
@@ -189,6 +190,16 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
             }
 
             query = query with { Sql = query.Sql with { Connection = query.Sql.Connection! with { CopyData = data } } };
+        }
+
+        if (query.ReadsCurrentValues)
+        {
+            if (_queued.Exists(static earlier => earlier.MayTakeValues))
+            {
+                return Run(CommitCause.None);
+            }
+
+            query = query with { Sql = query.Sql with { Connection = CurrentValues.With(query.Sql.Connection!, State.Session) } };
         }
 
         _queued.Add(query);

@@ -12,6 +12,14 @@ internal sealed record SessionQuery(int Command, int Start, SqlText Sql, ScriptP
     public bool Writes =>
         Part.FirstWritten is not null || Part.Statements[0] is DefinitionStatement { Changes: true } or SessionStatement.LockTable;
 
+    /// <summary>True if it may change the result of currval.</summary>
+    public bool MayTakeValues => Part.FirstWritten is not null || Query is { TakesValues: true } or { SetsSequences: true };
+
+    public bool ReadsCurrentValues => Query is { ReadsCurrentValues: true };
+
+    private QueryStatement? Query =>
+        Part.Statements[0] is ExplainStatement explain ? explain.Statement : Part.Statements[0] as QueryStatement;
+
     /// <summary>True for a statement about the catalog, and for LOCK TABLE. It is a step of its own.</summary>
     public bool IsDefinition => Part.Statements[0] is DefinitionStatement or SessionStatement.LockTable;
 }

@@ -174,6 +174,23 @@ internal sealed class SessionState(SqlSession session)
         }
     }
 
+    /// <summary>Records the values that statements have got from sequences.</summary>
+    public void NoteSequences(SessionQuery[] queries, QueryOutcomes outcomes)
+    {
+        foreach (var result in outcomes.Results)
+        {
+            if (result.Sequences is { } taken)
+            {
+                Session = Session with { Sequences = (Session.Sequences ?? SqlSequenceValues.None).Then(taken) };
+            }
+        }
+
+        if (outcomes.Error is not null && queries.Skip(outcomes.Results.Length).Any(static query => query.MayTakeValues))
+        {
+            Session = Session with { Sequences = SqlSequenceValues.Unknown };
+        }
+    }
+
     /// <summary>Records the reads that the next step must carry.</summary>
     public void NoteGlobalReads(SqlReadSet? reads) => Block = Block with { GlobalReads = reads };
 
@@ -263,13 +280,18 @@ internal sealed class SessionState(SqlSession session)
             case SessionStatement.DiscardAll when Block.IsExplicit:
                 throw new SqlException(SqlStates.ActiveTransaction, "DISCARD ALL cannot run inside a transaction block");
             case SessionStatement.ResetAll or SessionStatement.DiscardAll:
-                Session = Session with { Settings = SqlSession.NoSettings };
+                Session = Session with
+                {
+                    Settings = SqlSession.NoSettings,
+                    Sequences = statement is SessionStatement.DiscardAll ? null : Session.Sequences,
+                };
                 Block = Block with
                 {
                     LocalSettings = Block.LocalSettings.RemoveRange(Block.LocalSettings.Keys.Where(static name => !IsMode(name))),
                 };
                 return Done(statement.Tag);
             case SessionStatement.Cleanup cleanup:
+                Session = cleanup.Tag == "DISCARD SEQUENCES" ? Session with { Sequences = null } : Session;
                 return Done(statement.Tag) with { Subject = cleanup.Subject };
             default:
                 return ChangeSavepoints(statement) with { Savepoints = Block.Savepoints.Length };

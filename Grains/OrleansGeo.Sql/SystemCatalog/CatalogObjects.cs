@@ -112,23 +112,25 @@ internal sealed class CatalogIndex(long oid, CatalogTable table, IndexSpec spec)
         : new(this, i + 1, element, table.ColumnOf(element).Type));
 }
 
-/// <summary>The sequence of a column.</summary>
-internal sealed class CatalogSequence(long oid, CatalogTable table, ColumnSpec column)
-    : CatalogRelation(oid, table.Schema, NameOf(table, column.Name), RelationKind.Sequence)
+/// <summary>The sequence of a serial or identity column, or one of CREATE SEQUENCE.</summary>
+/// <param name="oid">The oid.</param>
+/// <param name="name">The stored name.</param>
+/// <param name="counter">The column that has the counter.</param>
+/// <param name="findOwner">Returns the column that owns it, or null.</param>
+internal sealed class CatalogSequence(long oid, string name, ColumnSpec counter, Func<CatalogColumn?> findOwner)
+    : CatalogRelation(oid, QualifiedNames.SchemaOf(name), QualifiedNames.LocalOf(name), RelationKind.Sequence)
 {
-    public CatalogColumn Owner => table.ColumnOf(column.Name);
+    public CatalogColumn? Owner => field ??= findOwner();
 
-    public ColumnSequence Spec => column.Sequence!;
+    public ColumnSequence Spec => counter.Sequence!;
 
-    public static string NameOf(CatalogRelation table, string column) => $"{table.Name}_{column}_seq";
+    public SqlType Type => RowLayout.TypeOf(counter).Sql;
 
-    /// <summary>Returns the limits that PostgreSQL gives to a sequence that declares none, widened to include the first value.</summary>
-    public static (long Min, long Max) LimitsOf(CatalogColumn column)
-    {
-        var max = column.Type.Kind switch { TypeKind.SmallInt => short.MaxValue, TypeKind.Integer => int.MaxValue, _ => long.MaxValue };
-        var sequence = column.Spec!.Sequence!;
-        return sequence.Increment > 0 ? (Math.Min(1, sequence.Start), max) : (~max, Math.Max(-1, sequence.Start));
-    }
+    public (long Min, long Max) Limits => SequenceCounter.BoundsOf(counter);
+
+    public bool Cycles => counter.SequenceLimits?.Cycles ?? false;
+
+    public bool IsIdentity => counter.SequenceLimits is null && Spec.Kind != SequenceKind.Serial;
 
     protected override IEnumerable<CatalogColumn> ListColumns() => [];
 }

@@ -33,7 +33,8 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     public IEnumerable<CatalogIndex> Indexes => Tables.SelectMany(static table => table.Indexes);
 
-    public IEnumerable<CatalogSequence> Sequences => Tables.SelectMany(static table => table.Sequences);
+    public IReadOnlyList<CatalogSequence> Sequences =>
+        field ??= [.. Tables.SelectMany(static table => table.Sequences), .. Stored(areSequences: true).Select(SequenceOf)];
 
     public IReadOnlyList<CatalogConstraint> Constraints =>
         field ??= [.. Tables.SelectMany(static table => table.Constraints), .. ListForeignKeys()];
@@ -47,6 +48,9 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
         field ??= ListComments().Where(static one => one.Text is not null).ToLookup(static one => (one.Oid, (long)one.Column));
 
     private Dictionary<string, long> SchemaOids => field ??= Schemas.ToDictionary(static one => one.Name, static one => one.Oid);
+
+    private ILookup<string?, CatalogColumn> Owners => field ??= Tables.Where(static table => SequenceObjects.OwnedBy(table.Spec).Any())
+        .SelectMany(static table => table.Columns).ToLookup(static column => column.Spec!.OwnedSequence, StringComparer.Ordinal);
 
     private ObjectOids Oids => field ??= new();
 
@@ -71,6 +75,10 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     /// <summary>Returns the name of a relation as a statement must write it, with its schema unless the path leads to it.</summary>
     public string NameOf(CatalogRelation relation) => IsOnPath(relation) ? Identifiers.Quote(relation.Name) : relation.QualifiedName;
+
+    /// <summary>Does the same for a stored name; null if the database has no such relation.</summary>
+    public string? NameOf(string stored) =>
+        Find(QualifiedNames.SchemaOf(stored), QualifiedNames.LocalOf(stored)) is { } relation ? NameOf(relation) : null;
 
     public string? NameOfRelation(long oid) => RelationsByOid.GetValueOrDefault(oid) is { } relation ? NameOf(relation) : null;
 
@@ -118,12 +126,14 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
         ];
     }
 
-    private List<CatalogTable> ListTables() =>
-    [
-        .. view.Tables.Values.Select(static table => table.Info)
-            .Where(table => table.Database == database && !UnfinishedTables.IsName(table.Spec.Name))
-            .OrderBy(static table => table.Id).Select(table => new CatalogTable(table, Oids, this)),
-    ];
+    private List<CatalogTable> ListTables() => [.. Stored(areSequences: false).Select(table => new CatalogTable(table, Oids, this))];
+
+    private IEnumerable<TableInfo> Stored(bool areSequences) => view.Tables.Values.Select(static table => table.Info)
+        .Where(table => table.Database == database && !UnfinishedTables.IsName(table.Spec.Name))
+        .Where(table => SequenceObjects.Is(table.Spec) == areSequences).OrderBy(static table => table.Id);
+
+    private CatalogSequence SequenceOf(TableInfo sequence) => new(
+        ObjectOids.Of(sequence.Identity), sequence.Spec.Name, sequence.Spec.Columns[0], () => Owners[sequence.Spec.Name].FirstOrDefault());
 
     private IEnumerable<CatalogConstraint> ListForeignKeys() =>
         from table in Tables

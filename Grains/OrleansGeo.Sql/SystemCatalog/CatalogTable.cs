@@ -26,7 +26,9 @@ internal sealed class CatalogTable : CatalogRelation
         Sequences =
         [
             .. spec.Columns.Zip(info.ColumnIds).Where(static column => column.First.Sequence is not null)
-                .Select(column => new CatalogSequence(oids.Take(info, $"sequence {column.Second}"), this, column.First)),
+                .Select(column => new CatalogSequence(
+                    oids.Take(info, $"sequence {column.Second}"), $"{spec.Name}_{column.First.Name}_seq", column.First,
+                    () => ColumnOf(column.First.Name))),
         ];
         Constraints =
         [

@@ -52,7 +52,9 @@ internal static class DefinitionTexts
     {
         { Rule: { } rule, Relation: CatalogTable table } => TablePrinter.RuleOf(rule, table.Spec),
         { Spec.Sequence.Kind: SequenceKind.Serial, Relation: CatalogTable table } =>
-            $"nextval('{table.Catalog.NameOf(table.Sequences.First(one => one.Owner.Name == column.Name))}'::regclass)",
+            $"nextval('{table.Catalog.NameOf(table.Sequences.First(one => one.Owner!.Name == column.Name))}'::regclass)",
+        { Spec: { } spec, Relation: CatalogTable table } when SequenceObjects.UsedBy(spec) is { } used =>
+            table.Catalog.NameOf(used) is { } name ? $"nextval('{name}'::regclass)" : spec.DefaultFunction,
         { Spec.DefaultFunction: { } text } => OfComputedDefault(text, column.Type),
         { Spec: { Default: { IsNull: false } value } spec } => OfFixedDefault(RowLayout.TypeOf(spec).ToSql(value, new()), column.Type),
         _ => null,

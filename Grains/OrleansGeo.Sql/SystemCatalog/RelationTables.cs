@@ -127,12 +127,13 @@ internal static class RelationTables
             seqrelid seqtypid:oid seqstart seqincrement seqmax seqmin seqcache:int8 seqcycle:bool
             """)
             .With("seqrelid", static one => one.Oid)
-            .With("seqtypid", static one => TypeNames.Oid(one.Owner.Type))
+            .With("seqtypid", static one => TypeNames.Oid(one.Type))
             .With("seqstart", static one => one.Spec.Start)
             .With("seqincrement", static one => one.Spec.Increment)
-            .With("seqmax", static one => CatalogSequence.LimitsOf(one.Owner).Max)
-            .With("seqmin", static one => CatalogSequence.LimitsOf(one.Owner).Min)
+            .With("seqmax", static one => one.Limits.Max)
+            .With("seqmin", static one => one.Limits.Min)
             .With("seqcache", static one => one.Spec.Cache ?? 1)
+            .With("seqcycle", static one => one.Cycles)
             .Of(static catalog => catalog.Sequences);
 
     // Clients find the column of a sequence here. Other dependencies are not listed.
@@ -141,11 +142,11 @@ internal static class RelationTables
             classid objid:oid objsubid:int4 refclassid refobjid:oid refobjsubid:int4 deptype:char
             """)
             .With("objid", static one => one.Oid)
-            .With("refobjid", static one => one.Owner.Relation.Oid)
-            .With("refobjsubid", static one => one.Owner.Number)
-            .With("deptype", static one => one.Spec.Kind == SequenceKind.Serial ? 'a' : 'i')
+            .With("refobjid", static one => one.Owner!.Relation.Oid)
+            .With("refobjsubid", static one => one.Owner!.Number)
+            .With("deptype", static one => one.IsIdentity ? 'i' : 'a')
             .WithConstant(ClassesOid, "classid", "refclassid")
-            .Of(static catalog => catalog.Sequences);
+            .Of(static catalog => catalog.Sequences.Where(static one => one.Owner is not null));
 
     private static SystemTable Comments() =>
         new SystemTableBuilder<CatalogComment>(2609, "pg_description", "objoid classoid:oid objsubid:int4 description:text")

@@ -6,7 +6,11 @@ namespace OrleansGeo.Sql;
 internal static class SystemTables
 {
     private static readonly Lazy<ImmutableArray<SystemTable>> s_all =
-        new(static () => [.. RelationTables.Create(), .. ServerTables.Create(), .. EmptyTables.Create(), .. InformationSchema.Create()]);
+        new(static () =>
+        [
+            .. RelationTables.Create(), .. ServerTables.Create(), .. EmptyTables.Create(), .. InformationSchema.Create(),
+            .. SequenceViews.Create(),
+        ]);
 
     public static ImmutableArray<SystemTable> All => s_all.Value;
 

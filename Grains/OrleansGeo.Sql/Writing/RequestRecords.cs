@@ -35,7 +35,8 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     /// <param name="outcome">The outcome.</param>
     /// <param name="resultBytes">The memory of its rows.</param>
     /// <param name="mayShowRows">False if it may show values that must not be stored in the region of the record.</param>
-    public static ImmutableArray<byte> Encode(SqlOutcome outcome, long resultBytes, bool mayShowRows)
+    /// <param name="version">The version of the cluster. The values for currval need the third.</param>
+    public static ImmutableArray<byte> Encode(SqlOutcome outcome, long resultBytes, bool mayShowRows, ClusterVersion version)
     {
         if (outcome.Error is { } error && (!mayShowRows || error.Detail.Length > DetailCharsMax))
         {
@@ -43,8 +44,10 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
             outcome = outcome with { Error = error with { Detail = detail, Facts = error.Facts?.Remove(SqlFacts.Detail) } };
         }
 
+        var hasValues = outcome.Results?.Items.Any(static result => result.Sequences is not null) == true;
+        var fields = hasValues && version >= ClusterVersion.Third ? (byte)ClusterVersion.Third : SinceAttribute.First;
         return resultBytes <= (mayShowRows ? ResultBytesMax : 0)
-            && s_format.Encode(outcome) is { Length: <= RequestName.AnswerBytesMax } bytes
+            && s_format.Encode(outcome, fields) is { Length: <= RequestName.AnswerBytesMax } bytes
             ? [.. bytes]
             : [.. s_format.Encode(outcome with { Results = null, Error = null })];
     }

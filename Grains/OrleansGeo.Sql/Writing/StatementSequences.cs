@@ -54,6 +54,14 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
         return true;
     }
 
+    /// <inheritdoc cref="SequenceCounter.ReadLastAsync"/>
+    public async Task<(long Last, bool IsCalled)> ReadAsync(TableInfo sequence)
+    {
+        run.Scope.AddTable(sequence);
+        var (last, isCalled, error) = await new SequenceCounter(run.Core, sequence, 0).ReadLastAsync(run.Scope);
+        return error is null ? (last, isCalled) : throw Refused(error);
+    }
+
     private static StoreFailedException Refused(GeoError error) => new(SqlErrors.OfRefusal(error));
 
     // If the transaction has replaced the table, a rollback returns to this counter. That must not hand out the same values.

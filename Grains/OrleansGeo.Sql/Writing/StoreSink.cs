@@ -18,6 +18,9 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     // Each step may have to ask the other regions for its keys and unique values.
     private const int RegionalStepRows = 1_000;
 
+    /// <summary>See <see cref="SqlResult.Sequences"/>.</summary>
+    public SqlSequenceValues? Taken { get; private set; }
+
     private StatementSequences Sequences => field ??= new(run, transaction);
 
     public async ValueTask WriteAsync(IReadOnlyList<RowChange> changes)
@@ -50,11 +53,25 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     public void Check(SqlTable table, SqlValue[] row) =>
         new TableWrites(table, run.Prepared.Plan.CallerRegion, isDivided: false).Check(row);
 
-    public async ValueTask<long[]> NextValuesAsync(SqlTable table, int column, int count) =>
-        await OnNodeAsync(() => Sequences.NextAsync(StoreCatalog.InfoOf(table), column, count));
+    public async ValueTask<long[]> NextValuesAsync(SqlTable table, int column, int count)
+    {
+        var values = await OnNodeAsync(() => Sequences.NextAsync(StoreCatalog.InfoOf(table), column, count));
+        Note(table, column, values is [.., var last] ? last : null, isNext: true);
+        return values;
+    }
 
-    public async ValueTask SetSequenceAsync(SqlTable table, int column, long? value, bool isCalled) =>
+    public async ValueTask SetSequenceAsync(SqlTable table, int column, long? value, bool isCalled)
+    {
         await OnNodeAsync(() => Sequences.SetAsync(StoreCatalog.InfoOf(table), column, value, isCalled));
+        Note(table, column, isCalled ? value : null, isNext: false);
+    }
+
+    public async ValueTask<long> CurrentValueAsync(SqlTable? table, int column) => CurrentValues.Find(
+        run.Request.Whole.Sql.Connection, await OnNodeAsync(() => Task.FromResult(run.Scope.View)),
+        table is null ? null : StoreCatalog.InfoOf(table), column);
+
+    public async ValueTask<(long Last, bool IsCalled)> ReadSequenceAsync(SqlTable sequence) =>
+        await OnNodeAsync(() => Sequences.ReadAsync(StoreCatalog.InfoOf(sequence)));
 
     private static ImmutableArray<Datum>[] UpdatedKeys(ReadOnlySpan<(int Index, RowChange Item)> changes)
     {
@@ -73,6 +90,15 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         }
 
         return [.. keys];
+    }
+
+    private void Note(SqlTable table, int column, long? value, bool isNext)
+    {
+        if (value is { } known && run.Request.Whole.Sql.Connection is not null)
+        {
+            var info = StoreCatalog.InfoOf(table);
+            Taken = (Taken ?? SqlSequenceValues.None).Then(new SqlSequenceValue(info.Identity, info.ColumnIds[column], known, isNext));
+        }
     }
 
     private async ValueTask WriteToTableAsync((int Index, RowChange Item)[] changes)

@@ -24,7 +24,8 @@ internal sealed class RowDefaults
         var columns = layout.Table.Spec.Columns;
         _layout = layout;
         _positions = [.. Enumerable.Range(0, columns.Length).Where(position => IsGenerated(columns[position]))];
-        _expressions = [.. columns.Select(static column => IsGenerated(column) && column.Sequence is null ? Bind(column) : null)];
+        _expressions =
+            [.. columns.Select(static column => IsGenerated(column) && !SequenceObjects.IsNumbered(column) ? Bind(column) : null)];
     }
 
     /// <summary>True if the table has no such default.</summary>
@@ -88,8 +89,9 @@ internal sealed class RowDefaults
         {
             try
             {
-                write = With(write, position, _layout.Column(position).Sequence is { } sequence
-                    ? Datum.FromInt64(sequence.Start) : Evaluate(position, new(now, _layout.Table.HomeRegion, 0)));
+                write = With(write, position, SequenceObjects.IsNumbered(_layout.Column(position))
+                    ? Datum.FromInt64(_layout.Column(position).Sequence?.Start ?? 1)
+                    : Evaluate(position, new(now, _layout.Table.HomeRegion, 0)));
             }
             catch (SqlException)
             {

@@ -182,6 +182,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             return refused;
         }
 
+        original = name == original.Spec.Name ? original : original with { Spec = SequenceObjects.WithoutOwned(original.Spec) };
         var position = plan.Tables.Count;
         var table = RestoredTables.Create(original, UnfinishedTables.Name(plan.Id, position), database, plan.Regions, ref plan.NextId);
         if (RestoredTables.CheckHomes(original, stored, table, database, plan.Regions) is { } leaving)

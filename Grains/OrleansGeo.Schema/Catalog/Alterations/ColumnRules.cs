@@ -62,7 +62,7 @@ internal static class ColumnRules
     public static GeoError? CheckStorageChange(TableInfo table, string column) => InUse(
         column, "get another type",
         KeyUse(table, column) ?? RuleUse(table, column) ?? IndexUse(table, column)
-        ?? (table.Spec.Columns[table.IndexOf(column)].Sequence is null ? null : "it has a sequence"))
+        ?? (SequenceObjects.IsNumbered(table.Spec.Columns[table.IndexOf(column)]) ? "it has a sequence" : null))
         ?.WithState(SqlStates.FeatureNotSupported);
 
     /// <summary>Returns null when a table has a column with this name. A change never accepts a former name.</summary>

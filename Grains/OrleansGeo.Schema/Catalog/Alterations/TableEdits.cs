@@ -20,7 +20,7 @@ internal static class TableEdits
     /// <summary>Adds columns. The inputs give the existing rows their values.</summary>
     public static GeoError? TryAddColumns(TableChange change, DefaultInputs inputs, ref TableInfo table)
     {
-        if (CatalogRules.Check(change, table, out var added) is { } invalid)
+        if ((CatalogRules.Check(change, table, out var added) ?? CheckNoSequence(table)) is { } invalid)
         {
             return invalid;
         }
@@ -53,12 +53,16 @@ internal static class TableEdits
         TableAlteration.Rename rename => TryRename(rename.Name, ref table),
         TableAlteration.KeepVersions keep => TryKeepVersions(keep.Time, ref table),
         TableAlteration.DropFormerName drop => TryDropFormerName(drop.Name, ref table),
+        _ when CheckNoSequence(table) is { } fixedForm => fixedForm,
         TableAlteration.DropCheck drop => TryDropCheck(drop.Name, ref table),
         TableAlteration.DropForeignKey drop => TryDropForeignKey(drop.Name, ref table),
         _ when ConstraintNames.IsRename(alteration) =>
             ConstraintNames.TryApply(table, alteration, out table) ?? ConstraintRules.Check(table),
         _ => ColumnRules.Check(table, alteration) ?? ConstraintRules.Check(table = ColumnChanges.Apply(table, alteration)),
     };
+
+    private static GeoError? CheckNoSequence(TableInfo table) => !SequenceObjects.Is(table.Spec) ? null : DefinitionErrors.Of(
+        Expressions.SqlStates.WrongObjectType, "bad-sequence", $"{table.Spec.Name} is a sequence; change it with ALTER SEQUENCE", "table");
 
     private static GeoError? TryRename(string name, ref TableInfo table)
     {

@@ -37,6 +37,8 @@ internal static class ColumnDefinitions
         {
             (false, false, false) => null,
             (true, false, false) => CheckValue(type, ref normal),
+            (false, true, false) when SequenceObjects.UsedBy(column) is not null => type.Sql.IsInteger ? null
+                : DefinitionErrors.Unsupported("bad-default", $"nextval needs whole numbers in the column {column.Name}", column.Name),
             (false, true, false) => CheckFunction(type, ref normal),
             (false, false, true) => CheckSequence(type, column),
             _ => DefinitionErrors.Of(SqlStates.SyntaxError, "two-defaults", $"the column {column.Name} has two defaults", column.Name),
@@ -72,7 +74,7 @@ internal static class ColumnDefinitions
         value = column.Default ?? Datum.Null;
         if (RowDefaults.IsGenerated(column))
         {
-            if (column.Sequence is not null || RowDefaults.Bind(column) is not { IsVolatile: false } expression)
+            if (SequenceObjects.IsNumbered(column) || RowDefaults.Bind(column) is not { IsVolatile: false } expression)
             {
                 return DefinitionErrors.Unsupported(
                     "default-needed",

@@ -15,6 +15,11 @@ internal static class NewerValues
                 return $"the column {column.Name} has the type json";
             }
 
+            if (column is not { SequenceLimits: null, OwnedSequence: null } || SequenceObjects.UsedBy(column) is not null)
+            {
+                return $"the column {column.Name} needs a sequence of CREATE SEQUENCE";
+            }
+
             if (!HasOlderDefault(column))
             {
                 return $"the column {column.Name} has the default {column.DefaultFunction ?? column.Default.ToString()}";

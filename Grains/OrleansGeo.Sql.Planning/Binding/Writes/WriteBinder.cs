@@ -73,6 +73,8 @@ internal static class WriteBinder
         foreach (var target in TruncatedTables(syntax, scope))
         {
             var (stored, table) = (target.Read(), target.Table);
+            if (syntax.RestartsIdentity && table.Columns.Any(column => column.OwnedSequence is not null))
+                throw SqlException.Unsupported("RESTART IDENTITY for a table that owns a sequence of CREATE SEQUENCE", syntax.Offset);
             var restarts = syntax.RestartsIdentity && table.Columns.Any(column => column.Default is ColumnDefault.Sequence);
             if (restarts)
                 scope.Statement.SequenceTables.TryAdd(table.Name, table);

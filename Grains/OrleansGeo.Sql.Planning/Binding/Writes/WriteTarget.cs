@@ -120,6 +120,7 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
             Assign(new Constant(given.Value, type.WithoutModifiers), column, syntax.Offset),
         { Default: ColumnDefault.Evaluated given } => BindDefinition(given.Text, column, []),
         { Default: ColumnDefault.Sequence } => Assign(SequenceBinder.Create(Table, column, [], scope.Statement), column, syntax.Offset),
+        { Default: ColumnDefault.NextValue next } => Assign(SequenceBinder.NextOf(next, scope, syntax.Offset), column, syntax.Offset),
         var other => new Constant(default, other.Type),
     };
 

@@ -27,6 +27,7 @@ internal static class DefinitionParser
             "drop" when tokens.Accept("table") => ParseDropTable(tokens),
             "drop" when tokens.Accept("index") => IndexParser.ParseDrop(tokens),
             "drop" when tokens.Accept("schema") => SchemaParser.ParseDrop(tokens),
+            "create" or "alter" or "drop" when tokens.Accept("sequence") => SequenceParser.Parse(tokens, verb),
             "comment" => CommentParser.Parse(tokens, verb.Offset),
             "do" => SchemaParser.ParseBlock(tokens, verb.Offset),
             _ => throw RefuseOtherObject(tokens, verb),

@@ -10,6 +10,8 @@ internal sealed class AlterTablePlanner(TableSteps steps)
     private readonly ConstraintPlanner _constraints = new(steps);
     private readonly LocalityPlanner _placement = new(steps);
 
+    private SequencePlanner Sequences => new(_table.Catalog, _table.Context, steps.Plan);
+
     private enum Pass
     {
         Drop,
@@ -54,6 +56,7 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         }
 
         steps.Finish();
+        FinishSequences(actions);
     }
 
     /// <summary>Gives the table another stored name. Unlike a rename by REST, it frees the former one at once.</summary>
@@ -115,6 +118,22 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         }
     }
 
+    private void FinishSequences(ImmutableArray<TableAction> actions)
+    {
+        // A rewrite would leave the new column null, without the test that the table is empty.
+        if (steps.Rewrite.IsNeeded && actions.OfType<TableAction.AddColumn>()
+            .FirstOrDefault(static add => add.Column.Default?.Syntax is CallSyntax { Name: "nextval" }) is { } numbered)
+        {
+            throw SqlException.Unsupported("a new column with nextval in a statement that rewrites rows", numbered.Offset);
+        }
+
+        foreach (var drop in actions.OfType<TableAction.DropColumn>())
+        {
+            var column = steps.Before.Spec.Columns.FirstOrDefault(one => one.Name == drop.Column.Text);
+            Sequences.Drop(column?.OwnedSequence is { } owned ? [owned] : [], drop.Cascades);
+        }
+    }
+
     private void SetSchema(Identifier schema)
     {
         var (catalog, name) = (_table.Catalog, QualifiedNames.LocalOf(_table.Spec.Name));
@@ -132,5 +151,6 @@ internal sealed class AlterTablePlanner(TableSteps steps)
             .FirstOrDefault(one => catalog.HasRelation(QualifiedNames.Join(schema.Text, one)));
         Rename(taken is null ? QualifiedNames.Join(schema.Text, name) : throw new SqlException(
             SqlStates.DuplicateTable, $"relation \"{taken}\" already exists in schema \"{schema.Text}\"", schema.Offset));
+        Sequences.MoveOwned(_table.Spec, schema);
     }
 }

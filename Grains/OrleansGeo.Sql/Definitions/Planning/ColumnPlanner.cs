@@ -25,6 +25,12 @@ internal sealed class ColumnPlanner(TableSteps steps)
         }
 
         var column = ColumnSpecs.Of(add.Column, _table);
+        if (SequenceObjects.UsedBy(column) is not null)
+        {
+            AddToEmptyTable(column, SqlException.Unsupported("a new column with nextval in a table that has rows", name.Offset));
+            return true;
+        }
+
         var value = column.Sequence is not null || column.DefaultFunction is null ? null : _table.ForExistingRows(
             SchemaExpressions.BindDefault(add.Column.Default!.Syntax, RowLayout.TypeOf(column).Sql, _table.Context), name.Offset);
         var isGenerated = column.Sequence is not null || value is { IsVolatile: true };
@@ -35,7 +41,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
         }
         else if (isGenerated)
         {
-            AddToEmptyTable(column, name.Offset);
+            AddToEmptyTable(column, TableSteps.CannotRewrite("a new column with a sequence or a volatile default", name.Offset));
         }
         else if (column is { Nullable: false, Default: null, DefaultFunction: null })
         {
@@ -93,10 +99,10 @@ internal sealed class ColumnPlanner(TableSteps steps)
     private static bool IsIdentity(ColumnSpec column) => column.Sequence is { Kind: not SequenceKind.Serial };
 
     // Each existing row would need a value of its own. The search for nulls shows that there is no such row.
-    private void AddToEmptyTable(ColumnSpec column, int offset)
+    private void AddToEmptyTable(ColumnSpec column, SqlException ifFilled)
     {
         steps.AddColumn(column with { Nullable = true, Sequence = null, DefaultFunction = null });
-        steps.ForbidNull(column.Name, TableSteps.CannotRewrite("a new column with a sequence or a volatile default", offset));
+        steps.ForbidNull(column.Name, ifFilled);
         if (column.Sequence is not null)
         {
             steps.SetSequence(column.Name, column.Sequence);
@@ -145,7 +151,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
     // The sequence of a serial column is its default.
     private void SetDefault(ColumnSpec column, TableAction.SetDefault set)
     {
-        var changed = ColumnSpecs.WithDefault(column, set.Value, _table.Context) with { Sequence = null };
+        var changed = ColumnSpecs.WithDefault(column, set.Value, _table) with { Sequence = null };
         if (column.Sequence is not null)
         {
             steps.SetSequence(column.Name, null);

@@ -31,12 +31,18 @@ internal static class ColumnSpecs
         };
         if (serial is null && definition.Identity is null)
         {
-            return WithDefault(column, definition.Default, table.Context);
+            return WithDefault(column, definition.Default, table);
         }
 
         if (definition.IsNullable == true || (serial is not null && definition is not { Default: null, Identity: null }))
         {
             throw new SqlException(SqlStates.SyntaxError, $"column \"{name}\" has a sequence, so it cannot have NULL or a default", offset);
+        }
+
+        // PostgreSQL would choose another name.
+        if (table.Catalog.HasSequence($"{table.Spec.Name}_{name}_seq"))
+        {
+            throw SqlException.Unsupported($"a serial or identity column beside the sequence \"{table.LocalName}_{name}_seq\"", offset);
         }
 
         return column with
@@ -74,7 +80,7 @@ internal static class ColumnSpecs
     }
 
     /// <summary>Returns a column with another default, or with none. A constant is stored as its value, and all else as text.</summary>
-    public static ColumnSpec WithDefault(ColumnSpec column, WrittenExpression? written, EvaluationContext context)
+    public static ColumnSpec WithDefault(ColumnSpec column, WrittenExpression? written, TableDraft table)
     {
         column = column with { Default = null, DefaultFunction = null };
         if (written is null)
@@ -82,7 +88,12 @@ internal static class ColumnSpecs
             return column;
         }
 
-        var type = RowLayout.TypeOf(column);
+        var (type, context) = (RowLayout.TypeOf(column), table.Context);
+        if (SequenceSpecs.DefaultOf(written.Syntax, type.Sql, table.Catalog) is { } next)
+        {
+            return column with { DefaultFunction = next };
+        }
+
         var bound = SchemaExpressions.BindDefault(written.Syntax, type.Sql, context);
         return bound is Call { Function.Name: "gen_random_uuid" } ? column with { DefaultFunction = ColumnSpec.RandomUuid }
             : !IsImmutable(bound) ? column with { DefaultFunction = written.Text }

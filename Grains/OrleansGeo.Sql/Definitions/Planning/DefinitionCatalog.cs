@@ -86,9 +86,28 @@ internal sealed class DefinitionCatalog
 
     public bool HasRelation(string name) => HasTable(name) || _owners.Contains(name);
 
-    public bool IsIndexOrSequence(TableSyntax name) => Resolve(name) is { } found ? !HasTable(found)
-        : Path.For(name.Schema?.Text).Select(schema => QualifiedNames.Join(schema, name.Name.Text)).Any(text => _tables.Values
-            .Any(table => table.Columns.Any(column => column.Sequence is not null && text == $"{table.Name}_{column.Name}_seq")));
+    public bool IsIndexOrSequence(TableSyntax name) => Resolve(name) is { } found ? !HasTable(found) || HasSequence(found)
+        : FindSerial(name) is not null;
+
+    /// <summary>True for the stored name of a sequence of CREATE SEQUENCE.</summary>
+    public bool HasSequence(string name) => _tables.GetValueOrDefault(name) is { } table && SequenceObjects.Is(table);
+
+    /// <summary>Returns a sequence of CREATE SEQUENCE, or null.</summary>
+    /// <exception cref="SqlException">The name is that of another relation.</exception>
+    public TableInfo? FindSequence(TableSyntax name) => Resolve(name) is not { } found ? null : HasSequence(found) ? _infos[found]
+        : throw new SqlException(SqlStates.WrongObjectType, $"\"{name.Name.Text}\" is not a sequence", name.Offset);
+
+    /// <summary>Returns the serial or identity column whose sequence a name means, or null.</summary>
+    public (TableSpec Table, ColumnSpec Column)? FindSerial(TableSyntax name) => Path.For(name.Schema?.Text)
+        .Select(schema => QualifiedNames.Join(schema, name.Name.Text)).TakeWhile(one => !HasRelation(one))
+        .Select(SerialOf).FirstOrDefault(static found => found is not null);
+
+    /// <summary>Does the same for a stored name.</summary>
+    public (TableSpec Table, ColumnSpec Column)? SerialOf(string name) => (
+        from table in Tables.Select(static one => one.Spec)
+        from column in table.Columns
+        where column is { Sequence: not null, SequenceLimits: null } && name == $"{table.Name}_{column.Name}_seq"
+        select ((TableSpec, ColumnSpec)?)(table, column)).FirstOrDefault();
 
     public bool HasUnfinishedUniqueIndex(string name) => _owners[name].Any(table =>
         RowLayout.Of(_infos[table.Name]).IndexOf(QualifiedNames.LocalOf(name))
@@ -98,9 +117,10 @@ internal sealed class DefinitionCatalog
     public IEnumerable<TableSpec> OwnersOf(string index) => _owners[index];
 
     /// <summary>Returns a table, or null.</summary>
-    /// <exception cref="SqlException">The name is that of an index.</exception>
-    public TableSpec? FindTable(TableSyntax name) => Resolve(name) is not { } found ? null : _tables.GetValueOrDefault(found)
-        ?? throw new SqlException(SqlStates.WrongObjectType, $"\"{name.Name.Text}\" is not a table", name.Offset);
+    /// <exception cref="SqlException">The name is that of an index or a sequence.</exception>
+    public TableSpec? FindTable(TableSyntax name) => Resolve(name) is not { } found ? null
+        : HasTable(found) && !HasSequence(found) ? _tables[found]
+        : throw new SqlException(SqlStates.WrongObjectType, $"\"{name.Name.Text}\" is not a table", name.Offset);
 
     /// <summary>Returns the table of an index, or null.</summary>
     /// <exception cref="SqlException">The name is that of a table, or of several indexes.</exception>

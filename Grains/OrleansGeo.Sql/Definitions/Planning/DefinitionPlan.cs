@@ -92,6 +92,15 @@ internal abstract record DefinitionStep
         public override AuditName Audited => new("setComment", $"{Change.Table.Database}/{Change.Table.Table}");
     }
 
+    /// <summary>Changes or drops a sequence. Only a draft can do that.</summary>
+    public sealed record OnSequence(SequenceChange Change) : DefinitionStep
+    {
+        public override object Request => Change;
+
+        public override AuditName Audited =>
+            new(Change is SequenceChange.Drop ? "dropSequence" : "changeSequence", $"{Change.Table.Database}/{Change.Table.Table}");
+    }
+
     /// <summary>Creates or drops an empty schema, or sets its comment. Only a draft can do that.</summary>
     /// <param name="Database">The name of its database.</param>
     /// <param name="Change">The change.</param>

@@ -48,6 +48,9 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             case SchemaStatement ofSchema:
                 new SchemaPlanner(catalog, context, plan).Add(ofSchema);
                 break;
+            case SequenceStatement ofSequence:
+                new SequencePlanner(catalog, context, plan).Add(ofSequence);
+                break;
             case CommentStatement comment:
                 plan.Add(new CommentPlanner(catalog, comment).Plan());
                 break;
@@ -128,6 +131,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         var ordered = ForeignKeySteps.ReleaseTables(plan, catalog.Tables, tables, drop.Cascades);
         plan.Steps.AddRange(ordered.Select(table =>
             steps[table.Id] with { RemovedForeignKeys = ForeignKeySteps.RemovedFor(plan, catalog.Tables, table) }));
+        new SequencePlanner(catalog, context, plan).Drop(tables.SelectMany(static one => SequenceObjects.OwnedBy(one.Spec)), drop.Cascades);
     }
 
     private void CreateIndex(CreateIndexStatement create)

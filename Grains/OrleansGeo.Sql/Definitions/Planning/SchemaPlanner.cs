@@ -39,6 +39,8 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
 
     private TableInfo[] TablesIn(string schema) => [.. catalog.Tables.Where(table => QualifiedNames.SchemaOf(table.Spec.Name) == schema)];
 
+    private string Named(string relation) => $"{(catalog.HasSequence(relation) ? "sequence" : "table")} {relation}";
+
     private void Create(CreateSchemaStatement create)
     {
         var user = catalog.Connection?.User ?? EvaluationContext.DefaultUser;
@@ -80,7 +82,7 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
 
     private void Drop(DropSchemaStatement drop)
     {
-        var (names, tables) = (new List<Identifier>(), new List<TableSyntax>());
+        var (names, tables, sequences) = (new List<Identifier>(), new List<TableSyntax>(), new List<string>());
         foreach (var name in drop.Names.DistinctBy(static one => one.Text))
         {
             if (!Has(name))
@@ -92,14 +94,22 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
             names.Add(catalog.CheckSchema(name) is { } builtIn ? throw builtIn : name);
             foreach (var table in TablesIn(name.Text).Select(static one => one.Spec.Name))
             {
-                plan.Notices.Add(drop.Cascades ? $"drop cascades to table {table}" : throw new SqlException(
+                plan.Notices.Add(drop.Cascades ? $"drop cascades to {Named(table)}" : throw new SqlException(
                     SqlStates.DependentObjects,
-                    $"cannot drop schema {name.Text} because table {table} depends on it; use CASCADE to drop that too", name.Offset));
-                tables.Add(new(name, name with { Text = QualifiedNames.LocalOf(table) }, name.Offset));
+                    $"cannot drop schema {name.Text} because {Named(table)} depends on it; use CASCADE to drop that too", name.Offset));
+                if (catalog.HasSequence(table))
+                {
+                    sequences.Add(table);
+                }
+                else
+                {
+                    tables.Add(new(name, name with { Text = QualifiedNames.LocalOf(table) }, name.Offset));
+                }
             }
         }
 
         new DefinitionPlanner(catalog, context, plan).DropTables(new([.. tables], IfExists: false, Cascades: true));
+        new SequencePlanner(catalog, context, plan).Drop(sequences, cascades: true);
         names.ForEach(name => Change(name, exists: false));
     }
 

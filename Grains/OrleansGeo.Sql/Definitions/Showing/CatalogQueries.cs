@@ -96,7 +96,8 @@ internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest req
 
     private static SqlResult ListOf(ImmutableArray<TableInfo> tables) => Result(
         [Text("schema_name"), Text("table_name"), Text("type"), Text("locality")],
-        tables.Select(static one => one.Spec).OrderBy(static one => QualifiedNames.SchemaOf(one.Name), StringComparer.Ordinal),
+        tables.Select(static one => one.Spec).Where(static one => !SequenceObjects.Is(one))
+            .OrderBy(static one => QualifiedNames.SchemaOf(one.Name), StringComparer.Ordinal),
         static one =>
         [
             Of(QualifiedNames.SchemaOf(one.Name)), Of(QualifiedNames.LocalOf(one.Name)), Of("table"),

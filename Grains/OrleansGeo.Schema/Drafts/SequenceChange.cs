@@ -1,0 +1,22 @@
+namespace OrleansGeo.Schema.Drafts;
+
+/// <summary>A change of a sequence of CREATE SEQUENCE. REST has no such request. Closed.</summary>
+internal abstract record SequenceChange
+{
+    private SequenceChange(TableRef table) => Table = table;
+
+    /// <summary>The name of the sequence.</summary>
+    public TableRef Table { get; }
+
+    /// <summary>Gives it other options, and a new counter, so that a rollback returns to the former one.</summary>
+    /// <param name="Table">The sequence.</param>
+    /// <param name="Planned">Its column when the change was planned.</param>
+    /// <param name="Counter">Its column afterwards. Without a restart value, the new counter continues the former one.</param>
+    public sealed record SetOptions(TableRef Table, ColumnSpec Planned, ColumnSpec Counter) : SequenceChange(Table);
+
+    /// <summary>Gives it to a column of a table in its database, or to none.</summary>
+    public sealed record SetOwner(TableRef Table, (string Table, string Column)? Owner) : SequenceChange(Table);
+
+    /// <summary>Drops it. Only with <paramref name="Cascades"/>, it removes the defaults that use it.</summary>
+    public sealed record Drop(TableInfo Planned, bool Cascades) : SequenceChange(new TableRef(Planned.Database, Planned.Spec.Name));
+}

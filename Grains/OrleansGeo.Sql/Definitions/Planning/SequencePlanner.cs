@@ -1,0 +1,185 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Schema;
+using OrleansGeo.Schema.Drafts;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Plans the statements about sequences, and what other statements do to the sequences that their columns own.</summary>
+internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationContext context, DefinitionPlan plan)
+{
+    public void Add(SequenceStatement statement)
+    {
+        if (catalog.Version < ClusterVersion.Third)
+        {
+            throw new SqlException(
+                SqlStates.WrongObjectState, "sequences need the cluster version 3; upgrade all nodes first", statement.Offset);
+        }
+
+        switch (statement)
+        {
+            case CreateSequenceStatement create:
+                Create(create);
+                break;
+            case AlterSequenceStatement alter when catalog.FindSerial(alter.Name) is var (table, column):
+                RestartSerial(alter, table, column);
+                break;
+            case AlterSequenceStatement alter when catalog.FindSequence(alter.Name) is { } sequence:
+                Alter(alter, sequence);
+                break;
+            case AlterSequenceStatement alter:
+                plan.Skip(alter.IfExists, catalog.Missing(alter.Name));
+                break;
+            default:
+                Drop((DropSequenceStatement)statement);
+                break;
+        }
+    }
+
+    /// <summary>Drops sequences by their stored names. Call it after the steps that drop their owners.</summary>
+    public void Drop(IEnumerable<string> names, bool cascades)
+    {
+        var dropped = plan.Steps.Select(static step => (step.Request as SequenceChange.Drop)?.Planned.Id).ToHashSet();
+        foreach (var sequence in Existing(names).Where(one => !dropped.Contains(one.Id)))
+        {
+            Add(new SequenceChange.Drop(sequence, cascades));
+        }
+    }
+
+    /// <summary>Moves the sequences that a table owns to a schema.</summary>
+    public void MoveOwned(TableSpec table, Identifier schema)
+    {
+        foreach (var sequence in Existing(SequenceObjects.OwnedBy(table)))
+        {
+            Rename(sequence, QualifiedNames.Join(schema.Text, QualifiedNames.LocalOf(sequence.Spec.Name)), schema.Offset);
+        }
+    }
+
+    // A table may have been restored without its sequences.
+    private IEnumerable<TableInfo> Existing(IEnumerable<string> names) =>
+        names.Distinct(StringComparer.Ordinal).Where(catalog.HasSequence).Select(catalog.InfoOf);
+
+    private void Add(SequenceChange change) => plan.Add(new DefinitionStep.OnSequence(change));
+
+    private TableSteps StepsOf(TableSpec table) => new(new(catalog, table, context), plan);
+
+    private bool IsTaken(string name) => catalog.HasRelation(name) || catalog.SerialOf(name) is not null;
+
+    private void Create(CreateSequenceStatement create)
+    {
+        var name = QualifiedNames.Beside(catalog.NewNameOf(create.Name), DefinitionNames.Checked(create.Name.Name));
+        var exists = DefinitionCatalog.Exists(create.Name.Name);
+        if (IsTaken(name))
+        {
+            plan.Skip(create.IfNotExists, exists);
+            return;
+        }
+
+        var table = SequenceObjects.TableOf(name, SequenceSpecs.CounterOf(create.Options, before: null, create.Offset));
+        plan.Add(new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, table))
+        {
+            Excuse = DefinitionPlan.Excuse(create.IfNotExists, "table-exists", exists),
+        });
+        SetOwner(name, create.Options.Owner);
+    }
+
+    private void Alter(AlterSequenceStatement alter, TableInfo sequence)
+    {
+        var name = sequence.Spec.Name;
+        if (alter.NewName is { } next)
+        {
+            Rename(sequence, QualifiedNames.Beside(name, DefinitionNames.Checked(next)), next.Offset);
+        }
+        else if (alter.NewSchema is { } schema)
+        {
+            SetSchema(sequence, schema);
+        }
+        else if (alter.Options with { Owner = null } != new SequenceOptions())
+        {
+            var before = sequence.Spec.Columns[0];
+            Add(new SequenceChange.SetOptions(
+                new(catalog.Database.Name, name), before, SequenceSpecs.CounterOf(alter.Options, before, alter.Offset)));
+        }
+
+        SetOwner(name, alter.Options.Owner);
+    }
+
+    private void SetSchema(TableInfo sequence, Identifier schema)
+    {
+        var name = sequence.Spec.Name;
+        if (catalog.Tables.Any(table => SequenceObjects.OwnedBy(table.Spec).Contains(name)))
+        {
+            throw new SqlException(SqlStates.FeatureNotSupported, "cannot move an owned sequence into another schema", schema.Offset);
+        }
+
+        if ((catalog.CheckSchema(schema) is { } wrong ? throw wrong : schema.Text) != QualifiedNames.SchemaOf(name))
+        {
+            Rename(sequence, QualifiedNames.Join(schema.Text, QualifiedNames.LocalOf(name)), schema.Offset);
+        }
+    }
+
+    private void Rename(TableInfo sequence, string name, int offset) => new AlterTablePlanner(StepsOf(sequence.Spec)).Rename(
+        IsTaken(name) ? throw DefinitionCatalog.Exists(new(QualifiedNames.LocalOf(name), IsQuoted: true, offset)) : name);
+
+    private void SetOwner(string sequence, SequenceOwner? owner)
+    {
+        if (owner is not null)
+        {
+            Add(new SequenceChange.SetOwner(
+                new(catalog.Database.Name, sequence), owner is ({ } table, { } column) ? OwnerOf(sequence, table, column) : null));
+        }
+    }
+
+    private (string Table, string Column) OwnerOf(string sequence, TableSyntax name, Identifier columnName)
+    {
+        var table = catalog.FindTable(name) ?? throw catalog.Missing(name);
+        if (QualifiedNames.SchemaOf(table.Name) != QualifiedNames.SchemaOf(sequence))
+        {
+            throw new SqlException(SqlStates.WrongObjectState, "sequence must be in same schema as table it is linked to", name.Offset);
+        }
+
+        var column = new TableDraft(catalog, table, context).ColumnOf(columnName);
+        return column.Sequence is null && (column.OwnedSequence ?? sequence) == sequence ? (table.Name, column.Name)
+            : throw SqlException.Unsupported("a second sequence that a column owns", columnName.Offset);
+    }
+
+    private void RestartSerial(AlterSequenceStatement alter, TableSpec table, ColumnSpec column)
+    {
+        if (alter.Options.Restart is not { } restart || alter.Options != new SequenceOptions { Restart = restart })
+        {
+            throw SqlException.Unsupported("a change other than RESTART of the sequence of a serial or identity column", alter.Offset);
+        }
+
+        var value = restart.Value ?? column.Sequence!.Start;
+        StepsOf(table).Alter(ColumnDefinitions.CheckRestart(column, value) is { } invalid
+            ? throw new SqlException(SqlStates.InvalidParameterValue, invalid.Detail, alter.Offset)
+            : new TableAlteration.RestartSequence(column.Name, value));
+    }
+
+    private void Drop(DropSequenceStatement drop)
+    {
+        var names = new List<string>();
+        foreach (var name in drop.Names)
+        {
+            if (catalog.FindSerial(name) is var (_, column))
+            {
+                throw drop.Cascades && column.Sequence!.Kind == SequenceKind.Serial
+                    ? SqlException.Unsupported("dropping the sequence of a serial column other than with DROP DEFAULT", name.Offset)
+                    : new SqlException(
+                        SqlStates.DependentObjects, $"cannot drop sequence {name.Name.Text} because column {column.Name} needs it",
+                        name.Offset);
+            }
+
+            if (catalog.FindSequence(name) is { } sequence)
+            {
+                names.Add(sequence.Spec.Name);
+            }
+            else
+            {
+                plan.Skip(drop.IfExists, catalog.Missing(name));
+            }
+        }
+
+        Drop(names, drop.Cascades);
+    }
+}

@@ -1,0 +1,67 @@
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Converts the options of a sequence into the column of its counter, by the rules of init_params in PostgreSQL.</summary>
+internal static class SequenceSpecs
+{
+    private const string CounterName = "value";
+
+    /// <summary>Returns the column after a statement.</summary>
+    /// <param name="options">The options of the statement.</param>
+    /// <param name="before">Null for a new sequence.</param>
+    /// <param name="offset">The place of errors.</param>
+    public static ColumnSpec CounterOf(SequenceOptions options, ColumnSpec? before, int offset)
+    {
+        var formerType = before is null ? SqlType.BigInt : RowLayout.TypeOf(before).Sql;
+        var type = options.Type is { } given ? SchemaExpressions.TypeOf(given) : formerType;
+        var increment = options.Increment ?? before?.Sequence!.Increment ?? 1;
+        var (highest, former) = (SequenceCounter.MaxOf(type), before?.SequenceLimits);
+
+        // A limit that was that of the former type follows the type.
+        var formerHighest = options.Type is null ? default(long?) : SequenceCounter.MaxOf(formerType);
+        var max = options.Max?.Value ?? (former is not null && former.Max == formerHighest ? highest
+            : former is not null && options.Max is null ? former.Max
+            : increment > 0 ? highest : -1);
+        var min = options.Min?.Value ?? (former is not null && former.Min == ~formerHighest ? ~highest
+            : former is not null && options.Min is null ? former.Min
+            : increment < 0 ? ~highest : 1);
+        var start = options.Start ?? before?.Sequence!.Start ?? (increment > 0 ? min : max);
+        long? restart = options.Restart is null ? null : options.Restart.Value ?? start;
+        var cache = options.Cache ?? before?.Sequence!.Cache ?? 1;
+        var mistake = !type.IsInteger ? "sequence type must be smallint, integer, or bigint"
+            : increment == 0 ? "INCREMENT must not be zero"
+            : min < ~highest || max > highest || min >= max ? $"MINVALUE and MAXVALUE must be a range within the type {type.Name}"
+            : start < min || start > max ? $"START value ({start}) must be between {min} and {max}"
+            : restart < min || restart > max ? $"RESTART value ({restart}) must be between {min} and {max}"
+            : cache < 1 ? $"CACHE ({cache}) must be greater than zero"
+            : null;
+        return mistake is not null ? throw new SqlException(SqlStates.InvalidParameterValue, mistake, offset)
+            : cache > int.MaxValue ? throw SqlException.Unsupported($"a CACHE above {int.MaxValue}", offset)
+            : (before ?? new(CounterName, DatumType.Int64, Nullable: false)) with
+            {
+                SqlType = type.ToString(),
+                Sequence = new(SequenceKind.ByDefault, start, increment, (int)cache),
+                SequenceLimits = new(min, max, options.Cycles ?? former?.Cycles ?? false),
+                SequenceRestart = restart,
+            };
+    }
+
+    /// <summary>Returns the stored form of a default that is a call of nextval; null for any other default.</summary>
+    public static string? DefaultOf(ExpressionSyntax value, SqlType type, DefinitionCatalog catalog)
+    {
+        if (value is not CallSyntax { Name: "nextval", Arguments: [var argument] }
+            || (argument is CastSyntax { Type: { Name: "regclass", IsArray: false } } cast ? cast.Operand : argument)
+                is not LiteralSyntax { Kind: LiteralKind.String } literal)
+        {
+            return null;
+        }
+
+        var name = RelationNames.Parse(literal.Text, literal.Offset);
+        var sequence = catalog.FindSerial(name) is null ? catalog.FindSequence(name) ?? throw catalog.Missing(name)
+            : throw SqlException.Unsupported("a default with the sequence of a serial or identity column", value.Offset);
+        return type.IsInteger ? SequenceObjects.DefaultOf(sequence.Spec.Name)
+            : throw SqlException.Unsupported($"nextval as the default of a column of the type {type.Name}", value.Offset);
+    }
+}

@@ -1,0 +1,110 @@
+-- Sequences in transactions.
+BEGIN;
+CREATE SEQUENCE s START 5;
+SELECT nextval('s');
+ROLLBACK;
+> BEGIN
+> CREATE SEQUENCE
+> nextval: bigint
+> 5
+> ROLLBACK
+SELECT nextval('s');
+> ERROR 42P01
+BEGIN;
+CREATE SEQUENCE s;
+ALTER SEQUENCE s INCREMENT 2;
+CREATE TABLE t (id int PRIMARY KEY DEFAULT nextval('s'));
+ALTER SEQUENCE s OWNED BY t.id;
+INSERT INTO t VALUES (DEFAULT), (DEFAULT) RETURNING id;
+ALTER SEQUENCE s INCREMENT 10;
+INSERT INTO t VALUES (DEFAULT) RETURNING id;
+SAVEPOINT p;
+ALTER SEQUENCE s RESTART 500;
+SELECT nextval('s');
+ROLLBACK TO p;
+SELECT nextval('s');
+COMMIT;
+> BEGIN
+> CREATE SEQUENCE
+> ALTER SEQUENCE
+> CREATE TABLE
+> ALTER SEQUENCE
+> id: integer
+> 1
+> 3
+> INSERT 0 2
+> ALTER SEQUENCE
+> id: integer
+> 13
+> INSERT 0 1
+> SAVEPOINT
+> ALTER SEQUENCE
+> nextval: bigint
+> 500
+> ROLLBACK
+> nextval: bigint
+> 23
+> COMMIT
+BEGIN;
+SELECT nextval('s');
+ROLLBACK;
+> BEGIN
+> nextval: bigint
+> 33
+> ROLLBACK
+BEGIN;
+SELECT nextval('s');
+ALTER SEQUENCE s INCREMENT 100;
+SELECT nextval('s');
+ALTER SEQUENCE s RENAME TO r;
+INSERT INTO t VALUES (DEFAULT) RETURNING id;
+ROLLBACK;
+> BEGIN
+> nextval: bigint
+> 43
+> ALTER SEQUENCE
+> nextval: bigint
+> 143
+> ALTER SEQUENCE
+> id: integer
+> 243
+> INSERT 0 1
+> ROLLBACK
+SELECT last_value, is_called FROM s;
+> last_value: bigint | is_called: boolean
+> 43 | t
+INSERT INTO t VALUES (DEFAULT) RETURNING id;
+> id: integer
+> 53
+> INSERT 0 1
+BEGIN;
+DROP TABLE t;
+CREATE SEQUENCE s START 900;
+SELECT nextval('s');
+ROLLBACK;
+> BEGIN
+> DROP TABLE
+> CREATE SEQUENCE
+> nextval: bigint
+> 900
+> ROLLBACK
+INSERT INTO t VALUES (DEFAULT) RETURNING id;
+> id: integer
+> 63
+> INSERT 0 1
+BEGIN;
+ALTER SEQUENCE s RENAME TO r;
+CREATE SEQUENCE s START 900;
+INSERT INTO t VALUES (DEFAULT) RETURNING id;
+COMMIT;
+> BEGIN
+> ALTER SEQUENCE
+> CREATE SEQUENCE
+> id: integer
+> 73
+> INSERT 0 1
+> COMMIT
+INSERT INTO t VALUES (DEFAULT) RETURNING id, nextval('s');
+> id: integer | nextval: bigint
+> 83 | 900
+> INSERT 0 1

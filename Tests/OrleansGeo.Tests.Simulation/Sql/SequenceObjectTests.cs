@@ -1,0 +1,187 @@
+using OrleansGeo.Protocol;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Sql;
+using OrleansGeo.Tests.Simulation.Backups;
+using OrleansGeo.Tests.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Undo;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+
+namespace OrleansGeo.Tests.Simulation.Sql;
+
+/// <summary>Tests CREATE SEQUENCE with REST, failures, backups and undo. The scripts sequences.sql compare it with PostgreSQL.</summary>
+public sealed class SequenceObjectTests
+{
+    private const string Create = "CREATE SEQUENCE s; CREATE TABLE t (id bigint PRIMARY KEY DEFAULT nextval('s'), n int)";
+    private const string Insert = "INSERT INTO t DEFAULT VALUES RETURNING id";
+
+    private static readonly TableRef s_table = new(SqlHost.Database, "t");
+    private static readonly TableRef s_sequence = new(SqlHost.Database, "s");
+    private static readonly RowWrite s_numbered = new(WriteKind.Insert, [Datum.Null], [], Precondition.None);
+
+    private readonly BackupStory _story = new(880_057);
+
+    private ScenarioHost Host => _story.Host;
+
+    [Fact]
+    public void A_sequence_hands_out_its_values()
+    {
+        Ok(Host.Define("CREATE SEQUENCE s START 5 INCREMENT 10"));
+
+        Assert.Equal("5 15", Host.Query(7, "SELECT nextval('s'), nextval('s')").Text());
+    }
+
+    [Long]
+    [Fact]
+    public void REST_uses_a_sequence_but_cannot_change_its_table()
+    {
+        Ok(Host.Define($"{Create}; ALTER TABLE t ALTER n SET DEFAULT nextval('s')"));
+
+        _story.Write(s_table, s_numbered);
+
+        Assert.Equal("3 4", Host.Query(7, "SELECT id + n, nextval('s') + 1 FROM t").Text());
+        Assert.Equal("23514", Write(s_sequence, s_numbered with { Key = [Datum.FromInt64(1)] }).Error?.Facts?[SqlFacts.State]);
+        var alteration = new TableAlteration.SetSequence("value", null);
+        Assert.Equal("bad-sequence", _story.Try((store, how) => store.AlterTableAsync(s_sequence, alteration, how, default)).Error?.Code);
+    }
+
+    [Long]
+    [Theory]
+    [InlineData(1)]
+    [InlineData(7)]
+    public void No_value_comes_twice_during_changes_and_a_crash(int cache)
+    {
+        Ok(Host.Define($"{Create}; ALTER SEQUENCE s CACHE {cache}"));
+        var crashed = Host.LeaseholderOf(s_sequence);
+        var nodes = Host.Nodes.Where(node => node != crashed).ToArray();
+        var (errors, running, written, isOver) = (new List<GeoError>(), 0, 0, false);
+        foreach (var (index, node) in nodes.Index())
+        {
+            running++;
+            Host.Begin(() => InsertAsync(Host.StoreOf(node)!, bySql: index % 2 == 0));
+        }
+
+        foreach (var (round, change) in ((string[])["INCREMENT 10", "INCREMENT 1", "RENAME TO r", "INCREMENT 5", "INCREMENT 1"]).Index())
+        {
+            var before = written;
+            Host.RunUntil(() => written > before + 40, 60_000, "the inserts have stopped", () => string.Join('\n', errors.Take(5)));
+            Host.Crash(round == 3 ? [crashed] : []);
+            Ok(Host.Define($"ALTER SEQUENCE {(round < 3 ? "s" : "r")} {change}", node: nodes[0].Value));
+        }
+
+        isOver = true;
+        Host.RunUntil(() => running == 0, 120_000, "a client has not ended");
+        Assert.DoesNotContain(errors, static error => error.Kind != GeoErrorKind.OutcomeUnknown);
+
+        async Task InsertAsync(IGeoStore store, bool bySql)
+        {
+            while (!isOver)
+            {
+                var error = bySql
+                    ? (await store.ExecuteSqlAsync(SqlHost.Database, new(Insert, []), ReadBound.Strong, SqlHost.Patient, default)).Error
+                    : (await store.WriteRowAsync(s_table, s_numbered, SqlHost.Patient, default)).Error;
+                errors.AddRange(error is null ? [] : [error]);
+                written += error is null ? 1 : 0;
+            }
+
+            running--;
+        }
+    }
+
+    [Long]
+    [Fact]
+    public void A_restore_continues_its_sequences()
+    {
+        Ok(Host.Define($"{Create}; ALTER SEQUENCE s INCREMENT 10 OWNED BY t.id; {Insert}"));
+        Ok(Host.Define("CREATE SEQUENCE unused; SELECT setval('unused', 7, false)"));
+        _story.BackUp(BackupStory.Spec("full"));
+
+        _story.End(_story.BeginRestore("full", "other"));
+
+        Assert.Equal("1", Host.Define($"{Insert} % 10", "other").Text());
+        Assert.Equal("7", Host.Define("SELECT last_value FROM unused WHERE NOT is_called", "other").Text());
+        Assert.Equal("11", Host.Define(Insert).Text());
+        Host.Expect("ok DROP TABLE t\n42P01 SELECT nextval('s')", "other");
+    }
+
+    [Long]
+    [Fact]
+    public void A_dropped_sequence_comes_back_with_its_counter()
+    {
+        Ok(Host.Define($"{Create}; ALTER SEQUENCE s OWNED BY t.id; {Insert}; DROP TABLE t"));
+
+        _story.Do((store, options) => store.UndropTableAsync(s_table, null, options, default));
+        Assert.Equal("42P01", Host.Define(Insert).State());
+        Assert.Equal("42P01", Write(s_table, s_numbered).Error?.Facts?[SqlFacts.State]);
+        _story.Do((store, options) => store.UndropTableAsync(s_sequence, null, options, default));
+
+        Assert.Equal("2", Host.Define(Insert).Text());
+    }
+
+    [Long]
+    [Fact]
+    public void A_copy_of_a_table_shares_its_sequence_without_owning_it()
+    {
+        Ok(Host.Define($"{Create}; ALTER SEQUENCE s OWNED BY t.id; {Insert}"));
+
+        _story.End(_story.Do((store, options) => store.CopyTableAsync(s_table, "copy", null, options, default)));
+
+        Assert.Equal("2; 3", Host.Define($"INSERT INTO copy DEFAULT VALUES RETURNING id; DROP TABLE copy; {Insert}").Text());
+    }
+
+    [Long]
+    [Fact]
+    public void Forms_that_would_differ_from_PostgreSQL_are_refused() => Host.Expect($"""
+        ok {Create}; {Insert}; ALTER SEQUENCE s OWNED BY t.id; CREATE TABLE d (id serial); CREATE SEQUENCE e_id_seq
+        0A000 CREATE TEMPORARY SEQUENCE x
+        0A000 CREATE SEQUENCE x OWNED BY t.id
+        0A000 ALTER SEQUENCE s OWNER TO geo
+        0A000 ALTER SEQUENCE d_id_seq INCREMENT 2
+        0A000 ALTER SEQUENCE d_id_seq RENAME TO x
+        0A000 DROP SEQUENCE d_id_seq CASCADE
+        0A000 ALTER TABLE s RENAME TO x
+        0A000 CREATE TABLE e (id serial)
+        0A000 CREATE TABLE x (id int DEFAULT nextval('d_id_seq'))
+        0A000 CREATE TABLE x (id text DEFAULT nextval('s'))
+        0A000 CREATE TABLE x (id text DEFAULT 'n' || nextval('s'))
+        0A000 ALTER TABLE t ALTER id TYPE numeric
+        0A000 ALTER TABLE t ADD m int DEFAULT nextval('s')
+        0A000 ALTER TABLE t ADD m int DEFAULT nextval('s'), ALTER n TYPE text
+        0A000 TRUNCATE t RESTART IDENTITY
+        0A000 SELECT last_value FROM pg_sequences
+        0A000 SELECT nextval('s'), last_value FROM s
+        0A000 SELECT nextval('s'); SELECT currval('s')
+        """);
+
+    [Long]
+    [Fact]
+    public void Currval_is_refused_where_it_could_be_outdated()
+    {
+        Ok(Host.Define(Create));
+        var (send, other) = (Host.Connect(7, SqlHost.Database), Host.Connect(7, SqlHost.Database));
+        send(Insert);
+
+        Assert.Contains("55000", other("SELECT currval('s')"), StringComparison.Ordinal);
+        Assert.Contains("0A000", send("SELECT nextval('s'), currval('s')"), StringComparison.Ordinal);
+        Assert.Contains("0A000", send("INSERT INTO t (n) VALUES (lastval())"), StringComparison.Ordinal);
+        send($"{Insert}; SELECT setval('s', 1, false)");
+        Assert.Contains("23505", send(Insert), StringComparison.Ordinal);
+        Assert.Contains("0A000", send("SELECT currval('s')"), StringComparison.Ordinal);
+    }
+
+    [Long]
+    [Fact]
+    public void Sequences_wait_for_the_upgrade_of_all_nodes()
+    {
+        Ok(Host.Define("CREATE SEQUENCE s"));
+        _story.BackUp(BackupStory.Spec("full"));
+        OlderBuild.Keep(Host, ClusterVersion.TaggedFields);
+
+        var refused = _story.Try((store, options) => store.RestoreBackupAsync(new(new("main", "full"), "other"), options, default));
+
+        Assert.Contains("CREATE SEQUENCE", refused.Error?.Detail, StringComparison.Ordinal);
+        Host.Expect("55000 CREATE SEQUENCE other");
+    }
+
+    private GeoResult<WriteResult> Write(TableRef table, RowWrite write) =>
+        Host.Ask(1, store => store.WriteRowAsync(table, write, SqlHost.Patient, default));
+}
