@@ -37,7 +37,7 @@ internal sealed class RowImport(
     private TableInfo Table => _table.Info;
 
     // Index entries change in a transaction with their row. A table that was regional by row may have the records of this request anywhere.
-    private bool TakesRuns => !NeedsTransactions(Table) && !Table.Earlier.Any(static earlier => IsByRow(earlier.Table)) ;
+    private bool TakesRuns => !NeedsTransactions(Table) && !Table.Earlier.Any(static earlier => IsByRow(earlier.Table));
 
     // Before the cluster had runs, an attempt wrote its rows one by one and declined nothing. Each row that it wrote has a version.
     private bool MayPredateRuns => (Table.SchemaVersion > 1 || _table.Version <= core.View.VersionSince)
