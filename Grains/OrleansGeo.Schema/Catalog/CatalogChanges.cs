@@ -112,13 +112,15 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
                 return (null, found[1].Value is null ? CatalogReader.NoDatabase(name.Database) : CatalogReader.NoTable(name));
             }
 
-            if (purge && await CheckPurgeAsync(scope, name, found[0].Version) is { } ambiguous)
+            var table = SystemRecords.DecodeTable(bytes, found[0].Version).Info;
+            var refusal = !SequenceObjects.Is(table.Spec) ? null
+                : await core.RefreshSystemAsync(scope) ?? TableEdits.CheckNoUsedSequence(core.View, table);
+            if ((refusal ??= purge ? await CheckPurgeAsync(scope, name, found[0].Version) : null) is not null)
             {
-                return (null, ambiguous);
+                return (null, refusal);
             }
 
             // The ranges are removed after the transactions that began in them have finished: see DroppedTableCleanup.
-            var table = SystemRecords.DecodeTable(bytes, found[0].Version).Info;
             var dropped = purge || UnfinishedTables.IsName(name.Table) ? table : DroppedTables.Kept(table);
             if (scope.Options.RemovedForeignKeys is [_, ..] keys)
             {

@@ -114,9 +114,10 @@ internal static class SequenceBinder
         var name = parsed.Name.Text;
         var schema = catalog.Path.For(parsed.Schema?.Text)
             .FirstOrDefault(one => catalog.FindTable(QualifiedNames.Join(one, name)) is not null || FindOwners(one, name, catalog).Any());
+        var found = schema is null ? [] : FindOwners(schema, name, catalog).ToList();
         if (schema is not null && FindStored(QualifiedNames.Join(schema, name), scope) is { } sequence)
-            return (sequence, 0);
-        return (schema is null ? [] : FindOwners(schema, name, catalog).ToList()) switch
+            found.Add((sequence, 0));
+        return found switch
         {
             [var single] => single,
             [] when schema is not null =>

@@ -25,7 +25,7 @@ internal static class CopyParser
             {
                 Overriding = Overriding.SystemValue,
             };
-        return new(query, start, tokens.TakenEnd - start) { Copy = copy };
+        return SqlParser.StatementOf(query, start, tokens) with { Copy = copy };
     }
 
     private static Identifier TakeName(TokenCursor tokens) => tokens.TakeName();

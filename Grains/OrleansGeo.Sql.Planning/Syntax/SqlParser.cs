@@ -29,18 +29,21 @@ internal static class SqlParser
         return statements.DrainToImmutable();
     }
 
+    /// <summary>Returns the statement of a query that ends with the last token that was taken.</summary>
+    public static QueryStatement StatementOf(QuerySyntax query, int start, TokenCursor tokens) => new(query, start, tokens.TakenEnd - start)
+    {
+        SetsSequences = tokens.HasCallFrom(start, "setval"),
+        TakesValues = tokens.HasCallFrom(start, "nextval"),
+        ReadsCurrentValues = tokens.HasCallFrom(start, "currval") || tokens.HasCallFrom(start, "lastval"),
+    };
+
     private static QueryStatement ParseQuery(TokenCursor tokens)
     {
         var start = tokens.Offset;
         if (Keywords.BeginsOtherStatement(tokens.Current))
             throw SqlException.Unsupported(NameStatement(tokens), start);
         var query = tokens.At("truncate") ? WriteParser.ParseTruncate(tokens) : QueryParser.Parse(tokens, allowsWrite: true);
-        return new(query, start, tokens.TakenEnd - start)
-        {
-            SetsSequences = tokens.HasCallFrom(start, "setval"),
-            TakesValues = tokens.HasCallFrom(start, "nextval"),
-            ReadsCurrentValues = tokens.HasCallFrom(start, "currval") || tokens.HasCallFrom(start, "lastval"),
-        };
+        return StatementOf(query, start, tokens);
     }
 
     private static string NameStatement(TokenCursor tokens)

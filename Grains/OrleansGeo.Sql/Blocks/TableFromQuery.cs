@@ -41,7 +41,7 @@ internal sealed class TableFromQuery(SqlServices sql, PartRequest request, Creat
 
         var insert = new InsertSyntax(statement.Create.Table, [.. columns.Select(TargetOf)], statement.Query.Query, Offset);
         var inserted = await write(RequestOf(statement.Query with { Query = insert }));
-        return created with { Command = "SELECT", RowCount = inserted.RowCount };
+        return created with { Command = "SELECT", RowCount = inserted.RowCount, Sequences = inserted.Sequences };
 
         static TargetSyntax TargetOf(ColumnDefinition column) => new(column.Name, HasField: false);
     }

@@ -199,7 +199,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
                 return Run(CommitCause.None);
             }
 
-            query = query with { Sql = query.Sql with { Connection = CurrentValues.With(query.Sql.Connection!, State.Session) } };
+            query = WithCurrentValues(query);
         }
 
         _queued.Add(query);
@@ -279,10 +279,14 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
 
     private SessionAction.Run DefineInBlock(ScriptPart part)
     {
-        _queued.Add(new(_at.Index, _at.Start, TextOf(_at.Text), part));
+        var query = new SessionQuery(_at.Index, _at.Start, TextOf(_at.Text), part);
+        _queued.Add(query.ReadsCurrentValues ? WithCurrentValues(query) : query);
         _at.Advance();
         return Run(CommitCause.None);
     }
+
+    private SessionQuery WithCurrentValues(SessionQuery query) =>
+        query with { Sql = query.Sql with { Connection = CurrentValues.With(query.Sql.Connection!, State.Session) } };
 
     // Returns null if the block has nothing on any node.
     private SessionAction? Release()

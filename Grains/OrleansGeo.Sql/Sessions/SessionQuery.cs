@@ -17,8 +17,12 @@ internal sealed record SessionQuery(int Command, int Start, SqlText Sql, ScriptP
 
     public bool ReadsCurrentValues => Query is { ReadsCurrentValues: true };
 
-    private QueryStatement? Query =>
-        Part.Statements[0] is ExplainStatement explain ? explain.Statement : Part.Statements[0] as QueryStatement;
+    private QueryStatement? Query => Part.Statements[0] switch
+    {
+        ExplainStatement explain => explain.Statement,
+        CreateTableAsStatement create => create.Query,
+        var other => other as QueryStatement,
+    };
 
     /// <summary>True for a statement about the catalog, and for LOCK TABLE. It is a step of its own.</summary>
     public bool IsDefinition => Part.Statements[0] is DefinitionStatement or SessionStatement.LockTable;

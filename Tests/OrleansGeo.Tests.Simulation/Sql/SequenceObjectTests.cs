@@ -32,6 +32,23 @@ public sealed class SequenceObjectTests
 
     [Long]
     [Fact]
+    public void A_name_of_two_sequences_moves_neither()
+    {
+        Ok(Host.Define("CREATE SEQUENCE t_id_seq; CREATE TABLE u (id serial, n int DEFAULT nextval('t_id_seq'))"));
+        Ok(Host.Define("ALTER TABLE u RENAME TO t"));
+        Assert.Equal("1 1", Host.Query(7, "INSERT INTO t DEFAULT VALUES RETURNING id, n").Text());
+
+        Host.Expect("""
+            42P09 SELECT setval('t_id_seq', 5)
+            42P09 ALTER SEQUENCE t_id_seq RESTART WITH 5
+            ok ALTER SEQUENCE t_id_seq RENAME TO other
+            """);
+
+        Assert.Equal("2 2", Host.Query(7, "INSERT INTO t DEFAULT VALUES RETURNING id, n").Text());
+    }
+
+    [Long]
+    [Fact]
     public void REST_uses_a_sequence_but_cannot_change_its_table()
     {
         Ok(Host.Define($"{Create}; ALTER TABLE t ALTER n SET DEFAULT nextval('s')"));
@@ -42,6 +59,9 @@ public sealed class SequenceObjectTests
         Assert.Equal("23514", Write(s_sequence, s_numbered with { Key = [Datum.FromInt64(1)] }).Error?.Facts?[SqlFacts.State]);
         var alteration = new TableAlteration.SetSequence("value", null);
         Assert.Equal("bad-sequence", _story.Try((store, how) => store.AlterTableAsync(s_sequence, alteration, how, default)).Error?.Code);
+        var rename = new TableAlteration.Rename("r");
+        Assert.Equal("sequence-in-use", _story.Try((store, how) => store.AlterTableAsync(s_sequence, rename, how, default)).Error?.Code);
+        Assert.Equal("sequence-in-use", _story.Try((store, how) => store.DropTableAsync(s_sequence, how, default)).Error?.Code);
     }
 
     [Long]

@@ -57,7 +57,8 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         if ((error ?? TableNames.CheckFree(target, found[2], found[3], table!.Info.Id)
             ?? TableNames.CheckSchema(SystemRecords.DecodeDatabase(found[1].Value, found[1].Version).Spec.Schemas, target)
             ?? await core.RefreshSystemAsync(scope)
-            ?? CheckIdle(name) ?? await DefinitionErrors.CheckVersionAsync(core, scope, table!.Info.Spec with { Name = newName }))
+            ?? CheckIdle(name) ?? TableEdits.CheckNoUsedSequence(core.View, table!.Info)
+            ?? await DefinitionErrors.CheckVersionAsync(core, scope, table!.Info.Spec with { Name = newName }))
             is { } refused)
         {
             return (null, refused);

@@ -61,6 +61,15 @@ internal static class TableEdits
         _ => ColumnRules.Check(table, alteration) ?? ConstraintRules.Check(table = ColumnChanges.Apply(table, alteration)),
     };
 
+    /// <summary>Returns null unless a table is a sequence to which others refer. Only a draft changes these together with it.</summary>
+    public static GeoError? CheckNoUsedSequence(SystemView view, TableInfo table) => SequenceObjects.Is(table.Spec)
+        && view.Tables.Values.Select(static one => one.Info).FirstOrDefault(one => one.Database == table.Database && one.Spec.Columns.Any(
+            column => column.OwnedSequence == table.Spec.Name || SequenceObjects.UsedBy(column) == table.Spec.Name)) is { } user
+            ? DefinitionErrors.Of(
+                Expressions.SqlStates.DependentObjects, "sequence-in-use",
+                $"the table {user.Spec.Name} uses the sequence {table.Spec.Name}; use DROP SEQUENCE or ALTER SEQUENCE of SQL", "table")
+            : null;
+
     private static GeoError? CheckNoSequence(TableInfo table) => !SequenceObjects.Is(table.Spec) ? null : DefinitionErrors.Of(
         Expressions.SqlStates.WrongObjectType, "bad-sequence", $"{table.Spec.Name} is a sequence; change it with ALTER SEQUENCE", "table");
 

@@ -96,7 +96,7 @@ internal static class CreateTableParser
         tokens.Expect("as");
         tokens.Refuse("CREATE TABLE … AS EXECUTE", "execute");
         var start = tokens.Offset;
-        var query = new QueryStatement(QueryParser.Parse(tokens), start, tokens.TakenEnd - start);
+        var query = SqlParser.StatementOf(QueryParser.Parse(tokens), start, tokens);
         var hasData = tokens.Accept("with", "data") || !tokens.Accept("with", "no", "data");
         return new(create, names, query, hasData);
     }

@@ -21,6 +21,9 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
             case CreateSequenceStatement create:
                 Create(create);
                 break;
+            case AlterSequenceStatement { Options.Restart: not null } alter
+                when catalog.Resolve(alter.Name) is { } name && catalog.HasSequence(name) && catalog.SerialOf(name) is not null:
+                throw new SqlException(SqlStates.AmbiguousAlias, $"several sequences have the name \"{name}\"", alter.Name.Offset);
             case AlterSequenceStatement alter when catalog.FindSerial(alter.Name) is var (table, column):
                 RestartSerial(alter, table, column);
                 break;

@@ -116,3 +116,18 @@ BEGIN READ ONLY;
 CREATE TABLE wrong AS SELECT 1 AS n;
 ROLLBACK;
 > ERROR 25006
+CREATE SEQUENCE numbers;
+> CREATE SEQUENCE
+SELECT nextval('numbers');
+> nextval: bigint
+> 1
+CREATE TABLE numbered AS SELECT nextval('numbers') FROM generate_series(1, 3);
+> SELECT 3
+SELECT currval('numbers'), lastval();
+> currval: bigint | lastval: bigint
+> 4 | 4
+CREATE TABLE latest AS SELECT currval('numbers');
+> SELECT 1
+TABLE latest;
+> currval: bigint
+> 4
