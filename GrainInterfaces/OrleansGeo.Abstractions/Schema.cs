@@ -66,6 +66,10 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     [NotEncoded]
     internal string? OwnedSequence { get; init; }
 
+    /// <summary>The name of <see cref="Sequence"/> in SQL; null for <c>table_column_seq</c>.</summary>
+    [NotEncoded]
+    internal string? SequenceName { get; init; }
+
     /// <summary>The form in which values for the column are read from a text.</summary>
     internal ValueForm Form => ValueForms.Of(SqlType);
 

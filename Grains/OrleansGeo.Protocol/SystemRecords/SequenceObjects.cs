@@ -20,6 +20,7 @@ internal static class SequenceObjects
             81, static table => OwnedBy(table.Spec).Any(),
             static (writer, table) => writer.WriteStrings([.. table.Spec.Columns.Select(static one => one.OwnedSequence ?? "")]),
             ReadOwned),
+        SerialNames.Tag,
     ];
 
     public static bool Is(TableSpec table) => table.Columns is [{ SequenceLimits: not null }, ..];
@@ -34,9 +35,9 @@ internal static class SequenceObjects
     /// <summary>Returns the stored names of the sequences that the columns of a table own.</summary>
     public static IEnumerable<string> OwnedBy(TableSpec table) => table.Columns.Select(static one => one.OwnedSequence).OfType<string>();
 
-    /// <summary>Returns a table that owns no sequence, as a copy does.</summary>
+    /// <summary>Returns a table that owns no sequence, and whose own ones have their usual names, as a copy does.</summary>
     public static TableSpec WithoutOwned(TableSpec table) =>
-        table with { Columns = [.. table.Columns.Select(static one => one with { OwnedSequence = null })] };
+        table with { Columns = [.. table.Columns.Select(static one => one with { OwnedSequence = null, SequenceName = null })] };
 
     /// <summary>Returns the default that takes the next value of the sequence with a stored name.</summary>
     public static string DefaultOf(string name) =>

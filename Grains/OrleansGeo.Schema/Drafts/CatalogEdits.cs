@@ -146,7 +146,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         var changed = table;
         var unusable = alteration is not TableAlteration.Rename { Name: var name } ? null
             : CatalogRules.CheckTableName(name) ?? TableNames.CheckFree(View, new(database.Name, name), table.Id);
-        return unusable ?? TableEdits.TryAlter(alteration, ref changed) ?? Write(table, changed)
+        return unusable ?? TableEdits.TryAlter(alteration, ref changed) ?? Write(table, SerialNames.Kept(table, changed))
             ?? (SequenceObjects.Is(table.Spec) && changed.Spec.Name != table.Spec.Name
                 ? WriteAll(SequenceEdits.Referring(View, table, changed.Spec.Name)) : null);
     }

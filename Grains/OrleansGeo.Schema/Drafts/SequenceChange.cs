@@ -1,11 +1,11 @@
 namespace OrleansGeo.Schema.Drafts;
 
-/// <summary>A change of a sequence of CREATE SEQUENCE. REST has no such request. Closed.</summary>
+/// <summary>A change of a sequence. REST has no such request. Closed.</summary>
 internal abstract record SequenceChange
 {
     private SequenceChange(TableRef table) => Table = table;
 
-    /// <summary>The name of the sequence.</summary>
+    /// <summary>The name of the sequence, or of the table of a serial or identity column.</summary>
     public TableRef Table { get; }
 
     /// <summary>Gives it other options, and a new counter, so that a rollback returns to the former one.</summary>
@@ -16,6 +16,9 @@ internal abstract record SequenceChange
 
     /// <summary>Gives it to a column of a table in its database, or to none.</summary>
     public sealed record SetOwner(TableRef Table, (string Table, string Column)? Owner) : SequenceChange(Table);
+
+    /// <summary>Renames the sequence of a serial or identity column.</summary>
+    public sealed record RenameSerial(TableRef Table, string Column, string Name) : SequenceChange(Table);
 
     /// <summary>Drops it. Only with <paramref name="Cascades"/>, it removes the defaults that use it.</summary>
     public sealed record Drop(TableInfo Planned, bool Cascades) : SequenceChange(new TableRef(Planned.Database, Planned.Spec.Name));

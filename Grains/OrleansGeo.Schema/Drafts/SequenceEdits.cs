@@ -11,6 +11,7 @@ internal static class SequenceEdits
         var name = sequence.Spec.Name;
         return change switch
         {
+            SequenceChange.RenameSerial rename => RenameSerial(sequence, rename),
             _ when !SequenceObjects.Is(sequence.Spec) => ([], Successors.Changed),
             SequenceChange.Drop drop when sequence.Id != drop.Planned.Id => ([], Successors.Changed),
             SequenceChange.SetOptions set when sequence.Spec.Columns[0] != set.Planned => ([], Successors.Changed),
@@ -54,6 +55,11 @@ internal static class SequenceEdits
            where !ReferenceEquals(next, table)
            select next,
     ];
+
+    private static (TableInfo[], GeoError?) RenameSerial(TableInfo table, SequenceChange.RenameSerial rename) =>
+        table.IndexOf(rename.Column) is >= 0 and var position && table.Spec.Columns[position] is { Sequence: not null } column
+            ? ([WithColumn(table, position, SerialNames.With(table.Spec, column, rename.Name))], null)
+            : ([], Successors.Changed);
 
     private static TableInfo WithOptions(TableInfo sequence, ColumnSpec counter) =>
         WithColumn(sequence, 0, counter with { SequenceGeneration = counter.SequenceGeneration + 1 });

@@ -114,7 +114,10 @@ internal static class SequenceBinder
         var name = parsed.Name.Text;
         var schema = catalog.Path.For(parsed.Schema?.Text)
             .FirstOrDefault(one => catalog.FindTable(QualifiedNames.Join(one, name)) is not null || FindOwners(one, name, catalog).Any());
-        var found = schema is null ? [] : FindOwners(schema, name, catalog).ToList();
+
+        // Released programs find a sequence by the new name of its table.
+        var found = (schema is not null ? FindOwners(schema, name, catalog)
+            : catalog.Path.For(parsed.Schema?.Text).SelectMany(one => FindByUsualName(one, name, catalog))).ToList();
         if (schema is not null && FindStored(QualifiedNames.Join(schema, name), scope) is { } sequence)
             found.Add((sequence, 0));
         return found switch
@@ -131,14 +134,21 @@ internal static class SequenceBinder
     private static TableSyntax ParseName(string text, int offset, Scope scope) =>
         TableResolution.InSchema(RelationNames.Parse(text, offset), scope.Statement.Catalog);
 
-    // Any underscore can be the one between the table and the column.
     public static IEnumerable<(SqlTable Table, int Column)> FindOwners(string schema, string name, ISqlCatalog catalog) =>
+        FindByUsualName(schema, name, catalog).Where(static one => one.Table.Columns[one.Column].SequenceName is null).Concat(
+            from table in catalog.FindTablesOfSequence(schema, name)
+            from column in Enumerable.Range(0, table.Columns.Length)
+            where table.Columns[column] is { Default: ColumnDefault.Sequence } own && own.SequenceName == name
+            select (table, column));
+
+    // Any underscore can be the one between the table and the column.
+    private static IEnumerable<(SqlTable Table, int Column)> FindByUsualName(string schema, string name, ISqlCatalog catalog) =>
         from length in Enumerable.Range(0, name.EndsWith(Suffix, StringComparison.Ordinal) ? name.Length - Suffix.Length : 0)
         where name[length] == '_' && length <= SyntaxLimits.NameBytesMax
         let table = catalog.FindTable(QualifiedNames.Join(schema, name[..length]))
         from column in Enumerable.Range(0, table?.Columns.Length ?? 0)
         where !table!.IsSequence && table.Columns[column].Default is ColumnDefault.Sequence
-            && SequenceCall.NameOf(table, column) == name
+            && table.Columns[column].Name == name[(length + 1)..^Suffix.Length]
         select (table, column);
 
     private static Expression BindArgument(CallSyntax call, ExpressionSyntax syntax, SqlType type, Scope scope) =>

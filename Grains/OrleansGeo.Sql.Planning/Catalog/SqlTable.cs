@@ -11,6 +11,9 @@ internal interface ISqlCatalog
     /// <summary>Returns the table with exactly this stored name, or null. See <see cref="QualifiedNames"/>.</summary>
     SqlTable? FindTable(string name);
 
+    /// <summary>Returns the tables of a schema in which a serial or identity column has a sequence with an unusual name.</summary>
+    IEnumerable<SqlTable> FindTablesOfSequence(string schema, string name) => [];
+
     /// <summary>True if the database has a schema that is not built in.</summary>
     bool HasSchema(string name) => name == QualifiedNames.Public;
 
@@ -34,6 +37,9 @@ internal sealed record SqlColumn(string Name, SqlType Type, bool IsNullable)
 
     /// <summary>The stored name of the sequence of CREATE SEQUENCE that it owns, or null.</summary>
     public string? OwnedSequence { get; init; }
+
+    /// <summary>The name of its own sequence; null for <c>table_column_seq</c>.</summary>
+    public string? SequenceName { get; init; }
 }
 
 /// <summary>The source of the values of a column that a statement does not give.</summary>
@@ -45,7 +51,7 @@ internal abstract record ColumnDefault
     /// <summary>An expression without columns, such as <c>now()</c>.</summary>
     public sealed record Evaluated(string Text) : ColumnDefault;
 
-    /// <summary>The next value of the column's own sequence, which is called <c>table_column_seq</c>.</summary>
+    /// <summary>The next value of the column's own sequence.</summary>
     /// <param name="IsAlways">GENERATED ALWAYS: a statement may give a value only with OVERRIDING SYSTEM VALUE.</param>
     public sealed record Sequence(bool IsAlways) : ColumnDefault
     {

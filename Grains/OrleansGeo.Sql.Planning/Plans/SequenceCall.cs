@@ -29,7 +29,7 @@ internal sealed record SequenceCall(SqlTable Table, int Column, ImmutableArray<E
     public override Volatility OwnVolatility => Volatility.Volatile;
 
     public static string NameOf(SqlTable table, int column) =>
-        table.IsSequence ? table.LocalName : $"{table.LocalName}_{table.Columns[column].Name}_seq";
+        table.IsSequence ? table.LocalName : table.Columns[column].SequenceName ?? $"{table.LocalName}_{table.Columns[column].Name}_seq";
 
     public static bool IsIn(Expression expression) => expression.Contains(node => node is SequenceCall);
 

@@ -72,7 +72,8 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
     private static bool NeedsDraft(DefinitionStep step) =>
         step.Request is SchemaChange or CommentChange or SequenceChange or TableReplacement
             or CreateTable { Spec.Columns: [{ SequenceLimits: not null }] }
-            or AlterTable { Alteration: TableAlteration.NamePrimaryKey { Name: "" } };
+            or AlterTable { Alteration: TableAlteration.NamePrimaryKey { Name: "" } }
+        || (step.Request is CreateTable create && create.Spec.Columns.Any(static column => column.SequenceName is not null));
 
     private bool CancelsBuild(DefinitionStep step) => step.Request is WorkOnIndex { Work: IndexWork.Drop }
         && origin.Tables.Any(table => table.IndexStates.Any(index => index.Id == step.DroppedId && index.Phase != IndexPhase.Ready));

@@ -49,6 +49,11 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         return Past?.Describe(name, record, today) ?? today;
     }
 
+    public IEnumerable<SqlTable> FindTablesOfSequence(string schema, string name) => view.Tables.Values.Select(static one => one.Info)
+        .Where(table => table.Database == database && table.Spec.Columns.Any(column => column.SequenceName == name)
+            && QualifiedNames.SchemaOf(table.Spec.Name) == schema && !DroppedTables.IsKeptName(table.Spec.Name))
+        .Select(table => FindTable(table.Spec.Name)).OfType<SqlTable>();
+
     public bool HasSchema(string name) => DatabaseSchemas.In(view, database).Contains(name);
 
     public SystemTable? FindSystemTable(string schema, string name) => SystemTables.Find(schema, name);
@@ -86,6 +91,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         {
             IsHidden = column.Hidden,
             OwnedSequence = column.OwnedSequence,
+            SequenceName = column.SequenceName,
             IsImplicit = ImplicitColumns.IsImplicit(layout.Table, column),
             AsStored = type is { Form: ValueForm.Canonical, HasSpellings: true } ? AsStored(type, layout.Table.IsKey(column.Name)) : null,
             Default = isRegion ? RegionOf(layout.Table, column)

@@ -27,8 +27,8 @@ internal sealed class CatalogTable : CatalogRelation
         [
             .. spec.Columns.Zip(info.ColumnIds).Where(static column => column.First.Sequence is not null)
                 .Select(column => new CatalogSequence(
-                    oids.Take(info, $"sequence {column.Second}"), $"{spec.Name}_{column.First.Name}_seq", column.First,
-                    () => ColumnOf(column.First.Name))),
+                    oids.Take(info, $"sequence {column.Second}"), QualifiedNames.Beside(spec.Name, SerialNames.Of(spec, column.First)),
+                    column.First, () => ColumnOf(column.First.Name))),
         ];
         Constraints =
         [

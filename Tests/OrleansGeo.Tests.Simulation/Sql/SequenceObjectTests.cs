@@ -34,8 +34,8 @@ public sealed class SequenceObjectTests
     [Fact]
     public void A_name_of_two_sequences_moves_neither()
     {
-        Ok(Host.Define("CREATE SEQUENCE t_id_seq; CREATE TABLE u (id serial, n int DEFAULT nextval('t_id_seq'))"));
-        Ok(Host.Define("ALTER TABLE u RENAME TO t"));
+        Ok(Host.Define("CREATE SEQUENCE t_id_seq; CREATE TABLE t (id int NOT NULL, n int DEFAULT nextval('t_id_seq'))"));
+        Ok(Host.Define("ALTER TABLE t ALTER id ADD GENERATED ALWAYS AS IDENTITY"));
         Assert.Equal("1 1", Host.Query(7, "INSERT INTO t DEFAULT VALUES RETURNING id, n").Text());
 
         Host.Expect("""
@@ -45,6 +45,17 @@ public sealed class SequenceObjectTests
             """);
 
         Assert.Equal("2 2", Host.Query(7, "INSERT INTO t DEFAULT VALUES RETURNING id, n").Text());
+    }
+
+    [Long]
+    [Fact]
+    public void The_sequence_of_a_renamed_table_is_found_by_both_names()
+    {
+        Ok(Host.Define("CREATE TABLE t (id serial)"));
+
+        _story.Do((store, how) => store.AlterTableAsync(s_table, new TableAlteration.Rename("u"), how, default));
+
+        Assert.Equal("1 2", Host.Query(7, "SELECT nextval('t_id_seq'), nextval('u_id_seq')").Text());
     }
 
     [Long]
@@ -151,15 +162,14 @@ public sealed class SequenceObjectTests
     [Long]
     [Fact]
     public void Forms_that_would_differ_from_PostgreSQL_are_refused() => Host.Expect($"""
-        ok {Create}; {Insert}; ALTER SEQUENCE s OWNED BY t.id; CREATE TABLE d (id serial); CREATE SEQUENCE e_id_seq
+        ok {Create}; {Insert}; ALTER SEQUENCE s OWNED BY t.id; CREATE TABLE d (id serial)
         0A000 CREATE TEMPORARY SEQUENCE x
         0A000 CREATE SEQUENCE x OWNED BY t.id
         0A000 ALTER SEQUENCE s OWNER TO geo
         0A000 ALTER SEQUENCE d_id_seq INCREMENT 2
-        0A000 ALTER SEQUENCE d_id_seq RENAME TO x
+        0A000 ALTER SEQUENCE d_id_seq SET SCHEMA public
         0A000 DROP SEQUENCE d_id_seq CASCADE
         0A000 ALTER TABLE s RENAME TO x
-        0A000 CREATE TABLE e (id serial)
         0A000 CREATE TABLE x (id int DEFAULT nextval('d_id_seq'))
         0A000 CREATE TABLE x (id text DEFAULT nextval('s'))
         0A000 CREATE TABLE x (id text DEFAULT 'n' || nextval('s'))

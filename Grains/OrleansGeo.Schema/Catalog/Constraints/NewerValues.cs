@@ -15,7 +15,8 @@ internal static class NewerValues
                 return $"the column {column.Name} has the type json";
             }
 
-            if (column is not { SequenceLimits: null, OwnedSequence: null } || SequenceObjects.UsedBy(column) is not null)
+            if (column is not { SequenceLimits: null, OwnedSequence: null, SequenceName: null }
+                || SequenceObjects.UsedBy(column) is not null)
             {
                 return $"the column {column.Name} needs a sequence of CREATE SEQUENCE";
             }

@@ -39,12 +39,7 @@ internal static class ColumnSpecs
             throw new SqlException(SqlStates.SyntaxError, $"column \"{name}\" has a sequence, so it cannot have NULL or a default", offset);
         }
 
-        // PostgreSQL would choose another name.
-        if (table.Catalog.HasSequence($"{table.Spec.Name}_{name}_seq"))
-        {
-            throw SqlException.Unsupported($"a serial or identity column beside the sequence \"{table.LocalName}_{name}_seq\"", offset);
-        }
-
+        column = table.WithFreeSequenceName(column);
         return column with
         {
             Nullable = false,
@@ -114,7 +109,7 @@ internal static class ColumnSpecs
     {
         var type = RowLayout.TypeOf(column).Sql;
         RequireIdentityType(type, identity.Offset);
-        RequireName(identity.Name, $"{table.LocalName}_{column.Name}_seq", table);
+        RequireName(identity.Name, SerialNames.Of(table.Spec, column), table);
         var increment = identity.Increment ?? 1;
         var highest = type.Kind switch { TypeKind.SmallInt => short.MaxValue, TypeKind.Integer => int.MaxValue, _ => long.MaxValue };
         var (min, max) = increment < 0 ? (-highest - 1, -1L) : (1L, highest);

@@ -86,6 +86,9 @@ internal sealed class DefinitionCatalog
 
     public bool HasRelation(string name) => HasTable(name) || _owners.Contains(name);
 
+    /// <summary>The same, and also true for the sequence of a serial or identity column.</summary>
+    public bool IsTaken(string name) => HasRelation(name) || SerialOf(name) is not null;
+
     public bool IsIndexOrSequence(TableSyntax name) => Resolve(name) is { } found ? !HasTable(found) || HasSequence(found)
         : FindSerial(name) is not null;
 
@@ -106,7 +109,8 @@ internal sealed class DefinitionCatalog
     public (TableSpec Table, ColumnSpec Column)? SerialOf(string name) => (
         from table in Tables.Select(static one => one.Spec)
         from column in table.Columns
-        where column is { Sequence: not null, SequenceLimits: null } && name == $"{table.Name}_{column.Name}_seq"
+        where column is { Sequence: not null, SequenceLimits: null }
+            && name == QualifiedNames.Beside(table.Name, SerialNames.Of(table, column))
         select ((TableSpec, ColumnSpec)?)(table, column)).FirstOrDefault();
 
     public bool HasUnfinishedUniqueIndex(string name) => _owners[name].Any(table =>

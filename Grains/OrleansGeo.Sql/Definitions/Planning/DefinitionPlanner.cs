@@ -56,6 +56,9 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
                 break;
             case AlterTableStatement { Actions.Length: > ActionsMax }:
                 throw new SqlException(SqlStates.LimitExceeded, $"ALTER TABLE can have at most {ActionsMax} actions", statement.Offset);
+            case AlterTableStatement { Actions: [TableAction.Rename rename] } alter when catalog.FindSerial(alter.Table) is not null:
+                Add(new AlterSequenceStatement(alter.Table, alter.IfExists, new()) { NewName = rename.Name, Offset = alter.Offset });
+                break;
             case AlterTableStatement alter when catalog.IsIndexOrSequence(alter.Table):
                 throw SqlException.Unsupported("ALTER TABLE of an index or a sequence", alter.Table.Offset);
             case AlterTableStatement alter when catalog.FindTable(alter.Table) is { } table:

@@ -24,7 +24,8 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
     {
         foreach (var column in Spec.Columns.Where(column => !ImplicitColumns.IsImplicit(_source, column)))
         {
-            table.AddColumn(CopyOf(column), Offset);
+            var copy = CopyOf(column);
+            table.AddColumn(copy.Sequence is null ? copy : table.WithFreeSequenceName(copy), Offset);
         }
     }
 

@@ -24,6 +24,11 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
             case AlterSequenceStatement { Options.Restart: not null } alter
                 when catalog.Resolve(alter.Name) is { } name && catalog.HasSequence(name) && catalog.SerialOf(name) is not null:
                 throw new SqlException(SqlStates.AmbiguousAlias, $"several sequences have the name \"{name}\"", alter.Name.Offset);
+            case AlterSequenceStatement { NewName: { } next } alter when catalog.FindSerial(alter.Name) is var (table, column):
+                Add(catalog.IsTaken(QualifiedNames.Beside(table.Name, DefinitionNames.Checked(next)))
+                    ? throw DefinitionCatalog.Exists(next)
+                    : new SequenceChange.RenameSerial(new(catalog.Database.Name, table.Name), column.Name, next.Text));
+                break;
             case AlterSequenceStatement alter when catalog.FindSerial(alter.Name) is var (table, column):
                 RestartSerial(alter, table, column);
                 break;
@@ -66,13 +71,11 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
 
     private TableSteps StepsOf(TableSpec table) => new(new(catalog, table, context), plan);
 
-    private bool IsTaken(string name) => catalog.HasRelation(name) || catalog.SerialOf(name) is not null;
-
     private void Create(CreateSequenceStatement create)
     {
         var name = QualifiedNames.Beside(catalog.NewNameOf(create.Name), DefinitionNames.Checked(create.Name.Name));
         var exists = DefinitionCatalog.Exists(create.Name.Name);
-        if (IsTaken(name))
+        if (catalog.IsTaken(name))
         {
             plan.Skip(create.IfNotExists, exists);
             return;
@@ -122,7 +125,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
     }
 
     private void Rename(TableInfo sequence, string name, int offset) => new AlterTablePlanner(StepsOf(sequence.Spec)).Rename(
-        IsTaken(name) ? throw DefinitionCatalog.Exists(new(QualifiedNames.LocalOf(name), IsQuoted: true, offset)) : name);
+        catalog.IsTaken(name) ? throw DefinitionCatalog.Exists(new(QualifiedNames.LocalOf(name), IsQuoted: true, offset)) : name);
 
     private void SetOwner(string sequence, SequenceOwner? owner)
     {
@@ -150,7 +153,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
     {
         if (alter.Options.Restart is not { } restart || alter.Options != new SequenceOptions { Restart = restart })
         {
-            throw SqlException.Unsupported("a change other than RESTART of the sequence of a serial or identity column", alter.Offset);
+            throw SqlException.Unsupported("a change other than RESTART or RENAME of the sequence of a serial or identity", alter.Offset);
         }
 
         var value = restart.Value ?? column.Sequence!.Start;

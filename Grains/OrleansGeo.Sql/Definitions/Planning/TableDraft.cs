@@ -33,6 +33,19 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
         : Spec.Columns.Length < GeoLimits.ColumnsMax ? Spec with { Columns = Spec.Columns.Add(column) }
         : throw new SqlException(SqlStates.TooManyColumns, $"tables can have at most {GeoLimits.ColumnsMax} columns", offset);
 
+    /// <summary>Returns a new column whose sequence gets a number if its usual name is taken, as in PostgreSQL.</summary>
+    public ColumnSpec WithFreeSequenceName(ColumnSpec column)
+    {
+        var usual = SerialNames.UsualOf(Spec, column);
+        var names = Enumerable.Range(0, int.MaxValue).Select(number => number == 0 ? usual : $"{usual}{number}");
+        return catalog.Version < ClusterVersion.Third ? column : SerialNames.With(Spec, column, names.First(IsFree));
+
+        // The statement may have dropped the column that had the name.
+        bool IsFree(string name) => QualifiedNames.Beside(Spec.Name, name) is var stored && !catalog.HasRelation(stored)
+            && (catalog.SerialOf(stored)?.Table.Name ?? Spec.Name) == Spec.Name
+            && !Spec.Columns.Any(one => one.Sequence is not null && SerialNames.Of(Spec, one) == name);
+    }
+
     public void SetColumn(ColumnSpec column) =>
         Spec = Spec with { Columns = [.. Spec.Columns.Select(one => one.Name == column.Name ? column : one)] };
 
