@@ -141,7 +141,7 @@ public sealed class RewriteTests
 
     [Fact]
     [Long]
-    [ShowsPlantedBug(CatalogEdits.BugTrustsConvertedKeys, "Expected: Tuple (23503, 23503)")]
+    [ShowsPlantedBug(CatalogEdits.BugTrustsConvertedKeys, "Expected: 23503")]
     public void Foreign_keys_follow_a_rewritten_table_and_are_tested_again()
     {
         Assert.Equal("", Send("""
