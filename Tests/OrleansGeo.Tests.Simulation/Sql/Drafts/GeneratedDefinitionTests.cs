@@ -10,7 +10,7 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
 {
     private const int Statements = 400;
 
-    // The second group of seeds also draws rewrites, and the third also schemas.
+    // The second group of seeds also draws rewrites, and the third also schemas and sequences.
     private const int SeedsOfGroup = 12;
     private const string Guard = "SAVEPOINT guard";
 
@@ -28,6 +28,9 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
         "SELECT relname, conname, contype FROM pg_constraint JOIN pg_class ON pg_class.oid = conrelid "
             + "WHERE relname LIKE 't_' ORDER BY 1, 2, 3",
         "SELECT oid::regclass::text, coalesce(obj_description(oid, 'pg_class'), '-') FROM pg_class WHERE relname LIKE 't_' ORDER BY 1",
+        "SELECT oid::regclass::text FROM pg_class WHERE relkind = 'S' ORDER BY 1",
+        "SELECT table_schema, table_name, column_name, column_default FROM information_schema.columns "
+            + "WHERE table_name IN ('t8', 't9') ORDER BY 1, 2, 3",
         .. s_tables.Select(static table => $"SELECT * FROM {table} ORDER BY id"),
     ];
 
@@ -63,7 +66,8 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
     {
         for (var i = 0; i < Statements; i++)
         {
-            var statement = schemas && _prng.Chance(0.25) ? DrawOfSchemas() : rewrites && _prng.Chance(0.2) ? DrawRewrite() : Draw(i);
+            var statement = schemas && _prng.Chance(0.5) ? Pick(DrawOfSchemas(), DrawOfSequences())
+                : rewrites && _prng.Chance(0.2) ? DrawRewrite() : Draw(i);
             Compare(session, reference, statement);
             foreach (var query in statement.StartsWith("ROLLBACK", StringComparison.Ordinal) || _prng.Chance(0.1) ? s_queries : [])
             {
@@ -150,6 +154,19 @@ public sealed class GeneratedDefinitionTests(ReferenceServer server) : IClassFix
             $"CREATE TABLE {next}.{table} AS SELECT * FROM {other} WHERE id > {_prng.Below(3)}; ALTER TABLE {next}.{table} ADD UNIQUE (id)",
             $"CREATE TABLE {next}.{table} (LIKE {other} INCLUDING ALL)",
             $"COMMENT ON TABLE {table} IS {Pick("'one'", "'two'", "NULL")}");
+    }
+
+    // Their tables get no rows, because a statement that fails may take other numbers.
+    private string DrawOfSequences()
+    {
+        var (sequence, table, schema) = (Pick("q1", "q2"), Pick("t8", "t9"), Pick("x", "y", "public"));
+        return Pick(
+            $"CREATE SEQUENCE {sequence} {Pick("", "START 5", "INCREMENT -2", "MAXVALUE 3 CYCLE")}",
+            $"CREATE TABLE {table} (a int DEFAULT nextval('{sequence}'), b int)",
+            $"ALTER TABLE {table} " + Pick($"ALTER b SET DEFAULT nextval('{sequence}')", "DROP a", $"SET SCHEMA {schema}", "RENAME TO t9"),
+            $"ALTER SEQUENCE {sequence} " + Pick($"OWNED BY {table}.a", "OWNED BY NONE", $"SET SCHEMA {schema}", "RENAME TO q2"),
+            $"DROP {Pick($"SEQUENCE {sequence}", $"TABLE {table}")} {Pick("", "CASCADE")}",
+            $"SELECT nextval('{sequence}')");
     }
 
     private string Pick(params string[] items) => items[_prng.Below(items.Length)];
