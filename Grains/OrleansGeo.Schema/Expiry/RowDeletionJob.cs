@@ -94,7 +94,8 @@ internal sealed class RowDeletionJob(
     }
 
     private string? FindObstacle(TableInfo? table, RowDeletionState state) =>
-        table is null ? "the table was dropped, or replaced by a statement that rewrites or truncates it"
+        core.View.TableOf(state.TableId)?.Info.Successor > 0 ? "the table was rewritten or truncated; begin the deletion again"
+        : table is null ? "the table was dropped"
         : !state.Rows.Where.IsEmpty
             && state.Columns.Any(column => table.IndexOf(column.Name) is >= 0 and var i && table.ColumnIds[i] != column.Id)
             ? "a column of the table has taken the name of another one; begin the deletion again"
