@@ -22,7 +22,7 @@ internal sealed record SystemTable(
 {
     /// <summary>
     /// Tells whether a query of some tables needs the newest definitions. Drivers join the types with their schemas when they connect.
-    /// That must need no other node, and all types are in pg_catalog, without comments.
+    /// The node answers such a query alone, because all types are in pg_catalog and have no comments.
     /// </summary>
     public static bool NeedDefinitions(SystemTable[] tables) =>
         tables.Any(table => table.ShowsDefinitions

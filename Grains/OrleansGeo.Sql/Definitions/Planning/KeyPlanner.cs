@@ -3,8 +3,8 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Plans the changes of the primary key of an existing table. Another key needs a rewrite. A dropped key at first only loses its name, so
-/// that a migration which adds it again copies nothing. Until all nodes are upgraded, the stored key never changes.
+/// Plans the changes of the primary key of an existing table. A new key needs a rewrite. Dropping a key first removes only its name.
+/// So a migration that adds the same key again copies no rows. The stored key cannot change until all nodes are upgraded.
 /// </summary>
 internal sealed class KeyPlanner(TableSteps steps)
 {
