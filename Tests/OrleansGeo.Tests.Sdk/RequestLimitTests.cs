@@ -105,12 +105,15 @@ public sealed class RequestLimitTests : IDisposable
     private Task<GeoResult<WriteResult>> WriteAsync(CancellationToken cancellation) =>
         Store.WriteRowAsync(new("geo", "t"), new(WriteKind.Put, [Datum.FromString("a")], [], Precondition.None), s_options, cancellation);
 
-    // Counts all connections that were ever opened.
+    // Counts all connections that were ever opened, and waits for the request on each. A connection that has not carried its request yet
+    // would outlive a cancellation, and serve the next one.
     private async Task ExpectConnectionsAsync(int count)
     {
         while (_connections.Count < count)
         {
-            _connections.Enqueue(await _node.AcceptSocketAsync(TestContext.Current.CancellationToken));
+            var connection = await _node.AcceptSocketAsync(TestContext.Current.CancellationToken);
+            _connections.Enqueue(connection);
+            Assert.Equal(1, await connection.ReceiveAsync(new byte[1], TestContext.Current.CancellationToken));
         }
 
         Assert.False(_node.Pending());
