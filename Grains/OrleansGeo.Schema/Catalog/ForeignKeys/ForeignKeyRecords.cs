@@ -20,24 +20,33 @@ internal sealed class ForeignKeyRecords
     private readonly Dictionary<long, int> _positions = [];
     private readonly HashSet<long> _newParents = [];
 
+    // It reads only the written tables, their parents and their children, so its cost does not grow with the catalog.
     private ForeignKeyRecords(SystemView view, ImmutableArray<KeyWrite> writes)
     {
-        TableRef[] names = [.. writes.Select(static write => NameOf(write.Key)).OfType<TableRef>()];
-        foreach (var table in view.Tables.Values.Where(table =>
-            !UnfinishedTables.IsName(table.Info.Spec.Name) && Array.Exists(names, name => name.Database == table.Info.Database)))
+        foreach (var (position, write) in writes.Index())
         {
-            _before[table.Info.Id] = table;
-            if (!names.Contains(new(table.Info.Database, table.Info.Spec.Name)))
+            if (NameOf(write.Key) is not { } name || UnfinishedTables.IsName(name.Table))
             {
-                _after[table.Info.Id] = table.Info;
+                continue;
+            }
+
+            if (view.Tables.GetValueOrDefault((name.Database, name.Table)) is { } before)
+            {
+                _before[before.Info.Id] = before;
+            }
+
+            if (TableOf(write) is { } table)
+            {
+                (_after[table.Id], _positions[table.Id]) = (table, position);
             }
         }
 
-        foreach (var (position, write) in writes.Index())
+        TableInfo[] written = [.. _before.Values.Select(static table => table.Info), .. _after.Values];
+        foreach (var neighbour in written.SelectMany(table => NeighboursOf(view, table)))
         {
-            if (NameOf(write.Key) is { } name && !UnfinishedTables.IsName(name.Table) && TableOf(write) is { } table)
+            if (_before.TryAdd(neighbour.Info.Id, neighbour))
             {
-                (_after[table.Id], _positions[table.Id]) = (table, position);
+                _after.TryAdd(neighbour.Info.Id, neighbour.Info);
             }
         }
     }
@@ -77,6 +86,13 @@ internal sealed class ForeignKeyRecords
         .SelectMany(static table => table.Spec.ForeignKeys, static (table, key) => (table.Id, Link: key.Link!))
         .ToLookup(static one => one.Link.Parent, static one => new Referrer(one.Id, one.Link.ParentColumnIds));
 
+    // A new key has only the name of its parent.
+    private static IEnumerable<TableRecord> NeighboursOf(SystemView view, TableInfo table) => table.Spec.ForeignKeys
+        .Select(key => key.Link is { } link ? view.TableOf(link.Parent)
+            : view.Tables.GetValueOrDefault((table.Database, key.ReferencedTable)))
+        .Concat(table.Referrers.Select(referrer => view.TableOf(referrer.Table))).OfType<TableRecord>()
+        .Where(other => !view.Dropped.ContainsKey(other.Info.Id) && !UnfinishedTables.IsName(other.Info.Spec.Name));
+
     private static ImmutableArray<string> NamesOf(TableInfo table, ImmutableArray<int> ids) =>
         [.. RowReferences.PositionsOf(table, ids).Select(position => table.Spec.Columns[position].Name)];
 
@@ -91,7 +107,14 @@ internal sealed class ForeignKeyRecords
     private static TableInfo? TableOf(KeyWrite write) =>
         write.Value.IsEmpty ? null : SystemRecords.DecodeTable(write.Value.Span, HlcTimestamp.Zero).Info;
 
-    private bool IsChanged(long table) => _positions.ContainsKey(table) || !_after.ContainsKey(table);
+    private bool IsChanged(long table) => _positions.ContainsKey(table) || (_before.ContainsKey(table) && !_after.ContainsKey(table));
+
+    // A table that is not written keeps the children that were not read. All children of a written one were read.
+    private ImmutableArray<Referrer> ReferrersOf(TableInfo table, ILookup<long, Referrer> read) =>
+    [
+        .. table.Referrers.Where(one => !IsChanged(table.Id) && !_before.ContainsKey(one.Table) && !_after.ContainsKey(one.Table))
+            .Concat(read[table.Id]).OrderBy(static one => one.Table),
+    ];
 
     // As a check does, a key goes with any of its columns.
     private GeoError? FollowKeys(TableInfo child)
@@ -140,7 +163,7 @@ internal sealed class ForeignKeyRecords
         var concerned = _after.Where(one => TakesPart(one.Value) || referrers.Contains(one.Key) || _positions.ContainsKey(one.Key));
         foreach (var (id, table) in concerned)
         {
-            var next = table with { Referrers = [.. referrers[id]] };
+            var next = table with { Referrers = ReferrersOf(table, referrers) };
             if (_positions.TryGetValue(id, out var position))
             {
                 all[position] = all[position] with { Value = SystemRecords.Encode(next) };
