@@ -16,6 +16,18 @@ internal sealed class SqlRequests(SqlServices sql)
         return result.Error is { } error ? result with { Error = SqlErrors.WithState(error) } : result;
     }
 
+    private static bool MayChange(ScriptPart part) => part.Changes || !part.Pieces.IsEmpty;
+
+    private static ImmutableArray<ScriptPart> PiecesOf(ScriptPart part) =>
+        part.RefusalOfPieces is { } refusal ? throw refusal() : part.Pieces;
+
+    private static SqlResult? ResultWithoutWork(SqlStatement statement) => statement switch
+    {
+        TransactionStatement control => new([], []) { Command = control.Tag },
+        SessionStatement session => new([], []) { Command = session.Tag },
+        _ => null,
+    };
+
     private static ImmutableArray<byte> HashOf(SqlText text)
     {
         var bytes = new CodecWriter();
@@ -28,21 +40,26 @@ internal sealed class SqlRequests(SqlServices sql)
         try
         {
             var parts = await sql.Scripts.ParseAsync(request.Sql.Text, isPart: scope.ForwardedAs is not null);
+            if (parts.Any(static part => !part.Pieces.IsEmpty) && !await sql.HasDraftsAsync(scope))
+            {
+                parts = [.. parts.SelectMany(static part => part.Pieces.IsEmpty ? [part] : PiecesOf(part))];
+            }
+
             return scope.ForwardedAs is { } name ? await sql.Transactions.RunAsync(new(scope, request, parts[0], name))
                 : await RefusalOfAsync(scope, request, parts) is { } refusal ? scope.Fail<SqlResults>(refusal)
-                : scope.IdempotencyKey is { } key && parts.Any(static part => part.Changes) ? await RunOnceAsync(scope, request, parts, key)
+                : scope.IdempotencyKey is { } key && parts.Any(MayChange) ? await RunOnceAsync(scope, request, parts, key)
                 : await RunPartsAsync(scope, request, parts, static _ => RequestName.None);
         }
-        catch (SqlException failure)
+        catch (Exception failure) when (SqlErrors.OfFailure(failure, request.Sql.Text) is { } error)
         {
-            return scope.Fail<SqlResults>(SqlErrors.Of(failure, request.Sql.Text));
+            return scope.Fail<SqlResults>(error);
         }
     }
 
     private async ValueTask<GeoError?> RefusalOfAsync(RequestState scope, ExecuteSql request, ImmutableArray<ScriptPart> parts)
     {
         var writes = parts.Any(static part => part.FirstWritten is not null);
-        var first = parts.FirstOrDefault(static part => part.Changes);
+        var first = parts.FirstOrDefault(MayChange);
         if (writes && CallerStore.RefusalOfWrites(request) is { } refusal)
         {
             foreach (var part in parts)
@@ -90,10 +107,20 @@ internal sealed class SqlRequests(SqlServices sql)
         var results = ImmutableArray.CreateBuilder<SqlResult>();
         var (done, unrecorded) = (default(GeoResult<SqlResults>), default(GeoResult<SqlResults>));
         var (executed, completed, bytes) = (0, 0, 0L);
-        foreach (var part in parts)
+        for (var i = 0; i < parts.Length; i++)
         {
+            var part = parts[i];
             done = bytes > RequestRun.ResultBytesMax ? scope.Fail<SqlResults>(SqlErrors.Of(RequestRun.ResultTooLarge(), ""))
-                : await RunPartAsync(new(scope, request, part, nameOf(part)));
+                : part.Pieces.IsEmpty ? await RunPartAsync(new(scope, request, part, nameOf(part)))
+                : await new RequestBlock(sql, new(scope, request, part, nameOf(part))).RunAsync(nameOf);
+            if (done is null)
+            {
+                // An attempt from before the upgrade has begun with the pieces.
+                parts = parts.RemoveAt(i).InsertRange(i, PiecesOf(part));
+                i--;
+                continue;
+            }
+
             sql.Truncations.Add(scope, request.Database, part, done.Error);
 
             // The caller takes that error for the end of the whole request, so the later parts must still run.
@@ -152,9 +179,8 @@ internal sealed class SqlRequests(SqlServices sql)
         var queried = new Queue<SqlResult>(done.Value?.Items ?? []);
         return !done.IsOk ? done : done with
         {
-            Value = new([.. part.Statements.Select(statement => statement is TransactionStatement control
-                ? new([], []) { Command = control.Tag }
-                : (statement is DefinitionStatement ? defined : queried).Dequeue())]),
+            Value = new([.. part.Statements.Select(statement =>
+                ResultWithoutWork(statement) ?? (statement is DefinitionStatement ? defined : queried).Dequeue())]),
         };
     }
 }

@@ -32,9 +32,9 @@ public sealed class UndoTests(EngineApi engine) : IClassFixture<EngineApi>
     public async Task The_undo_of_a_table_names_restored_and_lost_foreign_keys()
     {
         await SqlAsync("d", """
-            CREATE TABLE p (k int PRIMARY KEY); CREATE TABLE c (p int REFERENCES p); CREATE TABLE gone (p int REFERENCES p);
-            DROP TABLE p CASCADE; DROP TABLE gone
+            CREATE TABLE p (k int PRIMARY KEY); CREATE TABLE c (p int REFERENCES p); CREATE TABLE gone (p int REFERENCES p)
             """);
+        await SqlAsync("d", "DROP TABLE p CASCADE; DROP TABLE gone");
 
         var table = (await SendAsync("POST", "/databases/d/tables/p/undrop")).Json;
 

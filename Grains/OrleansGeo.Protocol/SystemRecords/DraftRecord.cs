@@ -28,6 +28,9 @@ internal sealed record DraftRecord(string Id, string Database, LockOwner Owner)
     /// <summary>The schemas that it creates and drops; none until it is announced.</summary>
     public ImmutableArray<SchemaChange> Schemas { get; init; } = [];
 
+    /// <summary>Null unless its publication is recorded under an idempotency key.</summary>
+    public DraftReceipt? Receipt { get; init; }
+
     /// <summary>The version of the record, for conditional changes.</summary>
     [NotEncoded]
     public HlcTimestamp Version { get; init; }
@@ -47,4 +50,15 @@ internal sealed record DraftRecord(string Id, string Database, LockOwner Owner)
     /// <summary>Returns the write that sets <see cref="IsAbandoned"/>.</summary>
     public KeyWrite Abandon() =>
         new(WriteKind.Put, SystemKeys.Draft(Id), (this with { IsAbandoned = true }).Encode(), Precondition.VersionIs(Version));
+}
+
+/// <summary>The record that the publication of a draft leaves for a repetition of its request. Any node can write it.</summary>
+/// <param name="Key">The idempotency key.</param>
+/// <param name="BodyHash">The hash of the request.</param>
+/// <param name="Answer">The bytes that a repetition gets; at least one.</param>
+[Encoded]
+internal sealed record DraftReceipt(string Key, ImmutableArray<byte> BodyHash, ImmutableArray<byte> Answer)
+{
+    /// <summary>Returns one whose answer only tells that the draft was published.</summary>
+    public static DraftReceipt Plain(string key, ImmutableArray<byte> bodyHash) => new(key, bodyHash, [0]);
 }

@@ -34,7 +34,7 @@ internal sealed class CatalogDraft : ICatalogDraft
         (transaction.Draft, holder.Draft) = (this, this);
     }
 
-    public DraftRecord Record { get; }
+    public DraftRecord Record { get; private set; }
 
     /// <summary>The database as it was when the draft began.</summary>
     public DatabaseRecord Database { get; }
@@ -125,6 +125,9 @@ internal sealed class CatalogDraft : ICatalogDraft
 
     /// <summary>Records that it is not known what the catalog has of this draft.</summary>
     public void NoteLost() => _isLost = true;
+
+    /// <summary>Sets <see cref="DraftRecord.Receipt"/>. The catalog gets it with the next write of the draft.</summary>
+    public void NoteReceipt(DraftReceipt? receipt) => Record = Record with { Receipt = receipt };
 
     public void NoteHeld(long table, HeldTable held)
     {

@@ -1,4 +1,3 @@
-using System.Text;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Schema.Drafts;
@@ -31,12 +30,11 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
     /// </summary>
     /// <param name="scope">The state of the request.</param>
     /// <param name="commitRows">Commits the rows.</param>
-    /// <param name="idempotencyKey">The key under which the publication is recorded; or null.</param>
-    public async Task<(HlcTimestamp At, GeoError? Error)> CommitAsync(RequestState scope, RowCommit commitRows, string? idempotencyKey)
+    public async Task<(HlcTimestamp At, GeoError? Error)> CommitAsync(RequestState scope, RowCommit commitRows)
     {
-        var (result, hasChanges) = (draft.Result, draft.HasChanges);
+        var (result, hasChanges) = (draft.Result, draft.HasChanges || draft.Record.Receipt is not null);
         draft.UpdateTransaction();
-        var preparing = !hasChanges ? ConfirmAsync(scope) : result.IsEmpty ? PrepareSchemasAsync(scope) : PrepareAsync(scope, result);
+        var preparing = !hasChanges ? ConfirmAsync(scope) : result.IsEmpty ? PrepareWithoutTablesAsync(scope) : PrepareAsync(scope, result);
         if (await preparing is { } unprepared)
         {
             return (default, unprepared);
@@ -47,20 +45,26 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
         var (at, error) = isAnnounced
             ? await CommitWithRowsAsync(scope, commitRows, result)
             : await commitRows(RequestName.None, anchor: null, NotBefore);
-        var isPublished = isAnnounced || (!hasChanges && idempotencyKey is null);
-        error ??= isPublished ? null : await PublishAsync(scope, result, idempotencyKey);
+        error ??= isAnnounced || !hasChanges ? null : await PublishAsync(scope, result);
 
         // The next statement of the client must find the tables free that were only locked.
         await (!hasChanges && error is null ? services.Recovery.EndAsync(draft.Record.Id) : Task.CompletedTask);
         return (at, error);
     }
 
+    /// <summary>Ends a stored draft without any of its changes, but leaves its receipt.</summary>
+    public Task<GeoError?> RecordRollbackAsync(RequestState scope)
+    {
+        draft.Transaction.Schemas = [];
+        return PublishAsync(scope, ImmutableSortedDictionary<long, TableInfo>.Empty);
+    }
+
     // Without a change, no write of the catalog would show that the locked tables were lost.
     private async Task<GeoError?> ConfirmAsync(RequestState scope) =>
         draft.IsStored ? await core.RefreshSystemAsync(scope) ?? draft.FindLoss() : null;
 
-    // The draft has changed only schemas. It needs its record, and with rows also a held table in which their outcome is recorded.
-    private async Task<GeoError?> PrepareSchemasAsync(RequestState scope)
+    // The draft publishes only schemas or a receipt. It needs its record, and with rows also a held table that records their outcome.
+    private async Task<GeoError?> PrepareWithoutTablesAsync(RequestState scope)
     {
         var (view, writes) = (core.View, draft.Transaction.Writes);
         var anchor = draft.SharedTables.Any() ? null : draft.Transaction.Tables.All
@@ -72,8 +76,7 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
                 : await _holds.HoldAsync(scope, view, [anchor.Id]);
         }
 
-        return draft.IsStored ? null
-            : await _holds.WriteAsync(scope, static _ => Task.FromResult<(CatalogPlan?, GeoError?)>((new([]), null)));
+        return draft.IsStored ? null : await _holds.StoreAsync(scope);
     }
 
     private async Task<GeoError?> PrepareAsync(RequestState scope, ImmutableSortedDictionary<long, TableInfo> result)
@@ -145,31 +148,17 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
             : await TableWait.AwaitPublicationAsync(core, scope, draft.Record.Database));
     }
 
-    private async Task<GeoError?> PublishAsync(
-        RequestState scope, ImmutableSortedDictionary<long, TableInfo> result, string? idempotencyKey)
-    {
-        var isFirst = true;
-        var end = await services.Commit.RunAsync(scope, DraftServices.PublicationOf(draft.Record.Database, idempotencyKey), PlanAsync);
-        return end.Error;
-
-        async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync()
+    private Task<GeoError?> PublishAsync(RequestState scope, ImmutableSortedDictionary<long, TableInfo> result) =>
+        services.Receipts.PublishAsync(scope, draft.Record, async () =>
         {
-            KeyWrite mark = new(WriteKind.Put, SystemKeys.Definition, Encoding.UTF8.GetBytes(core.Host.Self.Region), Precondition.None);
-            var late = isFirst ? null : await core.RefreshSystemAsync(scope);
-            (var view, isFirst) = (core.View, false);
-            if (!draft.HasChanges)
-            {
-                return (new([mark]), null);
-            }
-
-            if ((late ?? draft.FindLoss() ?? await FindConflictAsync(scope, view, result)) is { } error)
+            var view = core.View;
+            if ((draft.FindLoss() ?? await FindConflictAsync(scope, view, result)) is { } error)
             {
                 return (null, error);
             }
 
             var writes = PublicationOf(view, result)
                 .Writes(core.Host.Clock, draft.IndexesAddedTo, () => OperationRecords.NewId(core, draft.Record.Database, null));
-            return LogEntryLimit.IsExceeded(writes.AsSpan()) ? (null, DraftPublication.TooLarge) : (new([mark, .. writes]), null);
-        }
-    }
+            return LogEntryLimit.IsExceeded(writes.AsSpan()) ? (null, DraftPublication.TooLarge) : (new(writes), null);
+        });
 }

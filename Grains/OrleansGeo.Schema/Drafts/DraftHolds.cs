@@ -113,6 +113,10 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
         return Task.FromResult<(CatalogPlan?, GeoError?)>((new([.. writes]), null));
     });
 
+    /// <summary>Writes only the record of the draft.</summary>
+    public Task<GeoError?> StoreAsync(RequestState scope) =>
+        WriteAsync(scope, static _ => Task.FromResult<(CatalogPlan?, GeoError?)>((new([]), null)));
+
     /// <summary>Writes the catalog together with the record of the draft, on condition that no other node has ended it.</summary>
     /// <param name="scope">The state of the request. It does not interrupt a write, whose outcome would then be unknown.</param>
     /// <param name="decide">Returns conditional writes for a view. It is called again if a condition fails.</param>

@@ -14,6 +14,9 @@ internal sealed class DraftRecovery(GatewayServices core, CatalogCommit commit) 
     /// <summary>Test builds only: an announced draft is rolled back although its rows can still commit.</summary>
     public const string BugOnlyAsks = "drafts.recovery-only-asks";
 
+    /// <summary>Test builds only: the publication of a draft with rows leaves no receipt.</summary>
+    public const string BugOmitsReceipt = "drafts.recovery-omits-receipt";
+
     private const int CommitsRemovedMax = 100;
 
     // The clocks of two nodes may be minutes apart.
@@ -23,6 +26,7 @@ internal sealed class DraftRecovery(GatewayServices core, CatalogCommit commit) 
     private static readonly TimeSpan s_announceTimeout = TimeSpan.FromSeconds(2);
 
     private readonly TransactionRecovery _transactions = new(core);
+    private readonly DraftReceipts _receipts = new(core, commit);
 
     public bool RunsOnEveryNode => true;
 
@@ -87,10 +91,29 @@ internal sealed class DraftRecovery(GatewayServices core, CatalogCommit commit) 
 
     private async Task<bool> TryWriteAsync(RequestState scope, DraftRecord draft, HlcTimestamp? rowsAt)
     {
+        if (rowsAt is not null && draft.Receipt is not null && !PlantedBug.Is(BugOmitsReceipt))
+        {
+            return await _receipts.PublishAsync(scope, draft, () => Task.FromResult(Plan(draft, rowsAt))) is null;
+        }
+
+        if (Plan(draft, rowsAt).Plan is not { } plan
+            || (await commit.WriteOnceAsync(scope, plan.Writes)).Outcome is not RangeOutcome.Written written)
+        {
+            return false;
+        }
+
+        var announcing = scope.Fork(s_announceTimeout);
+        await commit.AwaitEverywhereAsync(announcing, written.Index);
+        scope.AddHops(announcing.Path);
+        return await core.AwaitViewAsync(scope, written.Index) is null;
+    }
+
+    private (CatalogPlan? Plan, GeoError? Error) Plan(DraftRecord draft, HlcTimestamp? rowsAt)
+    {
         var view = core.View;
         if (view.Drafts.GetValueOrDefault(draft.Id)?.Version != draft.Version)
         {
-            return false;
+            return (null, OpenTransactionErrors.Conflict("another node has changed the draft"));
         }
 
         var result = HeldTables.Of(view, draft.Id).Select(static record => record.Info.Hold!.Next).OfType<TableInfo>()
@@ -102,15 +125,7 @@ internal sealed class DraftRecovery(GatewayServices core, CatalogCommit commit) 
             () => OperationRecords.NewId(core, draft.Database, null));
         writes = rowsAt is not { } at || (result.Count == 0 && schemas.IsEmpty) ? writes
             : writes.Add(new(WriteKind.Put, SystemKeys.DraftCommit(draft.Id), new DraftCommit(at).Encode(), Precondition.None));
-        if ((await commit.WriteOnceAsync(scope, writes)).Outcome is not RangeOutcome.Written written)
-        {
-            return false;
-        }
-
-        var announcing = scope.Fork(s_announceTimeout);
-        await commit.AwaitEverywhereAsync(announcing, written.Index);
-        scope.AddHops(announcing.Path);
-        return await core.AwaitViewAsync(scope, written.Index) is null;
+        return (new(writes), null);
     }
 
     private Task RemoveOldCommitsAsync()

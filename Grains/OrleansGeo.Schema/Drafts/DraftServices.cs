@@ -16,6 +16,7 @@ internal sealed class DraftServices
     {
         (_core, Rows, Commit, Fences, Placement) = (core, rows, new(core), new(core), new(core));
         (Reads, Tests, Recovery) = (new(core, rows.TransactionReads), new(core, rows.FixedReads, rows.Reads), new(core, Commit));
+        Receipts = new(core, Commit);
     }
 
     public RowServices Rows { get; }
@@ -31,6 +32,8 @@ internal sealed class DraftServices
     public RowTests Tests { get; }
 
     public DraftRecovery Recovery { get; }
+
+    public DraftReceipts Receipts { get; }
 
     public static GeoError Violation(string state, string detail) => DefinitionErrors.Of(state, ViolationCode, detail, "sql");
 
@@ -76,19 +79,6 @@ internal sealed class DraftServices
             var (found, failed) = sorted.Length == 0 ? ([], default) : await Rows.Reads.ReadPinnedAsync(step, sorted, Tests.Pin(at));
             return (found, found is null ? failed.Error ?? CatalogReader.Unexpected(failed.Outcome) : null);
         });
-
-    /// <summary>Returns the request that publishes a draft without rows.</summary>
-    public static CatalogRequest PublicationOf(string database, string? idempotencyKey) =>
-        new(database, SystemKeys.Definition, idempotencyKey, RequestIds.Hash("publish a draft")) { PassesDrafts = true };
-
-    /// <summary>Tells whether a draft was published under an idempotency key.</summary>
-    public async Task<(bool WasPublished, GeoError? Error)> FindPublicationAsync(RequestState scope, string database, string key)
-    {
-        var missing = new GeoError(GeoErrorKind.NotFound, "operation-not-found", "no draft was published under this key");
-        var end = await Commit.RunAsync(
-            scope, PublicationOf(database, key), () => Task.FromResult<(CatalogPlan?, GeoError?)>((null, missing)));
-        return (end.Error is null, ReferenceEquals(end.Error, missing) ? null : end.Error);
-    }
 
     /// <summary>Lets the transaction of a draft read at a timestamp or a later one. Returns null if its earlier reads allow that.</summary>
     public Task<GeoError?> MoveTimestampAsync(RequestState scope, CatalogDraft draft, HlcTimestamp to) =>

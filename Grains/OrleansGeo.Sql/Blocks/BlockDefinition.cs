@@ -22,7 +22,8 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
         var (core, text) = (sql.Core, request.Whole.Sql);
         if (!statement.Changes)
         {
-            return ConnectionRows.Of(await sql.DefineAsync(request, statement), text.Connection!.BinaryColumns);
+            var shown = await sql.DefineAsync(request, statement);
+            return text.Connection is null ? shown : ConnectionRows.Of(shown, text.Connection.BinaryColumns);
         }
 
         var draft = await BeginAsync(statement);

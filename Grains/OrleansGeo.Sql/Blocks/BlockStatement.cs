@@ -37,7 +37,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         try
         {
             var part = parsed ?? (await sql.Scripts.ParseAsync(text.Text, isPart: true))[0];
-            var request = Check(part);
+            var request = Check(part, isOfThisNode: parsed is not null);
             if (part.Statements[0] is DefinitionStatement definition)
             {
                 Definition = new(sql, block, request);
@@ -74,17 +74,22 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         }
     }
 
-    private PartRequest Check(ScriptPart part)
+    private PartRequest Check(ScriptPart part, bool isOfThisNode)
     {
         if (part.Statements is not [QueryStatement or ExplainStatement or DefinitionStatement or SessionStatement.LockTable]
-            || text.Connection is not { Settings: var settings })
+            || (text.Connection is null && !isOfThisNode))
         {
             throw new SqlException(SqlStates.ProtocolViolation, "a step must consist of single statements of a connection");
         }
 
+        var settings = text.Connection?.Settings ?? SqlSession.NoSettings;
         part = SessionSettings.ValueOf(settings, SessionSettings.ReadOnly) == "on" ? part with { IsReadOnly = true } : part;
         var kind = block.State.Nearby is null ? BlockKind.Locking : BlockKind.Optimistic;
-        var request = new PartRequest(scope, new(block.Database, text, ReadBound.Strong), part, RequestName.None) { Block = kind };
+        var request = new PartRequest(scope, new(block.Database, text, ReadBound.Strong), part, RequestName.None)
+        {
+            Block = kind,
+            Now = block.Now,
+        };
         return EarlierBytes > RequestRun.ResultBytesMax ? throw RequestRun.ResultTooLarge()
             : part.FirstWritten is not null && CallerStore.RefusalOfWrites(request.Whole) is { } refusal
                 ? throw new StoreFailedException(refusal)
@@ -165,7 +170,8 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         }
 
         await (plan.FilledAt > block.State.ReadAt ? new BlockTables(sql, block, scope).ReachAsync(plan) : Task.CompletedTask);
-        if (LargeTruncation.MayApply(sql.Core, request) && await new LargeTruncation(sql, request, plan).TryInBlockAsync(block) is { } done)
+        if (LargeTruncation.MayApply(sql.Core, request.Part)
+            && await new LargeTruncation(sql, request, plan).TryInBlockAsync(block) is { } done)
         {
             return done;
         }

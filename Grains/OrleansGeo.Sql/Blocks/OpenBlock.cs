@@ -15,9 +15,9 @@ internal sealed record BlockStep(StepSqlBlock Request, ScriptPart[]? Parts, bool
     public (HlcTimestamp SeenAt, HlcTimestamp CommittedAt, bool IsReadOnly)? Optimistic { get; init; }
 }
 
-/// <summary>The transaction of a connection, from its first statement to its end. It executes one step at a time.</summary>
+/// <summary>The transaction of a connection or of a <see cref="RequestBlock"/>. It executes one step at a time.</summary>
 /// <param name="sql">The parts of SQL.</param>
-/// <param name="database">The database of the connection.</param>
+/// <param name="database">The database.</param>
 /// <param name="began">Its age: of two transactions that need the same rows, the earlier one goes first.</param>
 internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp began)
 {
@@ -46,6 +46,12 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     public Task DraftEnded { get; private set; } = Task.CompletedTask;
 
     public StatementLocks Locks => field ??= new(sql.Core, sql.Rows, State, Holder);
+
+    /// <summary>How long its next statement may wait for one lock if lock_timeout is not set; null for no limit.</summary>
+    public TimeSpan? WaitMax { get; set => Holder.Timeout = field = value; }
+
+    /// <summary>The result of now() in statements without a connection.</summary>
+    public HlcTimestamp? Now { get; init; }
 
     /// <summary>Called while its client reads a large result, which is no idle time.</summary>
     public Action? OnUsed { get; set; }
@@ -88,7 +94,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         for (var i = 0; i < request.Statements.Length && error is null && !isPaused; i++)
         {
             _settings = request.Statements[i].Connection?.Settings ?? _settings;
-            Holder.Timeout = SessionSettings.DurationOf(_settings, SessionSettings.LockTimeout);
+            Holder.Timeout = SessionSettings.DurationOf(_settings, SessionSettings.LockTimeout) ?? WaitMax;
             var mayLeave = step.MayLeave && State.Tables.All.All(static table => table.Spec.Locality is TableLocality.Global);
             var statement = new BlockStatement(sql, this, scope, request.Statements[i])
             {
@@ -257,7 +263,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         }
         else
         {
-            (at, error) = await new DraftRun(sql, Draft).CommitAsync(scope, commit, idempotencyKey: null);
+            (at, error) = await new DraftRun(sql, Draft).CommitAsync(scope, commit);
         }
 
         scope.AddTimestamp(at);

@@ -14,8 +14,7 @@ internal sealed class TableFromQuery(SqlServices sql, PartRequest request, Creat
     /// <summary>Returns the error for a transaction that cannot have both a change of the schema and rows.</summary>
     public static SqlException NeedsBlock(int offset) => new(
         SqlStates.FeatureNotSupported,
-        "CREATE TABLE … AS needs a connection to the port of SQL, with autocommit_before_ddl off and all nodes upgraded; "
-        + "otherwise use CREATE TABLE and INSERT … SELECT",
+        "CREATE TABLE … AS needs autocommit_before_ddl off and all nodes upgraded; otherwise use CREATE TABLE and INSERT … SELECT",
         offset);
 
     /// <summary>Returns the result.</summary>

@@ -107,9 +107,9 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
         StepErrors.Require(await _holds.MakeExclusiveAsync(scope, tables));
 
     /// <inheritdoc cref="DraftCommitter.CommitAsync"/>
-    public Task<(HlcTimestamp At, GeoError? Error)> CommitAsync(RequestState scope, SqlCommit rows, string? idempotencyKey)
+    public Task<(HlcTimestamp At, GeoError? Error)> CommitAsync(RequestState scope, SqlCommit rows)
     {
-        return new DraftCommitter(_core, sql.Drafts, draft).CommitAsync(scope, CommitRowsAsync, idempotencyKey);
+        return new DraftCommitter(_core, sql.Drafts, draft).CommitAsync(scope, CommitRowsAsync);
 
         async Task<(HlcTimestamp At, GeoError? Error)> CommitRowsAsync(RequestName name, Key? anchor, HlcTimestamp? notBefore)
         {

@@ -19,47 +19,47 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
 
     private static SqlResult Result { get; } = new([], []) { Command = "TRUNCATE TABLE" };
 
-    private TruncateSyntax Syntax => (TruncateSyntax)((QueryStatement)request.Part.Statements[0]).Query;
+    private IEnumerable<TruncateSyntax> Statements => request.Part.Queries.Select(SyntaxOf).OfType<TruncateSyntax>();
 
-    /// <summary>True for a part that is only a TRUNCATE, in a cluster that can replace tables.</summary>
-    public static bool MayApply(GatewayServices core, PartRequest request) =>
-        request.Part.Statements is [QueryStatement { Query: TruncateSyntax }] && core.View.Version >= ClusterVersion.Third;
+    private bool RestartsIdentity => Statements.Any(static one => one.RestartsIdentity);
 
-    /// <summary>Executes the statement as a transaction of its own. Returns null if its rows are to be deleted.</summary>
-    public async Task<GeoResult<SqlResults>?> TryAloneAsync(RequestRecords records)
+    /// <summary>True for a part with a TRUNCATE, in a cluster that can replace tables.</summary>
+    public static bool MayApply(GatewayServices core, ScriptPart part) =>
+        part.FirstWritten is not null && part.Queries.Any(static one => SyntaxOf(one) is not null)
+        && core.View.Version >= ClusterVersion.Third;
+
+    /// <summary>Executes a whole transaction as a block. Returns null if its rows are to be deleted.</summary>
+    public async Task<GeoResult<SqlResults>?> TryAloneAsync()
     {
-        // An earlier attempt may have taken the other way.
-        var definition = sql.DefinitionOf(request);
-        var (wasReplaced, error) = definition.IdempotencyKey is { } key && plan.Truncated.Any(static table => table.Lineage is not null)
-            ? await sql.Drafts.FindPublicationAsync(_scope, definition.Database, key)
-            : default;
-        StepErrors.Require(error);
-        if (!wasReplaced && !await IsLargeAsync())
+        var block = new RequestBlock(sql, request);
+        if (await IsLargeAsync())
         {
-            return null;
+            return await block.RunAsync(_ => request.Name);
         }
 
-        if (!wasReplaced && request.Name.IsSome && await records.FindAsync(request, plan.FirstWritten!) is { } known)
-        {
-            return known;
-        }
-
-        var draft = new StatementDraft(sql, definition, Steps(), definition.IdempotencyKey);
-        await (wasReplaced ? Task.CompletedTask : ReplanningAsync(draft.RunAsync()));
-        return _scope.Ok(new SqlResults([Result]));
+        // An earlier attempt may have found more rows.
+        return plan.Truncated.Any(static table => table.Lineage is not null) ? await block.FindAsync(_scope) : null;
     }
 
     /// <summary>Executes the statement in a block. Returns null if its rows are to be deleted.</summary>
     public async Task<SqlResult?> TryInBlockAsync(OpenBlock block)
     {
-        if (block.State.Nearby is not null || !await IsLargeAsync())
+        if (!await IsLargeAsync())
         {
             return null;
+        }
+
+        // After this error, the session takes locks until a block commits.
+        if (block.State.Nearby is not null)
+        {
+            throw new SqlException(SqlStates.SerializationFailure, "a large TRUNCATE cannot be optimistic; begin the transaction again");
         }
 
         await ReplanningAsync(new DraftRun(sql, await block.DraftAsync(_scope)).RunAsync(_scope, _ => new() { Steps = [.. Steps()] }));
         return Result;
     }
+
+    private static TruncateSyntax? SyntaxOf(SqlStatement statement) => (statement as QueryStatement)?.Query as TruncateSyntax;
 
     // The callers bind a statement again whose tables are outdated.
     private static async Task ReplanningAsync(Task run)
@@ -80,14 +80,14 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
         return
         [
             .. plan.Truncated.Select(table =>
-                new DefinitionStep.Replace(new TableReplacement.Truncate(HeldTables.WithoutHold(table), Syntax.RestartsIdentity, along))),
+                new DefinitionStep.Replace(new TableReplacement.Truncate(HeldTables.WithoutHold(table), RestartsIdentity, along))),
         ];
     }
 
     // Nodes keep cached values of a sequence until it has another counter.
     private async Task<bool> IsLargeAsync()
     {
-        if (PlantedBug.Is(Always) || (Syntax.RestartsIdentity && plan.Truncated.Any(CachesValues)))
+        if (PlantedBug.Is(Always) || (RestartsIdentity && plan.Truncated.Any(CachesValues)))
         {
             return true;
         }

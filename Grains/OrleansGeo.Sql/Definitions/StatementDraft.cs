@@ -13,12 +13,10 @@ namespace OrleansGeo.Sql;
 /// <param name="idempotencyKey">The key of the publication, or null.</param>
 internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request, DefinitionStep[] steps, string? idempotencyKey)
 {
-    // The rest is for the answer that a table was not free in time.
-    private const double WaitingShare = 0.8;
-
     private static readonly TimeSpan s_commitTimeout = TimeSpan.FromMinutes(1);
 
     private readonly GatewayServices _core = sql.Core;
+    private readonly DraftReceipt? _receipt = idempotencyKey is null ? null : DraftReceipt.Plain(idempotencyKey, RowWrites.EmptyBodyHash);
     private List<string> _notices = [];
 
     /// <summary>Returns the notices.</summary>
@@ -37,22 +35,9 @@ internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request,
 
     private async Task<Exception?> RunBeyondRequestAsync()
     {
-        var (scope, time) = (request.Scope, request.Scope.Remaining.Duration());
-        var own = DefinitionRunner.BeyondRequest(_core, scope);
-        try
-        {
-            var failure = await RepeatAsync(own, time * WaitingShare).WaitAsync(time, _core.Host.Time, scope.Cancellation);
-            scope.Join([own]);
-            return failure is StoreFailedException { Error: var error } && LockErrors.IsUnavailable(error)
-                ? new StoreFailedException(GatewayServices.Deadline("other transactions kept a table until the end; nothing was changed"))
-                : failure;
-        }
-        catch (Exception late) when (late is TimeoutException or OperationCanceledException)
-        {
-            return StepErrors.Unknown(
-                "the request has ended, but the statement continues, and takes effect whole or not at all; check the table later"
-                + (idempotencyKey is null ? "" : ", or repeat the request with the same idempotency key"));
-        }
+        var run = new LastingRun(_core, request.Scope);
+        var failure = await run.RunAsync(own => RepeatAsync(own, run.WaitMax), static unknown => new StoreFailedException(unknown));
+        return failure is StoreFailedException { Error: var error } ? new StoreFailedException(LastingRun.OfWait(error)) : failure;
     }
 
     // Returns null after success. Another attempt under the same key may be the cause of any failure.
@@ -61,9 +46,9 @@ internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request,
         Exception? failure = null;
         for (var round = 0; ; round++)
         {
-            var (wasPublished, unread) = idempotencyKey is null ? (false, null)
-                : await sql.Drafts.FindPublicationAsync(scope.Fork(s_commitTimeout), request.Database, idempotencyKey);
-            if (wasPublished || unread is not null)
+            var (answer, _, unread) = _receipt is null ? default
+                : await sql.Drafts.Receipts.FindAsync(scope.Fork(s_commitTimeout), request.Database, _receipt);
+            if (answer is not null || unread is not null)
             {
                 return Audited(unread is null ? null : new StoreFailedException(unread));
             }
@@ -84,9 +69,7 @@ internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request,
     private Exception? Audited(Exception? failure)
     {
         var error = failure is null ? null : SqlErrors.OfFailure(failure, "");
-        // TruncateAudit logs that statement.
-        var changes = steps.Where(static step => step.Request is not TableReplacement.Truncate).Select(static step => step.Audited);
-        sql.Audit([.. changes], error, request.Scope);
+        sql.Audit([.. steps.Select(static step => step.Audited)], error, request.Scope);
         return failure;
     }
 
@@ -106,8 +89,9 @@ internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request,
             _notices.AddRange(await run.RemoveDroppedKeysAsync(part));
             await run.MakeExclusiveAsync(part, draft.Result.Keys);
 
+            draft.NoteReceipt(_receipt);
             var commit = part.Fork(s_commitTimeout);
-            var (_, error) = await run.CommitAsync(commit, new(_core, sql.Rows, commit, draft.Transaction), idempotencyKey);
+            var (_, error) = await run.CommitAsync(commit, new(_core, sql.Rows, commit, draft.Transaction));
             part.Join([commit]);
             return error is null ? null : new StoreFailedException(error);
         }

@@ -28,7 +28,14 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
     // Follows the region in the mark of a statement that may use a draft.
     private const char DraftSuffix = '\0';
 
+    // Follows it in the mark of the first statement of a RequestBlock.
+    private const char BlockSuffix = '\u0001';
+
     private readonly RequestState _scope = request.Scope;
+
+    /// <summary>Marks the first statement of a block. Returns false if an earlier attempt has begun to execute it alone.</summary>
+    public async Task<bool> TryMarkBlockAsync(DefinitionStatement statement) =>
+        (await MarkAsync(request.IdempotencyKey!, statement.Text, core.Host.Self.Region + BlockSuffix)).First.EndsWith(BlockSuffix);
 
     public async Task<StatementOrigin> FindAsync(DefinitionStatement statement, string database, bool mayDraft)
     {
@@ -49,12 +56,21 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
             : throw new StoreFailedException(CatalogReader.NoDatabase(database));
     }
 
-    // The range stores the outcome of a write under its request id. So a repeat gets the timestamp and the value of the first attempt.
     private async Task<StatementOrigin> RecallAsync(string database, string key, string text, bool mayDraft)
     {
+        var (written, first) = await MarkAsync(key, text, mayDraft ? core.Host.Self.Region + DraftSuffix : core.Host.Self.Region);
+        StepErrors.Require(first.EndsWith(BlockSuffix) ? IdempotencyTable.Mismatch : await core.AwaitViewAsync(_scope, written.Index));
+        var at = written.Version;
+        var (region, isPresent) = (first.TrimEnd(DraftSuffix), !written.Replayed && IsUnchangedSince(database, at));
+        var origin = isPresent ? Present(database, at, region) : await ReadAsync(database, at, region);
+        return origin with { MayDraft = first.EndsWith(DraftSuffix) };
+    }
+
+    // The range stores the outcome of a write under its request id. So a repeat gets the timestamp and the value of the first attempt.
+    private async Task<(RangeOutcome.Written Written, string First)> MarkAsync(string key, string text, string value)
+    {
         var body = await core.Host.ScanBesideAsync(() => RequestIds.Hash(text));
-        var value = Encoding.UTF8.GetBytes(mayDraft ? core.Host.Self.Region + DraftSuffix : core.Host.Self.Region);
-        var mark = new KeyWrite(WriteKind.Put, SystemKeys.Definition, value, Precondition.None);
+        var mark = new KeyWrite(WriteKind.Put, SystemKeys.Definition, Encoding.UTF8.GetBytes(value), Precondition.None);
         var write = new RangeOperation.Write(
             [mark], RequestIds.FromKey(request.Database, key, 0), body, (long)IdempotencyTable.Kept.TotalMilliseconds, true);
 
@@ -68,11 +84,7 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
                 ? IdempotencyTable.Mismatch : end.Error ?? CatalogReader.Unexpected(end.Outcome));
         }
 
-        StepErrors.Require(await core.AwaitViewAsync(_scope, written.Index));
-        var (at, first) = (written.Version, Encoding.UTF8.GetString(written.Keys[0].Value!));
-        var (region, isPresent) = (first.TrimEnd(DraftSuffix), !written.Replayed && IsUnchangedSince(database, at));
-        var origin = isPresent ? Present(database, at, region) : await ReadAsync(database, at, region);
-        return origin with { MayDraft = first.EndsWith(DraftSuffix) };
+        return (written, Encoding.UTF8.GetString(written.Keys[0].Value!));
     }
 
     // Dropping or renaming a table also writes the record of its database.

@@ -16,6 +16,9 @@ internal readonly record struct NodeFacts(
 {
     /// <inheritdoc cref="PartRequest.Block"/>
     public BlockKind Block { get; init; }
+
+    /// <inheritdoc cref="PartRequest.Now"/>
+    public HlcTimestamp? BlockBegan { get; init; }
 }
 
 /// <summary>Binds the statements of a transaction to the tables and the parameters of one request. Pure.</summary>
@@ -189,7 +192,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     {
         var context = new EvaluationContext
         {
-            NowUnixMicroseconds = (request.Sql.Connection?.NowUnixMs ?? node.Now.WallMillis) * 1_000,
+            NowUnixMicroseconds = (request.Sql.Connection?.NowUnixMs ?? (node.BlockBegan ?? node.Now).WallMillis) * 1_000,
             StatementUnixMicroseconds = node.Block == BlockKind.None ? null : node.Now.WallMillis * 1_000,
             Random = node.Random,
             UuidSecret = node.UuidSecret,

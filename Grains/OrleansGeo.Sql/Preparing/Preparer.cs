@@ -106,6 +106,7 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
         var node = new NodeFacts(scope.View, core.Host.WallTime, core.Host.Prng.Fork(0), DrawUuidSecret(), called, scope.Region ?? called)
         {
             Block = request.Block,
+            BlockBegan = request.Now,
         };
         return new(whole, part, node);
     }

@@ -2,7 +2,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>Statements that take effect together: a transaction, or one statement that changes the schema.</summary>
+/// <summary>Statements that take effect together: a transaction, or one statement that stands alone.</summary>
 /// <param name="First">The position of its first statement in the text, from 0.</param>
 /// <param name="Statements">At least one.</param>
 internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statements)
@@ -13,6 +13,15 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
     /// Set if its only statement was parsed from a template of the text. Positions after the first literal are then not those in the text.
     /// </summary>
     public LiteralTemplate? Template { get; init; }
+
+    /// <summary>
+    /// Empty unless it is a transaction with changes of the schema and other statements. These are then its parts for a cluster without
+    /// drafts, where each such change commits the statements before it.
+    /// </summary>
+    public ImmutableArray<ScriptPart> Pieces { get; init; } = [];
+
+    /// <summary>The error if it cannot be executed as <see cref="Pieces"/>; else null.</summary>
+    public Func<SqlException>? RefusalOfPieces { get; init; }
 
     public bool IsRolledBack => Statements[^1] is TransactionStatement { Command: TransactionCommand.Rollback };
 
@@ -29,12 +38,13 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
     public TableSyntax? FirstWritten { get; } = Statements.Select(Script.WrittenBy).FirstOrDefault(static table => table is not null);
 
     /// <summary>True if it leaves changes of rows or of the schema when it succeeds, or sets a sequence.</summary>
-    public bool Changes => ((FirstWritten is not null || Queries.Any(static one => one is QueryStatement { SetsSequences: true }))
-        && !IsRolledBack) || Statements is [DefinitionStatement { Changes: true }];
+    public bool Changes => !IsRolledBack && (FirstWritten is not null
+        || Statements.Any(static one => one is QueryStatement { SetsSequences: true } or DefinitionStatement { Changes: true }));
 }
 
 /// <summary>
-/// Divides a text into its parts. All statements are one transaction, unless a COMMIT, a ROLLBACK or a change of the schema ends it. Pure.
+/// Divides a text into its parts. All statements are one transaction, unless a COMMIT, a ROLLBACK or a change of the schema that is not
+/// transactional ends it. Pure.
 /// </summary>
 internal sealed class Script
 {
@@ -42,9 +52,14 @@ internal sealed class Script
 
     private readonly ImmutableArray<ScriptPart>.Builder _parts = ImmutableArray.CreateBuilder<ScriptPart>();
     private readonly List<SqlStatement> _open = [];
+    private readonly List<ScriptPart> _pieces = [];
     private int _done;
+    private bool _isOnlyStatement;
+    private bool _commitsBeforeDefinition;
     private TransactionStatement? _begin;
+    private DefinitionStatement? _committedInBlock;
     private DefinitionStatement? _definedInBlock;
+    private Func<SqlException>? _refusalOfPieces;
 
     /// <summary>Returns the parts of a text.</summary>
     /// <exception cref="SqlException">The text has a mistake, or cannot be executed as it asks.</exception>
@@ -56,7 +71,7 @@ internal sealed class Script
             throw new SqlException(SqlStates.LimitExceeded, $"the text has {statements.Length} statements; the limit is {StatementsMax}");
         }
 
-        var script = new Script();
+        var script = new Script { _isOnlyStatement = statements.Length == 1 };
         foreach (var statement in statements)
         {
             script.Add(statement);
@@ -79,13 +94,15 @@ internal sealed class Script
     private static ImmutableArray<SqlStatement> StatementsOf(string text) => text.Length <= SqlText.CharsMax ? SqlParser.Parse(text)
         : throw new SqlException(SqlStates.LimitExceeded, $"the text has {text.Length} characters; the limit is {SqlText.CharsMax}");
 
+    private static SqlException CannotRollBack(DefinitionStatement definition) =>
+        SqlException.Unsupported("ROLLBACK of a change of the schema that is not transactional", definition.Offset);
+
     private void Add(SqlStatement statement)
     {
         if (statement is SessionStatement session)
         {
-            throw new SqlException(
-                SqlStates.FeatureNotSupported,
-                $"{session.Tag} is not supported in a request; it needs a connection to the port of SQL", statement.Offset);
+            Set(session);
+            return;
         }
 
         if (statement is QueryStatement { Copy: not null })
@@ -93,11 +110,6 @@ internal sealed class Script
             throw new SqlException(
                 SqlStates.FeatureNotSupported,
                 "COPY needs a connection to the port of SQL; over REST, use the import or the export of a table", statement.Offset);
-        }
-
-        if (statement is CreateTableAsStatement)
-        {
-            throw TableFromQuery.NeedsBlock(statement.Offset);
         }
 
         var definition = statement is DefinitionStatement { Changes: true } change ? change : null;
@@ -108,10 +120,7 @@ internal sealed class Script
 
         if (definition is not null)
         {
-            EndPart();
-            _open.Add(definition);
-            EndPart();
-            _definedInBlock ??= _begin is null ? null : definition;
+            Define(definition);
             return;
         }
 
@@ -120,6 +129,43 @@ internal sealed class Script
         {
             Control(control);
         }
+    }
+
+    private void Set(SessionStatement statement)
+    {
+        const string Name = SessionSettings.CommitsBeforeDefinition;
+        if (_done + _open.Count > 0 || _isOnlyStatement
+            || statement is not SessionStatement.Set { Name: Name, IsLocal: false, Value: { } value }
+            || SettingForms.ReadFlag(value) != "on")
+        {
+            throw new SqlException(
+                SqlStates.FeatureNotSupported,
+                $"{statement.Tag} is not supported in a request; it needs a connection to the port of SQL"
+                + (statement is SessionStatement.Set { Name: Name } ? $", unless it is SET {Name} = on before all other statements" : ""),
+                statement.Offset);
+        }
+
+        _commitsBeforeDefinition = true;
+        _open.Add(statement);
+        EndPart();
+    }
+
+    private void Define(DefinitionStatement definition)
+    {
+        if (_commitsBeforeDefinition || !DefinitionRunner.IsTransactional(definition))
+        {
+            EndPart();
+            _open.Add(definition is CreateTableAsStatement ? throw TableFromQuery.NeedsBlock(definition.Offset) : definition);
+            EndPart();
+            _committedInBlock ??= _begin is null ? null : definition;
+            return;
+        }
+
+        EndPiece();
+        _open.Add(definition);
+        EndPiece();
+        _definedInBlock ??= _begin is null ? null : definition;
+        _refusalOfPieces ??= definition is CreateTableAsStatement ? () => TableFromQuery.NeedsBlock(definition.Offset) : null;
     }
 
     private void Control(TransactionStatement statement)
@@ -138,22 +184,46 @@ internal sealed class Script
                 statement.Offset);
         }
 
-        if (statement.Command == TransactionCommand.Rollback && _definedInBlock is { } definition)
+        if (statement.Command == TransactionCommand.Rollback && _committedInBlock is { } committed)
         {
-            throw SqlException.Unsupported("ROLLBACK of a change of the schema", definition.Offset);
+            throw CannotRollBack(committed);
+        }
+
+        if (statement.Command == TransactionCommand.Rollback && _definedInBlock is { } defined)
+        {
+            _refusalOfPieces ??= () => CannotRollBack(defined);
         }
 
         EndPart();
-        (_begin, _definedInBlock) = (null, null);
+        (_begin, _definedInBlock, _committedInBlock) = (null, null, null);
     }
 
-    private void EndPart()
+    private void EndPiece()
     {
         if (_open.Count > 0)
         {
-            _parts.Add(new(_done, [.. _open]) { IsReadOnly = _begin is { IsReadOnly: true } });
+            _pieces.Add(new(_done, [.. _open]) { IsReadOnly = _begin is { IsReadOnly: true } });
             _done += _open.Count;
             _open.Clear();
         }
+    }
+
+    // A single change takes effect whole by itself, and may be an operation that keeps its table in use.
+    private void EndPart()
+    {
+        EndPiece();
+        ImmutableArray<SqlStatement> all = [.. _pieces.SelectMany(static piece => piece.Statements)];
+        var hasOthers = all.Count(static one => one is not TransactionStatement { Command: not TransactionCommand.Rollback }) > 1;
+        if (_refusalOfPieces is not null || (_pieces.Count > 1 && hasOthers))
+        {
+            _parts.Add(new(_pieces[0].First, all) { Pieces = [.. _pieces], RefusalOfPieces = _refusalOfPieces });
+        }
+        else
+        {
+            _parts.AddRange(_pieces);
+        }
+
+        _pieces.Clear();
+        _refusalOfPieces = null;
     }
 }

@@ -53,10 +53,10 @@ internal static class SqlErrors
         failure is SqlException mistake ? Of(mistake, text, start) : (failure as StoreFailedException)?.Error;
 
     /// <summary>Lets the position in an error of a part count from the beginning of the whole text.</summary>
-    public static GeoError InText(GeoError error, string text, int start) =>
-        error.Facts?.GetValueOrDefault(SqlFacts.Position) is { } position
-        ? With(error, SqlFacts.Position, int.Parse(position, CultureInfo.InvariantCulture) + CodePoints(text.AsSpan(..start)))
-        : error;
+    public static GeoError InText(GeoError error, string text, int start) => Moved(error, CodePoints(text.AsSpan(..start)));
+
+    /// <summary>Does the reverse of <see cref="InText"/>.</summary>
+    public static GeoError InPart(GeoError error, string text, int start) => Moved(error, -CodePoints(text.AsSpan(..start)));
 
     /// <summary>Adds that earlier statements have taken effect. Then no error may say that the request was not executed.</summary>
     public static GeoError After(int completed, GeoError error)
@@ -98,6 +98,10 @@ internal static class SqlErrors
     /// <summary>Adds the SQLSTATE to an error of the store, which keeps its kind and code.</summary>
     public static GeoError WithState(GeoError error) =>
         error.Facts?.ContainsKey(SqlFacts.State) == true ? error : With(error, SqlFacts.State, StateOf(error));
+
+    private static GeoError Moved(GeoError error, int by) => error.Facts?.GetValueOrDefault(SqlFacts.Position) is { } position
+        ? With(error, SqlFacts.Position, int.Parse(position, CultureInfo.InvariantCulture) + by)
+        : error;
 
     private static GeoError Make(string state, string message)
     {

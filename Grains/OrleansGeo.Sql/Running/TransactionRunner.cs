@@ -123,8 +123,8 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
         var run = new PartRun(core, rows, request, part, memory) { MayLeave = mayLeave };
         try
         {
-            if (LargeTruncation.MayApply(core, request)
-                && await new LargeTruncation(sql, request, part.Plan).TryAloneAsync(_records) is { } done)
+            if (LargeTruncation.MayApply(core, request.Part)
+                && await new LargeTruncation(sql, request, part.Plan).TryAloneAsync() is { } done)
             {
                 return done;
             }

@@ -65,7 +65,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         }
 
         var (wasOptimistic, hadDraft, commitsWrites) = (state.Block.IsOptimistic, state.Block.HasDraft, commits && Writes(queries));
-        var isAlone = commits && state.Block.Transaction is null && queries.Length == 1;
+        var isAlone = commits && state.Block.Transaction is null && queries is [var only] && !LocksTables(only);
         var part = isLast && StatementTimeout is null ? scope : BeginPart();
         QueryOutcomes outcomes;
         if (isAlone && await TryAloneAsync(part, queries[0]) is { } alone)
@@ -272,7 +272,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     {
         var handle = new SqlBlockHandle(_core.Host.Self.Id.Value, _core.RandomId());
         var first = new BlockStep(StepOf(handle, queries, end), PartsOf(queries), MayLeave: true);
-        if (end == SqlStepEnd.None && !queries[0].IsDefinition && state.TryBeginOptimistic())
+        if (end == SqlStepEnd.None && !queries[0].IsDefinition && !Array.Exists(queries, Truncates) && state.TryBeginOptimistic())
         {
             first = first with { MayLeave = false, Optimistic = (state.Session.SeenAt, state.Session.CommittedAt, state.IsReadOnly) };
         }
@@ -300,6 +300,11 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         handle = handle with { Id = _core.RandomId() };
         return (await sql.Blocks.StepAsync(part, new(StepOf(handle, queries, end), PartsOf(queries), MayLeave: false)), handle);
     }
+
+    private bool Truncates(SessionQuery query) => LargeTruncation.MayApply(_core, query.Part);
+
+    private bool LocksTables(SessionQuery query) =>
+        state.Block.IsExplicit && Truncates(query) && SessionSettings.IsReadCommitted(query.Sql.Connection!.Settings);
 
     private static ScriptPart[] PartsOf(SessionQuery[] queries) => Array.ConvertAll(queries, static query => query.Part);
 

@@ -138,7 +138,8 @@ public sealed class SequenceObjectTests
     [Fact]
     public void A_dropped_sequence_comes_back_with_its_counter()
     {
-        Ok(Host.Define($"{Create}; ALTER SEQUENCE s OWNED BY t.id; {Insert}; DROP TABLE t"));
+        Ok(Host.Define($"{Create}; ALTER SEQUENCE s OWNED BY t.id; {Insert}"));
+        Ok(Host.Define("DROP TABLE t"));
 
         _story.Do((store, options) => store.UndropTableAsync(s_table, null, options, default));
         Assert.Equal("42P01", Host.Define(Insert).State());

@@ -62,6 +62,7 @@ public sealed class SqlPlanTests
         ];
 
         // The first call of a node to a range may have to search its leaseholder.
+        Ok(_host.Query(1, "SELECT count(*) FROM users"));
         Ok(_host.Query(Europe, "SELECT count(*) FROM users"));
         Ok(_host.Query(Europe, "UPDATE codes SET n = 1"));
         var (predicted, counted) = (new List<string>(), new List<string>());

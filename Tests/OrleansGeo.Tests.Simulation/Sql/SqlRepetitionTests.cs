@@ -115,9 +115,9 @@ public sealed class SqlRepetitionTests
     public void A_repetition_runs_the_parts_after_results_that_were_not_recorded()
     {
         _host.CreateItems("regional");
-        const string Script = "INSERT INTO items (id) VALUES (1) RETURNING repeat('x', 70000); CREATE INDEX ON items (n); "
-            + "UPDATE items SET n = 7";
-        Assert.Equal("1", _host.Define(Script, options: new(TimeSpan.FromMilliseconds(300), "a")).Error?.Facts![SqlFacts.Completed]);
+        const string Script = "SET autocommit_before_ddl = on; INSERT INTO items (id) VALUES (1) RETURNING repeat('x', 70000); "
+            + "CREATE INDEX ON items (n); UPDATE items SET n = 7";
+        Assert.Equal("2", _host.Define(Script, options: new(TimeSpan.FromMilliseconds(300), "a")).Error?.Facts![SqlFacts.Completed]);
         Assert.Contains("committedAt", Send(1, "a", Script).Error!.Facts!.Keys);
         Assert.Equal("7", _host.Query(1, "SELECT n FROM items").Text());
     }
@@ -151,7 +151,7 @@ public sealed class SqlRepetitionTests
         Assert.Equal(
             ["1", "", "1"],
             [_host.Query(4, Cached).Text(), _host.Query(1, "TRUNCATE cached RESTART IDENTITY").Text(), _host.Query(4, Cached).Text()]);
-        Assert.Equal("0A000", _host.Query(1, $"TRUNCATE cached RESTART IDENTITY; {Cached}").State());
+        Assert.Equal("1", _host.Query(1, $"TRUNCATE cached RESTART IDENTITY; {Cached}").Text());
 
         string Next() => _host.Query(Europe, Add).Text();
     }

@@ -32,7 +32,7 @@ public sealed class TableFromQueryTests
         ];
 
         Assert.All(refused, text => Assert.Equal("0A000", story.Send(story.Connect(1), text)));
-        Assert.Equal("0A000", story.Host.Define("UPDATE items SET n = 1; CREATE TABLE t AS TABLE items").State());
+        Assert.Equal("0A000", story.Host.Define(refused[^1]).State());
         Assert.Equal(("0; 0; 0; 0", "42P01"), (story.Values(), story.Host.Define("TABLE t").State()));
     }
 }

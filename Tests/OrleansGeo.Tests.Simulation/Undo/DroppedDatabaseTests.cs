@@ -49,9 +49,11 @@ public sealed class DroppedDatabaseTests
     [ShowsPlantedBug(DatabaseDrops.BugLeavesDroppedTables, "the dropped table is lost")]
     public void Tables_that_were_dropped_before_follow_their_database()
     {
-        Ok(_host.Define("CREATE TABLE a (k int); INSERT INTO a VALUES (1); DROP TABLE a", "d"));
+        Ok(_host.Define("CREATE TABLE a (k int); INSERT INTO a VALUES (1)", "d"));
+        Ok(_host.Define("DROP TABLE a", "d"));
         var before = Assert.Single(DroppedTablesOf("d"));
-        Ok(_host.Define("DROP DATABASE d; CREATE DATABASE d; CREATE TABLE b (k int); DROP TABLE b; DROP DATABASE d", "d"));
+        Ok(_host.Define("DROP DATABASE d; CREATE DATABASE d; CREATE TABLE b (k int)", "d"));
+        Ok(_host.Define("DROP TABLE b; DROP DATABASE d", "d"));
         _host.RunFor(10_000);
 
         Ok(_host.Undrop(_host.DroppedDatabases()[^1].Database.Spec.Name));

@@ -82,6 +82,15 @@ public sealed class LockedTableTests
     }
 
     [Fact]
+    public void A_block_in_one_message_locks_the_table_that_it_truncates()
+    {
+        var writer = _story.Begin(1, ReadCommitted, "INSERT INTO items (id) VALUES (5)");
+        var truncate = _story.StartWaiting(_story.Connect(2), $"BEGIN ISOLATION LEVEL {ReadCommitted}; TRUNCATE items; COMMIT");
+
+        Assert.Equal(("", "", ""), (_story.Send(writer, "COMMIT"), _story.Finish(truncate).Text, _story.Values()));
+    }
+
+    [Fact]
     [ShowsPlantedBug(BlockTables.BugTruncatesOpenTable, "did not wait")]
     public void Two_reloads_of_an_empty_table_leave_the_rows_of_one()
     {

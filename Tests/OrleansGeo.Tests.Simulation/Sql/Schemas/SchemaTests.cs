@@ -32,7 +32,8 @@ public sealed class SchemaTests
     [InlineData(".orders", "bad-name")]
     public void A_request_of_REST_can_use_only_a_schema_that_exists(string name, string? code)
     {
-        Ok(_host.Define("CREATE SCHEMA sales; CREATE TABLE kept (); CREATE TABLE gone (); DROP TABLE gone"));
+        Ok(_host.Define("CREATE SCHEMA sales; CREATE TABLE kept (); CREATE TABLE gone ()"));
+        Ok(_host.Define("DROP TABLE gone"));
         var (kept, patient) = (s_orders with { Table = "kept" }, SqlHost.Patient);
         TableSpec spec = new(name, [new("k", DatumType.String)], ["k"], new TableLocality.Regional());
 

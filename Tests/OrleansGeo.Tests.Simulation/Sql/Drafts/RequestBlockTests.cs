@@ -1,0 +1,188 @@
+using OrleansGeo.Rights;
+using OrleansGeo.Schema.Drafts;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Sql;
+using OrleansGeo.Tests.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Seeds;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+using static OrleansGeo.Tests.Simulation.Sql.LockStory;
+
+namespace OrleansGeo.Tests.Simulation.Sql.Drafts;
+
+/// <summary>Tests requests of REST that have DDL and other statements.</summary>
+public sealed class RequestBlockTests
+{
+    private const string Add = "UPDATE items SET n = n + 5";
+    private const string Failing = $"{Add}; CREATE UNIQUE INDEX ON items (n)";
+    private const string Repeatable = $"CREATE TABLE IF NOT EXISTS zonal (); {Add} WHERE id = 1 RETURNING n";
+    private const string Twice = "the request took effect twice";
+
+    private static readonly RequestOptions s_keyed = SqlHost.Patient with { IdempotencyKey = "migration" };
+
+    private readonly LockStory _story = new();
+
+    private ScenarioHost Host => _story.Host;
+
+    private bool IsAnnounced => Host.Cluster.View.AnnouncedDraftIn(SqlHost.Database) is not null;
+
+    [Fact]
+    public void A_script_that_fails_leaves_nothing()
+    {
+        var error = Host.Define($"CREATE TABLE t (a int); {Failing}").Error!;
+
+        Assert.Equal(("23505", "0; 0; 0; 0"), (error.Facts![SqlFacts.State], _story.Values()));
+        Assert.Equal(("42P01", false), (Host.Define("TABLE t").State(), error.Facts.ContainsKey(SqlFacts.Completed)));
+    }
+
+    [Theory]
+    [Long]
+    [InlineData($"SET autocommit_before_ddl = on; {Failing}", "23505", "2", "5")]
+    [InlineData($"{Add}; CREATE INDEX ON items (n); CREATE DATABASE d; {Failing}", "23505", "3", "5")]
+    [InlineData($"BEGIN; {Add}; CREATE TABLE t (); COMMIT; {Failing}", "23505", "4", "5")]
+    [InlineData("SET autocommit_before_ddl = on", "0A000", null, "0")]
+    [InlineData($"{Add}; SET autocommit_before_ddl = on", "0A000", null, "0")]
+    [InlineData($"SET autocommit_before_ddl = on; BEGIN; {Add}; CREATE TABLE t (); ROLLBACK", "0A000", null, "0")]
+    [InlineData($"BEGIN; {Add}; CREATE DATABASE d; ROLLBACK", "0A000", null, "0")]
+    [InlineData($"BEGIN; {Add}; DROP TABLE items; ROLLBACK", null, null, "0")]
+    [InlineData("BEGIN; DROP TABLE items; ROLLBACK", null, null, "0")]
+    public void Only_a_commit_or_a_change_that_is_not_transactional_ends_the_transaction(
+        string text, string? state, string? completed, string value)
+    {
+        var answer = Host.Define(text, options: s_keyed);
+
+        Assert.Equal((state, completed), (answer.State(), answer.Error?.Facts!.GetValueOrDefault(SqlFacts.Completed)));
+        Assert.Equal(value, Host.Query(1, "SELECT DISTINCT n FROM items").Text());
+    }
+
+    [Fact]
+    [Long]
+    public void Results_and_errors_have_the_forms_of_a_request()
+    {
+        const string Text = """
+            BEGIN; CREATE TABLE t AS SELECT id, now() AS at FROM items WHERE id > $1; SHOW CREATE TABLE t;
+            SELECT count(*) INTO u FROM t WHERE at = now(); TABLE u; COMMIT
+            """;
+        const string Wrong = "CREATE DATABASE d; CREATE TABLE v (); SELECT nothing FROM v";
+
+        var results = Ok(Host.Query(Europe, Text, bound: null, Datum.FromInt64(1))).Items;
+
+        Assert.Equal(["BEGIN", "SELECT", "SHOW", "SELECT", "SELECT", "COMMIT"], results.Select(static one => one.Command));
+        Assert.Equal((3, "t", 3), (results[1].RowCount, results[2].Rows[0][0].AsString(), results[4].Rows[0][0].AsInt64()));
+        Assert.Equal($"{Wrong.IndexOf("nothing", StringComparison.Ordinal) + 1}", Host.Define(Wrong).Error!.Facts![SqlFacts.Position]);
+    }
+
+    [Fact]
+    [Long]
+    public void A_caller_needs_every_right_and_a_strong_request_before_anything_runs()
+    {
+        const string Text = $"{Add}; DROP TABLE zonal";
+        var writer = new SqlText(Text, []) { Rights = new(RightLevel.Write, null) };
+
+        var refused = Host.Ask(1, store => store.ExecuteSqlAsync(SqlHost.Database, writer, ReadBound.Strong, s_keyed, default));
+
+        Assert.Equal(("42501", "25006"), (refused.State(), Host.Query(1, Text, new ReadBound.Bounded(5_000)).State()));
+        Assert.Equal("0; 0; 0; 0", _story.Values());
+    }
+
+    [Theory]
+    [Long]
+    [InlineData(Repeatable)]
+    [InlineData($"{Add} WHERE id = 1 RETURNING n; ALTER TABLE items RENAME TO things; ALTER TABLE things RENAME TO items")]
+    [ShowsPlantedBug(DraftRecovery.BugOmitsReceipt, Twice, Repeatable)]
+    public void A_repeat_gets_the_results_and_has_no_effect(string text)
+    {
+        Assert.Equal("5", Host.Define(text, options: s_keyed).Text());
+
+        Assert.True(Host.Define(text, options: s_keyed, node: Europe).Text() == "5" && _story.Values() == "5; 0; 0; 0", Twice);
+        Assert.Equal(GeoErrorKind.IdempotencyMismatch, Host.Define($"{text}; SELECT 1", options: s_keyed, node: 4).Error?.Kind);
+    }
+
+    [Fact]
+    [Long]
+    public void A_repeat_gets_the_error_although_it_would_now_succeed()
+    {
+        var first = Host.Define(Failing, options: s_keyed);
+        Ok(Host.Define("UPDATE items SET n = id"));
+
+        var again = Host.Define(Failing, options: s_keyed, node: Europe);
+
+        Assert.Equal(("23505", first.Error!.Detail, "1; 2; 3; 4"), (again.State(), again.Error?.Detail, _story.Values()));
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(DraftReceipts.BugSharesKey, Twice)]
+    public void Attempts_through_two_nodes_at_once_take_effect_once()
+    {
+        const string Text = """
+            CREATE TABLE IF NOT EXISTS zonal (); SELECT pg_sleep(CASE gateway_region() WHEN 'europe-west1' THEN 6 ELSE 3 END);
+            INSERT INTO items (id) SELECT max(id) + 1 FROM items
+            """;
+
+        var answers = new[] { Start(2, Text, s_keyed), Start(Europe, Text, s_keyed) };
+
+        Assert.All(answers, answer => Ok(_story.Finish(answer)));
+        Assert.True(Host.Query(1, "SELECT max(id) FROM items").Text() == "5", Twice);
+    }
+
+    [Fact]
+    [Long]
+    public void The_node_that_recovers_a_draft_leaves_its_receipt()
+    {
+        Host.Cluster.Net.Loses = (envelope, message) => envelope.From.Value == 4 && IsAnnounced
+            && message is RangeRequest { Operation.Unwrapped: RangeOperation.Write } write && write.Range == SystemKeys.RangeId;
+        _ = Start(4, Repeatable, s_keyed);
+        Host.RunUntil(() => IsAnnounced, 30_000, "the draft is not announced");
+        Host.RunFor(2_000);
+        Host.Crash([new(4)]);
+
+        Assert.Equal(("5", "5; 0; 0; 0"), (Host.Define(Repeatable, options: s_keyed).Text(), _story.Values()));
+    }
+
+    [Fact]
+    [Long]
+    public void A_transaction_outlasts_its_request_and_a_repeat_waits_for_it()
+    {
+        const string Text = $"{Add}; ALTER TABLE items ADD a int; SELECT pg_sleep(1.5); SELECT pg_sleep(1.5); CREATE INDEX ON items (a)";
+        var brief = new RequestOptions(TimeSpan.FromSeconds(2), "migration");
+
+        Assert.Equal(("40003", "40003"), (Host.Define(Text, options: brief).State(), Host.Define(Text, options: brief, node: 2).State()));
+        Host.RunUntil(() => Host.Cluster.View.Drafts.IsEmpty, 30_000, "the draft stays");
+
+        Assert.Equal("5; 5; 5; 5", _story.Values());
+        Ok(Host.Define(Text, options: brief, node: 3));
+        Assert.Equal("5; 5; 5; 5", _story.Values());
+    }
+
+    [Fact]
+    [Long]
+    public void A_script_that_waits_for_a_table_until_its_end_changes_nothing()
+    {
+        _story.Begin(1, Serializable, "TABLE zonal");
+
+        var answer = Host.Define($"{Add}; ALTER TABLE zonal ADD a int", options: new(TimeSpan.FromSeconds(10)));
+
+        Assert.Equal((GeoErrorKind.DeadlineExceeded, "0; 0; 0; 0"), (answer.Error?.Kind, _story.Values()));
+    }
+
+    [Theory]
+    [Long]
+    [InlineData($"{Add}; CREATE TABLE t (a int)")]
+    [InlineData($"CREATE TABLE IF NOT EXISTS t (a int); {Add}")]
+    [ShowsPlantedBug(RequestBlock.BugRepeatsPieces, Twice, $"CREATE TABLE IF NOT EXISTS t (a int); {Add}")]
+    public void A_repeat_after_the_upgrade_finds_the_statements_that_have_committed_one_by_one(string text)
+    {
+        OlderBuild.Keep(Host, ClusterVersion.TaggedFields);
+        Ok(Host.Define(text, options: s_keyed));
+        Assert.Equal("0A000", Host.Define($"{Add}; CREATE TABLE u AS TABLE t").State());
+        Host.Cluster.Net.Loses = null;
+        OlderBuild.SetVersion(Host, ClusterVersion.Third);
+
+        Ok(Host.Define(text, options: s_keyed, node: Europe));
+
+        Assert.True(_story.Values() == "5; 5; 5; 5", Twice);
+    }
+
+    private Task<GeoResult<SqlResults>> Start(int node, string text, RequestOptions options) =>
+        _story.Start(() => Host.StoreOf(new(node))!.ExecuteSqlAsync(SqlHost.Database, new(text, []), ReadBound.Strong, options, default));
+}
