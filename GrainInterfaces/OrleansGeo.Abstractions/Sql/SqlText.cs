@@ -16,7 +16,7 @@ internal sealed partial record SqlText(string Text, ImmutableArray<Datum> Parame
     public const int ParametersMax = ushort.MaxValue;
 
     /// <summary>The words of which every statement that writes has one, as a regular expression.</summary>
-    public const string WriteWords = $"insert|update|delete|upsert|truncate|nextval|setval|{SchemaWords}";
+    public const string WriteWords = $"insert|into|update|delete|upsert|truncate|nextval|setval|{SchemaWords}";
 
     private const string SchemaWords = "create|alter|drop";
 

@@ -22,7 +22,10 @@ internal static class SqlParser
             else if (TransactionParser.TryParse(tokens) is { } control)
                 statements.Add(control);
             else
-                statements.Add(tokens.At("explain") ? ParseExplain(tokens) : ParseQuery(tokens));
+                statements.Add(tokens.At("explain") ? ParseExplain(tokens) : WithTarget(ParseQuery(tokens), tokens));
+            if (tokens.Targets is [var (_, misplaced), ..])
+                throw statements[^1] is ExplainStatement ? SqlException.Unsupported("EXPLAIN of SELECT … INTO", misplaced.Offset)
+                    : new SqlException(SqlStates.SyntaxError, "SELECT ... INTO is not allowed here", misplaced.Offset);
             if (tokens.Current.Kind != TokenKind.End)
                 tokens.Expect(";");
         }
@@ -44,6 +47,25 @@ internal static class SqlParser
             throw SqlException.Unsupported(NameStatement(tokens), start);
         var query = tokens.At("truncate") ? WriteParser.ParseTruncate(tokens) : QueryParser.Parse(tokens, allowsWrite: true);
         return StatementOf(query, start, tokens);
+    }
+
+    // Only the first SELECT of a statement can have INTO.
+    private static SqlStatement WithTarget(QueryStatement statement, TokenCursor tokens)
+    {
+        var first = statement.Query;
+        while (first is SetOperationSyntax operation)
+            first = operation.Operands[0];
+        var position = tokens.Targets.FindIndex(target => target.Select == first.Offset);
+        if (position < 0)
+            return statement;
+        var table = tokens.Targets[position].Table;
+        tokens.Targets.RemoveAt(position);
+        return new CreateTableAsStatement(new(table, IfNotExists: false, [], []), [], statement, HasData: true)
+        {
+            Offset = statement.Offset,
+            Length = statement.Length,
+            Text = $"{tokens.TextFrom(statement.Offset)}",
+        };
     }
 
     private static string NameStatement(TokenCursor tokens)

@@ -19,6 +19,9 @@ internal sealed class TokenCursor
 
     public Nesting Nesting { get; } = new();
 
+    /// <summary>The tables after INTO that no statement has taken yet, each with the offset of its SELECT.</summary>
+    public List<(int Select, TableSyntax Table)> Targets { get; } = [];
+
     public Token Current => _tokens[_next];
 
     public int Offset => Current.Offset;

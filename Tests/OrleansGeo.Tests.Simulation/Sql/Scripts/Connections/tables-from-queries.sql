@@ -131,3 +131,13 @@ CREATE TABLE latest AS SELECT currval('numbers');
 TABLE latest;
 > currval: bigint
 > 4
+WITH w AS (SELECT 1 AS n) SELECT n, 'a' AS label INTO TABLE chosen FROM w UNION SELECT 2, 'b' ORDER BY 1;
+> SELECT 2
+SELECT * FROM chosen ORDER BY n;
+> n: integer | label: text
+> 1 | a
+> 2 | b
+SELECT 1 INTO chosen;
+> ERROR 42P07
+SELECT * FROM (SELECT 1 INTO nested) s;
+> ERROR 42601
