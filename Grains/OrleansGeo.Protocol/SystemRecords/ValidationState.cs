@@ -15,13 +15,21 @@ internal sealed record ValidationState(long Table, int Column, HlcTimestamp At =
     // Only an operation that has ended has this format. Nodes of 0.1.0 do not read the state of such an operation.
     private const byte WithSqlState = 2;
 
+    // From the third version of the cluster.
+    private const byte WithWait = 3;
+
+    /// <summary>The time until which it waits for open transactions that use the parents of a new table; zero if it does not.</summary>
+    public HlcTimestamp WaitsUntil { get; init; }
+
     /// <summary>The SQLSTATE of the failure; null unless a row violates the constraint.</summary>
     public string? SqlState { get; init; }
+
+    public TimeSpan PatienceAt(HlcTimestamp now) => TimeSpan.FromMilliseconds(Math.Max(0, WaitsUntil.WallMillis - now.WallMillis));
 
     public ImmutableArray<byte> Encode()
     {
         var writer = new CodecWriter();
-        writer.WriteByte(SqlState is null ? Format : WithSqlState);
+        writer.WriteByte(SqlState is not null ? WithSqlState : WaitsUntil == HlcTimestamp.Zero ? Format : WithWait);
         writer.WriteInt64(Table);
         writer.WriteInt32(Column);
         writer.WriteTimestamp(At);
@@ -30,6 +38,10 @@ internal sealed record ValidationState(long Table, int Column, HlcTimestamp At =
         {
             writer.WriteString(SqlState);
         }
+        else if (WaitsUntil != HlcTimestamp.Zero)
+        {
+            writer.WriteTimestamp(WaitsUntil);
+        }
 
         return [.. writer.Written];
     }
@@ -37,11 +49,12 @@ internal sealed record ValidationState(long Table, int Column, HlcTimestamp At =
     public static ValidationState Decode(ImmutableArray<byte> bytes)
     {
         var reader = new CodecReader(bytes.AsSpan());
-        var format = reader.ReadVersion("the state of a validation", WithSqlState);
+        var format = reader.ReadVersion("the state of a validation", WithWait);
         return new(
             reader.ReadInt64(), reader.ReadInt32(), reader.ReadTimestamp(), reader.ReadOptionalBytes() is { } next ? new Key(next) : null)
         {
             SqlState = format == WithSqlState ? reader.ReadString() : null,
+            WaitsUntil = format == WithWait ? reader.ReadTimestamp() : HlcTimestamp.Zero,
         };
     }
 }

@@ -97,6 +97,11 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
                 ? (null, invalid)
                 : (new([IndexRequests.Write(table, changed)]), null);
         });
+        if (end.Error is null)
+        {
+            await fences.AwaitUnusedAsync(scope, SystemRecords.DecodeTable(end.Record, end.Version).Info, SchemaFences.PatienceOf(scope));
+        }
+
         return await fences.AnswerAsync(scope, end);
     }
 
@@ -217,7 +222,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
         }
 
         var next = NextId(found[2]);
-        var (table, validation) = ForeignKeyValidations.OfNew(core, TableEdits.Create(owner, normal, ref next));
+        var (table, validation) = ForeignKeyValidations.OfNew(core, scope, TableEdits.Create(owner, normal, ref next));
         var writes = ImmutableArray.CreateBuilder<KeyWrite>();
         writes.Add(new(WriteKind.Put, found[0].Key, SystemRecords.Encode(table), Precondition.Absent));
         writes.AddRange(validation);

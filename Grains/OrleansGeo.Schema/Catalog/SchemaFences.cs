@@ -18,12 +18,20 @@ internal sealed class SchemaFences(GatewayServices core)
     /// <summary>Test builds only: a repeated change waits for the ranges of a table that was removed since.</summary>
     public const string BugAwaitsRemoved = "schema.awaits-removed-ranges";
 
+    /// <summary>Test builds only: a change outside a draft waits for no open transaction.</summary>
+    public const string BugSparesNone = "schema.fence-aborts-users";
+
     private const int TablesAtOnce = 64;
     private static readonly TimeSpan s_shortTime = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_usersTime = TimeSpan.FromSeconds(5);
 
     // Only avoids asking a range twice. A node without an entry asks again, and is answered at once.
     private readonly Dictionary<long, int> _enforced = [];
+
+    /// <summary>How long one step of a job waits for open transactions. The other jobs of its kind then get their turn.</summary>
+    public static TimeSpan UsersTime { get; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>Returns how long a request waits for open transactions. The rest of its time is for the fence.</summary>
+    public static TimeSpan PatienceOf(RequestState scope) => scope.Remaining / 2;
 
     /// <summary>True when this node knows that every range enforces the minimum version.</summary>
     public bool AreRaised(TableInfo table) => table.MinSchemaVersion <= _enforced.GetValueOrDefault(table.Id);
@@ -120,13 +128,22 @@ internal sealed class SchemaFences(GatewayServices core)
         return error;
     }
 
-    /// <summary>Does the same after the open transactions of SQL that use an older version have ended. For jobs, which can wait.</summary>
-    public async Task<GeoError?> RaiseWhenUnusedAsync(RequestState scope, TableInfo table)
+    /// <summary>Does the same after the open transactions that use an older version have ended. For jobs, which can wait.</summary>
+    public async Task<GeoError?> RaiseWhenUnusedAsync(RequestState scope, TableInfo table) =>
+        await AwaitUnusedAsync(scope, table, UsersTime) ?? await RaiseAsync(scope, table);
+
+    /// <summary>Returns null when no open transaction uses a version below the minimum, or the error at the end of some time.</summary>
+    public async Task<GeoError?> AwaitUnusedAsync(RequestState scope, TableInfo table, TimeSpan time)
     {
-        // The other jobs of this kind get their turn meanwhile.
-        var used = AreRaised(table) || core.View.Version < ClusterVersion.Third ? null
-            : await core.TableUsers.AwaitNoneAsync(scope.Fork(s_usersTime), [new(table.Id, table.MinSchemaVersion)], holder: null);
-        return used ?? await RaiseAsync(scope, table);
+        if (AreRaised(table) || core.View.Version < ClusterVersion.Third || PlantedBug.Is(BugSparesNone))
+        {
+            return null;
+        }
+
+        var part = scope.Fork(time);
+        var used = await core.TableUsers.AwaitNoneAsync(part, [new(table.Id, table.MinSchemaVersion)], holder: null);
+        scope.AddHops(part.Path);
+        return used;
     }
 
     /// <summary>Does the same for any version, and asks the ranges each time. Reports the version that each range enforces.</summary>

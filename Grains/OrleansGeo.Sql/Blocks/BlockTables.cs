@@ -35,7 +35,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
             return false;
         }
 
-        if (FindClosed(plan) is { } closed)
+        if (_wait.FindClosedTo(scope, block.State, plan.Tables, writes: plan.FirstWritten is not null) is { } closed)
         {
             StepErrors.Require(await _wait.AwaitOpenAsync(scope, [closed.Id]));
             return false;
@@ -76,18 +76,6 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
     public async Task AwaitOpenAsync() =>
         StepErrors.Require(await _wait.AwaitOpenAsync(scope, [.. block.State.Tables.All.Select(static table => table.Id)]));
 
-    private static IEnumerable<long> ReachedByKeys(PartPlan plan) => plan.FirstWritten is null ? [] : plan.Tables.SelectMany(
-        static table => table.Spec.ForeignKeys.Select(static key => key.Link!.Parent)
-            .Concat(table.Referrers.Select(static one => one.Table)));
-
-    // A draft waits for the blocks that use its tables, so these must not wait for it.
-    private TableInfo? FindClosed(PartPlan plan) =>
-        _wait.FindClosed(scope, plan.Tables.Select(static table => table.Id).Concat(ReachedByKeys(plan)))
-            is { Hold.Draft: var draft } closed
-        && !block.State.Tables.All.Any(used => _core.View.TableOf(used.Id)?.Info.Hold is { IsClosed: true } hold && hold.Draft == draft)
-            ? closed
-            : null;
-
     // The commit checks what foreign keys read of other tables, so these need not be closed yet. But new ones need their ranges.
     private async Task<bool> AdmitToDraftAsync(PartPlan plan, CatalogDraft draft)
     {
@@ -98,7 +86,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
             return false;
         }
 
-        var followsKeys = ReachedByKeys(plan).Any();
+        var followsKeys = plan.FirstWritten is not null && plan.Tables.SelectMany(TableWait.LinkedTo).Any();
         long[] own = [.. plan.Tables.Select(static table => table.Id).Where(draft.Has)];
         long[] open =
         [

@@ -8,9 +8,22 @@ namespace OrleansGeo.Localities;
 /// </summary>
 internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
 {
+    /// <summary>Test builds only: a change of the schema does not wait for these transactions.</summary>
+    public const string BugIsNotAwaited = "drafts.aborts-requests";
+
+    /// <summary>Test builds only: a change of the schema waits for one of them for as long as it is open.</summary>
+    public const string BugIsAwaitedForever = "drafts.awaits-abandoned";
+
+    /// <summary>Test builds only: a transaction begins to use a table that a draft has closed.</summary>
+    public const string BugEntersClosedTable = "drafts.step-enters-closed-table";
+
     // The size of its entry here, of its handle, and of an empty transaction.
     private const int EmptyBytes = 512;
     private static readonly TimeSpan s_endedKept = TimeSpan.FromMinutes(1);
+
+    // No lost connection shows that a client is gone, and the search for deadlocks does not know what a client waits for.
+    private static readonly TimeSpan s_awaitedMax = TimeSpan.FromSeconds(10);
+
     private readonly TransactionRegistry _registry = core.Transactions;
     private ulong? _incarnation;
 
@@ -30,7 +43,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         var id = core.RandomId();
         _incarnation ??= core.Host.Prng.NextUInt64();
         var transaction = new OpenTransaction(new(core.Host.Self.Id, _incarnation.Value, id), database, begin);
-        if (_registry.TryAdd(new Entry(transaction, begin.Caller), begin.CallerOpenMax) is { } refused)
+        if (_registry.TryAdd(new Entry(transaction, begin.Caller, core.Host.Time), begin.CallerOpenMax) is { } refused)
         {
             return scope.Fail<TransactionBegun>(refused);
         }
@@ -107,7 +120,8 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         {
             // A transaction that reads at a given timestamp commits nothing, so it cannot depend on an outdated table.
             (scope.Tables, scope.ReliesOnSchema) = (entry.Transaction.AsOf is null ? entry.Transaction.Tables : null, true);
-            var result = await steps.RunAsync(scope, entry.Transaction, step);
+            var closed = core.View.Drafts.IsEmpty ? null : await AwaitTablesAsync(scope, entry.Transaction, step);
+            var result = closed is null ? await steps.RunAsync(scope, entry.Transaction, step) : scope.Fail<TransactionAnswer>(closed);
             result = !GatewayServices.IsOutdated(result.Error) ? result
                 : scope.Fail<TransactionAnswer>(OpenTransactionErrors.Conflict("a table that the transaction uses was changed"));
             Note(entry, step, result);
@@ -119,6 +133,22 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
             entry.IsBusy = false;
             _registry.NoteUsed(entry);
         }
+    }
+
+    // Otherwise the draft would have ever new transactions to wait for, and its fence would abort the last ones.
+    private Task<GeoError?> AwaitTablesAsync(RequestState scope, OpenTransaction transaction, TransactionStep step)
+    {
+        IEnumerable<string> names = transaction.AsOf is not null || PlantedBug.Is(BugEntersClosedTable) ? [] : step switch
+        {
+            TransactionStep.Read read => read.Rows.Select(static row => row.Table),
+            TransactionStep.Scan scan => [scan.Table],
+            TransactionStep.Write write => write.Writes.Select(static one => one.Table),
+            _ => [],
+        };
+        var tables = names.Distinct().Select(name => core.View.FindTable(new(transaction.Database, name))?.Info).OfType<TableInfo>();
+        var wait = new TableWait(core, holder: null);
+        return wait.RunAsync(scope, () => new(wait.FindClosedTo(scope, transaction, tables, step is TransactionStep.Write) is { } closed
+            ? TableObstacle.OfHold(core.View, closed) : null));
     }
 
     private static void Note(Entry entry, TransactionStep step, GeoResult<TransactionAnswer> result)
@@ -186,9 +216,12 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
             .FirstOrDefault();
     }
 
-    private sealed class Entry(OpenTransaction transaction, string? caller)
+    private sealed class Entry(OpenTransaction transaction, string? caller, TimeProvider time)
         : RegisteredTransaction(new([.. transaction.Handle.Id]), transaction.Database, caller)
     {
+        // When a change of the schema first found it in its way. For an idle transaction, that is its last step.
+        private long? _awaitedSince;
+
         public OpenTransaction Transaction => transaction;
 
         public bool IsBusy { get; set; }
@@ -202,6 +235,19 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
             (Ended is null ? 1 : 0, EmptyBytes + transaction.Bytes + HeapSize.Of(Last?.Answer) + HeapSize.Of(Ended?.Answer));
 
         public override bool IsAbandoned(TimeSpan idle) => !IsBusy && idle > (Ended is null ? transaction.IdleTimeout : s_endedKept);
+
+        public override TableUser? UseBelow(TableFence fence)
+        {
+            var usesOlder = Ended is null && transaction.Tables.Find(fence.Table)?.VersionInRequests < fence.Fence;
+            if (!usesOlder || PlantedBug.Is(BugIsNotAwaited))
+            {
+                return null;
+            }
+
+            _awaitedSince ??= IsBusy ? time.GetTimestamp() : UsedAt;
+            var isAwaited = time.GetElapsedTime(_awaitedSince.Value) < s_awaitedMax || PlantedBug.Is(BugIsAwaitedForever);
+            return isAwaited ? new(fence.Table, Waiter: null) : null;
+        }
     }
 
     // The step that ended a transaction, and the answer to it.

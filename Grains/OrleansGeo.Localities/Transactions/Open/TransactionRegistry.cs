@@ -24,7 +24,7 @@ internal abstract class RegisteredTransaction(Key id, string database, string? c
     public abstract bool IsAbandoned(TimeSpan idle);
 
     /// <summary>Returns its use of a table if a fence should wait for it; else null.</summary>
-    public virtual TableUser? UseBelow(TableFence fence) => null;
+    public abstract TableUser? UseBelow(TableFence fence);
 
     /// <summary>Called once, when it has left the registry.</summary>
     public virtual void OnRemoved()

@@ -3,7 +3,7 @@ using OrleansGeo.Consensus;
 namespace OrleansGeo.Localities;
 
 /// <summary>
-/// Finds the open transactions of SQL that a fence would abort, so that a change of the schema can wait for them. This only avoids
+/// Finds the open transactions that a fence would abort, so that a change of the schema can wait for them. This only avoids
 /// errors: the fence alone keeps the change safe. So a node that is silent counts as one without any.
 /// </summary>
 internal sealed class TableUsers(GatewayServices core)

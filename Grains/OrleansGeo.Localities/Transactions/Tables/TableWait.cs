@@ -33,6 +33,10 @@ internal sealed class TableWait(GatewayServices core, LockHolder? holder)
     /// <summary>How long it may wait; null for as long as its request lasts.</summary>
     public TimeSpan? Timeout { get; init; } = holder?.Timeout;
 
+    /// <summary>Returns the ids of the parents and children of a table.</summary>
+    public static IEnumerable<long> LinkedTo(TableInfo table) =>
+        table.Spec.ForeignKeys.Select(static key => key.Link!.Parent).Concat(table.Referrers.Select(static one => one.Table));
+
     /// <summary>Waits until the catalog of this node changes, or for a time that grows with the round.</summary>
     public static async Task PauseAsync(GatewayServices core, RequestState scope, int round = int.MaxValue)
     {
@@ -73,6 +77,17 @@ internal sealed class TableWait(GatewayServices core, LockHolder? holder)
     public TableInfo? FindClosed(RequestState scope, IEnumerable<long> tables) => tables
         .Where(id => scope.Draft?.Has(id) != true).Select(id => core.View.TableOf(id)?.Info)
         .FirstOrDefault(static table => table is { Hold.IsClosed: true });
+
+    /// <summary>Returns the first closed table for which an open transaction must wait; null if there is none.</summary>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="transaction">The transaction. A draft waits for those that use its tables, so these do not wait for it.</param>
+    /// <param name="tables">The tables of its next step.</param>
+    /// <param name="writes">True if the step may also use the tables that foreign keys lead to.</param>
+    public TableInfo? FindClosedTo(RequestState scope, OpenTransaction transaction, IEnumerable<TableInfo> tables, bool writes) =>
+        FindClosed(scope, tables.SelectMany(table => (writes ? LinkedTo(table) : []).Prepend(table.Id))) is { Hold.Draft: var draft } closed
+        && !transaction.Tables.All.Any(used => core.View.TableOf(used.Id)?.Info.Hold is { IsClosed: true } hold && hold.Draft == draft)
+            ? closed
+            : null;
 
     /// <summary>Returns null as soon as a function finds no obstacle, or the error that ends the wait.</summary>
     public async Task<GeoError?> RunAsync(RequestState scope, Func<ValueTask<TableObstacle?>> findObstacle)

@@ -6,13 +6,18 @@ namespace OrleansGeo.Schema;
 /// </summary>
 internal static class ForeignKeyValidations
 {
+    /// <summary>Test builds only: a new table is answered while its test waits for the open transactions of its parents.</summary>
+    public const string BugAnswersWhileWaiting = "foreign-keys.answers-while-waiting";
+
     private const string What = "validate the foreign keys";
 
     /// <summary>Returns a new table with keys as a client has given them, and the write that begins their test if one is needed.</summary>
-    public static (TableInfo Table, KeyWrite[] Writes) OfNew(GatewayServices core, TableInfo table) => Begin(
+    public static (TableInfo Table, KeyWrite[] Writes) OfNew(GatewayServices core, RequestState scope, TableInfo table) => Begin(
         core,
         ForeignKeyStates.With(table, table.Spec.ForeignKeys.Select(static key => ForeignKeyRules.AsGiven(key) with { Valid = true })),
-        key => key.ReferencedTable != table.Spec.Name);
+        key => key.ReferencedTable != table.Spec.Name,
+        core.View.Version < ClusterVersion.Third ? default
+            : core.Host.Clock.AddMillis((long)SchemaFences.PatienceOf(scope).TotalMilliseconds));
 
     /// <summary>Does the same for a dropped table. It loses the keys whose parents were dropped, or no longer fit.</summary>
     public static (TableInfo Table, KeyWrite[] Writes) OfUndropped(GatewayServices core, TableInfo table)
@@ -36,7 +41,8 @@ internal static class ForeignKeyValidations
 
     private static bool WasValid(ForeignKeySpec key) => key.Valid || key.Validation is not null;
 
-    private static (TableInfo Table, KeyWrite[] Writes) Begin(GatewayServices core, TableInfo table, Func<ForeignKeySpec, bool> isTested)
+    private static (TableInfo Table, KeyWrite[] Writes) Begin(
+        GatewayServices core, TableInfo table, Func<ForeignKeySpec, bool> isTested, HlcTimestamp waitsUntil = default)
     {
         if (!table.Spec.ForeignKeys.Any(isTested))
         {
@@ -46,7 +52,7 @@ internal static class ForeignKeyValidations
         var id = OperationRecords.NewId(core, table.Database, null);
         var operation = new OperationRecord(id, table.Database, table.Spec.Name, OperationState.Running, core.Host.Clock, null)
         {
-            Job = new(ValidationKinds.ValidateForeignKey, What, new ValidationState(table.Id, 0).Encode()),
+            Job = new(ValidationKinds.ValidateForeignKey, What, new ValidationState(table.Id, 0) { WaitsUntil = waitsUntil }.Encode()),
         };
         return (ForeignKeyStates.Change(table, isTested, key => key with { Valid = false, Validation = id }),
             [OperationRecords.Begin(operation)]);
@@ -58,6 +64,14 @@ internal static class ForeignKeyValidations
         if (table.Spec.ForeignKeys.FirstOrDefault(static key => key.Validation is not null)?.Validation is not { } id)
         {
             return table;
+        }
+
+        // The client must not write children while an open transaction can still delete their parents.
+        if (core.View.Operations.GetValueOrDefault(id)?.Job is { } job
+            && ValidationState.Decode(job.Data).PatienceAt(core.Host.Clock) is var patience && patience > TimeSpan.Zero
+            && !PlantedBug.Is(BugAnswersWhileWaiting))
+        {
+            await ValidationRequests.AwaitEndAsync(core, scope.Fork(patience), id);
         }
 
         var part = ValidationRequests.ForkForEmptyTable(scope);

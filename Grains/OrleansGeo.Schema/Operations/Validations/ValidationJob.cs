@@ -45,7 +45,7 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
             return await TestAsync(scope, job, progress, table, constraint);
         }
 
-        if (await ChooseTimestampAsync(scope, tables) is not { } at)
+        if (await MustWaitAsync(scope, progress, constraint) || await ChooseTimestampAsync(scope, tables) is not { } at)
         {
             return null;
         }
@@ -53,6 +53,22 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
         progress = progress with { At = HlcTimestamp.Later(at, constraint.ReadableFrom), Next = null };
         job = job with { Data = progress.Encode(), Waits = "checking the rows" };
         return await TestAsync(scope, job, progress, table, constraint) ?? new(job);
+    }
+
+    private async Task<bool> MustWaitAsync(RequestState scope, ValidationState progress, NewConstraint constraint)
+    {
+        foreach (var parent in constraint.OtherTables)
+        {
+            var patience = progress.PatienceAt(core.Host.Clock);
+            var isLast = patience <= SchemaFences.UsersTime;
+            if (patience > TimeSpan.Zero
+                && await fences.AwaitUnusedAsync(scope, parent, isLast ? patience : SchemaFences.UsersTime) is not null)
+            {
+                return !isLast;
+            }
+        }
+
+        return false;
     }
 
     private async Task<HlcTimestamp?> ChooseTimestampAsync(RequestState scope, TableInfo[] tables)
