@@ -192,7 +192,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
             content);
         var at = page.Cursor.UpTo;
         var isDue = !page.Cursor.IsBetweenWindows && at <= core.Host.Clock;
-        var error = isDue ? await AwaitCatalogAsync(scope, at) ?? await AwaitDraftsAsync(scope, feed) : null;
+        var error = isDue ? await AwaitCatalogAsync(scope, feed, at) ?? await AwaitDraftsAsync(scope, feed) : null;
         if (isDue && error is null)
         {
             at = cursor.IsBetweenWindows ? feed.EndOfWindow(core.Host, page.Cursor) : at;
@@ -215,23 +215,31 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
 
     // A row is written above the version of the record of its table and partition. So a catalog that is complete up to the end of a window
     // has every table, partition and column that has a change in the window.
-    private async ValueTask<GeoError?> AwaitCatalogAsync(RequestState scope, HlcTimestamp at) =>
+    private async ValueTask<GeoError?> AwaitCatalogAsync(RequestState scope, ChangeSource feed, HlcTimestamp at) =>
         core.Host.LocalReplica(SystemKeys.RangeId)?.Resolved >= at || PlantedBug.Is(BugOldCatalog) ? null
-            : await core.RefreshSystemAsync(scope) ?? await CloseDraftsAsync(scope, at);
+            : await core.RefreshSystemAsync(scope) ?? await CloseDraftsAsync(scope, feed.Database.Spec.Name, at);
 
     // The commit of a draft may have a timestamp in the window, and not be applied yet. A read of its record waits for that, or makes it
     // take a later timestamp.
-    private async ValueTask<GeoError?> CloseDraftsAsync(RequestState scope, HlcTimestamp at)
+    private async ValueTask<GeoError?> CloseDraftsAsync(RequestState scope, string database, HlcTimestamp at)
     {
-        ImmutableArray<Key> drafts = PlantedBug.Is(BugMissesCommits) ? [] : [.. core.View.Drafts.Keys.Select(SystemKeys.Draft)];
-        if (drafts.IsEmpty)
+        // A draft whose record is newer has not ended within the window.
+        DraftRecord[] drafts = [.. core.View.Drafts.Values.Where(draft => draft.Database == database && draft.Version <= at)];
+        if (drafts.Length == 0 || PlantedBug.Is(BugMissesCommits))
         {
             return null;
         }
 
-        var end = await core.AskAsync(scope, drafts[0], new RangeOperation.Get(drafts, at));
-        return end.Outcome is RangeOutcome.Found ? await core.RefreshSystemAsync(scope)
-            : end.Error ?? CatalogReader.Unexpected(end.Outcome);
+        ImmutableArray<Key> keys = [.. drafts.Select(static draft => SystemKeys.Draft(draft.Id))];
+        var end = await core.AskAsync(scope, keys[0], new RangeOperation.Get(keys, at));
+        if (end.Outcome is not RangeOutcome.Found found)
+        {
+            return end.Error ?? CatalogReader.Unexpected(end.Outcome);
+        }
+
+        var areUnchanged = drafts.Zip(found.Values, static (draft, then) => then.Value is not null && then.Version == draft.Version)
+            .All(static isSame => isSame);
+        return areUnchanged ? null : await core.RefreshSystemAsync(scope);
     }
 
     // Only the rows of a draft are older than the records of their tables.
