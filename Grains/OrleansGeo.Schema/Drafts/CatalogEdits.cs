@@ -131,9 +131,24 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         return Write(before: null, ForeignKeyStates.With(TableEdits.Create(database, normal, ref _nextId), keys));
     }
 
-    private GeoError? Drop(TableInfo table, TableEdit edit) => (edit.DroppedId ?? table.Id) != table.Id
-        ? CatalogReader.NoTable(new(database.Name, table.Spec.Name))
-        : Write(table, DroppedTables.Kept(table) with { RemovedForeignKeys = [.. edit.RemovedForeignKeys ?? []] });
+    private GeoError? Drop(TableInfo table, TableEdit edit)
+    {
+        if ((edit.DroppedId ?? table.Id) != table.Id)
+        {
+            return CatalogReader.NoTable(new(database.Name, table.Spec.Name));
+        }
+
+        // A successor that its own transaction drops is never published, so an undo brings back its predecessor.
+        if (edit.RemovedForeignKeys is [_, ..] keys && table.Lineage is { } line && line.FilledAt == HlcTimestamp.Zero
+            && View.Dropped.GetValueOrDefault(line.Predecessor)?.Info is { } former)
+        {
+            var relinked = keys.Select(one => one with { Key = one.Key with { Link = one.Key.Link! with { Parent = former.Id } } });
+            var kept = former with { RemovedForeignKeys = [.. relinked] };
+            (View, Changed) = (DraftViews.With(View, [kept]), Changed.SetItem(kept.Id, kept));
+        }
+
+        return Write(table, DroppedTables.Kept(table) with { RemovedForeignKeys = [.. edit.RemovedForeignKeys ?? []] });
+    }
 
     private GeoError? AddColumns(TableInfo table, TableChange change)
     {

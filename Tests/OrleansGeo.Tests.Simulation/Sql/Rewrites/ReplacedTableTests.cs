@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
 using OrleansGeo.Schema.Drafts;
+using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
 using OrleansGeo.Tests.Simulation.Seeds;
@@ -90,6 +91,46 @@ public sealed class ReplacedTableTests
         Assert.Equal($"{LargeTruncation.DeletedRowsMax + 502}", Host.Query(4, "SELECT count(*) FROM t", new ReadBound.At(before)).Text());
         var kinds = ReadAll(new(SqlHost.Database, "t", new ChangeStart.After(start))).CountBy(static one => one.Kind);
         Assert.Equal([new(ChangeKind.Delete, LargeTruncation.DeletedRowsMax + 502), new(ChangeKind.Insert, 1)], kinds);
+    }
+
+    [Fact]
+    public void The_undo_of_a_drop_after_a_rewrite_restores_the_foreign_keys()
+    {
+        Send("CREATE TABLE c (t int REFERENCES t)");
+        Send("BEGIN; ALTER TABLE t ALTER a TYPE text; DROP TABLE t CASCADE; COMMIT");
+
+        Ok(Host.Ask(1, store => store.UndropTableAsync(s_table, null, SqlHost.Patient, default)));
+
+        Assert.Equal("23503", Host.Query(1, "INSERT INTO c VALUES (99)").State());
+    }
+
+    [Fact]
+    public void A_large_TRUNCATE_among_other_statements_of_a_request_replaces_its_table()
+    {
+        const string Reload = "BEGIN; TRUNCATE t; INSERT INTO t (a) VALUES (7) RETURNING a; COMMIT";
+        Send($"INSERT INTO t (a) SELECT generate_series(1, {LargeTruncation.DeletedRowsMax})");
+        var before = Host.TableOf("t").Id;
+
+        Assert.Equal(["BEGIN", "TRUNCATE TABLE", "INSERT", "COMMIT"], Ok(Execute(Europe, Reload)).Items.Select(static one => one.Command));
+        Send("INSERT INTO t (a) VALUES (8)");
+
+        Assert.Equal(("7", "7; 8"), (Execute(4, Reload).Text(), Host.Query(1, "SELECT a FROM t ORDER BY a").Text()));
+        Assert.NotEqual(before, Host.TableOf("t").Id);
+    }
+
+    [Theory]
+    [InlineData("BEGIN", "")]
+    [InlineData("BEGIN; SELECT FROM zonal", "40001")]
+    public void A_large_TRUNCATE_of_an_optimistic_connection_takes_locks(string begin, string first)
+    {
+        Send($"INSERT INTO t (a) SELECT generate_series(1, {LargeTruncation.DeletedRowsMax})");
+        var (before, connection) = (Host.TableOf("t").Id, new SimSqlConnection(Host.StoreOf(new(Europe))!, SqlHost.Database, true));
+        string Truncate() => _story.Send(connection, begin) + _story.Send(connection, "TRUNCATE t") + _story.Send(connection, "COMMIT");
+
+        Assert.Equal(first, Truncate());
+        Assert.Equal("", Truncate());
+
+        Assert.NotEqual(before, Host.TableOf("t").Id);
     }
 
     [Fact]
