@@ -7,23 +7,25 @@ using OrleansGeo.Sql;
 namespace OrleansGeo.Simulation.Swarm;
 
 /// <summary>
-/// Two connections migrate a table in transactions of random DDL and writes, beside writers, readers, a feed and a copy of the past. In
-/// generation g, the table has the unique column v{g} with 1000 * id + g in each row, and the table log{g} has one row. Every client must
-/// see a whole generation, and no acknowledged row may be lost.
+/// Two clients migrate a table in transactions of random DDL and writes, on connections or as single requests. Beside them are writers,
+/// readers, a feed and a copy of the past. In generation g, the table has the unique column v{g} with 1000 * id + g in each row, and the
+/// table log{g} has one row. Every client must see a whole generation, and no acknowledged row may be lost.
 /// </summary>
 internal sealed class Migrations : SwarmFeature
 {
     private const string Committed = "migrations committed";
+    private const string Requested = "migrations committed by one request";
     private const string Database = "migrations";
 
     private readonly SortedSet<long> _acknowledged = [];
+    private readonly SortedSet<long> _refused = [];
     private readonly SortedSet<string> _missingInFeed = new(StringComparer.Ordinal);
     private readonly List<HlcTimestamp> _moments = [];
     private ChangeRequest? _feed = new(Database, null, ChangeStart.Rows);
     private long _generation;
     private long _rows;
 
-    public override IEnumerable<string> Events => [Committed];
+    public override IEnumerable<string> Events => [Committed, Requested];
 
     public override async Task SetUpAsync()
     {
@@ -54,6 +56,11 @@ internal sealed class Migrations : SwarmFeature
             Fail($"generation {generation} lacks something of generation {_generation}, with the rows {string.Join(' ', _acknowledged)}");
         }
 
+        if (_refused.Overlaps(rows.Rows.Select(static row => row[0].AsInt64())))
+        {
+            Fail($"the table has one of the rows {string.Join(' ', _refused)}, whose requests have failed or were rolled back");
+        }
+
         await CopyAsync();
         for (var page = 0; page < 100 && _missingInFeed.Count > 0 && _feed is not null; page++)
         {
@@ -76,7 +83,7 @@ internal sealed class Migrations : SwarmFeature
 
     private string DrawLocality() => Pick(["REGIONAL", "REGIONAL", $"REGIONAL IN \"{Run.Regions[^1]}\"", "GLOBAL", "REGIONAL BY ROW"]);
 
-    private List<string> DrawSteps(long from)
+    private List<string> DrawSteps(long from, bool hasSavepoints)
     {
         var (old, next, log) = ($"v{from}", $"v{from + 1}", $"log{from + 1}");
         var (copy, index) = ($"UPDATE t SET {next} = {old} + 1", $"CREATE UNIQUE INDEX ON t ({next})");
@@ -94,7 +101,8 @@ internal sealed class Migrations : SwarmFeature
         List<string> steps = Prng.Chance(0.5) ? [.. change, .. logs] : [.. logs, .. change];
         var undone = Pick(
             ["CREATE INDEX ON t (id)", "DROP TABLE t CASCADE", "ALTER TABLE t ADD junk int", "CREATE TABLE junk (); TABLE junk"]);
-        steps.Insert(Prng.Below(steps.Count), Prng.Chance(0.5) ? $"SAVEPOINT s; {undone}; ROLLBACK TO s" : "SELECT FROM t WHERE id = 0");
+        var other = hasSavepoints && Prng.Chance(0.5) ? $"SAVEPOINT s; {undone}; ROLLBACK TO s" : "SELECT FROM t WHERE id = 0";
+        steps.Insert(Prng.Below(steps.Count), other);
         return steps;
     }
 
@@ -106,7 +114,13 @@ internal sealed class Migrations : SwarmFeature
         }
 
         var from = _generation;
-        var (steps, commits) = (DrawSteps(from), Prng.Chance(0.8));
+        if (Prng.Chance(0.4))
+        {
+            await RequestAsync(from);
+            return;
+        }
+
+        var (steps, commits) = (DrawSteps(from, hasSavepoints: true), Prng.Chance(0.8));
         var reply = await connection.QueryAsync($"BEGIN ISOLATION LEVEL {Pick(["SERIALIZABLE", "READ COMMITTED"])}");
         foreach (var step in steps.Concat(commits ? ["COMMIT"] : []).TakeWhile(_ => reply.Error is null))
         {
@@ -123,6 +137,27 @@ internal sealed class Migrations : SwarmFeature
         }
 
         await connection.QueryAsync("ROLLBACK");
+    }
+
+    // The request is repeated until its outcome is known. Its row is in the table if, and only if, it has succeeded.
+    private async Task RequestAsync(long from)
+    {
+        var (id, end) = (++_rows, Pick(["COMMIT", "COMMIT", "COMMIT", "ROLLBACK", "SELECT 1 / 0; COMMIT"]));
+        var insert = $"INSERT INTO t (id, v{from + 1}) VALUES ({id}, {(1_000 * id) + from + 1}) RETURNING id";
+        var text = $"BEGIN; {string.Join("; ", DrawSteps(from, hasSavepoints: false))}; {insert}; {end}";
+        var answer = await AskAsync((store, options) => store.ExecuteSqlAsync(Database, new(text, []), ReadBound.Strong, options, default));
+        var state = answer.Error?.Facts?[SqlFacts.State];
+        Run.Note($"{text}: {state}");
+        if (!(state is ['4', '2', ..] ? HasLeft(from) : state == SqlStates.DivisionByZero) && IsSqlDone(answer, text) && end == "COMMIT")
+        {
+            _acknowledged.Add(answer.Value!.Items[^2].Rows[0][0].AsInt64());
+            _generation = Math.Max(_generation, from + 1);
+            Run.World.Count(Requested);
+        }
+        else if (answer.IsOk || answer.Error.Code == "sql-error")
+        {
+            _refused.Add(id);
+        }
     }
 
     private async Task WriteAsync()
