@@ -47,6 +47,7 @@ public static class GeoApi
         services.TryAddSingleton<ClusterWatch>();
         services.TryAddSingleton<TrafficMeter>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, EdgeStartupFilter>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, RouteNamePolicy>());
         services.ConfigureHttpJsonOptions(
             static options => options.SerializerOptions.TypeInfoResolverChain.Insert(0, GeoJsonContext.Default));
         services.Configure<KestrelServerOptions>(static kestrel =>

@@ -16,12 +16,17 @@ internal sealed class ColumnNames(FileTable table)
     private const string Unaccented = "aaaaaaacccdeeeeeeiiiilnnnooooooorssstuuuuuuyyzzz";
 
     private readonly ILookup<string, int> _exact = Index(table, static column => [column.Name, .. column.FormerNames]);
-    private readonly ILookup<string, int> _loose = Index(table, static column => [KeyOf(column.Name)]);
-    private readonly ILookup<string, int> _looseFormer = Index(table, static column => column.FormerNames.Select(KeyOf).Distinct());
+    private readonly ILookup<string, int> _loose = Index(table, static column => KeysOf([column.Name]));
+    private readonly ILookup<string, int> _looseFormer = Index(table, static column => KeysOf(column.FormerNames));
 
     /// <summary>Returns the position of the column with this name; -1 if there is none, or if several are equally close.</summary>
     public int Find(string name)
     {
+        if (Has(name))
+        {
+            return _exact[name].First();
+        }
+
         if (name.Length > CharsMax || ToValid(name) is not { } valid)
         {
             return -1;
@@ -38,7 +43,10 @@ internal sealed class ColumnNames(FileTable table)
         return found.ToArray() is [var only] ? only : -1;
     }
 
-    /// <summary>Returns a name that a column can have. A name in another script is replaced by the number of its field.</summary>
+    /// <summary>Returns whether a column has, or had, exactly this name.</summary>
+    public bool Has(string name) => _exact.Contains(name);
+
+    /// <summary>Returns a plain name for a column. A name in another script is replaced by the number of its field.</summary>
     public static string Propose(string name, int field) => ToValid(name) ?? $"column_{field + 1}";
 
     /// <summary>
@@ -100,6 +108,8 @@ internal sealed class ColumnNames(FileTable table)
         valid.Insert(0, valid.Length > 0 && char.IsAsciiDigit(valid[0]) ? "column_" : "");
         return valid.Length == 0 ? null : valid.ToString(0, Math.Min(valid.Length, NameCharsMax));
     }
+
+    private static IEnumerable<string> KeysOf(IEnumerable<string> names) => names.Select(ToValid).OfType<string>().Select(KeyOf).Distinct();
 
     private static string KeyOf(string valid) => string.Concat(valid.Where(char.IsAsciiLetterOrDigit)).ToUpperInvariant();
 }

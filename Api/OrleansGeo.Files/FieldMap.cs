@@ -54,6 +54,11 @@ internal sealed class FieldMap(RecordSource source, FileTable table, bool isProp
             _positions.Add(position == Unknown && options.IgnoresUnknown ? LeftOut : position);
         }
 
+        if (hasTwins && source.Names.All(_columns.Has) && source.Names.Distinct().Count() == source.Names.Count)
+        {
+            return;
+        }
+
         // Names that differ only in their signs have columns with a suffix, if the table was made from such a file.
         foreach (var (field, proposed) in (hasTwins ? ColumnNames.Propose(source.Names) : []).Index())
         {

@@ -143,11 +143,11 @@ internal sealed class ImportOptions
 
     internal ImmutableArray<(string Name, DatumType Type)> Types { get; }
 
-    internal ImmutableArray<string> PrimaryKey => List("primaryKey");
+    internal ImmutableArray<string> PrimaryKey => [.. List("primaryKey").Select(QuotedNames.Unquote)];
 
-    internal ImmutableArray<string> Names => List("names");
+    internal ImmutableArray<string> Names => field.IsDefault ? field = [.. List("names").Select(QuotedNames.Unquote)] : field;
 
-    internal ImmutableArray<string> Nulls => List("null");
+    internal ImmutableArray<string> Nulls => _given("null") is { } text ? [.. text.Split(',', StringSplitOptions.TrimEntries)] : [];
 
     internal string? Comment => _given("comment") is { Length: > 0 } comment ? comment : null;
 
@@ -199,7 +199,7 @@ internal sealed class ImportOptions
     private bool IsOn(string name) => _given(name) == "true";
 
     private ImmutableArray<string> List(string name) =>
-        _given(name) is { } text ? [.. text.Split(',', StringSplitOptions.TrimEntries)] : [];
+        _given(name) is { } text ? [.. QuotedNames.Split(text, ',').Select(static one => one.Trim())] : [];
 
     private long? ReadLine(string name) => _given(name) is not { } text ? null
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var line) && line > 0 ? line
@@ -225,7 +225,7 @@ internal sealed class ImportOptions
         _ => throw Wrong("delimiter", "use one character other than a quote or a space, or comma, semicolon, tab, pipe or space"),
     };
 
-    private (string, DatumType) ReadType(string text) => text.Split(':') is [var name, var word] && ColumnType.Find(word) is { } found
-        ? (name, found.Type)
+    private (string, DatumType) ReadType(string text) =>
+        QuotedNames.Split(text, ':') is [var name, var word] && ColumnType.Find(word) is { } found ? (QuotedNames.Unquote(name), found.Type)
         : throw Wrong("types", $"use NAME:TYPE with the types {string.Join(", ", ColumnType.All.Select(static type => type.Name))}");
 }

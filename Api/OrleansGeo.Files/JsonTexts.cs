@@ -73,4 +73,12 @@ internal static class JsonTexts
             return null;
         }
     }
+
+    /// <summary>Returns the member of a row for a column. It has one more '$' if it could be taken for <see cref="InRow"/>.</summary>
+    public static string MemberOf(string column) => LooksLikeInRow(column) ? $"${column}" : column;
+
+    /// <summary>Reverses <see cref="MemberOf"/>.</summary>
+    public static string ColumnOf(string member) => member is ['$', '$', ..] && LooksLikeInRow(member) ? member[1..] : member;
+
+    private static bool LooksLikeInRow(string name) => name is ['$', ..] && name.AsSpan().TrimStart('$') is BesideRow;
 }

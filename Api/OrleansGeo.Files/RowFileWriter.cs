@@ -33,7 +33,7 @@ internal sealed class RowFileWriter : IDisposable
     public RowFileWriter(IBufferWriter<byte> output, FileFormat format, ImmutableArray<FileColumn> columns, bool isForSpreadsheet = false)
     {
         (_output, _format, _columns) = (output, format, columns);
-        var names = columns.Select(static column => column.Name);
+        var names = columns.Select(column => HeadingOf(column.Name));
         _isForSpreadsheet = isForSpreadsheet && format is FileFormat.Csv or FileFormat.Tsv;
         _json = new(output, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true });
         Append(_isForSpreadsheet ? "\uFEFF" : "");
@@ -72,6 +72,15 @@ internal sealed class RowFileWriter : IDisposable
 
     public void Dispose() => _json.Dispose();
 
+    // Any sign could be taken for a delimiter, a comment or an escape.
+    private string HeadingOf(string name)
+    {
+        var text = _isForSpreadsheet && TextForms.IsFormula(name) ? $"'{name}" : name;
+        return text.Trim() == text && text.All(static c => char.IsLetterOrDigit(c) || c is '-' or '_' or '~' or ' ')
+            ? text
+            : QuotedNames.Quote(text);
+    }
+
     private void WriteObject(ReadOnlySpan<Datum> row)
     {
         Append(_format == FileFormat.Ndjson ? "" : _hasRows ? ",\n" : "\n");
@@ -80,7 +89,7 @@ internal sealed class RowFileWriter : IDisposable
         for (var i = 0; i < row.Length; i++)
         {
             needsTexts |= JsonTexts.IsNeededFor(row[i]);
-            _json.WritePropertyName(_columns[i].Name);
+            _json.WritePropertyName(JsonTexts.MemberOf(_columns[i].Name));
             DatumJson.Write(_json, row[i].Type switch
             {
                 DatumType.Int64 when WritesInt64AsString => Datum.FromString(row[i].ToString()),

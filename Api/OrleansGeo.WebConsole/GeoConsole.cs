@@ -119,7 +119,7 @@ public static class GeoConsole
             watch.Events,
             http.RequestServices.GetRequiredService<ClusterSource>(),
             http.RequestServices.GetService<IDemo>(),
-            http.Request.Path.Value!["/console/".Length..],
+            PathOf(http),
             http.Request.Query.ToDictionary(static pair => pair.Key, static pair => pair.Value.ToString(), StringComparer.Ordinal),
             http.RequestAborted);
         var parameters = new Dictionary<string, object?>
@@ -133,6 +133,11 @@ public static class GeoConsole
         http.Response.Headers.CacheControl = "no-store";
         return Results.Text(await HtmlAsync<Frame>(http, parameters), Html);
     }
+
+    // The path of the request is partly decoded.
+    private static string PathOf(HttpContext http) => http.Request.RouteValues is var values && values.ContainsKey("db")
+        ? string.Join('/', new[] { "tables", values["db"], values["table"], values["tab"] }.OfType<string>().Select(Uri.EscapeDataString))
+        : http.Request.Path.Value!["/console/".Length..];
 
     private static Dictionary<string, object?> ParametersOf<T>(HttpContext http)
     {

@@ -1,7 +1,7 @@
 namespace OrleansGeo;
 
 /// <summary>The definition of a database.</summary>
-/// <param name="Name">1 to 63 characters: lower-case letters, digits, '-' and '_', beginning with a letter.</param>
+/// <param name="Name">1 to 63 bytes of UTF-8. A name with one of <c>. / @ "</c> stands in double quotes, as in SQL.</param>
 /// <param name="PrimaryRegion">The home region of tables that set no other; one of <paramref name="Regions"/>.</param>
 /// <param name="Regions">The regions where its data may be, including the primary region; each only once.</param>
 /// <param name="Survive">The survival goal of tables without their own goal.</param>

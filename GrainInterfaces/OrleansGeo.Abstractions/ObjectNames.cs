@@ -1,24 +1,52 @@
 namespace OrleansGeo;
 
-/// <summary>
-/// The form of names. Those of tables, columns, indexes and checks are wide, because tools of SQL need that. Those of databases and
-/// backups are not, because they become parts of grants and of paths.
-/// </summary>
+/// <summary>The kinds of names, each with its own form.</summary>
+internal enum NameKind
+{
+    /// <summary>A backup, schedule or super region. Such names become parts of paths.</summary>
+    Label,
+
+    /// <summary>A database, as <see cref="QualifiedNames"/> writes it.</summary>
+    Database,
+
+    /// <summary>A table with its schema, as <see cref="QualifiedNames"/> writes it.</summary>
+    Table,
+
+    /// <summary>A column, index or constraint, exactly as SQL knows it.</summary>
+    Member,
+}
+
+/// <summary>The forms of names. See docs/adr/0054. Pure.</summary>
 internal static class ObjectNames
 {
+    private const string Quoting = "in double quotes exactly if it has one of . / @ \" or begins with " + QualifiedNames.UnfinishedPrefix;
+
     /// <summary>Returns whether a name has the form that <see cref="FormOf"/> describes.</summary>
-    public static bool IsValid(string name, bool isWide) =>
+    public static bool IsValid(string name, NameKind kind) => kind switch
+    {
+        NameKind.Label => IsPlain(name, isWide: false),
+        NameKind.Database => QualifiedNames.NameOf(name) is var own && IsOfSql(own) && QualifiedNames.PartOf(own) == name,
+        NameKind.Table => (QualifiedNames.SchemaOf(name), QualifiedNames.LocalOf(name)) is var (schema, local)
+            && IsOfSql(schema) && IsOfSql(local) && QualifiedNames.Join(schema, local) == name,
+        _ => IsOfSql(name),
+    };
+
+    /// <summary>Describes a valid name.</summary>
+    public static string FormOf(NameKind kind) => kind switch
+    {
+        NameKind.Label => $"1 to {GeoLimits.NameCharsMax} lower-case letters, digits, '-' and '_', beginning with a letter",
+        NameKind.Database => $"{FormOf(NameKind.Member)}, {Quoting}",
+        NameKind.Table => $"{FormOf(NameKind.Database)}, after its schema and a dot unless that is public",
+        _ => $"1 to {NameLength.BytesMax} bytes of UTF-8 without U+0000",
+    };
+
+    /// <summary>Returns whether nodes before cluster version 3 accept a name. Their wide names are those within a database.</summary>
+    public static bool IsPlain(string name, bool isWide) =>
         name.Length is > 0 and <= GeoLimits.NameCharsMax && MayBegin(name[0], isWide)
         && name.All(c => MayBegin(c, isWide) || char.IsAsciiDigit(c) || c is '-' or '_');
 
-    /// <summary>Returns whether a name is a wide one, with or without a schema other than public.</summary>
-    public static bool IsOfTable(string name) => IsValid(QualifiedNames.SchemaOf(name), isWide: true)
-        && IsValid(QualifiedNames.LocalOf(name), isWide: true) && !name.StartsWith($"{QualifiedNames.Public}.", StringComparison.Ordinal);
-
-    /// <summary>Describes the characters of a name.</summary>
-    public static string FormOf(bool isWide) => isWide
-        ? "letters, digits, '-', '_' and '~', not beginning with a digit or '-'"
-        : "lower-case letters, digits, '-' and '_', beginning with a letter";
+    private static bool IsOfSql(string name) =>
+        NameLength.Of(name) is > 0 and <= NameLength.BytesMax && !name.Contains('\0') && DatumText.IsWellFormed(name);
 
     private static bool MayBegin(char c, bool isWide) =>
         char.IsAsciiLetterLower(c) || (isWide && (char.IsAsciiLetterUpper(c) || c is '_' or '~'));

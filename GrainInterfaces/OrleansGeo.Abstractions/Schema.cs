@@ -21,7 +21,7 @@ public enum PlacementPolicy : byte
 }
 
 /// <summary>The definition of a column.</summary>
-/// <param name="Name">1 to 63 characters: letters, digits, '-', '_' and '~', not beginning with a digit or '-'. Case counts.</param>
+/// <param name="Name">1 to 63 bytes of UTF-8, without U+0000. Case counts.</param>
 /// <param name="Type">The type of the values.</param>
 /// <param name="Nullable">Whether the column can be null. Columns of the primary key cannot.</param>
 /// <param name="Default">
@@ -144,7 +144,10 @@ public sealed record TableSpec(
 
 /// <summary>The definition of a secondary index, which finds rows by its columns, in their order.</summary>
 /// <param name="Name">The name, with the rules of column names. It is unique in the table.</param>
-/// <param name="Columns">At least one column. A string column written as <c>lower(email)</c> is indexed without its letter case.</param>
+/// <param name="Columns">
+/// At least one column. A string column written as <c>lower(email)</c> is indexed without its letter case. A column whose own name has
+/// that form, with or without double quotes around it, is written in a further pair of them.
+/// </param>
 /// <param name="Unique">
 /// True if no two rows may have the same values in all of these columns, whatever their regions. Nulls are not equal to each other.
 /// </param>
@@ -173,7 +176,8 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
     public static bool IsLower(string element) => element is ['l', 'o', 'w', 'e', 'r', '(', .., ')'] || IsLowerCase(element);
 
     /// <summary>Returns the name of the column in an element of <see cref="Columns"/>.</summary>
-    public static string ColumnOf(string element) => IsLower(element) ? element[(element.IndexOf('(') + 1)..^1] : element;
+    public static string ColumnOf(string element) =>
+        IsLower(element) ? element[(element.IndexOf('(') + 1)..^1] : LooksLower(element) ? element[1..^1] : element;
 
     /// <summary>Returns the names of the columns in <see cref="Columns"/>.</summary>
     public ImmutableArray<string> ColumnNames() => [.. Columns.Select(ColumnOf)];
@@ -185,6 +189,22 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
     internal static string LowerCase(string column) => $"lowercase({column})";
 
     internal static bool IsLowerCase(string element) => element.StartsWith("lowercase(", StringComparison.Ordinal) && element.EndsWith(')');
+
+    /// <summary>Returns the element of <see cref="Columns"/> that indexes the values of a column as they are.</summary>
+    internal static string ElementOf(string column) => LooksLower(column) ? $"\"{column}\"" : column;
+
+    /// <summary>Returns the elements for the columns of a key.</summary>
+    internal static ImmutableArray<string> ElementsOf(ImmutableArray<string> columns) => ImmutableArray.CreateRange(columns, ElementOf);
+
+    /// <summary>Returns the same kind of element for another column.</summary>
+    internal static string WithColumn(string element, string column) =>
+        IsLowerCase(element) ? LowerCase(column) : IsLower(element) ? Lower(column) : ElementOf(column);
+
+    private static bool LooksLower(string name)
+    {
+        var quotes = Math.Min(name.Length - name.AsSpan().TrimStart('"').Length, name.Length / 2);
+        return !name.AsSpan(name.Length - quotes).ContainsAnyExcept('"') && IsLower(name[quotes..^quotes]);
+    }
 }
 
 /// <summary>The state of an index. Different nodes may use two consecutive states at the same time.</summary>

@@ -5,8 +5,8 @@ namespace OrleansGeo;
 /// <summary>The names of tables that a restore or copy is still filling. Users can only describe and drop such a table. Pure.</summary>
 internal static class UnfinishedTables
 {
-    // Users cannot give a name with this prefix.
-    private const string Prefix = "_restoring-";
+    // A name of a user with this prefix is stored in quotes.
+    private const string Prefix = QualifiedNames.UnfinishedPrefix;
 
     /// <summary>Returns the name that a table has until its restore is complete.</summary>
     public static string Name(string operation, int position) => $"{Prefix}{operation}-{position + 1}";

@@ -47,8 +47,11 @@ internal sealed class SqlRequests(SqlServices sql)
 
             return scope.ForwardedAs is { } name ? await sql.Transactions.RunAsync(new(scope, request, parts[0], name))
                 : await RefusalOfAsync(scope, request, parts) is { } refusal ? scope.Fail<SqlResults>(refusal)
-                : scope.IdempotencyKey is { } key && parts.Any(MayChange) ? await RunOnceAsync(scope, request, parts, key)
-                : await RunPartsAsync(scope, request, parts, static _ => RequestName.None);
+                : ParserNotices.AddTo(
+                    scope.IdempotencyKey is { } key && parts.Any(MayChange)
+                        ? await RunOnceAsync(scope, request, parts, key)
+                        : await RunPartsAsync(scope, request, parts, static _ => RequestName.None),
+                    parts);
         }
         catch (Exception failure) when (SqlErrors.OfFailure(failure, request.Sql.Text) is { } error)
         {

@@ -187,7 +187,7 @@ public sealed class AlterationTests(EngineApi engine) : IClassFixture<EngineApi>
     [InlineData("n", "{}", 422, "one-change")]
     [InlineData("n", """{"name":null}""", 422, "one-change")]
     [InlineData("n", """{"name":"m","nullable":true}""", 422, "one-change")]
-    [InlineData("n", """{"name":"a b"}""", 422, "bad-name")]
+    [InlineData("n", """{"name":""}""", 422, "bad-name")]
     [InlineData("n", """{"name":"note"}""", 409, "column-exists")]
     [InlineData("n", """{"type":"float64"}""", 422, "not-wider")]
     [InlineData("n", """{"default":"many"}""", 422, "wrong-type")]

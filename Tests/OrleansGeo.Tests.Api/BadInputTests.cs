@@ -130,9 +130,9 @@ public sealed class BadInputTests : IAsyncLifetime
     [InlineData("""{"name":"x","primaryRegion":"us-east1","regions":"us-east1"}""", "wrong-type", "regions")]
     [InlineData("""{"name":"x","primaryRegion":"us-east1","regions":["us-east1",7]}""", "wrong-type", "regions[1]")]
     [InlineData("""{"name":7,"primaryRegion":"us-east1","regions":["us-east1"]}""", "wrong-type", "name")]
-    [InlineData("""{"name":"Geo","primaryRegion":"us-east1","regions":["us-east1"]}""", "bad-name", "name")]
+    [InlineData("""{"name":"\"geo\"","primaryRegion":"us-east1","regions":["us-east1"]}""", "bad-name", "name")]
     [InlineData("""{"name":"","primaryRegion":"us-east1","regions":["us-east1"]}""", "bad-name", "name")]
-    [InlineData("""{"name":"1a","primaryRegion":"us-east1","regions":["us-east1"]}""", "bad-name", "name")]
+    [InlineData("""{"name":"a\u0000","primaryRegion":"us-east1","regions":["us-east1"]}""", "bad-name", "name")]
     [InlineData("""{"name":"a.b","primaryRegion":"us-east1","regions":["us-east1"]}""", "bad-name", "name")]
     [InlineData("""{"name":"x","primaryRegion":"mars","regions":["mars"]}""", "unknown-region", "regions")]
     [InlineData("""{"name":"x","primaryRegion":"us-east1","regions":["us-east1"],"survive":"all"}""", "unknown-value", "survive")]
@@ -151,7 +151,7 @@ public sealed class BadInputTests : IAsyncLifetime
     [InlineData(
         """{"name":"x","columns":[{"name":"k","type":"string","size":1}],"primaryKey":["k"]}""",
         "unknown-member", "columns[0].size")]
-    [InlineData("""{"name":"x","columns":[{"name":"k ","type":"string"}],"primaryKey":["k"]}""", "bad-name", "columns[0].name")]
+    [InlineData("""{"name":"x","columns":[{"name":"","type":"string"}],"primaryKey":["k"]}""", "bad-name", "columns[0].name")]
     [InlineData("""{"name":"x","columns":["k"],"primaryKey":["k"]}""", "wrong-type", "columns[0]")]
     [InlineData(
         """{"name":"x","columns":[{"name":"k","type":"int64","default":"a"}],"primaryKey":["k"]}""",

@@ -21,7 +21,7 @@ public sealed class PlacementTests(EmbeddedFixture cluster) : IClassFixture<Embe
         Assert.Equal([new("fresh", null, "regions", "a, b", "us-east1"), new("fresh", null, "survive", "region", "zone")], reported);
         var there = await client.Store.GetDatabaseAsync("fresh", RequestOptions.Default, Cancellation);
         Assert.Equal((SurvivalGoal.Zone, "cities"), (there.Value!.Spec.Survive, Assert.Single(there.Value.Tables)));
-        var wrong = spec with { Name = "no name" };
+        var wrong = spec with { Name = "no.name" };
         await Assert.ThrowsAsync<GeoRequestException>(() => client.EnsureDatabaseAsync(wrong, Cancellation));
     }
 

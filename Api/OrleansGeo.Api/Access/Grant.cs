@@ -8,7 +8,8 @@ namespace OrleansGeo.Api.Access;
 internal readonly record struct Grant(Right Right, string? Database)
 {
     /// <summary>The text forms of grants.</summary>
-    public const string Forms = "observe, read:DATABASE, write:DATABASE or admin:DATABASE, with * for all databases";
+    public const string Forms =
+        "observe, read:DATABASE, write:DATABASE or admin:DATABASE, with * for all databases, and a name such as My App as My%20App";
 
     private StoreRight Granted => new((RightLevel)Right, Database);
 

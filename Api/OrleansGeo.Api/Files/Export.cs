@@ -102,7 +102,7 @@ internal sealed class Export(HttpContext http, IGeoStore store, TableRef name)
             if (!http.Response.HasStarted)
             {
                 http.Response.ContentType = isText ? $"{mediaType}; charset=utf-8" : mediaType;
-                http.Response.Headers.ContentDisposition = $"attachment; filename=\"{table.Spec.Name}.{word}\"";
+                http.Response.Headers.ContentDisposition = DispositionOf($"{table.Spec.Name}.{word}");
                 http.Response.Headers.XContentTypeOptions = "nosniff";
                 http.Response.Headers.CacheControl = "no-store";
                 await http.Response.StartAsync(http.RequestAborted);
@@ -163,5 +163,13 @@ internal sealed class Export(HttpContext http, IGeoStore store, TableRef name)
         {
             writer.Complete();
         }
+    }
+
+    // The name must neither lead into another folder nor end the header. RFC 6266 has a second parameter for letters outside of ASCII.
+    private static string DispositionOf(string file)
+    {
+        var safe = string.Concat(file.Select(static c => char.IsLetterOrDigit(c) || c is '-' or '~' or '.' or ' ' ? c : '_'));
+        var ascii = string.Concat(safe.Select(static c => char.IsAscii(c) ? c : '_'));
+        return $"attachment; filename=\"{ascii}\"{(ascii == safe ? "" : $"; filename*=UTF-8''{Uri.EscapeDataString(safe)}")}";
     }
 }

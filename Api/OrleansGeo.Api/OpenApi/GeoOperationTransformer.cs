@@ -28,9 +28,10 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         ["index"] = "A secondary index to use instead of the key. prefix, from and to are then values of the index columns, and rows are "
             + "returned in their order.",
         ["columns"] = "Comma-separated names of the columns to return; by default all columns. If an index has all of them, the rows "
-            + "themselves are not read, and their version is null.",
+            + "themselves are not read, and their version is null. A name with a comma or a quote stands in double quotes.",
         ["where"] = "Conditions that a row must all satisfy: comma-separated 'column op literal', where op is one of = != < <= > >=. "
             + "The format of literals is that of prefix, by the column's type. One space on each side of the operator is ignored. "
+            + "A column whose name has spaces or signs stands in double quotes, as in SQL. "
             + "A literal without single quotes is refused if it has spaces around it or looks like code, such as \"a\" or a && b. "
             + "A null satisfies only 'column is null'; the opposite is 'column is not null'. Conditions can be combined with or, and, and "
             + "parentheses; put text in single quotes then. 'column.member.member' names a value inside a json column.",

@@ -21,7 +21,7 @@ internal static class AlterationReader
         sqlType = members.Text("sqlType");
         var nullable = members.Flag("nullable");
         var sequence = members.Object("sequence", ConstraintReader.Sequence);
-        members.Refuse(SpecReader.WrongName(name, "name", isWide: true));
+        members.Refuse(SpecReader.WrongName(name, "name", NameKind.Member));
 
         // The store reports a column that does not exist.
         var position = table.IndexOf(column);
@@ -46,7 +46,7 @@ internal static class AlterationReader
     public static string? TableName(JsonMembers members, bool required)
     {
         var name = members.Text("name", required);
-        members.Refuse(SpecReader.WrongTableName(name));
+        members.Refuse(SpecReader.WrongName(name, "name", NameKind.Table));
         return name;
     }
 }

@@ -6,6 +6,7 @@ namespace OrleansGeo.Api.Requests;
 
 /// <summary>
 /// Reads the text of <c>where</c>. Literals are those of <see cref="LiteralScanner"/>. Keywords may have any letter case.
+/// A column may stand in double quotes, as in SQL.
 /// <code>
 /// list       = any ("," any)*
 /// any        = all ("or" all)*
@@ -69,6 +70,9 @@ internal ref struct ConditionParser
             : parser._nameAsLiteral is { } fault ? Ambiguous(field, fault)
             : null;
     }
+
+    /// <summary>Returns a column as a condition must name it.</summary>
+    public static string NameOf(string column) => column.All(IsPartOfName) ? column : QuotedNames.Quote(column);
 
     private static GeoError Ambiguous(string field, string fault) => Refusal.Malformed(field, "ambiguous-condition", $"'{field}': {fault}");
 
@@ -160,7 +164,7 @@ internal ref struct ConditionParser
     {
         _rest = _rest.TrimStart(' ');
         var start = _rest;
-        var name = TakeName();
+        var name = TakeColumn();
         if (name.Length == 0 || !TryTakePath(out var path))
         {
             return Expected(name.Length == 0 ? "the name of a column" : "the name of a member, or a position");
@@ -233,6 +237,18 @@ internal ref struct ConditionParser
 
         return ParseValue(DatumType.String, text, out value)
             ?? ParseValue(DatumType.Json, $"\"{JsonEncodedText.Encode(text)}\"", out value);
+    }
+
+    private string TakeColumn()
+    {
+        if (QuotedNames.LengthAtStart(_rest) is not (> 0 and var length))
+        {
+            return TakeName();
+        }
+
+        var name = QuotedNames.Unquote(_rest[..length].ToString());
+        _rest = _rest[length..];
+        return name;
     }
 
     private string TakeName()

@@ -10,7 +10,7 @@ internal static class ConstraintReader
     public static CheckSpec Check(JsonMembers members)
     {
         var name = members.RequiredText("name");
-        members.Refuse(SpecReader.WrongName(name, members.PathOf("name"), isWide: true));
+        members.Refuse(SpecReader.WrongName(name, members.PathOf("name"), NameKind.Member));
         return new(name, members.RequiredText("expression"));
     }
 
@@ -18,7 +18,7 @@ internal static class ConstraintReader
     public static ForeignKeySpec ForeignKey(JsonMembers members)
     {
         var name = members.RequiredText("name");
-        members.Refuse(SpecReader.WrongName(name, members.PathOf("name"), isWide: true));
+        members.Refuse(SpecReader.WrongName(name, members.PathOf("name"), NameKind.Member));
         return new(
             name,
             members.Texts("columns", required: true),

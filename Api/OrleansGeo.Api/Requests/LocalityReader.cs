@@ -54,7 +54,7 @@ internal static class LocalityReader
 
         var columns = given ?? [];
         var column = members.Text("column") ?? RegionColumn;
-        members.Refuse(SpecReader.WrongName(column, members.PathOf("column"), isWide: true));
+        members.Refuse(SpecReader.WrongName(column, members.PathOf("column"), NameKind.Member));
         var cases = members.Objects(members.Items("as"), one => Case(one, columns));
         if (members.Has("as") && cases.IsEmpty)
         {

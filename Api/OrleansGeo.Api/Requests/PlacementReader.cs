@@ -39,7 +39,7 @@ internal static class PlacementReader
     public static DatabaseChange.SetSuperRegion SuperRegion(string name, JsonMembers members)
     {
         var regions = members.Texts("regions", required: true);
-        members.Refuse(SpecReader.WrongName(name, "superRegion", isWide: false));
+        members.Refuse(SpecReader.WrongName(name, "superRegion", NameKind.Label));
         return new(new(name, regions));
     }
 }

@@ -73,9 +73,18 @@ internal static class RowPath
             ".." => "%2E%2E",
             var text => text,
         });
-        var rows = $"/v1/databases/{Uri.EscapeDataString(database)}/tables/{Uri.EscapeDataString(table)}/rows/";
-        return rows + string.Join('/', segments);
+        return $"{OfTable(database, table)}/rows/{string.Join('/', segments)}";
     }
+
+    /// <summary>Returns the path of a database.</summary>
+    public static string OfDatabase(string database) => $"/v1/databases/{Uri.EscapeDataString(database)}";
+
+    /// <summary>Returns the path of a table.</summary>
+    public static string OfTable(string database, string table) => $"{OfDatabase(database)}/tables/{Uri.EscapeDataString(table)}";
+
+    /// <summary>Returns the segments of the path as they were sent, without those of the path base.</summary>
+    public static string[] SegmentsOf(HttpContext http) =>
+        [.. RawPath(http).ToString().Split('/').Skip(1 + (http.Request.PathBase.Value?.Count(static c => c == '/') ?? 0))];
 
     /// <summary>
     /// Restores the path of a row for routing, if dot segments in the row's key made the server shorten it. Returns false if there are dot
@@ -89,8 +98,7 @@ internal static class RowPath
             return true;
         }
 
-        var skip = http.Request.PathBase.Value?.Count(static c => c == '/') ?? 0;
-        var segments = path.ToString().Split('/')[1..].Skip(skip).ToArray();
+        var segments = SegmentsOf(http);
         var isRow = segments.Length > SegmentsBeforeKey
             && segments[0] == "v1" && segments[1] == "databases" && segments[3] == "tables" && segments[5] == "rows";
         var keyFrom = isRow ? SegmentsBeforeKey : segments.Length;

@@ -23,7 +23,7 @@ internal static partial class SpecReader
         var placement = members.Choice("placement", SchemaWords.Placements) ?? PlacementPolicy.Default;
         var secondary = members.Text("secondaryRegion");
         var witness = members.Text("witnessRegion");
-        members.Refuse(WrongName(name, "name", isWide: false));
+        members.Refuse(WrongName(name, "name", NameKind.Database));
         return new(name, primary, regions, survive, placement, secondary, witness);
     }
 
@@ -36,7 +36,7 @@ internal static partial class SpecReader
         var survive = members.Choice("survive", SchemaWords.Goals);
         var indexes = members.Objects(members.Items("indexes", countMax: GeoLimits.IndexesMax), Index);
         var failover = members.Texts("failover");
-        members.Refuse(WrongTableName(name));
+        members.Refuse(WrongName(name, "name", NameKind.Table));
         var specs = members.Objects(columns, column => Column(column, primaryKey));
         var locality = LocalityReader.Read(members, specs) ?? new TableLocality.Regional();
         var expiry = members.Object("expiry", ExpiryReader.Read);
@@ -69,7 +69,7 @@ internal static partial class SpecReader
     public static IndexSpec Index(JsonMembers members)
     {
         var name = members.RequiredText("name");
-        members.Refuse(WrongName(name, members.PathOf("name"), isWide: true));
+        members.Refuse(WrongName(name, members.PathOf("name"), NameKind.Member));
         return new(name, members.Texts("columns", required: true), members.Flag("unique") ?? false)
         {
             Storing = members.Texts("storing"),
@@ -77,26 +77,21 @@ internal static partial class SpecReader
     }
 
     /// <summary>Returns an error if a name is invalid. Returns null if it is valid or missing; the caller reports a missing name.</summary>
-    public static GeoError? WrongName(string? name, string path, bool isWide)
+    public static GeoError? WrongName(string? name, string path, NameKind kind)
     {
         if (name is null)
         {
             return null;
         }
 
-        return ObjectNames.IsValid(name, isWide) ? null : Refusal.Wrong(
-            path, "bad-name",
-            $"'{path}' must be 1 to {GeoLimits.NameCharsMax} characters: {ObjectNames.FormOf(isWide)}; it is {DatumText.Quote(name)}.");
+        return ObjectNames.IsValid(name, kind) ? null : Refusal.Wrong(
+            path, "bad-name", $"'{path}' must have {ObjectNames.FormOf(kind)}; it is {DatumText.Quote(name)}.");
     }
-
-    /// <summary>Does the same for the name of a table, which may have a schema.</summary>
-    public static GeoError? WrongTableName(string? name) =>
-        name is not null && ObjectNames.IsOfTable(name) ? null : WrongName(name, "name", isWide: true);
 
     private static ColumnSpec Column(JsonMembers members, ImmutableArray<string> primaryKey)
     {
         var name = members.RequiredText("name");
-        members.Refuse(WrongName(name, members.PathOf("name"), isWide: true));
+        members.Refuse(WrongName(name, members.PathOf("name"), NameKind.Member));
         members.Element("type", required: true);
         var type = members.Choice("type", SchemaWords.Types) ?? DatumType.None;
         var isKey = primaryKey.Contains(name, StringComparer.Ordinal);

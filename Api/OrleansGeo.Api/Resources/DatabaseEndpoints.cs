@@ -34,7 +34,7 @@ internal static class DatabaseEndpoints
     private static Task<IResult> Create(HttpContext http, IGeoStore store) =>
         JsonBody.ExecuteAsync(http, SpecReader.Database, async spec => Answer.Of(
             await store.CreateDatabaseAsync(spec, http.Options(), http.RequestAborted), DatabaseView.Of, StatusCodes.Status201Created,
-            $"{http.Request.PathBase}/v1/databases/{spec.Name}"));
+            $"{http.Request.PathBase}{RowPath.OfDatabase(spec.Name)}"));
 
     private static async Task<IResult> Get(string db, HttpContext http, IGeoStore store) =>
         Answer.Of(await store.GetDatabaseAsync(db, http.Options(), http.RequestAborted), DatabaseView.Of);

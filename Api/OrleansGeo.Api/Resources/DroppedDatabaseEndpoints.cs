@@ -41,7 +41,7 @@ internal static class DroppedDatabaseEndpoints
     private static string? ReadName(JsonMembers members)
     {
         var name = members.Text("name", required: false);
-        members.Refuse(SpecReader.WrongName(name, "name", isWide: false));
+        members.Refuse(SpecReader.WrongName(name, "name", NameKind.Database));
         return name;
     }
 }

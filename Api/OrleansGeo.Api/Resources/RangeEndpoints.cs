@@ -100,5 +100,5 @@ internal static class RangeEndpoints
     }
 
     private static TableRef? ToTable(string text) =>
-        text.IndexOf('.') is > 0 and var dot && dot < text.Length - 1 ? new TableRef(text[..dot], text[(dot + 1)..]) : null;
+        QuotedNames.IndexOf(text, '.') is > 0 and var dot && dot < text.Length - 1 ? new TableRef(text[..dot], text[(dot + 1)..]) : null;
 }

@@ -117,7 +117,7 @@ internal static class ScanEndpoints
                 Region = query["region"],
                 Index = index?.Name,
                 Columns = query["columns"] is { Length: > 0 } columns
-                    ? [.. columns.Split(',', StringSplitOptions.TrimEntries).Distinct(StringComparer.Ordinal)]
+                    ? [.. QuotedNames.ReadList(columns).Distinct(StringComparer.Ordinal)]
                     : [],
             }
             : null;

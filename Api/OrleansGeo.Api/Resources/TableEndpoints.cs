@@ -35,7 +35,7 @@ internal static class TableEndpoints
     private static Task<IResult> Create(string db, HttpContext http, IGeoStore store) =>
         JsonBody.ExecuteAsync(http, SpecReader.Table, async spec => Answer.Of(
             await store.CreateTableAsync(db, spec, http.Options(), http.RequestAborted), TableView.Of, StatusCodes.Status201Created,
-            $"{http.Request.PathBase}/v1/databases/{Uri.EscapeDataString(db)}/tables/{spec.Name}"));
+            $"{http.Request.PathBase}{RowPath.OfTable(db, spec.Name)}"));
 
     private static async Task<IResult> Get(string db, string table, HttpContext http, IGeoStore store) =>
         Answer.Of(await store.GetTableAsync(new(db, table), GeoRequest.Of(http).Bound, http.Options(), http.RequestAborted), TableView.Of);

@@ -72,7 +72,7 @@ internal static class AlterationCommands
     private static async Task<Datum> DefaultAsync(CliSession session, TableName table, string column, string text)
     {
         var found = await session.SendAsync(RestRequest.Get(table.Path()));
-        var type = found.Json.Items("columns").Where(one => one.Text("name") == column)
+        var type = found.Json.Items("columns").Where(one => one.Name("name") == column)
             .Select(static one => ColumnText.TypeOf(one.Text("type"))).FirstOrDefault();
         return ColumnText.DefaultOf(column, type ?? DatumType.String, text);
     }

@@ -47,7 +47,7 @@ internal static class BackupCommands
         return cli.New("create", "write a backup of a database as of one moment", session =>
         {
             var json = JsonText.Object(
-                ("database", session.Get(database)), ("name", session.Get(backup)[1]), ("tables", JsonText.Optional(session.Get(tables))),
+                ("database", session.Get(database)), ("name", session.Get(backup)[1]), ("tables", Stored(session.Get(tables))),
                 ("at", session.Get(at)), ("base", session.Get(based)), ("regionLocations", Pairs(session, regions)));
             return BeginAsync(session, RestRequest.Post(RestPath.Of("backups", session.Get(backup)[0]), json), wait);
         }, database, backup, tables, at, based, regions, wait);
@@ -61,7 +61,7 @@ internal static class BackupCommands
         return cli.New("restore", "restore a backup as a new database, or as new tables of a database", session =>
         {
             var json = JsonText.Object(
-                ("database", session.Get(database)), ("tables", Pairs(session, tables, isValueOptional: true)),
+                ("database", session.Get(database)), ("tables", Renamed(session.Get(tables))),
                 ("regions", Pairs(session, regions)));
             return BeginAsync(session, RestRequest.Post(RestPath.Of(["backups", .. session.Get(backup), "restore"]), json), wait);
         }, backup, database, tables, regions, wait);
@@ -89,7 +89,7 @@ internal static class BackupCommands
                 var json = JsonText.Object(
                     ("cron", session.Get(cron)), ("database", session.Get(database)), ("location", session.Get(location)),
                     ("keep", session.Get(keep)), ("fullEvery", session.Get(fullEvery) ?? 1),
-                    ("tables", JsonText.Optional(session.Get(tables))), ("regionLocations", Pairs(session, regions)));
+                    ("tables", Stored(session.Get(tables))), ("regionLocations", Pairs(session, regions)));
                 return session.AnswerAsync(
                     RestRequest.Put(RestPath.Of("backup-schedules", session.Get(name)), json).Within(s_timeout),
                     static (output, root) => PrintSchedules(output, [root]));
@@ -134,13 +134,24 @@ internal static class BackupCommands
     private static Option<string[]> Several(string name, string description, string form) =>
         new(name) { Description = $"{description}; can be given several times", HelpName = form };
 
-    private static JsonText? Pairs(CliSession session, Option<string[]> option, bool isValueOptional = false)
+    private static JsonText? Pairs(CliSession session, Option<string[]> option)
     {
         return session.Get(option) is [_, ..] pairs ? JsonText.Object(Array.ConvertAll(pairs, Split)) : null;
 
-        (string, object?) Split(string pair) => pair.Split('=', 2) is var parts && (parts.Length == 2 || isValueOptional)
-            ? (parts[0], parts[^1])
+        (string, object?) Split(string pair) => pair.Split('=', 2) is [var key, var value]
+            ? (key, value)
             : throw CommandFailedException.Usage($"{option.Name} must have the form {option.HelpName}, not '{pair}'");
+    }
+
+    private static string[]? Stored(string[]? tables) => tables is [_, ..] ? Array.ConvertAll(tables, TableName.StoredOf) : null;
+
+    private static JsonText? Renamed(string[]? tables)
+    {
+        return tables is [_, ..] ? JsonText.Object(Array.ConvertAll(tables, Split)) : null;
+
+        static (string, object?) Split(string pair) => QuotedNames.IndexOf(pair, '=') is >= 0 and var at
+            ? (TableName.StoredOf(pair[..at]), TableName.StoredOf(pair[(at + 1)..]))
+            : (TableName.StoredOf(pair), TableName.StoredOf(pair));
     }
 
     private static void PrintBackups(TextWriter output, JsonElement root) => TextTable.WriteItems(output, root.Items("backups"),

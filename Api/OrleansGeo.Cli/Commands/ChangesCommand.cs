@@ -21,8 +21,7 @@ internal static class ChangesCommand
         var before = new Option<bool>("--before") { Description = "also print each row as it was before" };
         return cli.New("changes", "print the changes of rows as they are committed; Ctrl-C ends it", async session =>
         {
-            var path = session.Get(source).Split('.', 2) is [var database, var table]
-                ? new TableName(database, table).Path("changes") : RestPath.Of("databases", session.Get(source), "changes");
+            var path = TableName.Parse(session.Get(source))?.Path("changes") ?? RestPath.Of("databases", session.Get(source), "changes");
             var position = new Position { Cursor = session.Get(cursor) };
             while (true)
             {

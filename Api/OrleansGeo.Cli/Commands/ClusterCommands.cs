@@ -53,8 +53,8 @@ internal static class ClusterCommands
     private static async Task<string> KeyAsync(CliSession session, string id, string[] words)
     {
         var ranges = (await session.SendAsync(RestRequest.Get(RestPath.Of("ranges")))).Json.Items("ranges");
-        var schema = ranges.FirstOrDefault(range => range.Text("id") == id).Text("table").Split('.', 2) is [var database, var table]
-            ? await TableSchema.ReadAsync(session, new(database, table))
+        var schema = TableName.Parse(ranges.FirstOrDefault(range => range.Text("id") == id).Name("table")) is { } table
+            ? await TableSchema.ReadAsync(session, table)
             : throw CommandFailedException.Usage($"no table has a range {id}", "geo ranges");
         return JsonText.Object(("at", schema.ReadKey(words)));
     }

@@ -6,15 +6,6 @@ using OrleansGeo.Cli.Requests;
 
 namespace OrleansGeo.Cli.Commands;
 
-/// <summary>The name of a table, as <c>DATABASE.TABLE</c>.</summary>
-internal readonly record struct TableName(string Database, string Table)
-{
-    /// <summary>Returns the path of the table, or of something below it.</summary>
-    public string Path(params IEnumerable<string> below) => RestPath.Of(["databases", Database, "tables", Table, .. below]);
-
-    public override string ToString() => $"{Database}.{Table}";
-}
-
 /// <summary>Creates commands whose actions have a session with the cluster, and the arguments that many of them share.</summary>
 internal sealed class CommandFactory(CliHost host)
 {
@@ -102,10 +93,9 @@ internal sealed class CommandFactory(CliHost host)
             HelpName = "TABLE",
             CustomParser = static result =>
             {
-                var parts = result.Tokens[0].Value.Split('.');
-                if (parts.Length is 2 or 3 && parts.All(static part => part.Length > 0))
+                if (TableName.Parse(result.Tokens[0].Value) is { } name)
                 {
-                    return new(parts[0], parts is [_, var schema, var name] ? QualifiedNames.Join(schema, name) : parts[1]);
+                    return name;
                 }
 
                 result.AddError($"a table has the form DATABASE.TABLE, such as shop.users; '{result.Tokens[0].Value}' has not.");

@@ -112,7 +112,7 @@ internal static class ImportCommand
     {
         var tables = await session.SendAsync(RestRequest.Get(RestPath.Of("databases", name.Database, "tables")));
         return tables.Json.Items("tables")
-            .Where(table => table.Text("name") == name.Table || table.Items("formerNames").Any(former => former.ValueEquals(name.Table)))
+            .Where(table => table.Name("name") == name.Table || table.Items("formerNames").Any(former => former.ValueEquals(name.Table)))
             .Select(table => new TableSchema(name, table)).FirstOrDefault();
     }
 

@@ -138,6 +138,6 @@ internal static class TableCommands
     {
         Description = description,
         HelpName = help,
-        CustomParser = static result => result.Tokens[0].Value.Split(','),
+        CustomParser = static result => QuotedNames.ReadList(result.Tokens[0].Value),
     };
 }

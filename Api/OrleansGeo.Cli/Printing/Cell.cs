@@ -12,6 +12,9 @@ internal static class Cell
     /// <summary>Returns a member as text; empty if it is missing or null.</summary>
     public static string Text(this JsonElement item, string member) => item.Has(member) ? Of(item.GetProperty(member)) : "";
 
+    /// <summary>Returns a name without the escapes for a terminal, so that it can be compared and sent; empty if it is missing.</summary>
+    public static string Name(this JsonElement item, string member) => item.Has(member) ? item.GetProperty(member).ToString() : "";
+
     /// <summary>Returns a member as a number; null if it is missing or null.</summary>
     public static double? Number(this JsonElement item, string member) => item.Has(member) ? item.GetProperty(member).GetDouble() : null;
 

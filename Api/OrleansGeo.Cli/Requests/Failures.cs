@@ -26,6 +26,11 @@ internal static class Failures
             IsTemporary = problem.IsRetryable,
         };
 
+    /// <summary>Returns a name as one word of a command that a message advises.</summary>
+    public static string WordOf(string name) => name.All(static c => char.IsLetterOrDigit(c) || c is '-' or '_' or '.' or '@')
+        ? name
+        : $"'{PrintableText.Of(name).Replace("'", @"'\''", StringComparison.Ordinal)}'";
+
     /// <summary>Returns the command that helps next, or null.</summary>
     private static string? Next(string? code, string path)
     {
@@ -34,10 +39,10 @@ internal static class Failures
         {
             "database-not-found" => "geo db list",
             "table-not-found" when database is null => "geo db list",
-            "table-not-found" or "database-not-empty" => $"geo table list {database}",
-            "row-not-found" => $"geo scan {database}.{table}",
+            "table-not-found" or "database-not-empty" => $"geo table list {WordOf(database ?? "")}",
+            "row-not-found" => $"geo scan {WordOf($"{database}.{table}")}",
             "unknown-column" or "missing-column" or "wrong-type" or "wrong-key-length" or "unknown-index" or "index-not-found"
-                when table is not null => $"geo table show {database}.{table}",
+                when table is not null => $"geo table show {WordOf($"{database}.{table}")}",
             "index-not-ready" or "too-many-operations" or "operation-not-found" => "geo ops list",
             "unknown-region" or "node-not-found" or "region-unavailable" or "quorum-unavailable" => "geo nodes",
             "node-needed" or "goal-cannot-be-met" => "geo survival",
@@ -51,6 +56,6 @@ internal static class Failures
     {
         var segments = path.Split('/', '?');
         return segments is not [_, _, "databases", var database, .. var below] ? (null, null)
-            : (database, below is ["tables", var table, ..] ? table : null);
+            : (Uri.UnescapeDataString(database), below is ["tables", var table, ..] ? Uri.UnescapeDataString(table) : null);
     }
 }

@@ -26,8 +26,8 @@ internal static class ColumnText
 
     private static (string Name, DatumType Type, bool IsRequired, string? Default) Parse(string text)
     {
-        var equals = text.IndexOf('=', StringComparison.Ordinal);
-        var parts = (equals < 0 ? text : text[..equals]).Split(':');
+        var equals = QuotedNames.IndexOf(text, '=');
+        var parts = QuotedNames.Split(equals < 0 ? text : text[..equals], ':');
         if (parts is not ([_, _] or [_, _, "required"]) || parts[0].Length == 0)
         {
             throw CommandFailedException.Usage($"a column has the form {Form}; '{text}' has not");
@@ -35,7 +35,7 @@ internal static class ColumnText
 
         var type = TypeOf(parts[1]) ?? throw CommandFailedException.Usage($"'{text}' has no type of a column: the types are "
             + string.Join(", ", ColumnType.All.Select(static known => known.Name)));
-        return (parts[0], type, parts.Length == 3, equals < 0 ? null : text[(equals + 1)..]);
+        return (QuotedNames.Unquote(parts[0]), type, parts.Length == 3, equals < 0 ? null : text[(equals + 1)..]);
     }
 
     /// <summary>Reads the default of a column. A function is returned as a string.</summary>

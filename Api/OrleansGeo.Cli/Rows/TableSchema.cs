@@ -1,6 +1,7 @@
 using System.Text.Json;
 using OrleansGeo.Cli.Commands;
 using OrleansGeo.Cli.Printing;
+using OrleansGeo.Cli.Requests;
 using OrleansGeo.Files;
 using OrleansGeo.Files.Values;
 
@@ -19,12 +20,12 @@ internal sealed class TableSchema
         Id = table.Text("id");
 
         // The cluster fills in the region of a row, like a default.
-        var region = table.Has("locality") ? table.GetProperty("locality").Text("column") : null;
+        var region = table.Has("locality") ? table.GetProperty("locality").Name("column") : null;
         Columns =
         [
             .. table.Items("columns").Select(column => new FileColumn(
-                column.Text("name"), ColumnText.TypeOf(column.Text("type")) ?? DatumType.Json, column.IsTrue("nullable"),
-                column.Has("default") || column.Has("sequence") || column.Text("name") == region)
+                column.Name("name"), ColumnText.TypeOf(column.Text("type")) ?? DatumType.Json, column.IsTrue("nullable"),
+                column.Has("default") || column.Has("sequence") || column.Name("name") == region)
             {
                 Declared = column.Has("sqlType") ? DeclaredType.Parse(column.Text("sqlType")) : null,
                 SequenceIncrement = column.Has("sequence") ? column.GetProperty("sequence").GetProperty("increment").GetInt64() : 0,
@@ -82,7 +83,7 @@ internal sealed class TableSchema
 
     private ColumnValue ReadAssignment(string word)
     {
-        var equals = word.IndexOf('=', StringComparison.Ordinal);
+        var equals = QuotedNames.IndexOf(word, '=');
         if (equals < 1)
         {
             throw Wrong($"a value has the form COLUMN=VALUE; '{word}' has not. "
@@ -90,7 +91,7 @@ internal sealed class TableSchema
         }
 
         var isJson = word[equals - 1] == ':';
-        var name = word[..(isJson ? equals - 1 : equals)];
+        var name = QuotedNames.Unquote(word[..(isJson ? equals - 1 : equals)]);
         var column = Find(name) ?? throw Wrong($"{Name} has no column '{name}'");
         var text = word[(equals + 1)..];
         return new(column, isJson ? ParseJson(column, text) : Parse(column, text));
@@ -118,5 +119,6 @@ internal sealed class TableSchema
     public CommandFailedException WrongKey(int count) =>
         Wrong($"the key of {Name} is {string.Join(", ", Key.Select(static column => column.Name))}, but {count} values are given");
 
-    private CommandFailedException Wrong(string message) => CommandFailedException.Usage(message, $"geo table show {Name}");
+    private CommandFailedException Wrong(string message) =>
+        CommandFailedException.Usage(PrintableText.Of(message), $"geo table show {Failures.WordOf(Name.ToString())}");
 }

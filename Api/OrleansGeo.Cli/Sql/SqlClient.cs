@@ -52,7 +52,7 @@ internal sealed class SqlClient(CliSession session, string database, SqlSettings
             [@"\l"] => ShowAsync("DATABASES"),
             [@"\dt" or @"\d"] => ShowAsync("TABLES"),
             [@"\d", var table] => ShowAsync($"CREATE TABLE {table}"),
-            [@"\c", var name] when !isInBlock => UseAsync(name.Trim('"'), item, cancellation),
+            [@"\c", var name] when !isInBlock => UseAsync(QualifiedNames.PartOf(QuotedNames.Unquote(name)), item, cancellation),
             [@"\c", _] => throw CommandFailedException.Usage($"a transaction cannot change its database{LineOf(item)}"),
             _ => throw CommandFailedException.Usage(
                 $@"{PrintableText.Of(item.Text.Trim())} is not a command; \? lists the commands{LineOf(item)}"),

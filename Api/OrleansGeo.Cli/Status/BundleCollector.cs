@@ -24,7 +24,7 @@ internal sealed class BundleCollector(CliSession session)
         var cluster = await session.SendAsync(RestRequest.Get(RestPath.Of("cluster")));
         var (nodes, databases) = (await GetAsync("nodes"), await GetAsync("databases"));
         var tables = from database in Items(databases, "databases")
-                     let name = database.Text("name")
+                     let name = database.Name("name")
                      select Json($"tables/{FileName(name)}", BundleFilter.Tables, "databases", name, "tables");
         Func<Task<BundlePart[]>>[] requests =
         [

@@ -16,7 +16,7 @@ internal sealed class CsvSource : RecordSource
     {
         (_file, Layout, _options) = (file, layout, layout.Dialect.Options);
         var header = layout.Header?.Cells ?? [];
-        Names.AddRange(_options.Names.IsEmpty ? header.Select(static cell => cell.Text?.Trim() ?? "") : _options.Names);
+        Names.AddRange(_options.Names.IsEmpty ? header.Select(NameOf) : _options.Names);
 
         // A delimiter at the end of each line is not a column.
         _width = Math.Max(Names.Count, header.Length);
@@ -162,4 +162,7 @@ internal sealed class CsvSource : RecordSource
         ? cells.Length == header.Cells.Length && cells[0].Text == header.Cells[0].Text
             && cells.Zip(header.Cells).All(static pair => (pair.First.Kind, pair.First.Text) == (pair.Second.Kind, pair.Second.Text))
         : cells.Select(static cell => cell.Text).SequenceEqual(Names, StringComparer.OrdinalIgnoreCase);
+
+    // The name of a column can begin or end with a space.
+    private static string NameOf(Cell cell) => cell.Kind == CellKind.Quoted ? cell.Text ?? "" : cell.Text?.Trim() ?? "";
 }

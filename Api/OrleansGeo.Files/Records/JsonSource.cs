@@ -193,7 +193,10 @@ internal sealed class JsonSource(TextFile file, JsonLayout layout, FileTable? ta
     private static IEnumerable<Member> WithTexts(JsonElement row, IEnumerable<Member> members) =>
         row.TryGetProperty(JsonTexts.InRow, out var texts) && texts.ValueKind == JsonValueKind.Object
             ? members.Where(static one => one.Name != JsonTexts.InRow)
-                .Select(one => one with { Cell = one.Cell with { JsonText = JsonTexts.Find(texts, one.Name, one.Cell.Json) } })
+                .Select(one => one with
+                {
+                    Cell = one.Cell with { JsonText = JsonTexts.Find(texts, JsonTexts.ColumnOf(one.Name), one.Cell.Json) },
+                })
             : members;
 
     private FileRecord ToRecord(long line, IEnumerable<Member> members)
@@ -209,7 +212,7 @@ internal sealed class JsonSource(TextFile file, JsonLayout layout, FileTable? ta
                 }
 
                 _fields[name] = field = Names.Count;
-                Names.Add(name);
+                Names.Add(JsonTexts.ColumnOf(name));
             }
 
             cells.Add(cell with { Field = field });

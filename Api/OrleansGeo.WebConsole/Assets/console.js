@@ -95,6 +95,7 @@ function listRequests() {
 
 // --- pages --------------------------------------------------------------------------------------------------------------
 
+const tablesAt = (...names) => `#/tables/${names.map(encodeURIComponent).join('/')}`;
 const address = () => location.hash.slice(2) || 'map';
 
 // Screen readers read the text again whenever it is written.
@@ -227,7 +228,7 @@ async function send(element, body) {
     }
     if (element.dataset.done) showMessage(element.dataset.done + cost(response));
     if ('reset' in element.dataset) element.reset();
-    if (element.dataset.then) location.hash = element.dataset.then.replace('{name}', body?.name);
+    if (element.dataset.then) location.hash = element.dataset.then.replace('{name}', encodeURIComponent(body?.name));
     load();
   } catch {
     showMessage('No node answered. The request may have been executed: look before you repeat it.');
@@ -280,7 +281,7 @@ function valueOf({ value, defaultValue, form, dataset: { type = 'string', whole 
 
 // Returns only what was changed; null if a value cannot be sent.
 function changes(form) {
-  const body = {};
+  const body = Object.create(null);
   for (const input of form.elements) {
     if (!input.name || input.disabled) continue;
     const before = input.tagName === 'SELECT' ? ([...input.options].find(option => option.defaultSelected) ?? input.options[0])?.value
@@ -297,6 +298,10 @@ function changes(form) {
   return body;
 }
 
+// As in SQL, a name in a list may stand in double quotes.
+const namesIn = list => (list.match(/(?:"[^"]*"|[^,])+/g) ?? []).map(item => item.trim()).filter(Boolean)
+  .map(item => /^".+"$/.test(item) ? item.slice(1, -1).replaceAll('""', '"') : item);
+
 // The body of a request that creates something. The names of the fields are paths in it, such as "columns[0].name".
 function creation(form) {
   const used = $$('.column', form).filter(column => $('input', column).value.trim());
@@ -310,7 +315,7 @@ function creation(form) {
     if (!name || !value?.trim() || (isBox && !checked)) continue;
     const steps = name.match(/\w+/g), last = steps.pop();
     const at = steps.reduce((parent, step, i) => parent[step] ??= /^\d/.test(steps[i + 1] ?? last) ? [] : {}, body);
-    at[last] = dataset.type === 'list' ? [...(at[last] ?? []), ...value.split(',').map(item => item.trim()).filter(Boolean)]
+    at[last] = dataset.type === 'list' ? [...(at[last] ?? []), ...isBox ? [value] : namesIn(value)]
       : dataset.type === 'json' ? JSON.parse(value) : isBox ? true : value.trim();
   }
   return body;
@@ -374,10 +379,10 @@ async function openPalette() {
   const { response, content } = await ask('GET', 'v1/databases');
   if (!response.ok) return;
   places = [...pages, ...content.databases.flatMap(database => [
-    [database.name, () => location.hash = `#/tables/${database.name}`],
+    [database.name, () => location.hash = tablesAt(database.name)],
     ...database.tables.filter(table => !database.unfinishedTables?.includes(table)).flatMap(table => [
-      [`${database.name}.${table}`, () => location.hash = `#/tables/${database.name}/${table}`],
-      [`${database.name}.${table} rows`, () => location.hash = `#/tables/${database.name}/${table}/rows`],
+      [`${database.name}.${table}`, () => location.hash = tablesAt(database.name, table)],
+      [`${database.name}.${table} rows`, () => location.hash = tablesAt(database.name, table, 'rows')],
     ])]), ...actions];
   listPlaces();
 }

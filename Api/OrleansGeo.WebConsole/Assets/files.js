@@ -30,7 +30,7 @@ async function importFile(form, isDry) {
   const query = new URLSearchParams(options.value.trim());
   if (isDry) query.set('dryRun', 'true'); else if (table) query.set('create', 'true');
   report.replaceChildren(make('p', { className: 'soft' }, isDry ? 'Checking…' : 'Importing…'));
-  const path = `/v1/databases/${form.dataset.import}/tables/${encodeURIComponent(name)}/rows:import?${query}`;
+  const path = `/v1/databases/${encodeURIComponent(form.dataset.import)}/tables/${encodeURIComponent(name)}/rows:import?${query}`;
   const response = await call(path, { method: 'POST', body: file.files[0], headers: { 'Content-Type': 'application/octet-stream' } })
     .finally(() => report.replaceChildren());
   const content = await response.json();

@@ -22,6 +22,10 @@ internal readonly record struct StoreRight(RightLevel Level, string? Database)
     private string Verb => Level.ToString().ToLowerInvariant();
 
     /// <summary>Parses a text such as <c>read:shop</c>, <c>admin:*</c> or <c>observe</c>. Returns null if it is invalid.</summary>
+    /// <remarks>
+    /// The database has its name of SQL, in which all but ASCII letters, digits, '-', '_' and '~' is percent-encoded. So no name can be
+    /// taken for a pattern, a table or a list.
+    /// </remarks>
     public static StoreRight? Parse(string text) => text.Split(':') switch
     {
         ["observe"] => new(RightLevel.Observe, null),
@@ -34,10 +38,21 @@ internal readonly record struct StoreRight(RightLevel Level, string? Database)
     /// <summary>Returns whether a caller with this right also has the needed one.</summary>
     public bool Includes(StoreRight needed) => needed.Level <= Level && (Database is null || Database == needed.Database);
 
-    public override string ToString() => Level == RightLevel.Observe ? Verb : $"{Verb}:{Database ?? All}";
+    public override string ToString() => Level == RightLevel.Observe ? Verb : $"{Verb}:{(Database is null ? All : Encode(Database))}";
 
-    private static StoreRight? Parse(RightLevel level, string database) =>
-        database == All ? new(level, null)
-        : ObjectNames.IsValid(database, isWide: false) ? new(level, database)
-        : null;
+    private static StoreRight? Parse(RightLevel level, string text)
+    {
+        if (text == All)
+        {
+            return new(level, null);
+        }
+
+        var database = QualifiedNames.PartOf(Uri.UnescapeDataString(text));
+        return ObjectNames.IsValid(database, NameKind.Database) && Encode(database).Equals(text, StringComparison.OrdinalIgnoreCase)
+            ? new(level, database)
+            : null;
+    }
+
+    private static string Encode(string database) =>
+        Uri.EscapeDataString(QualifiedNames.NameOf(database)).Replace(".", "%2E", StringComparison.Ordinal);
 }

@@ -5,7 +5,7 @@ namespace OrleansGeo.Expressions;
 /// <summary>The rules for names. The classes of keywords are those of PostgreSQL 15's manual, appendix C.</summary>
 internal static class Identifiers
 {
-    public const int BytesMax = 63;
+    public const int BytesMax = NameLength.BytesMax;
 
     public static readonly FrozenSet<string> Reserved = Words("""
         all analyse analyze and any array as asc asymmetric both case cast check collate column constraint create current_catalog
@@ -32,7 +32,7 @@ internal static class Identifiers
         name is [(>= 'a' and <= 'z') or '_', ..] && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_')
         && !Reserved.Contains(name) && !NeverColumns.Contains(name) && !NeverFunctions.Contains(name)
             ? name
-            : $"\"{name.Replace("\"", "\"\"")}\"";
+            : QuotedNames.Quote(name);
 
     public static FrozenSet<string> Words(string text) =>
         text.Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries).ToFrozenSet(StringComparer.Ordinal);

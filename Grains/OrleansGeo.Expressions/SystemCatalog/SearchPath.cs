@@ -13,7 +13,7 @@ internal sealed class SearchPath
     private static readonly Parsed?[] s_recent = new Parsed?[256];
 
     private SearchPath(ImmutableArray<string> listed) =>
-        (Listed, Relations, Key) = (listed, listed.Contains(Catalog) ? listed : listed.Add(Catalog), string.Join('.', listed));
+        (Listed, Relations, Key) = (listed, listed.Contains(Catalog) ? listed : listed.Add(Catalog), string.Join('\0', listed));
 
     /// <summary>The path with public alone.</summary>
     public static SearchPath Public { get; } = new([QualifiedNames.Public]);
@@ -57,14 +57,15 @@ internal sealed class SearchPath
         var (names, rest) = (new List<string>(), text.Trim());
         for (var hasMore = rest.Length > 0; hasMore; rest = hasMore ? rest[1..].TrimStart() : rest)
         {
-            var length = rest is ['"', ..] ? LengthOfQuoted(rest) : rest.TakeWhile(static c => c != ',' && !char.IsWhiteSpace(c)).Count();
+            var length = rest is ['"', ..] ? QuotedNames.LengthAtStart(rest)
+                : rest.TakeWhile(static c => c != ',' && !char.IsWhiteSpace(c)).Count();
             var (name, after) = (rest[..length], rest[length..].TrimStart());
             if (length == 0 || after is [not ',', ..])
             {
                 return null;
             }
 
-            names.Add(name[0] == '"' ? name[1..^1].Replace("\"\"", "\"") : string.Concat(name.Select(LowerOf)));
+            names.Add(NameLength.Truncate(name[0] == '"' ? QuotedNames.Unquote(name) : string.Concat(name.Select(LowerOf))));
             (rest, hasMore) = (after, after.Length > 0);
         }
 
@@ -83,18 +84,6 @@ internal sealed class SearchPath
     private static bool Has(ImmutableArray<string> schemas, string name) => schemas.BinarySearch(name, StringComparer.Ordinal) >= 0;
 
     private static char LowerOf(char c) => char.IsAsciiLetterUpper(c) ? char.ToLowerInvariant(c) : c;
-
-    // Returns zero if the quote is not closed.
-    private static int LengthOfQuoted(string text)
-    {
-        var end = text.IndexOf('"', 1);
-        while (end >= 0 && end + 1 < text.Length && text[end + 1] == '"')
-        {
-            end = text.IndexOf('"', end + 2);
-        }
-
-        return end + 1;
-    }
 
     private sealed record Parsed(string? Text, string User, ImmutableArray<string> Schemas, SearchPath Path);
 }

@@ -142,8 +142,12 @@ internal sealed class CatalogReader(GatewayServices core)
         + (DroppedTables.IdIn(name.Table) is null ? "" : "; a dropped table can only be read, and only while it is kept"),
         "table");
 
-    public static GeoError NoDatabase(string name) =>
-        new(GeoErrorKind.NotFound, "database-not-found", $"there is no database {name}", "database");
+    public static GeoError NoDatabase(string name) => new(
+        GeoErrorKind.NotFound,
+        "database-not-found",
+        $"there is no database {name}"
+        + (name.AsSpan().ContainsAny('.', '/') && name[0] != '"' ? "; outside of SQL, such a name stands in double quotes" : ""),
+        "database");
 
     public static GeoError Unexpected(RangeOutcome? outcome) => outcome switch
     {

@@ -185,7 +185,8 @@ internal sealed class RowLayout
             }
         }
 
-        return name;
+        // No name may look like one with an id.
+        return name.Contains('#') ? $"{name}#" : name;
     }
 
     /// <summary>

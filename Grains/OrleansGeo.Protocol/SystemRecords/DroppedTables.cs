@@ -13,7 +13,7 @@ internal static class DroppedTables
     private const int RegionsForRegionGoal = 3;
 
     /// <summary>True for a name that only a kept table can have.</summary>
-    public static bool IsKeptName(string name) => name.Contains(Separator, StringComparison.Ordinal);
+    public static bool IsKeptName(string name) => SeparatorIn(name) >= 0;
 
     /// <summary>Returns the name under which a dropped table or database is kept.</summary>
     public static string KeptName(string name, long id) => string.Create(CultureInfo.InvariantCulture, $"{name}{Separator}{id}");
@@ -22,7 +22,7 @@ internal static class DroppedTables
     public static HlcTimestamp DroppedAt(TableRecord table) => table.Info.DroppedAt ?? table.Version;
 
     /// <summary>Returns the name that a table had before it was dropped.</summary>
-    public static string PlainName(string name) => name.Split(Separator)[0];
+    public static string PlainName(string name) => SeparatorIn(name) is >= 0 and var at ? name[..at] : name;
 
     /// <summary>
     /// Returns the record with which a dropped table is kept. Its ranges must reject older versions, so that its rows no longer change.
@@ -40,7 +40,7 @@ internal static class DroppedTables
 
     /// <summary>Returns the id in the name of a kept table; null for other names.</summary>
     public static long? IdIn(string name) =>
-        name.IndexOf(Separator, StringComparison.Ordinal) is >= 0 and var at
+        SeparatorIn(name) is >= 0 and var at
         && long.TryParse(name.AsSpan(at + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? id : null;
 
     /// <summary>Returns a kept table of a database in use by its name; null if there is none.</summary>
@@ -88,6 +88,9 @@ internal static class DroppedTables
             Survive = table.Spec.Survive == SurvivalGoal.Region && !CanSurviveRegion(database, table) ? null : table.Spec.Survive,
         },
     };
+
+    // A name of a user that has the separator is stored in quotes.
+    private static int SeparatorIn(string name) => QuotedNames.IndexOf(name, Separator);
 
     private static bool CanSurviveRegion(DatabaseSpec database, TableInfo table) =>
         (database.Regions.Length >= RegionsForRegionGoal || database.WitnessRegion is not null)

@@ -12,7 +12,7 @@ internal static class BackupNames
     private const string UnlistedId = "00000000-000000-000000000000";
 
     /// <summary>Returns null when a backup may have a name. No such name leaves its location.</summary>
-    public static GeoError? Check(string name, string field) => CatalogRules.CheckName(name, field, isWide: false);
+    public static GeoError? Check(string name, string field) => CatalogRules.CheckName(name, field, NameKind.Label);
 
     public static bool IsValid(string name) => Check(name, "name") is null;
 

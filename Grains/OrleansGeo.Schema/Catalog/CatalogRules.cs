@@ -8,7 +8,7 @@ internal static class CatalogRules
     /// <summary>Returns null when the database is valid and its regions exist.</summary>
     public static GeoError? Check(DatabaseSpec spec, IReadOnlySet<string> knownRegions)
     {
-        if (CheckName(spec.Name, "name", isWide: false) is { } badName)
+        if (CheckName(spec.Name, "name", NameKind.Database) is { } badName)
         {
             return badName;
         }
@@ -153,7 +153,7 @@ internal static class CatalogRules
         var normal = columns.ToArray();
         foreach (ref var column in normal.AsSpan())
         {
-            if ((CheckName(column.Name, field, isWide: true) ?? ColumnDefinitions.Check(column, out column)) is { } error)
+            if ((CheckName(column.Name, field, NameKind.Member) ?? ColumnDefinitions.Check(column, out column)) is { } error)
             {
                 return error;
             }
@@ -194,19 +194,15 @@ internal static class CatalogRules
     }
 
     /// <summary>Returns null when a name is valid.</summary>
-    public static GeoError? CheckName(string name, string field, bool isWide) =>
-        name is not null && ObjectNames.IsValid(name, isWide) ? null : DefinitionErrors.Of(
+    public static GeoError? CheckName(string name, string field, NameKind kind) =>
+        name is not null && ObjectNames.IsValid(name, kind) ? null : DefinitionErrors.Of(
             SqlStates.InvalidName,
             "bad-name",
-            $"a name must have 1 to {GeoLimits.NameCharsMax} {ObjectNames.FormOf(isWide)}: "
-            + (name is null ? "it is missing" : DatumText.Quote(name)),
+            $"a name must have {ObjectNames.FormOf(kind)}: {(name is null ? "it is missing" : DatumText.Quote(name))}",
             field);
 
     /// <summary>Returns null when users can give a name to a table.</summary>
-    public static GeoError? CheckTableName(string name) =>
-        (name is not null && ObjectNames.IsOfTable(name) ? null : CheckName(name!, "name", isWide: true))
-        ?? (!UnfinishedTables.IsName(QualifiedNames.LocalOf(name!)) && !UnfinishedTables.IsName(name!) ? null : DefinitionErrors.Of(
-            SqlStates.InvalidName, "bad-name", $"names such as {name} are reserved for tables that are being restored", "name"));
+    public static GeoError? CheckTableName(string name) => CheckName(name, "name", NameKind.Table);
 
     private static GeoError? CheckRegion(string region, string field, IReadOnlySet<string> known) => known.Contains(region)
         ? null

@@ -1,4 +1,5 @@
 using System.Text;
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -71,7 +72,7 @@ internal sealed class StoredExpression
     // A word in place of a quoted name could join the word before or after it.
     private static string Spell(string name, Token replaced) =>
         replaced.Kind == TokenKind.Word && Keywords.IsName(replaced with { Text = name }) && char.IsAsciiLetterLower(name[0])
-        && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_') ? name : $"\"{name}\"";
+        && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_') ? name : QuotedNames.Quote(name);
 
     private static ExpressionSyntax Parse(string text, string place)
     {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Sql.Planning.Syntax;
 
@@ -27,7 +28,8 @@ internal sealed class Lexer
                 throw new SqlException(SqlStates.LimitExceeded, $"the text has more than {SyntaxLimits.TokensMax} tokens", lexer._next);
             var start = lexer._next;
             var (kind, value) = lexer.Read();
-            tokens.Add(new(kind, value, start, lexer._next));
+            var kept = kind is TokenKind.Word or TokenKind.QuotedName ? NameLength.Truncate(value) : value;
+            tokens.Add(new(kind, kept, start, lexer._next) { Untruncated = kept.Length < value.Length ? value : null });
         }
         tokens.Add(new(TokenKind.End, "", text.Length, text.Length));
         return tokens;
@@ -47,19 +49,6 @@ internal sealed class Lexer
     private static bool BeginsName(char c) => char.IsAsciiLetter(c) || c is '_' or > '\x7f';
 
     private static SqlException Mistake(string message, int offset) => new(SqlStates.SyntaxError, message, offset);
-
-    private static string Shorten(string name)
-    {
-        int bytes = 0, length = 0;
-        foreach (var rune in name.EnumerateRunes())
-        {
-            bytes += rune.Utf8SequenceLength;
-            if (bytes > SyntaxLimits.NameBytesMax)
-                return name[..length];
-            length += rune.Utf16SequenceLength;
-        }
-        return name;
-    }
 
     private char Peek(int ahead = 0) => _next + ahead < _text.Length ? _text[_next + ahead] : '\0';
 
@@ -126,11 +115,11 @@ internal sealed class Lexer
         var start = _next;
         while (BeginsName(Peek()) || char.IsAsciiDigit(Peek()) || Peek() == '$')
             _next++;
-        return Shorten(string.Create(_next - start, _text.AsSpan(start), static (word, given) =>
+        return string.Create(_next - start, _text.AsSpan(start), static (word, given) =>
         {
             for (var i = 0; i < word.Length; i++)
                 word[i] = char.IsAsciiLetterUpper(given[i]) ? char.ToLowerInvariant(given[i]) : given[i];
-        }));
+        });
     }
 
     private string ReadQuotedName()
@@ -145,7 +134,7 @@ internal sealed class Lexer
             _next += Peek() == '"' ? 2 : 1;
         }
         _next++;
-        return name.Length > 0 ? Shorten(name.ToString()) : throw Mistake("zero-length delimited identifier", start);
+        return name.Length > 0 ? name.ToString() : throw Mistake("zero-length delimited identifier", start);
     }
 
     private string ReadString(int start, bool hasEscapes)

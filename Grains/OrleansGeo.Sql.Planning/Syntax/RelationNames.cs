@@ -1,11 +1,12 @@
 using System.Text;
+using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Sql.Planning.Syntax;
 
 /// <summary>Parses the name of a relation in a text value, such as the argument of nextval.</summary>
 internal static class RelationNames
 {
-    /// <summary>Follows the rules of names in a statement, except that no word is reserved and no name is cut.</summary>
+    /// <summary>Follows the rules of names in a statement, except that no word is reserved.</summary>
     public static TableSyntax Parse(string text, int offset)
     {
         var (parts, next) = (new List<Identifier>(), 0);
@@ -25,7 +26,7 @@ internal static class RelationNames
             }
 
             var name = isQuoted ? part.ToString() : part.ToString().Trim();
-            parts.Add(isOpen || name.Length == 0 ? throw InvalidName(offset) : new(name, isQuoted, offset));
+            parts.Add(isOpen || name.Length == 0 ? throw InvalidName(offset) : new(Truncate(name), isQuoted, offset));
         }
         while (next++ < text.Length);
         return parts switch
@@ -35,6 +36,9 @@ internal static class RelationNames
             _ => throw SqlException.Unsupported("a name with a database", offset),
         };
     }
+
+    // A sequence that has no stored name is known as table_column_seq, however long that is.
+    private static string Truncate(string name) => name.EndsWith("_seq", StringComparison.Ordinal) ? name : NameLength.Truncate(name);
 
     private static SqlException InvalidName(int offset) => new(SqlStates.InvalidName, "invalid name syntax", offset);
 }

@@ -13,6 +13,7 @@ internal static class SqlParser
         {
             if (tokens.Accept(";"))
                 continue;
+            var start = tokens.Offset;
             if (SessionParser.TryParse(tokens) is { } session)
                 statements.Add(session);
             else if (DefinitionParser.Begins(tokens.Current))
@@ -26,6 +27,8 @@ internal static class SqlParser
             if (tokens.Targets is [var (_, misplaced), ..])
                 throw statements[^1] is ExplainStatement ? SqlException.Unsupported("EXPLAIN of SELECT … INTO", misplaced.Offset)
                     : new SqlException(SqlStates.SyntaxError, "SELECT ... INTO is not allowed here", misplaced.Offset);
+            if (tokens.TruncationsFrom(start) is [_, ..] notices)
+                statements[^1] = statements[^1] with { Notices = notices };
             if (tokens.Current.Kind != TokenKind.End)
                 tokens.Expect(";");
         }

@@ -3,7 +3,11 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 /// <summary>One statement of a text. All offsets, also those of errors, count UTF-16 units from the start of the whole text.</summary>
 /// <param name="Offset">The index of the statement's first character.</param>
 /// <param name="Length">The length without the semicolon.</param>
-internal abstract record SqlStatement(int Offset, int Length);
+internal abstract record SqlStatement(int Offset, int Length)
+{
+    /// <summary>The notices of the parser, for names that it has truncated.</summary>
+    public ImmutableArray<string> Notices { get; init; } = [];
+}
 
 /// <summary>SELECT, VALUES, TABLE, WITH, or a statement that writes rows.</summary>
 internal sealed record QueryStatement(QuerySyntax Query, int Offset, int Length) : SqlStatement(Offset, Length)

@@ -17,6 +17,9 @@ internal enum TokenKind
 /// <summary>A token. Its text is its value: without quotes, and with escapes replaced.</summary>
 internal readonly record struct Token(TokenKind Kind, string Text, int Offset, int End)
 {
+    /// <summary>The whole name if it was too long; otherwise null.</summary>
+    public string? Untruncated { get; init; }
+
     /// <summary>Tells whether this is the given keyword, operator or punctuation. Quoted text never is.</summary>
     public bool Is(string text) => Kind is TokenKind.Word or TokenKind.Operator or TokenKind.Punctuation && Text == text;
 

@@ -50,6 +50,19 @@ internal sealed class TokenCursor
         return false;
     }
 
+    /// <summary>Returns a notice for each truncated name from the offset to the token that was taken last.</summary>
+    public ImmutableArray<string> TruncationsFrom(int offset)
+    {
+        var notices = default(List<string>);
+        for (var i = _next - 1; i >= 0 && _tokens[i].Offset >= offset; i--)
+        {
+            if (_tokens[i].Untruncated is { } name)
+                (notices ??= []).Add($"identifier \"{name}\" will be truncated to \"{_tokens[i].Text}\"");
+        }
+        notices?.Reverse();
+        return notices is null ? [] : [.. notices];
+    }
+
     public bool At(params ReadOnlySpan<string> sequence)
     {
         for (var i = 0; i < sequence.Length; i++)

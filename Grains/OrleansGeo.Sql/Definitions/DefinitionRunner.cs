@@ -88,7 +88,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
     }
 
     private static string DatabaseOf(DefinitionRequest request, DefinitionStatement statement) =>
-        (statement as DatabaseStatement)?.Name.Text ?? request.Database;
+        statement is DatabaseStatement named ? QualifiedNames.PartOf(named.Name.Text) : request.Database;
 
     private TableInfo? HeldTableOf(DefinitionPlan plan) => plan.Steps
         .Select(static step => (step.Request as TableRequest<TableInfo>)?.Table ?? (step.Request as TableRequest<OperationInfo>)?.Table

@@ -201,7 +201,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             DeducedTypes = deducedTypes,
             ArrayParameters = request.Sql.Arrays,
             CopyData = request.Sql.Connection?.CopyData?.Bytes.AsMemory() ?? default,
-            Database = request.Database,
+            Database = QualifiedNames.NameOf(request.Database),
             User = User,
             Session = this,
         };

@@ -60,7 +60,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
 
     private SqlTable Describe(TableInfo table)
     {
-        var key = IndexOf(table, new("primary key", table.Spec.PrimaryKey, Unique: true));
+        var key = IndexOf(table, new("primary key", IndexSpec.ElementsOf(table.Spec.PrimaryKey), Unique: true));
         var secondary = table.Spec.Indexes.Zip(table.IndexStates)
             .Where(index => index.Second.Phase == IndexPhase.Ready && index.Second.ReadableFrom <= oldest)
             .Select(index => IndexOf(table, index.First) with { Tag = index.First.Name });
@@ -117,7 +117,8 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
 
     private static IEnumerable<SqlIndex> ConflictKeysOf(TableInfo table) => table.Spec.Indexes
         .Where((index, position) => index.Unique && table.IndexStates[position].Phase == IndexPhase.Ready)
-        .Prepend(new(KeyNameOf(table), table.Spec.PrimaryKey, Unique: true)).Where(index => !IndexOf(table, index).IsUnique)
+        .Prepend(new(KeyNameOf(table), IndexSpec.ElementsOf(table.Spec.PrimaryKey), Unique: true))
+        .Where(index => !IndexOf(table, index).IsUnique)
         .Select(index => new SqlIndex(index.Name, [.. index.Columns.Select(element => PartOf(table, element))], IsUnique: true));
 
     private static SqlIndexColumn PartOf(TableInfo table, string element) =>

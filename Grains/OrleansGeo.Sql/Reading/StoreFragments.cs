@@ -48,7 +48,7 @@ internal sealed class StoreFragments
         foreach (var column in index is null ? [] : columns)
         {
             if (column < layout.Types.Length && (!index!.Holds(column)
-                || (layout.Types[column].Storage == DatumType.Decimal && index.Spec.Columns.Contains(layout.Column(column).Name))))
+                || (layout.Types[column].Storage == DatumType.Decimal && index.Spec.ColumnNames().Contains(layout.Column(column).Name))))
             {
                 return true;
             }

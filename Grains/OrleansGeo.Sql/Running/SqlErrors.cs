@@ -113,7 +113,8 @@ internal static class SqlErrors
     {
         var (table, layout) = (write.Row.Table, RowLayout.Of(write.Row.Table));
         var index = error.Facts?.GetValueOrDefault("index") is { } name ? layout.IndexOf(name)?.Spec : null;
-        var (constraint, columns) = (index?.Name ?? StoreCatalog.KeyNameOf(table), index?.Columns ?? table.Spec.PrimaryKey);
+        var constraint = index?.Name ?? StoreCatalog.KeyNameOf(table);
+        var columns = index?.Columns ?? IndexSpec.ElementsOf(table.Spec.PrimaryKey);
         var row = layout.Decode(write.Row.Key.AsSpan(), write.Write.Value.Span);
         var values = columns.Select(column => layout.PositionOf(IndexSpec.ColumnOf(column)))
             .Select(position => layout.Types[position] is var type && type.ToSql(row[position], new()) is { IsNull: false } value

@@ -129,7 +129,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     /// <summary>Takes the result of the current statement.</summary>
     public void Completed(SqlResult result)
     {
-        _results.Add(_at.Index, result);
+        _results.Add(_at.Index, ParserNotices.AddTo(result, _at.Statement));
         _at.Advance();
     }
 

@@ -48,7 +48,7 @@ internal sealed class BatchResults(SqlBatch batch)
     {
         for (var i = 0; i < Math.Min(queries.Length, results.Length); i++)
         {
-            Add(queries[i].Command, results[i]);
+            Add(queries[i].Command, ParserNotices.AddTo(results[i], queries[i].Part.Statements[0]));
         }
 
         if (error is null)

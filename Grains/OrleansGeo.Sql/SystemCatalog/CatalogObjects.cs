@@ -90,7 +90,8 @@ internal sealed record CatalogReference(ForeignKeySpec Key, CatalogTable Parent)
 
     /// <summary>The unique index of the referenced columns; null if they are the stored key, and SQL has dropped its constraint.</summary>
     public CatalogIndex? Index => Parent.Indexes.FirstOrDefault(index =>
-        index.Spec.Unique && index.Spec.Columns.ToHashSet(StringComparer.Ordinal).SetEquals(Columns.Select(static one => one.Name)));
+        index.Spec.Unique
+        && index.Spec.Columns.ToHashSet(StringComparer.Ordinal).SetEquals(Columns.Select(static one => IndexSpec.ElementOf(one.Name))));
 }
 
 /// <summary>An index, or the primary key of a table.</summary>
@@ -102,14 +103,14 @@ internal sealed class CatalogIndex(long oid, CatalogTable table, IndexSpec spec)
     public IndexSpec Spec => spec;
 
     /// <summary>The keys and then the stored columns, as <see cref="IndexSpec.Columns"/> writes them.</summary>
-    public ImmutableArray<string> Elements => [.. spec.Columns, .. spec.Storing];
+    public ImmutableArray<string> Elements => [.. spec.Columns, .. IndexSpec.ElementsOf(spec.Storing)];
 
     /// <summary>The columns of the table by which the entries are ordered.</summary>
     public IEnumerable<CatalogColumn> Keys => spec.ColumnNames().Select(table.ColumnOf);
 
     protected override IEnumerable<CatalogColumn> ListColumns() => Elements.Select((element, i) => IndexSpec.IsLower(element)
         ? new CatalogColumn(this, i + 1, "lower", SqlType.Text)
-        : new(this, i + 1, element, table.ColumnOf(element).Type));
+        : new(this, i + 1, IndexSpec.ColumnOf(element), table.ColumnOf(IndexSpec.ColumnOf(element)).Type));
 }
 
 /// <summary>The sequence of a serial or identity column, or one of CREATE SEQUENCE.</summary>

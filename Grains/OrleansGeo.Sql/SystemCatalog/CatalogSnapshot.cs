@@ -25,9 +25,9 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     /// <summary>All databases if the caller may list them, and else that of the request.</summary>
     public IEnumerable<BuiltInObject> Databases =>
-        view.Databases.Values.Select(static one => new BuiltInObject(ObjectOids.Of(one.Id), one.Spec.Name))
+        view.Databases.Values.Select(static one => new BuiltInObject(ObjectOids.Of(one.Id), QualifiedNames.NameOf(one.Spec.Name)))
             .Append(new(DefaultDatabaseOid, DefaultDatabase)).DistinctBy(static one => one.Name)
-            .Where(one => rights.Include(database, new(RightLevel.Read, one.Name)));
+            .Where(one => rights.Include(database, new(RightLevel.Read, QualifiedNames.PartOf(one.Name))));
 
     public IReadOnlyList<CatalogTable> Tables => field ??= ListTables();
 
@@ -96,8 +96,8 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
     public string? CommentOf(long oid, long column, string? table) =>
         Comments[(oid, column)].FirstOrDefault(one => (table ?? one.Table) == one.Table)?.Text;
 
-    public bool ListsDatabase(string name) => (name == DefaultDatabase || view.Databases.ContainsKey(name))
-        && rights.Include(database, new(RightLevel.Read, name));
+    public bool ListsDatabase(string name) => (name == DefaultDatabase || view.Databases.ContainsKey(QualifiedNames.PartOf(name)))
+        && rights.Include(database, new(RightLevel.Read, QualifiedNames.PartOf(name)));
 
     private bool IsOnPath(CatalogRelation relation) => Find(schema: null, relation.Name)?.Schema == relation.Schema;
 

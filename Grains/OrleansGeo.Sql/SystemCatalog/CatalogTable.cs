@@ -18,7 +18,7 @@ internal sealed class CatalogTable : CatalogRelation
             .Where(static index => index.Second.Phase == IndexPhase.Ready).Select(static index => (index.First, index.Second.Id));
         if (PrimaryKeys.NameOfStored(spec) is { } key)
         {
-            IndexSpec stored = new(key, spec.PrimaryKey, Unique: true) { Role = IndexRole.PrimaryKey };
+            IndexSpec stored = new(key, IndexSpec.ElementsOf(spec.PrimaryKey), Unique: true) { Role = IndexRole.PrimaryKey };
             indexes = indexes.Prepend((stored with { Comment = spec.KeyIndexComment, ConstraintComment = spec.KeyComment }, -1));
         }
 

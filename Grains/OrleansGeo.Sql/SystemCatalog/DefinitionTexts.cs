@@ -34,7 +34,7 @@ internal static class DefinitionTexts
     };
 
     public static string OfElement(CatalogTable table, string element, bool isPretty) =>
-        !IndexSpec.IsLower(element) ? Identifiers.Quote(element)
+        !IndexSpec.IsLower(element) ? Identifiers.Quote(IndexSpec.ColumnOf(element))
         : table.ColumnOf(IndexSpec.ColumnOf(element)) is var column && Identifiers.Quote(column.Name) is var name
             && column.Type.Kind == TypeKind.Text ? $"lower({name})"
         : isPretty ? $"lower({name}::text)" : $"lower(({name})::text)";
@@ -52,9 +52,9 @@ internal static class DefinitionTexts
     {
         { Rule: { } rule, Relation: CatalogTable table } => TablePrinter.RuleOf(rule, table.Spec),
         { Spec.Sequence.Kind: SequenceKind.Serial, Relation: CatalogTable table } =>
-            $"nextval('{table.Catalog.NameOf(table.Sequences.First(one => one.Owner!.Name == column.Name))}'::regclass)",
+            OfNextValue(table.Catalog.NameOf(table.Sequences.First(one => one.Owner!.Name == column.Name))),
         { Spec: { } spec, Relation: CatalogTable table } when SequenceObjects.UsedBy(spec) is { } used =>
-            table.Catalog.NameOf(used) is { } name ? $"nextval('{name}'::regclass)" : spec.DefaultFunction,
+            table.Catalog.NameOf(used) is { } name ? OfNextValue(name) : spec.DefaultFunction,
         { Spec.DefaultFunction: { } text } => OfComputedDefault(text, column.Type),
         { Spec: { Default: { IsNull: false } value } spec } => OfFixedDefault(RowLayout.TypeOf(spec).ToSql(value, new()), column.Type),
         _ => null,
@@ -84,9 +84,12 @@ internal static class DefinitionTexts
         return new ExpressionTexts([], isPretty: true).TryPrint(bound) ?? text;
     }
 
+    private static string OfNextValue(string sequence) => $"nextval('{sequence.Replace("'", "''", StringComparison.Ordinal)}'::regclass)";
+
     private static string ListsOf(CatalogIndex index, bool isPretty)
     {
-        return ListOf(index.Spec.Columns) + (index.Spec.Storing.IsEmpty ? "" : $" INCLUDE {ListOf(index.Spec.Storing)}");
+        var stored = IndexSpec.ElementsOf(index.Spec.Storing);
+        return ListOf(index.Spec.Columns) + (stored.IsEmpty ? "" : $" INCLUDE {ListOf(stored)}");
 
         string ListOf(ImmutableArray<string> all) => $"({string.Join(", ", all.Select(one => OfElement(index.Table, one, isPretty)))})";
     }

@@ -142,7 +142,7 @@ internal static class InformationSchema
             .With("column_name", static use => use.Column.Name)
             .With("ordinal_position", static use => use.Place)
             .With("position_in_unique_constraint", static use => use.Key.Reference is { Index: { } index } reference
-                ? index.Spec.Columns.IndexOf(reference.Columns.ElementAt(use.Place - 1).Name, StringComparer.Ordinal) + 1 : null)
+                ? index.Spec.ColumnNames().IndexOf(reference.Columns.ElementAt(use.Place - 1).Name, StringComparer.Ordinal) + 1 : null)
             .Of(static catalog => catalog.Constraints.Where(static one => one.Check is null)
                 .SelectMany(static key => key.Columns.Select((column, i) => (key, column, i + 1))));
 

@@ -81,7 +81,8 @@ internal static class RelationTables
             .With("indnkeyatts", static index => index.Spec.Columns.Length)
             .With("indisunique", static index => index.Spec.Unique)
             .With("indisprimary", static index => index.Spec.Role == IndexRole.PrimaryKey)
-            .With("indkey", static index => index.Elements.Select(one => IndexSpec.IsLower(one) ? 0 : index.Table.ColumnOf(one).Number))
+            .With("indkey", static index => index.Elements
+                .Select(one => IndexSpec.IsLower(one) ? 0 : index.Table.ColumnOf(IndexSpec.ColumnOf(one)).Number))
             .With("indcollation", static index => index.Keys.Select(static column => (int)column.Type.Behavior.CollationOid))
             .With("indclass", static index => index.Keys.Select(static _ => 0))
             .With("indoption", static index => index.Keys.Select(static _ => 0))

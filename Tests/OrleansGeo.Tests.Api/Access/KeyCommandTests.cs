@@ -51,7 +51,7 @@ public sealed class KeyCommandTests : IDisposable
     [InlineData("a", "observe:shop", "--grant observe:shop")]
     [InlineData("a", "read", "--grant read")]
     [InlineData("a", "read:", "--grant read:")]
-    [InlineData("a", "read:Shop", "--grant read:Shop")]
+    [InlineData("a", "read:shop*", "--grant read:shop*")]
     [InlineData("a", "own:*", "--grant own:*")]
     [InlineData("a", "read:*,", "--grant ")]
     public void Invalid_arguments_print_one_line_and_create_nothing(string name, string grant, string words)

@@ -62,7 +62,8 @@ internal abstract record StartupPacket
 
         // As in PostgreSQL, a parameter of its own overrides one in the options.
         var settings = ReadOptions(options ?? "", ref body).SetItems(given);
-        return new(user ?? "", database is { Length: > 0 } ? database : user ?? "", settings, version, extensions.ToImmutable());
+        var stored = QualifiedNames.PartOf(NameLength.Truncate(database is { Length: > 0 } ? database : user ?? ""));
+        return new(user ?? "", stored, settings, version, extensions.ToImmutable());
     }
 
     private static ImmutableSortedDictionary<string, string> ReadOptions(string options, ref MessageBody body)

@@ -26,7 +26,8 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
 
         var (regions, before) = (new RegionMapping(spec.Regions), manifest.DecodeDatabase().Spec);
         var need = manifest.Backup.Format >= BackupHeader.WithNewerValues ? "the backup has the format 2"
-            : DatabaseSchemas.AreNewer(before) ? "the backup has schemas of SQL" : null;
+            : DatabaseSchemas.AreNewer(before) ? "the backup has schemas of SQL"
+            : !ObjectNames.IsPlain(spec.Database, isWide: false) ? $"the database has the name {spec.Database}" : null;
         if (need is not null && await core.RequireVersionAsync(scope, ClusterVersion.Third, need, null) is { } early)
         {
             return (null, early);
@@ -153,7 +154,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         var regions = database.Regions.Append(database.WitnessRegion)
             .Concat(manifest.Tables.SelectMany(static table => table.DecodeTable().Partitions)
                 .Select(static partition => partition.Region));
-        return CatalogRules.CheckName(spec.Database, "database", isWide: false)
+        return CatalogRules.CheckName(spec.Database, "database", NameKind.Database)
             ?? BackupUses.CheckUsable(core.View, spec.Backup.Location, manifest.Backup)
             ?? (spec.Tables.Keys.Except(tables).FirstOrDefault() is { } table ? Missing("table", table, tables)
             : spec.Regions.Keys.Except(regions).FirstOrDefault() is { } region ? Missing("region", region, database.Regions)

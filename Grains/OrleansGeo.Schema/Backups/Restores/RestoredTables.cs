@@ -110,7 +110,7 @@ internal static class RestoredTables
         }
 
         var isUniqueWithRegion = spec.PrimaryKey.Contains(column)
-            || spec.Indexes.Any(index => index.Unique && index.Columns.Contains(column));
+            || spec.Indexes.Any(index => index.Unique && index.Columns.Contains(IndexSpec.ElementOf(column)));
         return isUniqueWithRegion && homes.DistinctBy(regions.Map).Count() < homes.Length
             ? new(
                 GeoErrorKind.Unprocessable, "region-in-key",

@@ -88,7 +88,7 @@ internal static class ColumnChanges
             {
                 Columns = spec.Columns.SetItem(position, spec.Columns[position] with { Name = name }),
                 PrimaryKey = InList(spec.PrimaryKey),
-                Indexes = [.. spec.Indexes.Select(one => one with { Columns = InList(one.Columns), Storing = InList(one.Storing) })],
+                Indexes = [.. spec.Indexes.Select(one => one with { Columns = InElements(one.Columns), Storing = InList(one.Storing) })],
                 Locality = spec.Locality is TableLocality.RegionalByRow byRow ? InLocality(byRow) : spec.Locality,
             },
         };
@@ -98,8 +98,10 @@ internal static class ColumnChanges
             FirstName = history.FirstName ?? former,
         });
 
-        ImmutableArray<string> InList(ImmutableArray<string> columns) =>
-            [.. columns.Select(one => one == former ? name : one.Replace($"({former})", $"({name})", StringComparison.Ordinal))];
+        ImmutableArray<string> InList(ImmutableArray<string> columns) => [.. columns.Select(one => one == former ? name : one)];
+
+        ImmutableArray<string> InElements(ImmutableArray<string> elements) =>
+            [.. elements.Select(one => IndexSpec.ColumnOf(one) == former ? IndexSpec.WithColumn(one, name) : one)];
 
         TableLocality InLocality(TableLocality.RegionalByRow locality) => locality with
         {

@@ -87,7 +87,7 @@ internal static class ColumnRules
             ? current : null;
 
     private static GeoError? CheckName(TableInfo table, string column, string name) =>
-        CatalogRules.CheckName(name, "name", isWide: true) is { } invalid ? invalid
+        CatalogRules.CheckName(name, "name", NameKind.Member) is { } invalid ? invalid
         : table.IndexOf(name) == table.IndexOf(column) ? null
         : table.IndexOf(name) >= 0 ? FormerNameInUse(table, name)
             ?? new(GeoErrorKind.AlreadyExists, "column-exists", $"{table.Spec.Name} already has a column {name}", "name")

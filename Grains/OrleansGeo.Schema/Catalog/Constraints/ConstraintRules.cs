@@ -94,7 +94,7 @@ internal static class ConstraintRules
 
     private static GeoError? CheckNames(TableSpec table)
     {
-        if (table.PrimaryKeyName is { Length: > 0 } key && CatalogRules.CheckName(key, "primaryKeyName", isWide: true) is { } badKey)
+        if (table.PrimaryKeyName is { Length: > 0 } key && CatalogRules.CheckName(key, "primaryKeyName", NameKind.Member) is { } badKey)
         {
             return badKey;
         }
@@ -105,7 +105,7 @@ internal static class ConstraintRules
             .Concat(table.ForeignKeys.Select(static one => (one.Name, "foreign-key-exists", ForeignKeyRules.Field)));
         foreach (var (name, code, field) in names)
         {
-            if (CatalogRules.CheckName(name, field, isWide: true) is { } badName)
+            if (CatalogRules.CheckName(name, field, NameKind.Member) is { } badName)
             {
                 return badName;
             }

@@ -17,6 +17,11 @@ internal static class DefinitionErrors
         var error = NewerDefinitions.FindIn(table) is { } need
             ? await core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, need, null)
             : null;
+        if (error is null && core.View.Version < ClusterVersion.Third && NewerDefinitions.FindNameIn(table) is { } name)
+        {
+            error = await core.RequireVersionAsync(scope, ClusterVersion.Third, $"the table uses the name {name}", null);
+        }
+
         if (error is null && core.View.Version < ClusterVersion.Third && NewerValues.FindIn(table) is { } value)
         {
             error = await core.RequireVersionAsync(scope, ClusterVersion.Third, value, null);
@@ -27,6 +32,14 @@ internal static class DefinitionErrors
             error = await core.RequireVersionAsync(scope, ClusterVersion.Third, $"an index has {element}", null);
         }
 
-        return error is { Kind: GeoErrorKind.Unprocessable } ? error.WithState(SqlStates.WrongObjectState) : error;
+        return WithState(error);
     }
+
+    /// <summary>Does the same for the valid name of a new database.</summary>
+    public static async ValueTask<GeoError?> CheckDatabaseVersionAsync(GatewayServices core, RequestState scope, string database) =>
+        ObjectNames.IsPlain(database, isWide: false) ? null
+        : WithState(await core.RequireVersionAsync(scope, ClusterVersion.Third, $"the database has the name {database}", null));
+
+    private static GeoError? WithState(GeoError? error) =>
+        error is { Kind: GeoErrorKind.Unprocessable } ? error.WithState(SqlStates.WrongObjectState) : error;
 }

@@ -27,7 +27,8 @@ internal static class ForeignKeyRules
         }
 
         var referenced = !key.ReferencedColumns.IsEmpty ? key.ReferencedColumns
-            : parent.Spec.Indexes.FirstOrDefault(static index => index.Role == IndexRole.PrimaryKey)?.Columns ?? parent.Spec.PrimaryKey;
+            : parent.Spec.Indexes.FirstOrDefault(static index => index.Role == IndexRole.PrimaryKey)?.ColumnNames()
+                ?? parent.Spec.PrimaryKey;
         if ((FindInColumns(child, key.Columns) ?? FindInColumns(parent, referenced)) is { } wrong)
         {
             return Invalid(key, wrong);

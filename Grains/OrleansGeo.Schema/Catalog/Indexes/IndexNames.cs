@@ -37,8 +37,7 @@ internal sealed class IndexNames(SystemView view, string database, params IEnume
             .First(one => (one == wanted || !own.Contains(one)) && _taken.Add(QualifiedNames.Beside(table.Name, one)));
     }
 
-    private static string Numbered(string name, string number) =>
-        name[..Math.Min(name.Length, GeoLimits.NameCharsMax - number.Length)] + number;
+    private static string Numbered(string name, string number) => NameLength.Truncate(name, NameLength.BytesMax - number.Length) + number;
 
     private static IEnumerable<string> NamesOf(TableSpec table) => table.Indexes.Select(static index => index.Name).Append(table.KeyName())
         .Select(name => QualifiedNames.Beside(table.Name, name)).Append(table.Name);

@@ -69,7 +69,7 @@ internal static class IndexRules
             return Error($"{field}.role", "invalid", $"the index {index.Name} must be unique to be a constraint");
         }
 
-        if (CatalogRules.CheckName(index.Name, $"{field}.name", isWide: true) is { } badName)
+        if (CatalogRules.CheckName(index.Name, $"{field}.name", NameKind.Member) is { } badName)
         {
             return badName;
         }
@@ -81,7 +81,7 @@ internal static class IndexRules
 
         return CheckColumns(table, index, index.Columns, $"{field}.columns", allowsLower: true)
             ?? CheckColumns(table, index, index.Storing, $"{field}.storing", allowsLower: false)
-            ?? (index.Storing.FirstOrDefault(column => index.Columns.Contains(column) || table.PrimaryKey.Contains(column)) is { } held
+            ?? (index.Storing.FirstOrDefault(column => IsKeyOf(index, column) || table.PrimaryKey.Contains(column)) is { } held
                 ? Error($"{field}.storing", "duplicate-column", $"the index {index.Name} already contains {held}")
                 : null);
     }
@@ -101,7 +101,7 @@ internal static class IndexRules
                 return Error(field, "unknown-column", $"the table has no column {DatumText.Quote(name)} for the index {index.Name}");
             }
 
-            if (IndexSpec.IsLower(columns[i]) && found.Type != DatumType.String)
+            if (allowsLower && IndexSpec.IsLower(columns[i]) && found.Type != DatumType.String)
             {
                 return Error(field, "wrong-type", $"the index {index.Name} has {columns[i]}, but {name} is not a string column");
             }
@@ -109,6 +109,8 @@ internal static class IndexRules
 
         return null;
     }
+
+    private static bool IsKeyOf(IndexSpec index, string column) => index.Columns.Contains(IndexSpec.ElementOf(column));
 
     private static GeoError Error(string field, string code, string detail) => new(GeoErrorKind.Unprocessable, code, detail, field);
 }

@@ -33,7 +33,7 @@ internal static class LocalityRules
     {
         var column = spec.Columns.First(column => IsNamed(column, locality.Column));
         var isKey = spec.PrimaryKey.Contains(locality.Column);
-        return CatalogRules.CheckName(locality.Column, $"{Field}.column", isWide: true)
+        return CatalogRules.CheckName(locality.Column, $"{Field}.column", NameKind.Member)
             ?? CheckColumn(column, locality, database)
             ?? (locality.As is { } rule ? CheckRule(spec, locality.Column, rule, database) : null)
             ?? (locality.Rehome == RehomePolicy.Never ? null

@@ -14,7 +14,7 @@ internal static class PlacementRules
         for (var i = 0; i < spec.SuperRegions.Length; i++)
         {
             var group = spec.SuperRegions[i];
-            if (CatalogRules.CheckName(group.Name, Field, isWide: false) is { } badName)
+            if (CatalogRules.CheckName(group.Name, Field, NameKind.Label) is { } badName)
             {
                 return badName;
             }

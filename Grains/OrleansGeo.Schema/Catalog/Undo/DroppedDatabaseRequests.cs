@@ -12,7 +12,7 @@ internal sealed class DroppedDatabaseRequests(GatewayServices core, CatalogChang
     public async Task<GeoResult<DatabaseInfo>> UndropAsync(RequestState scope, string dropped, string? name)
     {
         var target = name ?? DroppedTables.PlainName(dropped);
-        if (CatalogRules.CheckName(target, "name", isWide: false) is { } badName)
+        if (CatalogRules.CheckName(target, "name", NameKind.Database) is { } badName)
         {
             return scope.Fail<DatabaseInfo>(badName);
         }

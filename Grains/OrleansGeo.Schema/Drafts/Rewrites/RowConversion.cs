@@ -34,7 +34,7 @@ internal sealed class RowConversion
         _evaluators = Array.ConvertAll(expressions, one => one is null ? null : ExpressionCompiler.Compile(one, Input));
         _inputs = [.. inputs];
         _sharedContext = Array.Exists(expressions, static one => one is { IsVolatile: true }) ? null : contextWith(new(0));
-        _mayKeyCollide = _to.Regions is { FollowsFromKey: false } && !IsKnownUnique(work.Table.Spec.PrimaryKey);
+        _mayKeyCollide = _to.Regions is { FollowsFromKey: false } && !IsKnownUnique(IndexSpec.ElementsOf(work.Table.Spec.PrimaryKey));
         var acrossRegions = _to.Indexes.Where(static index => index is { Spec.Unique: true, IsUniqueInPartition: false });
         _mayCollide = [.. acrossRegions.Where(index => !IsKnownUnique(index.Spec.Columns))];
 
@@ -163,6 +163,6 @@ internal sealed class RowConversion
         var unique = _from.Indexes.Where(static index => index.Spec.Unique).Select(static index => index.Spec.Columns);
         return Array.Exists(origins, static origin => origin.Added is { HasRandomUuid: true })
             || (Array.TrueForAll(origins, static origin => origin.KeepsValues)
-                && unique.Append(_from.Table.Spec.PrimaryKey).Any(columns => columns.All(elements.Contains)));
+                && unique.Append(IndexSpec.ElementsOf(_from.Table.Spec.PrimaryKey)).Any(columns => columns.All(elements.Contains)));
     }
 }

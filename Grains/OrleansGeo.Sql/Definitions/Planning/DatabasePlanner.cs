@@ -28,9 +28,9 @@ internal sealed class DatabasePlanner(DatabaseRecord? database, IReadOnlyList<Ta
                 plan.Skip(drop.IfExists, missing);
                 break;
             case DropDatabaseStatement drop:
-                plan.Add(new DefinitionStep.OnDatabase(new DropDatabaseWithTables(name, drop.Force))
+                plan.Add(new DefinitionStep.OnDatabase(new DropDatabaseWithTables(database!.Spec.Name, drop.Force))
                 {
-                    DroppedId = database!.Id,
+                    DroppedId = database.Id,
                     Excuse = DefinitionPlan.Excuse(drop.IfExists, "database-not-found", missing),
                 });
                 break;
@@ -50,7 +50,8 @@ internal sealed class DatabasePlanner(DatabaseRecord? database, IReadOnlyList<Ta
 
         var (primary, secondary) = (settings.PrimaryRegion?.Text ?? calledRegion, settings.SecondaryRegion?.Text);
         return new(
-            create.Name.Text, primary, [.. new[] { primary }.Union(NamesOf(settings.Regions)).Union([secondary ?? primary])],
+            QualifiedNames.PartOf(create.Name.Text), primary,
+            [.. new[] { primary }.Union(NamesOf(settings.Regions)).Union([secondary ?? primary])],
             NewTables.GoalOf(settings.SurvivesRegion) ?? SurvivalGoal.Zone, PlacementOf(settings) ?? PlacementPolicy.Default, secondary);
     }
 

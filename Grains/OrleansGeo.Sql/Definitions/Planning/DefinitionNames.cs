@@ -2,16 +2,12 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>Checks new names, and generates those of constraints and indexes as PostgreSQL does.</summary>
+/// <summary>Checks the names of columns, and generates those of constraints and indexes as PostgreSQL does.</summary>
 internal static class DefinitionNames
 {
-    /// <summary>Returns a name that a table, column, index or constraint can have.</summary>
-    public static string Checked(Identifier name) => ObjectNames.IsValid(name.Text, isWide: true) ? name.Text : throw new SqlException(
-        SqlStates.FeatureNotSupported, $"the name \"{name.Text}\" is not supported; use {ObjectNames.FormOf(isWide: true)}", name.Offset);
-
     public static string CheckedColumn(Identifier name) => name.Text is "ctid" or "xmin" or "xmax" or "cmin" or "cmax" or "tableoid"
         ? throw new SqlException(SqlStates.DuplicateColumn, $"column name \"{name.Text}\" conflicts with a system column name", name.Offset)
-        : Checked(name);
+        : name.Text;
 
     /// <summary>Returns a name such as <c>orders_customer_id_idx</c> that is not taken.</summary>
     public static string Generated(string table, IEnumerable<string> columns, string label, Func<string, bool> isTaken)
@@ -19,7 +15,8 @@ internal static class DefinitionNames
         var distinct = new List<string>();
         foreach (var column in columns)
         {
-            distinct.Add(Numbered(number => column + number, distinct.Contains));
+            distinct.Add(Numbered(
+                number => NameLength.Truncate(column, NameLength.BytesMax - number.Length) + number, distinct.Contains));
         }
 
         var middle = string.Join('_', distinct);
@@ -33,12 +30,13 @@ internal static class DefinitionNames
     // The longer part is cut until the whole fits.
     private static string Joined(string table, string middle, string label)
     {
-        var (first, second) = (table.Length, middle.Length);
-        while (first + second > SyntaxLimits.NameBytesMax - label.Length - (middle.Length == 0 ? 1 : 2))
+        var (first, second) = (NameLength.Of(table), NameLength.Of(middle));
+        while (first + second > NameLength.BytesMax - label.Length - (middle.Length == 0 ? 1 : 2))
         {
             (first, second) = first > second ? (first - 1, second) : (first, second - 1);
         }
 
-        return middle.Length == 0 ? $"{table[..first]}_{label}" : $"{table[..first]}_{middle[..second]}_{label}";
+        var start = NameLength.Truncate(table, first);
+        return middle.Length == 0 ? $"{start}_{label}" : $"{start}_{NameLength.Truncate(middle, second)}_{label}";
     }
 }

@@ -47,8 +47,8 @@ internal static class ForeignKeySpecs
 
     /// <summary>True if SQL sees a primary key or unique index on exactly these columns.</summary>
     public static bool HasKey(TableSpec table, ImmutableArray<string> columns) => table.Indexes.Where(static index => index.Unique)
-        .Select(static index => index.Columns).Append(PrimaryKeys.ColumnsOf(table))
-        .Any(key => key.Order(StringComparer.Ordinal).SequenceEqual(columns.Order(StringComparer.Ordinal)));
+        .Select(static index => index.Columns).Append(IndexSpec.ElementsOf(PrimaryKeys.ColumnsOf(table)))
+        .Any(key => key.Order(StringComparer.Ordinal).SequenceEqual(IndexSpec.ElementsOf(columns).Order(StringComparer.Ordinal)));
 
     private static ColumnSpec[] ReferencedOf(TableSpec parent, ForeignKeySyntax syntax)
     {

@@ -16,13 +16,13 @@ internal sealed class KeyPlanner(TableSteps steps)
         syntax.Columns.ToList().ForEach(column => _table.ColumnOf(column.Name));
         var key = PrimaryKeys.ColumnsOf(_table.Spec).IsEmpty ? _table.IndexOf(syntax) : throw _table.SecondPrimaryKey(syntax.Offset);
         var (stored, hasRowId) = (_table.Spec.PrimaryKey, PrimaryKeys.HasRowId(_table.Spec));
-        if (steps.CanRewrite && !(hasRowId && key.Columns.SequenceEqual(stored)))
+        if (steps.CanRewrite && !(hasRowId && key.ColumnNames().SequenceEqual(stored)))
         {
-            Set(key.Columns, key.Name);
+            Set(key.ColumnNames(), key.Name);
         }
         else if (hasRowId)
         {
-            foreach (var column in key.Columns)
+            foreach (var column in key.ColumnNames())
             {
                 steps.ForbidNull(column);
             }
@@ -31,7 +31,7 @@ internal sealed class KeyPlanner(TableSteps steps)
         }
         else
         {
-            steps.NamePrimaryKey(key.Columns.Order().SequenceEqual(stored.Order()) ? key.Name
+            steps.NamePrimaryKey(key.ColumnNames().Order().SequenceEqual(stored.Order()) ? key.Name
                 : throw TableSteps.CannotRewrite($"a primary key other than ({string.Join(", ", stored)})", syntax.Offset));
         }
     }
@@ -42,13 +42,13 @@ internal sealed class KeyPlanner(TableSteps steps)
         steps.RequireRewrites("ALTER PRIMARY KEY", alter.Offset);
         var (former, index) = (PrimaryKeys.ColumnsOf(_table.Spec), _table.Spec.Indexes.FirstOrDefault(PrimaryKeys.IsAdded));
         var (key, name) = (_table.IndexOf(alter.Key), index?.Name ?? PrimaryKeys.NameOfStored(_table.Spec));
-        if (key.Columns.Any(column => PrimaryKeys.IsRowId(_table.FindColumn(column)!)))
+        if (key.ColumnNames().Any(column => PrimaryKeys.IsRowId(_table.FindColumn(column)!)))
         {
             throw SqlException.Unsupported("ALTER PRIMARY KEY to a generated rowid", alter.Offset);
         }
 
         _table.Spec = _table.Spec with { Indexes = _table.Spec.Indexes.RemoveAll(PrimaryKeys.IsAdded) };
-        Set(key.Columns, name ?? key.Name);
+        Set(key.ColumnNames(), name ?? key.Name);
         if (!former.IsEmpty && !ForeignKeySpecs.HasKey(_table.Spec, former))
         {
             var columns = former.Select(column => new IndexColumnSyntax(new(column, IsQuoted: true, alter.Offset)));

@@ -14,7 +14,7 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
 
     /// <summary>The primary key that the new table gets, or null.</summary>
     public IndexSyntax? Key => Has(LikeParts.Indexes) && PrimaryKeys.ColumnsOf(Spec) is [_, ..] columns
-        ? SyntaxOf(new("", columns) { Role = IndexRole.PrimaryKey }) : null;
+        ? SyntaxOf(new("", IndexSpec.ElementsOf(columns)) { Role = IndexRole.PrimaryKey }) : null;
 
     private TableSpec Spec => _source.Spec;
 

@@ -8,7 +8,7 @@ internal static class NewTables
 {
     public static TableSpec SpecOf(CreateTableStatement create, DefinitionCatalog catalog, EvaluationContext context, List<string> notices)
     {
-        var name = QualifiedNames.Beside(catalog.NewNameOf(create.Table), DefinitionNames.Checked(create.Table.Name));
+        var name = QualifiedNames.Beside(catalog.NewNameOf(create.Table), create.Table.Name.Text);
         var table = new TableDraft(
             catalog, new(name, [], [], LocalityOf(create.Locality, catalog), GoalOf(create.SurvivesRegion)), context);
         var likes = create.Likes.Select(like => new LikeClause(table, like)).ToList();
@@ -87,7 +87,7 @@ internal static class NewTables
         if (keys is [var key] && (rowId is null || (key.Columns is [var only] && only.Name.Text == rowId.Name)))
         {
             var stored = table.IndexOf(key);
-            table.Spec = table.Spec with { PrimaryKey = stored.Columns, PrimaryKeyName = stored.Name };
+            table.Spec = table.Spec with { PrimaryKey = stored.ColumnNames(), PrimaryKeyName = stored.Name };
             indexes.Remove(key);
         }
         else
@@ -117,8 +117,8 @@ internal static class NewTables
         var (kept, places) = (new List<IndexSyntax>(), new Dictionary<string, int>(StringComparer.Ordinal));
         foreach (var index in indexes)
         {
-            var columns = $"{string.Join(' ', index.Columns.Select(static one => one.Name.Text))};"
-                + string.Join(' ', index.Included.Select(static one => one.Text));
+            var columns = $"{string.Join(' ', index.Columns.Select(static one => Identifiers.Quote(one.Name.Text)))};"
+                + string.Join(' ', index.Included.Select(static one => Identifiers.Quote(one.Text)));
             if (index.Form is IndexForm.Index or IndexForm.UniqueIndex || places.TryAdd(columns, kept.Count)
                 || (index.Form == IndexForm.PrimaryKey && kept[places[columns]].Form == IndexForm.PrimaryKey))
             {

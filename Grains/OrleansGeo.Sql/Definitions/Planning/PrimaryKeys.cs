@@ -35,7 +35,7 @@ internal static class PrimaryKeys
 
     /// <summary>Returns the columns of the primary key that SQL sees; none if there is none.</summary>
     public static ImmutableArray<string> ColumnsOf(TableSpec table) => NameOfStored(table) is not null ? table.PrimaryKey
-        : table.Indexes.FirstOrDefault(IsAdded)?.Columns ?? [];
+        : table.Indexes.FirstOrDefault(IsAdded)?.ColumnNames() ?? [];
 
     /// <summary>Returns the names of the indexes and of the primary key.</summary>
     public static IEnumerable<string> IndexNamesOf(TableSpec table) =>

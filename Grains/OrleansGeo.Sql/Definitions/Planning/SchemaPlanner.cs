@@ -29,7 +29,7 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
 
     private static void CheckName(Identifier name)
     {
-        if (name.Text.StartsWith("pg_", StringComparison.Ordinal) || UnfinishedTables.IsName(DefinitionNames.Checked(name)))
+        if (name.Text.StartsWith("pg_", StringComparison.Ordinal))
         {
             throw new SqlException(SqlStates.ReservedName, $"unacceptable schema name \"{name.Text}\"", name.Offset);
         }

@@ -25,7 +25,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
                 when catalog.Resolve(alter.Name) is { } name && catalog.HasSequence(name) && catalog.SerialOf(name) is not null:
                 throw new SqlException(SqlStates.AmbiguousAlias, $"several sequences have the name \"{name}\"", alter.Name.Offset);
             case AlterSequenceStatement { NewName: { } next } alter when catalog.FindSerial(alter.Name) is var (table, column):
-                Add(catalog.IsTaken(QualifiedNames.Beside(table.Name, DefinitionNames.Checked(next)))
+                Add(catalog.IsTaken(QualifiedNames.Beside(table.Name, next.Text))
                     ? throw DefinitionCatalog.Exists(next)
                     : new SequenceChange.RenameSerial(new(catalog.Database.Name, table.Name), column.Name, next.Text));
                 break;
@@ -73,7 +73,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
 
     private void Create(CreateSequenceStatement create)
     {
-        var name = QualifiedNames.Beside(catalog.NewNameOf(create.Name), DefinitionNames.Checked(create.Name.Name));
+        var name = QualifiedNames.Beside(catalog.NewNameOf(create.Name), create.Name.Name.Text);
         var exists = DefinitionCatalog.Exists(create.Name.Name);
         if (catalog.IsTaken(name))
         {
@@ -94,7 +94,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
         var name = sequence.Spec.Name;
         if (alter.NewName is { } next)
         {
-            Rename(sequence, QualifiedNames.Beside(name, DefinitionNames.Checked(next)), next.Offset);
+            Rename(sequence, QualifiedNames.Beside(name, next.Text), next.Offset);
         }
         else if (alter.NewSchema is { } schema)
         {

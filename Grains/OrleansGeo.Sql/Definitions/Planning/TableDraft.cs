@@ -36,9 +36,8 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
     /// <summary>Returns a new column whose sequence gets a number if its usual name is taken, as in PostgreSQL.</summary>
     public ColumnSpec WithFreeSequenceName(ColumnSpec column)
     {
-        var usual = SerialNames.UsualOf(Spec, column);
-        var names = Enumerable.Range(0, int.MaxValue).Select(number => number == 0 ? usual : $"{usual}{number}");
-        return catalog.Version < ClusterVersion.Third ? column : SerialNames.With(Spec, column, names.First(IsFree));
+        return catalog.Version < ClusterVersion.Third ? column
+            : SerialNames.With(Spec, column, DefinitionNames.Generated(LocalName, [column.Name], "seq", name => !IsFree(name)));
 
         // The statement may have dropped the column that had the name.
         bool IsFree(string name) => QualifiedNames.Beside(Spec.Name, name) is var stored && !catalog.HasRelation(stored)
@@ -142,7 +141,7 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
         return new(name, columns, Unique: syntax.Form != IndexForm.Index)
         {
             Role = role,
-            Storing = [.. included.Except(columns).Except(Spec.PrimaryKey)],
+            Storing = [.. included.Where(column => !columns.Contains(IndexSpec.ElementOf(column))).Except(Spec.PrimaryKey)],
         };
     }
 
@@ -161,14 +160,14 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
     public bool HasConstraint(string name) => name == PrimaryKeys.NameOfStored(Spec) || Spec.Checks.Any(check => check.Name == name)
         || Spec.Indexes.Any(index => index.Name == name && index.Role != IndexRole.Index) || Spec.ForeignKeys.Any(key => key.Name == name);
 
-    public string FreeConstraintName(Identifier name) => !HasConstraint(name.Text) ? DefinitionNames.Checked(name) : throw new SqlException(
+    public string FreeConstraintName(Identifier name) => !HasConstraint(name.Text) ? name.Text : throw new SqlException(
         SqlStates.DuplicateObject, $"constraint \"{name.Text}\" for relation \"{LocalName}\" already exists", name.Offset);
 
     public string FreeRelationName(Identifier name) =>
-        HasRelation(name.Text) ? throw DefinitionCatalog.Exists(name) : DefinitionNames.Checked(name);
+        HasRelation(name.Text) ? throw DefinitionCatalog.Exists(name) : name.Text;
 
     public string FreeIndexName(Identifier name, IndexRole role) => HasRelation(name.Text) ? throw DefinitionCatalog.Exists(name)
-        : role == IndexRole.Index ? DefinitionNames.Checked(name) : FreeConstraintName(name);
+        : role == IndexRole.Index ? name.Text : FreeConstraintName(name);
 
     private string ElementOf(IndexColumnSyntax element, IndexForm form)
     {
@@ -178,7 +177,7 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
                 ? throw new SqlException(SqlStates.UndefinedFunction, $"function lower({type.Name}) does not exist", offset)
             : type.Kind is TypeKind.Interval or TypeKind.Array
                 ? throw SqlException.Unsupported($"a key or index on the type {type.Name}", offset)
-            : element.IsLower ? LowerOf(column.Name, form) : column.Name;
+            : element.IsLower ? LowerOf(column.Name, form) : IndexSpec.ElementOf(column.Name);
     }
 
     // Folded texts find the same rows. Only a unique index on them would refuse more than lower makes equal.

@@ -9,7 +9,7 @@ internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest req
     private readonly StoreCalls _calls = new(core, request);
 
     public Task<SqlResult> RunAsync(DefinitionStatement statement) => statement is ShowStatement show
-        ? ShowAsync(show, show.Database?.Text ?? request.Database)
+        ? ShowAsync(show, show.Database is { } named ? QualifiedNames.PartOf(named.Text) : request.Database)
         : CheckAsync((MaintenanceStatement)statement);
 
     private static SqlResultColumn Text(string name) => new(name, SqlType.Text.Name);
@@ -24,6 +24,8 @@ internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest req
         StoredType.Declared(SqlType.Text.ToArray()).Store(SqlValue.Array([.. texts.Order(StringComparer.Ordinal).Select(SqlValue.Text)]));
 
     private static Datum Of(SurvivalGoal goal) => Of(goal == SurvivalGoal.Region ? "region" : "zone");
+
+    private static Datum NameOf(DatabaseSpec database) => Of(QualifiedNames.NameOf(database.Name));
 
     private static Datum ZonesOf(string region, IEnumerable<NodeRecord> nodes) =>
         Of(nodes.Where(node => node.Region == region).Select(static node => node.Zone).Distinct());
@@ -45,18 +47,18 @@ internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest req
         return show.Subject switch
         {
             ShowSubject.SurvivalGoal => Result(
-                [Text("database"), Text("survival_goal")], [spec], static one => [Of(one.Name), Of(one.Survive)]),
+                [Text("database"), Text("survival_goal")], [spec], static one => [NameOf(one), Of(one.Survive)]),
             ShowSubject.DatabaseRegions => Result(
                 [Text("database"), Text("region"), Flag("primary"), Flag("secondary"), Texts("zones")],
                 spec.Regions.OrderBy(region => region != spec.PrimaryRegion).ThenBy(static region => region, StringComparer.Ordinal),
                 region =>
                 [
-                    Of(name), Of(region), Datum.FromBool(region == spec.PrimaryRegion), Datum.FromBool(region == spec.SecondaryRegion),
+                    NameOf(spec), Of(region), Datum.FromBool(region == spec.PrimaryRegion), Datum.FromBool(region == spec.SecondaryRegion),
                     ZonesOf(region, core.View.Nodes.Values),
                 ]),
             ShowSubject.SuperRegions => Result(
                 [Text("database_name"), Text("super_region_name"), Texts("regions")], spec.SuperRegions,
-                group => [Of(name), Of(group.Name), Of(group.Regions)]),
+                group => [NameOf(spec), Of(group.Name), Of(group.Regions)]),
             _ => await ShowTablesAsync(spec, show.Table),
         };
     }
@@ -69,12 +71,12 @@ internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest req
         {
             return Result(
                 [Text("database_name"), Text("primary_region"), Text("secondary_region"), Texts("regions"), Text("survival_goal")],
-                databases, static one => [Of(one.Name), Of(one.PrimaryRegion), Of(one.SecondaryRegion), Of(one.Regions), Of(one.Survive)]);
+                databases, static one => [NameOf(one), Of(one.PrimaryRegion), Of(one.SecondaryRegion), Of(one.Regions), Of(one.Survive)]);
         }
 
         var regions = (await _calls.ReadAsync(new GetCluster())).Regions.Order(StringComparer.Ordinal);
         var nodes = core.View.Nodes.Values;
-        Datum Named(Func<DatabaseSpec, bool> matches) => Of(databases.Where(matches).Select(static one => one.Name));
+        Datum Named(Func<DatabaseSpec, bool> matches) => Of(databases.Where(matches).Select(static one => QualifiedNames.NameOf(one.Name)));
         return subject == ShowSubject.ClusterRegions
             ? Result([Text("region"), Texts("zones")], regions, region => [Of(region), ZonesOf(region, nodes)])
             : Result(

@@ -99,7 +99,8 @@ internal static class TablePrinter
             IndexRole.Unique => $"{NameOf(index.Name)}UNIQUE",
             _ => $"{(index.Unique ? "UNIQUE " : "")}INDEX {Name(index.Name)}",
         };
-        return $"{head} {ListOf(index.Columns)}{(index.Storing.IsEmpty ? "" : $" INCLUDE {ListOf(index.Storing)}")}";
+        return $"{head} ({string.Join(", ", index.Columns.Select(ElementOf))})"
+            + (index.Storing.IsEmpty ? "" : $" INCLUDE {ListOf(index.Storing)}");
     }
 
     private static (string Name, string? Value)[] ParametersOf(TableSpec table) =>
@@ -127,10 +128,10 @@ internal static class TablePrinter
 
     private static string NameOf(string? constraint) => constraint is null ? "" : $"CONSTRAINT {Name(constraint)} ";
 
-    private static string ListOf(ImmutableArray<string> columns) => $"({string.Join(", ", columns.Select(ElementOf))})";
+    private static string ListOf(ImmutableArray<string> columns) => $"({string.Join(", ", columns.Select(Name))})";
 
     private static string ElementOf(string element) =>
-        IndexSpec.IsLower(element) ? $"lower({Name(IndexSpec.ColumnOf(element))})" : Name(element);
+        IndexSpec.IsLower(element) ? $"lower({Name(IndexSpec.ColumnOf(element))})" : Name(IndexSpec.ColumnOf(element));
 
     private static string TableOf(string stored, bool omitsPublic) =>
         (QualifiedNames.SchemaOf(stored) is var schema && schema == QualifiedNames.Public && omitsPublic ? "" : $"{Name(schema)}.")

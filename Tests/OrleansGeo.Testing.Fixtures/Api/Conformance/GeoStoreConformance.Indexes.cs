@@ -221,7 +221,7 @@ public abstract partial class GeoStoreConformance
         await UsersAsync("regional");
         foreach (var index in new IndexSpec[]
         {
-            new("bad name", ["n"]), new("i", []), new("i", ["nope"]), new("i", ["n", "n"]), new("by-n", ["n"]),
+            new("bad\0name", ["n"]), new("i", []), new("i", ["nope"]), new("i", ["n", "n"]), new("by-n", ["n"]),
             new("i", ["n"]) { Storing = ["nope"] }, new("i", ["n"]) { Storing = ["n"] }, new("i", ["n"]) { Storing = ["id"] },
         })
         {

@@ -179,7 +179,7 @@ public abstract partial class GeoStoreConformance
         RegionCase last = new(regions[0], []);
         foreach (var locality in new TableLocality.RegionalByRow[]
         {
-            new("n"), new("Bad name"), new("home", new([new("mars", [])])), new("home", new([last, last])),
+            new("n"), new("bad\0name"), new("home", new([new("mars", [])])), new("home", new([last, last])),
             new("home", new([new(regions[0], [new("n", [Number(1)])])])),
             new("home", new([new(regions[0], [new("nope", [Number(1)])]), last])),
             new("home", new([new(regions[0], [new("n", [Text("a")])]), last])), new("home", new([new(regions[0], [new("n", [])]), last])),

@@ -26,7 +26,7 @@ public abstract partial class GeoStoreConformance
         var region = Ok(await Store.GetClusterAsync(Options, Cancellation)).Regions[0];
         foreach (var spec in new DatabaseSpec[]
         {
-            new("Bad Name", region, [region]), new("", region, [region]), new(new string('a', 64), region, [region]),
+            new("bad.name", region, [region]), new("", region, [region]), new(new string('a', 64), region, [region]),
             new("d", "mars", ["mars"]), new("d", region, [region, "mars"]), new("d", region, []), new("d", region, [region, region]),
             new("d", region, [region], SurvivalGoal.Region), new("d", region, [region], SurvivalGoal.Region, PlacementPolicy.Restricted),
         })
@@ -90,7 +90,7 @@ public abstract partial class GeoStoreConformance
         var many = Enumerable.Range(0, GeoLimits.ColumnsMax).Select(i => new ColumnSpec($"c{i}", DatumType.Bool));
         foreach (var spec in new[]
         {
-            s_plain with { Name = "a b" }, s_plain with { PrimaryKey = [] }, s_plain with { PrimaryKey = ["nope"] },
+            s_plain with { Name = "a@b" }, s_plain with { PrimaryKey = [] }, s_plain with { PrimaryKey = ["nope"] },
             s_plain with { PrimaryKey = ["k", "k"] },
             s_plain with { Columns = s_plain.Columns.Add(s_plain.Columns[1]) },
             s_plain with { Locality = new TableLocality.Regional("mars") },

@@ -82,7 +82,7 @@ public sealed class ConsoleTests(BrowserFixture browser)
         var (page, refusal) = (window.Page, window.Page.Locator(".refused"));
         var columns = page.GetByLabel("Column", new() { Exact = true });
         await page.GetByLabel("Name", new() { Exact = true }).FillAsync("stations");
-        await columns.Nth(1).FillAsync("number of docks");
+        await columns.Nth(1).FillAsync("number of docks".PadRight(64, 's'));
         await columns.Nth(2).FillAsync("city");
         await page.GetByRole(AriaRole.Button, new() { Name = "Create the table" }).ClickAsync();
         await Assertions.Expect(page.Locator(".column:has([aria-invalid]) + .refused")).ToContainTextAsync("number of docks");
