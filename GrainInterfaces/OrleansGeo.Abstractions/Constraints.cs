@@ -9,7 +9,7 @@ namespace OrleansGeo;
 public sealed record CheckSpec(string Name, string Expression)
 {
     /// <summary>Its comment of SQL, or null.</summary>
-    [NotEncoded]
+    [StoredSince(3)]
     internal string? Comment { get; init; }
 }
 

@@ -30,11 +30,11 @@ public sealed record DatabaseSpec(
     internal static ImmutableArray<string> FirstSchemas { get; } = [QualifiedNames.Public];
 
     /// <summary>The names of its schemas of SQL, in their ordinal order. Only the catalog has them; no request or response does.</summary>
-    [NotEncoded]
+    [StoredSince(3)]
     internal ImmutableArray<string> Schemas { get; init; } = FirstSchemas;
 
     /// <summary>The comments of its schemas, by their names.</summary>
-    [NotEncoded]
+    [StoredSince(3)]
     internal ImmutableSortedDictionary<string, string> SchemaComments { get; init; } = NoComments;
 }
 

@@ -36,7 +36,7 @@ public sealed record ForeignKeySpec(
     internal bool IsTentative { get; init; }
 
     /// <summary>Its comment of SQL, or null.</summary>
-    [NotEncoded]
+    [StoredSince(3)]
     internal string? Comment { get; init; }
 }
 

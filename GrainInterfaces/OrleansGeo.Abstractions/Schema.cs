@@ -41,7 +41,7 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     public string? SqlType { get; init; }
 
     /// <summary>Its comment of SQL, or null.</summary>
-    [NotEncoded]
+    [StoredSince(3)]
     internal string? Comment { get; init; }
 
     /// <summary>The counter that numbers the rows that are written without a value; null if the column has none.</summary>
@@ -59,15 +59,15 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     internal long? SequenceRestart { get; init; }
 
     /// <summary>Null unless its table is a sequence of CREATE SEQUENCE.</summary>
-    [NotEncoded]
+    [StoredSince(3)]
     internal SequenceLimits? SequenceLimits { get; init; }
 
     /// <summary>The stored name of the sequence that is dropped with the column, or null.</summary>
-    [NotEncoded]
+    [StoredSince(3)]
     internal string? OwnedSequence { get; init; }
 
     /// <summary>The name of <see cref="Sequence"/> in SQL; null for <c>table_column_seq</c>.</summary>
-    [NotEncoded]
+    [StoredSince(3)]
     internal string? SequenceName { get; init; }
 
     /// <summary>The form in which values for the column are read from a text.</summary>
@@ -130,15 +130,15 @@ public sealed record TableSpec(
     internal string KeyName() => string.IsNullOrEmpty(PrimaryKeyName) ? $"{QualifiedNames.LocalOf(Name)}_pkey" : PrimaryKeyName;
 
     /// <summary>Its comment of SQL, or null.</summary>
-    [NotEncoded]
+    [StoredSince(3)]
     internal string? Comment { get; init; }
 
     /// <summary>The comment of the primary key as an index, or null.</summary>
-    [NotEncoded]
+    [StoredSince(3)]
     internal string? KeyIndexComment { get; init; }
 
     /// <summary>The comment of the primary key as a constraint, or null.</summary>
-    [NotEncoded]
+    [StoredSince(3)]
     internal string? KeyComment { get; init; }
 }
 
@@ -162,11 +162,11 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
     public IndexRole Role { get; init => field = value == default ? IndexRole.Index : value; } = IndexRole.Index;
 
     /// <summary>Its comment of SQL, or null.</summary>
-    [NotEncoded]
+    [StoredSince(3)]
     internal string? Comment { get; init; }
 
     /// <summary>The comment of the constraint that it enforces, or null.</summary>
-    [NotEncoded]
+    [StoredSince(3)]
     internal string? ConstraintComment { get; init; }
 
     /// <summary>Returns the element of <see cref="Columns"/> that indexes a string column without its letter case.</summary>
@@ -342,6 +342,7 @@ public sealed record TableInfo(
     }
 
     /// <summary>Whether the cluster version is below 3, which limits the values of new rows. It is not stored, and not sent.</summary>
+    [NotStored]
     internal bool HasOlderReaders { get; init; }
 
     /// <summary>The id of the expiry column in the stored record, which stays when the column is renamed; zero if none is stored.</summary>
@@ -357,18 +358,23 @@ public sealed record TableInfo(
     internal ImmutableArray<Referrer> Referrers { get; init; } = [];
 
     /// <summary>For a dropped table, the foreign keys of other tables that its drop removed.</summary>
+    [StoredSince(3)]
     internal ImmutableArray<RemovedForeignKey> RemovedForeignKeys { get; init; } = [];
 
     /// <summary>When the table was dropped, if the later drop of its database has rewritten its record; else null.</summary>
+    [StoredSince(3)]
     internal HlcTimestamp? DroppedAt { get; init; }
 
     /// <summary>Null unless an open transaction changes the table.</summary>
+    [StoredSince(3)]
     internal TableHold? Hold { get; init; }
 
     /// <summary>Null unless the table has replaced another one, because its rows were rewritten or truncated.</summary>
+    [StoredSince(3)]
     internal TableLineage? Lineage { get; init; }
 
     /// <summary>For a dropped table, the id of the table that has replaced it; zero if there is none.</summary>
+    [StoredSince(3)]
     internal long Successor { get; init; }
 
     /// <summary>The id that stays the same when the table is replaced.</summary>

@@ -63,3 +63,35 @@ public sealed class SinceAttribute(byte version) : Attribute
 /// <summary>Leaves a property out of the generated encoding. The codec may still write it in some formats.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class NotEncodedAttribute : Attribute;
+
+/// <summary>
+/// Marks the static partial class that gets the stored form of some records, and of all records in them. That form has every init property,
+/// also internal ones and those that no message has. <b>Their order is a format.</b> A new one needs <see cref="StoredSinceAttribute"/>.
+/// <para>
+/// Each record gets <c>WriteFields</c>, <c>ReadNameFields</c> and <c>VersionOf</c>, which returns the oldest cluster version that stores
+/// all of a value. If the class declares <c>Write</c> and <c>ReadName</c> for a record, other records use these.
+/// </para>
+/// </summary>
+/// <param name="records">The outermost records.</param>
+[AttributeUsage(AttributeTargets.Class)]
+public sealed class DescriptorsAttribute(params Type[] records) : Attribute
+{
+    /// <summary>The outermost records.</summary>
+    public Type[] Records => records;
+}
+
+/// <summary>
+/// Adds an init property to the stored form of a record, but to no message. A record in which it differs from its initial value is stored
+/// in the format of this cluster version, so it may be set only once the cluster has that version.
+/// </summary>
+/// <param name="version">The cluster version that introduced the property.</param>
+[AttributeUsage(AttributeTargets.Property)]
+public sealed class StoredSinceAttribute(byte version) : Attribute
+{
+    /// <summary>The cluster version that introduced the property.</summary>
+    public byte Version => version;
+}
+
+/// <summary>Leaves a property out of the stored form of a record.</summary>
+[AttributeUsage(AttributeTargets.Property)]
+public sealed class NotStoredAttribute : Attribute;

@@ -37,6 +37,12 @@ internal sealed class FieldCodings(INamedTypeSymbol codec)
     private readonly List<ITypeSymbol> _codecs = [codec, .. codec.Attribute("Codec")!.Values().Cast<ITypeSymbol>()];
     private int _variables;
 
+    /// <summary>Returns another coding for a type than that of messages, or null.</summary>
+    public Func<INamedTypeSymbol, Coding?>? Override { get; set; }
+
+    public static Coding Calls(ITypeSymbol owner, string write, string read) =>
+        new(value => $"{owner.FullName()}.{write}(writer, {value});", $"{owner.FullName()}.{read}(ref reader)");
+
     /// <summary>Returns the coding that a declaration names with <c>[EncodedAs]</c>, or else that of its type.</summary>
     public Coding Of(ISymbol declaration, ITypeSymbol type) =>
         declaration.Attribute("EncodedAs")?.ConstructorArguments[0].Value is { } name
@@ -46,14 +52,27 @@ internal sealed class FieldCodings(INamedTypeSymbol codec)
     /// <summary>Returns the coding of the parameters of a type's positional constructor, followed by its public init properties.</summary>
     public Coding OfFields(INamedTypeSymbol type)
     {
+        var properties = type.GetMembers().OfType<IPropertySymbol>().Where(static field => field.Since() > 0
+            || (field is { DeclaredAccessibility: Accessibility.Public, SetMethod.IsInitOnly: true }
+                && field.Attribute("NotEncoded") is null));
+
+        // A list that an older version lacks is empty, because the default of its type throws at every use.
+        return OfFields(type, properties, Symbols.Since, static field => field.Type.Name == "ImmutableArray" ? "[]" : "default!");
+    }
+
+    /// <summary>Returns the coding of the parameters of a type's positional constructor, followed by some properties.</summary>
+    /// <param name="type">The type.</param>
+    /// <param name="properties">The properties.</param>
+    /// <param name="versionOf">Returns the version that has added a property, or 0.</param>
+    /// <param name="missing">Returns the expression for the value of a property in older versions.</param>
+    public Coding OfFields(
+        INamedTypeSymbol type, IEnumerable<IPropertySymbol> properties, Func<ISymbol, int> versionOf, Func<IPropertySymbol, string> missing)
+    {
         var positional = type.PositionalParameters()
             .Select(field => (Name: char.ToUpperInvariant(field.Name[0]) + field.Name.Substring(1), Coding: Of(field, field.Type)))
             .ToList();
-        var named = type.GetMembers().OfType<IPropertySymbol>()
-            .Where(field => field.Since() > 0 || (field is { DeclaredAccessibility: Accessibility.Public, SetMethod.IsInitOnly: true }
-                && field.Attribute("NotEncoded") is null && !positional.Exists(one => one.Name == field.Name)))
-            .OrderBy(static field => field.Since())
-            .Select(field => (field.Name, Coding: Versioned(field, Of(field, field.Type)))).ToList();
+        var named = properties.Where(field => !positional.Exists(one => one.Name == field.Name)).OrderBy(field => versionOf(field))
+            .Select(field => (field.Name, Coding: Versioned(versionOf(field), Of(field, field.Type), missing(field)))).ToList();
         var arguments = string.Join(", ", positional.Select(static field => field.Coding.Read));
         var initializers = string.Concat(named.Select(static field => $" {field.Name} = {field.Coding.Read},"));
         return new(
@@ -63,13 +82,9 @@ internal sealed class FieldCodings(INamedTypeSymbol codec)
 
     private static Coding Primitive(string name) => new(value => $"writer.Write{name}({value});", $"reader.Read{name}()");
 
-    // A list that an older version lacks is empty, because the default of its type throws at every use.
-    private static Coding Versioned(IPropertySymbol field, Coding coding) => field.Since() == 0 ? coding : new(
-        value => $"if (writer.FieldVersion >= {field.Since()}) {{ {coding.Write(value)} }}",
-        $"reader.FieldVersion >= {field.Since()} ? {coding.Read} : {(field.Type.Name == "ImmutableArray" ? "[]" : "default!")}");
-
-    private static Coding Calls(ITypeSymbol owner, string write, string read) =>
-        new(value => $"{owner.FullName()}.{write}(writer, {value});", $"{owner.FullName()}.{read}(ref reader)");
+    private static Coding Versioned(int version, Coding coding, string missing) => version == 0 ? coding : new(
+        value => $"if (writer.FieldVersion >= {version}) {{ {coding.Write(value)} }}",
+        $"reader.FieldVersion >= {version} ? {coding.Read} : {missing}");
 
     private Coding? Find(ITypeSymbol type)
     {
@@ -88,7 +103,7 @@ internal sealed class FieldCodings(INamedTypeSymbol codec)
             _ when s_primitives.TryGetValue(type.ToDisplayString(), out var primitive) => primitive,
             IArrayTypeSymbol array => List(array.ElementType, $"{ArrayMarshal}.AsArray({{0}})!"),
             INamedTypeSymbol { Name: "ImmutableArray" } list => List(list.TypeArguments[0], "{0}"),
-            INamedTypeSymbol named => FindNamed(named),
+            INamedTypeSymbol named => Override?.Invoke(named) ?? FindNamed(named),
             _ => null,
         };
     }

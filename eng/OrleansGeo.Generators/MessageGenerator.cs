@@ -1,8 +1,8 @@
 namespace OrleansGeo.Generators;
 
 /// <summary>
-/// Generates the encoding of the types that have <c>[Encoded]</c>, and the members of the requests that have <c>[StoreOperation]</c>.
-/// <c>CodecAttributes.cs</c> in Primitives describes the rules.
+/// Generates the encoding of the types that have <c>[Encoded]</c>, the stored form of those in <c>[Descriptors]</c>, and the members of the
+/// requests that have <c>[StoreOperation]</c>. <c>CodecAttributes.cs</c> in Primitives describes the rules.
 /// </summary>
 [Generator]
 public sealed class MessageGenerator : IIncrementalGenerator
@@ -40,6 +40,11 @@ public sealed class MessageGenerator : IIncrementalGenerator
         var fields = new FieldCodings(codec);
         var encoded = types.Where(static type => type.Attribute("Encoded") is not null && !type.IsGenericType);
         output.AddSource($"{codec.Name}.g.cs", Header + new CodecSource(codec, fields).Of(encoded));
+        if (types.Find(static type => type.Attribute("Descriptors") is not null) is { } descriptors)
+        {
+            output.AddSource($"{descriptors.Name}.g.cs", Header + new DescriptorSource(descriptors, codec).Generate());
+        }
+
         if (types.FindAll(static type => type.Attribute("StoreOperation") is not null) is { Count: > 0 } requests)
         {
             output.AddSource("StoreOperations.g.cs", Header + new StoreOperationSource(fields).Of(requests));

@@ -22,6 +22,10 @@ internal static class Symbols
     /// <summary>Returns the version in <c>[Since]</c>; 0 for a field of all versions.</summary>
     public static int Since(this ISymbol field) => (byte?)field.Attribute("Since")?.ConstructorArguments[0].Value ?? 0;
 
+    /// <summary>Returns the version in <c>[StoredSince]</c>, or else that in <c>[Since]</c>.</summary>
+    public static int StoredSince(this ISymbol field) =>
+        (byte?)field.Attribute("StoredSince")?.ConstructorArguments[0].Value ?? field.Since();
+
     /// <summary>Returns true if a value of a type can contain a field with <c>[Since]</c>.</summary>
     public static bool HasVersionedFields(this ITypeSymbol type, HashSet<ISymbol> seen) => seen.Add(type) && type is INamedTypeSymbol named
         && (named.TypeArguments.Any(argument => argument.HasVersionedFields(seen))

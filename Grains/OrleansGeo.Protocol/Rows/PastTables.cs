@@ -62,7 +62,7 @@ internal static class PastTables
     public static FormerLayout LayoutOf(TableInfo table, HlcTimestamp until) => new(
         until,
         table.ColumnIds[table.IndexOf(((TableLocality.RegionalByRow)table.Spec.Locality).Column)],
-        table.Partitions.RemoveAll(static partition => partition.Region.Length == 0));
+        [.. table.Partitions.Where(static one => one.Region.Length > 0).Select(static one => new TablePartition(one.Id, one.Region))]);
 
     private static bool IsUnrecorded(TableInfo table, long partition) =>
         table.HomeOf(partition) is { Length: 0 } && table.FormerHomeOf(partition) is null;

@@ -1,3 +1,5 @@
+using OrleansGeo.Wire;
+
 namespace OrleansGeo.Protocol;
 
 /// <summary>A schema that a transaction has created, dropped or given a comment, perhaps more than once.</summary>
@@ -24,8 +26,7 @@ internal static class DatabaseSchemas
     public const int CountMax = 1_000;
 
     /// <summary>True if the record of a database needs <see cref="ClusterVersion.Third"/>.</summary>
-    public static bool AreNewer(DatabaseSpec database) =>
-        database.Schemas is not [QualifiedNames.Public] || !database.SchemaComments.IsEmpty;
+    public static bool AreNewer(DatabaseSpec database) => DescriptorCodec.VersionOf(database) >= (byte)ClusterVersion.Third;
 
     /// <summary>Returns a database with the schemas of another one, or for null with those of a new one.</summary>
     public static DatabaseSpec As(DatabaseSpec database, DatabaseSpec? other) => database with

@@ -35,6 +35,9 @@ internal static class DroppedTables
         FormerNames = [],
     };
 
+    /// <summary>Returns a table without the properties that only a dropped one has.</summary>
+    public static TableInfo WithoutDrop(TableInfo table) => table with { DroppedAt = null, RemovedForeignKeys = [] };
+
     /// <summary>Returns the record of a dropped table whose ranges are to be removed.</summary>
     public static TableInfo Purged(TableInfo table) => table with { Spec = table.Spec with { Name = PlainName(table.Spec.Name) } };
 

@@ -6,9 +6,6 @@ namespace OrleansGeo.Protocol;
 /// </summary>
 internal static class HeldTables
 {
-    /// <summary>The field of a table's record with its hold. It needs <see cref="ClusterVersion.Third"/>.</summary>
-    public static TableTag Tag { get; } = new(60, static table => table.Hold is not null, Write, Read);
-
     /// <summary>Returns the record with which a new table gets its ranges before its draft is published.</summary>
     public static TableInfo Hidden(TableInfo table) =>
         table with { Spec = table.Spec with { Name = UnfinishedTables.Name("draft", 0) }, Lineage = null, FormerNames = [] };
@@ -33,24 +30,5 @@ internal static class HeldTables
         Hold = null,
         Spec = table.Spec with { Indexes = [.. table.Spec.Indexes.Where((_, i) => !hold.Indexes.Contains(table.IndexStates[i].Id))] },
         IndexStates = table.IndexStates.RemoveAll(state => hold.Indexes.Contains(state.Id)),
-    };
-
-    private static void Write(CodecWriter writer, TableInfo table)
-    {
-        var hold = table.Hold!;
-        writer.WriteString(hold.Draft);
-        writer.WriteInt32(hold.Fence);
-        writer.WriteList(hold.Indexes, static (writer, id) => writer.WriteInt64(id));
-        writer.WriteBytes(hold.Next is { } next ? SystemRecords.Encode(next) : []);
-    }
-
-    private static TableInfo Read(ref CodecReader reader, TableInfo table) => table with
-    {
-        Hold = new(reader.ReadString())
-        {
-            Fence = reader.ReadInt32(),
-            Indexes = reader.ReadList(static (ref reader) => reader.ReadInt64()),
-            Next = reader.ReadBytes() is { IsEmpty: false } next ? SystemRecords.DecodeTable(next, HlcTimestamp.Zero).Info : null,
-        },
     };
 }

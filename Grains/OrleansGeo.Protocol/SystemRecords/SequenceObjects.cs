@@ -12,17 +12,6 @@ internal static class SequenceObjects
     private const string DefaultStart = "nextval('";
     private const string DefaultEnd = "'::regclass)";
 
-    /// <summary>The fields of a table's record. They need <see cref="ClusterVersion.Third"/>.</summary>
-    public static ImmutableArray<TableTag> Tags { get; } =
-    [
-        new(80, static table => Is(table.Spec), WriteLimits, ReadLimits),
-        new(
-            81, static table => OwnedBy(table.Spec).Any(),
-            static (writer, table) => writer.WriteStrings([.. table.Spec.Columns.Select(static one => one.OwnedSequence ?? "")]),
-            ReadOwned),
-        SerialNames.Tag,
-    ];
-
     public static bool Is(TableSpec table) => table.Columns is [{ SequenceLimits: not null }, ..];
 
     /// <summary>Returns the table of a new sequence. Its check refuses every row.</summary>
@@ -70,25 +59,4 @@ internal static class SequenceObjects
 
     private static string QuotedNameOf(string name) =>
         $"{Identifiers.Quote(QualifiedNames.SchemaOf(name))}.{Identifiers.Quote(QualifiedNames.LocalOf(name))}";
-
-    private static void WriteLimits(CodecWriter writer, TableInfo table)
-    {
-        var limits = table.Spec.Columns[0].SequenceLimits!;
-        writer.WriteInt64(limits.Min);
-        writer.WriteInt64(limits.Max);
-        writer.WriteBool(limits.Cycles);
-    }
-
-    private static TableInfo ReadLimits(ref CodecReader reader, TableInfo table)
-    {
-        var counter = table.Spec.Columns[0] with { SequenceLimits = new(reader.ReadInt64(), reader.ReadInt64(), reader.ReadBool()) };
-        return table with { Spec = table.Spec with { Columns = table.Spec.Columns.SetItem(0, counter) } };
-    }
-
-    private static TableInfo ReadOwned(ref CodecReader reader, TableInfo table)
-    {
-        var columns = table.Spec.Columns
-            .Zip(reader.ReadStrings(), static (one, name) => one with { OwnedSequence = name is "" ? null : name });
-        return table with { Spec = table.Spec with { Columns = [.. columns] } };
-    }
 }

@@ -6,11 +6,6 @@ namespace OrleansGeo.Protocol;
 /// </summary>
 internal static class SerialNames
 {
-    /// <summary>The field of a table's record. It needs <see cref="ClusterVersion.Third"/>.</summary>
-    public static TableTag Tag { get; } = new(
-        82, static table => table.Spec.Columns.Any(static one => one.SequenceName is not null),
-        static (writer, table) => writer.WriteStrings([.. table.Spec.Columns.Select(static one => one.SequenceName ?? "")]), Read);
-
     public static string Of(TableSpec table, ColumnSpec column) => column.SequenceName ?? UsualOf(table, column);
 
     public static string UsualOf(TableSpec table, ColumnSpec column) => $"{QualifiedNames.LocalOf(table.Name)}_{column.Name}_seq";
@@ -30,12 +25,5 @@ internal static class SerialNames
             && before.Spec.Columns[position] is { Sequence: not null } earlier
                 ? With(after.Spec, column, Of(before.Spec, earlier))
                 : column with { SequenceName = null };
-    }
-
-    private static TableInfo Read(ref CodecReader reader, TableInfo table)
-    {
-        var columns = table.Spec.Columns
-            .Zip(reader.ReadStrings(), static (one, name) => one with { SequenceName = name is "" ? null : name });
-        return table with { Spec = table.Spec with { Columns = [.. columns] } };
     }
 }

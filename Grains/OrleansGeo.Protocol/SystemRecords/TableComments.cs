@@ -1,27 +1,26 @@
 namespace OrleansGeo.Protocol;
 
 /// <summary>The part of a table that a comment describes.</summary>
-internal enum CommentTarget : byte
+internal enum CommentTarget
 {
-    Table = 1,
-    Column = 2,
-    Index = 3,
+    Table,
+    Column,
+    Index,
 
     /// <summary>A check, a foreign key, or the constraint of an index.</summary>
-    Constraint = 4,
+    Constraint,
 
     /// <summary>The stored key as an index.</summary>
-    KeyIndex = 5,
+    KeyIndex,
 
     /// <summary>The stored key as a constraint.</summary>
-    Key = 6,
+    Key,
 }
 
 /// <summary>A comment of SQL.</summary>
 /// <param name="Target">The kind of the part.</param>
 /// <param name="Name">The name of the part; empty for the table and its stored key.</param>
 /// <param name="Text">Null for no comment.</param>
-[Encoded]
 internal sealed record TableComment(CommentTarget Target, string Name, string? Text);
 
 /// <summary>Each comment is a field of the part that it describes, so it follows every rename, drop and rewrite. Pure.</summary>
@@ -29,12 +28,6 @@ internal static class TableComments
 {
     /// <summary>The most characters in all comments of a table, or of the schemas of a database. Every node keeps them in memory.</summary>
     public const int CharsMax = 100_000;
-
-    /// <summary>The field of a table's record. It needs <see cref="ClusterVersion.Third"/>, and follows those with the parts.</summary>
-    public static TableTag Tag { get; } = new(
-        70, static table => Of(table.Spec).Any(),
-        static (writer, table) => writer.WriteList(Of(table.Spec).ToImmutableArray(), ProtocolCodec.Write),
-        static (ref reader, table) => table with { Spec = With(table.Spec, reader.ReadList(ProtocolCodec.ReadTableComment)) });
 
     /// <summary>Returns the comments that a table has.</summary>
     public static IEnumerable<TableComment> Of(TableSpec table) => PartsOf(table).Where(static one => one.Text is not null);

@@ -15,15 +15,6 @@ internal static class TableSuccession
     // No publication takes as long, so this is after the replacement.
     private const long PublicationMsMax = 60_000;
 
-    /// <summary>The fields of a table's record. They need <see cref="ClusterVersion.Third"/>.</summary>
-    public static ImmutableArray<TableTag> Tags { get; } =
-    [
-        new(61, static table => table.Lineage is not null, WriteLineage, ReadLineage),
-        new(
-            62, static table => table.Successor != 0, static (writer, table) => writer.WriteInt64(table.Successor),
-            static (ref reader, table) => table with { Successor = reader.ReadInt64() }),
-    ];
-
     /// <summary>Returns the first timestamp at which a table has the rows of its line; zero if it has replaced none.</summary>
     public static HlcTimestamp BeganAt(SystemView view, TableInfo table) => table.Lineage is not { } lineage ? HlcTimestamp.Zero
         : view.Dropped.TryGetValue(lineage.Predecessor, out var former) ? RemovedTable.Of(view, former).DroppedAt
@@ -110,14 +101,4 @@ internal static class TableSuccession
             new(predecessor with { Earlier = [] }, now),
         ];
     }
-
-    private static void WriteLineage(CodecWriter writer, TableInfo table)
-    {
-        writer.WriteInt64(table.Lineage!.Identity);
-        writer.WriteInt64(table.Lineage.Predecessor);
-        writer.WriteTimestamp(table.Lineage.FilledAt);
-    }
-
-    private static TableInfo ReadLineage(ref CodecReader reader, TableInfo table) =>
-        table with { Lineage = new(reader.ReadInt64(), reader.ReadInt64(), reader.ReadTimestamp()) };
 }

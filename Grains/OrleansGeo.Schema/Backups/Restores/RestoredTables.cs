@@ -47,7 +47,7 @@ internal static class RestoredTables
         var next = nextId + empty.Partitions.Length;
         var dropped = spec.Locality is not TableLocality.RegionalByRow ? []
             : original.Partitions.Select(partition => regions.Map(partition.Region)).Except(database.Regions);
-        var table = UndoTags.Without(original).WithoutValidations() with
+        var table = DroppedTables.WithoutDrop(original).WithoutValidations() with
         {
             Id = empty.Id,
             Database = database.Name,

@@ -103,7 +103,7 @@ internal sealed class DroppedTableRequests(
             return (null, unreached ?? NotKept(dropped));
         }
 
-        var table = UndoTags.Without(UnfinishedWork.Abandon(kept.Info));
+        var table = DroppedTables.WithoutDrop(UnfinishedWork.Abandon(kept.Info));
         var version = Math.Max(table.SchemaVersion, enforced);
         var spec = new IndexNames(core.View, target.Database).Take(
             table.Spec with { Name = target.Table }, keepsIndexes: DroppedTables.PlainName(table.Spec.Name) == target.Table);

@@ -40,11 +40,6 @@ internal static class TableTags
         RowExpiry.Tag,
         VersionRetention.Tag,
         .. ConstraintTags.All,
-        .. UndoTags.All,
-        HeldTables.Tag,
-        .. TableSuccession.Tags,
-        TableComments.Tag,
-        .. SequenceObjects.Tags,
     ];
 
     /// <summary>True if a table has at least one of the fields.</summary>

@@ -87,7 +87,7 @@ internal static class ConstraintTags
         return table with { Spec = table.Spec with { Columns = [.. columns] } };
     }
 
-    public static void WriteForeignKey(CodecWriter writer, ForeignKeySpec key)
+    private static void WriteForeignKey(CodecWriter writer, ForeignKeySpec key)
     {
         StoreCodec.Write(writer, key);
         writer.WriteOptional(key.Link, StoreCodec.Write);
@@ -95,7 +95,7 @@ internal static class ConstraintTags
         writer.WriteBool(key.IsTentative);
     }
 
-    public static ForeignKeySpec ReadForeignKey(ref CodecReader reader) => StoreCodec.ReadForeignKeySpec(ref reader) with
+    private static ForeignKeySpec ReadForeignKey(ref CodecReader reader) => StoreCodec.ReadForeignKeySpec(ref reader) with
     {
         Link = reader.ReadOptional(StoreCodec.ReadForeignKeyLink),
         Validation = reader.ReadOptionalString(),

@@ -1,0 +1,182 @@
+using System.Collections;
+using System.Reflection;
+using System.Security.Cryptography;
+using OrleansGeo.Protocol;
+
+namespace OrleansGeo.Tests.Unit.Localities;
+
+/// <summary>Tests that the records of tables and databases store every property of the model, in a format that fits it.</summary>
+public sealed class DescriptorTests
+{
+    private static readonly DatabaseSpec s_database = new("app", "east", ["east"]) { SuperRegions = [new("all", ["east"])] };
+    private static readonly CheckSpec s_check = new("positive", "n > 0");
+    private static readonly ForeignKeySpec s_key = new("up", ["n"], "items", ["id"]) { Link = new([2], 7, [1]) };
+
+    private static readonly TableInfo s_plain = new(
+        7, "app", new("items", [new("id", DatumType.Int64, false)], ["id"], new TableLocality.Regional()), [1], 1, "east",
+        SurvivalGoal.Zone);
+
+    // It has a value of every record that the released formats store.
+    private static readonly TableInfo s_released = s_plain with
+    {
+        Spec = s_plain.Spec with
+        {
+            Columns = [new("n", DatumType.Int64) { Sequence = new() }, new("at", DatumType.Timestamp)],
+            Indexes = [new("byN", ["n"])],
+            Checks = [s_check],
+            ForeignKeys = [s_key],
+            Expiry = new("at", TimeSpan.FromSeconds(1)),
+        },
+        ColumnIds = [1, 2],
+        StoredExpiryColumnId = 2,
+        IndexStates = [new(9, IndexPhase.Ready)],
+        Earlier = [new(s_plain, new(1))],
+        AddedDefaults = [new(1, Datum.FromInt64(1))],
+        ColumnHistories = [new(1)],
+        PendingChecks = [new("op", s_check)],
+        PendingType = new("op", 1, "integer"),
+        Referrers = [new(7, [1])],
+        FormerLayouts = [new(new(1), 1, [])],
+    };
+
+    private static readonly TableInfo s_newer = s_released with
+    {
+        Spec = s_released.Spec with
+        {
+            Columns = s_released.Spec.Columns.SetItem(0, s_released.Spec.Columns[0] with { SequenceLimits = new(1, 9, false) }),
+        },
+        Hold = new("draft") { Next = s_plain },
+        Lineage = new(5, 6, new(1)),
+        RemovedForeignKeys = [new(8, "lines", s_key)],
+    };
+
+    // Other properties must agree with these.
+    private static readonly string[] s_dependent = ["TableInfo.ColumnIds", "TableInfo.StoredExpiryColumnId", "TableExpiry.Column"];
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Every_property_of_a_table_is_stored(bool isNewer) => AssertStored(isNewer ? s_newer : s_released, Stored);
+
+    [Fact]
+    public void Every_property_of_a_database_is_stored() =>
+        AssertStored(s_database, static spec => SystemRecords.DecodeDatabase(SystemRecords.Encode(3, spec), default).Spec);
+
+    [Fact]
+    public void Only_a_newer_property_needs_the_descriptor()
+    {
+        Assert.Equal(ReleasedRecords.NewestOfTable, SystemRecords.Encode(s_released)[0]);
+        Assert.Equal([ReleasedRecords.NewestOfTable + 1, 3], SystemRecords.Encode(s_newer)[..2].Select(static one => (int)one));
+    }
+
+    // Until cluster version 3 is released, a new property changes this hash. Afterwards, it needs a later version.
+    [Fact]
+    public void The_descriptors_of_version_three_keep_their_bytes()
+    {
+        var records = VariantsOf(s_newer, "").OrderBy(static one => one.Path, StringComparer.Ordinal)
+            .Select(static one => SystemRecords.Encode((TableInfo)one.Value))
+            .Concat(VariantsOf(s_database with { Schemas = ["sales"] }, "").OrderBy(static one => one.Path, StringComparer.Ordinal)
+                .Select(static one => SystemRecords.Encode(3, (DatabaseSpec)one.Value)));
+        byte[] all = [.. records.Where(static record => record[1] == (byte)ClusterVersion.Third).SelectMany(static record => record)];
+
+        Assert.Equal("1db3380afe6ec1f2", Convert.ToHexStringLower(SHA256.HashData(all))[..16]);
+    }
+
+    [Fact]
+    public void The_expiry_of_a_descriptor_follows_its_renamed_column()
+    {
+        var columns = s_newer.Spec.Columns.SetItem(1, new("until", DatumType.Timestamp));
+
+        Assert.Equal("until", Stored(s_newer with { Spec = s_newer.Spec with { Columns = columns } }).Spec.Expiry?.Column);
+    }
+
+    [Fact]
+    public void Changed_bytes_of_a_descriptor_are_read_or_refused() =>
+        Fuzz.Bytes(SystemRecords.Encode(s_newer), static bytes => SystemRecords.DecodeTable(bytes, default));
+
+    private static TableInfo Stored(TableInfo table) => SystemRecords.DecodeTable(SystemRecords.Encode(table), default).Info;
+
+    // One property changes at a time, so that no other one chooses the format for it.
+    private static void AssertStored<T>(T model, Func<T, T> store)
+        where T : notnull
+    {
+        var variants = VariantsOf(model, "").DistinctBy(static one => one.Path).ToArray();
+        Assert.NotEmpty(variants);
+        Assert.Empty(variants.Where(one => Show(store((T)one.Value)) != Show(one.Value)).Select(static one => one.Path));
+    }
+
+    private static IEnumerable<PropertyInfo> PropertiesOf(Type type) => type
+        .GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+        .Where(static one => one.CanWrite && one.Name != nameof(TableInfo.HasOlderReaders));
+
+    private static bool IsRecord(Type type) => type.Assembly == typeof(TableInfo).Assembly && type.IsClass && !IsLocality(type);
+
+    private static bool IsLocality(Type type) => type.IsAssignableTo(typeof(TableLocality));
+
+    private static IEnumerable<(string Path, object Value)> VariantsOf(object record, string path) =>
+        from property in PropertiesOf(record.GetType())
+        where !s_dependent.Contains($"{record.GetType().Name}.{property.Name}")
+        from other in OthersOf(property.PropertyType, property.GetValue(record), $"{path}.{property.Name}")
+        select (other.Path, With(record, property, other.Value));
+
+    private static IEnumerable<(string Path, object Value)> OthersOf(Type type, object? value, string path)
+    {
+        var item = type.Name == typeof(ImmutableArray<>).Name ? type.GenericTypeArguments[0] : null;
+        if (value is null || item is null)
+        {
+            return value is not null && IsRecord(type) ? VariantsOf(value, path) : Other(type, value, path) is { } one ? [(path, one)] : [];
+        }
+
+        object[] items = [.. ((IEnumerable)value).Cast<object>()];
+        return OthersOf(item, items.FirstOrDefault(), path).Select(one => (one.Path, ListOf(item, [one.Value, .. items.Skip(1)])));
+    }
+
+    // Returns null for a record that the model above has in another place.
+    private static object? Other(Type type, object? value, string path) => (Nullable.GetUnderlyingType(type) ?? type) switch
+    {
+        var plain when plain == typeof(string) => $"{value}x",
+        var plain when plain == typeof(bool) => value is not true,
+        var plain when plain == typeof(int) => (value as int? ?? 0) + 1,
+        var plain when plain == typeof(long) => (value as long? ?? 0) + 1,
+        var plain when plain == typeof(TimeSpan) => TimeSpan.FromHours(1),
+        var plain when plain == typeof(HlcTimestamp) => HlcTimestamp.FromMillis(77),
+        var plain when plain == typeof(Datum) => Datum.FromInt64(77),
+        var plain when plain == typeof(ColumnValue) => new ColumnValue(2, Datum.Null, KeepsNull: true),
+        var plain when plain == typeof(TableLocality) => new TableLocality.Global { Except = ["west"] },
+        var plain when plain == typeof(ImmutableSortedDictionary<string, string>) => DatabaseSpec.NoComments.Add("public", "x"),
+        { IsEnum: true } plain => Enum.GetValues(plain).Cast<object>().Last(one => !one.Equals(value)),
+        var plain when IsRecord(plain) && HasRecord(s_newer, plain) => null,
+        _ => throw new InvalidOperationException($"give this test a value for {path}"),
+    };
+
+    private static bool HasRecord(object? value, Type type) => value?.GetType() == type || value switch
+    {
+        null or string => false,
+        IEnumerable items => items.Cast<object>().Any(one => HasRecord(one, type)),
+        _ => IsRecord(value.GetType()) && PropertiesOf(value.GetType()).Any(one => HasRecord(one.GetValue(value), type)),
+    };
+
+    private static object With(object record, PropertyInfo property, object value)
+    {
+        var copy = record.GetType().GetMethod("<Clone>$")!.Invoke(record, null)!;
+        property.SetValue(copy, value);
+        return copy;
+    }
+
+    private static object ListOf(Type item, object[] items)
+    {
+        var array = Array.CreateInstance(item, items.Length);
+        Array.Copy(items, array, items.Length);
+        return typeof(System.Runtime.InteropServices.ImmutableCollectionsMarshal).GetMethod("AsImmutableArray")!
+            .MakeGenericMethod(item).Invoke(null, [array])!;
+    }
+
+    private static string Show(object? value) => value switch
+    {
+        null or string => $"{value ?? "null"}",
+        IEnumerable items => $"[{string.Join(", ", items.Cast<object>().Select(Show))}]",
+        _ when IsRecord(value.GetType()) || IsLocality(value.GetType()) =>
+            $"{value.GetType().Name}({string.Join(", ", PropertiesOf(value.GetType()).Select(one => Show(one.GetValue(value))))})",
+        _ => $"{value}",
+    };
+}
