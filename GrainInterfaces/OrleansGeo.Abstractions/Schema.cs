@@ -62,9 +62,16 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     [StoredSince(3)]
     internal SequenceLimits? SequenceLimits { get; init; }
 
-    /// <summary>The stored name of the sequence that is dropped with the column, or null.</summary>
+    /// <summary>
+    /// The id of the sequence of CREATE SEQUENCE that <see cref="DefaultFunction"/> calls. Null for other defaults, and until the catalog
+    /// has resolved the name in a new one.
+    /// </summary>
     [StoredSince(3)]
-    internal string? OwnedSequence { get; init; }
+    internal long? UsedSequence { get; init; }
+
+    /// <summary>The id of the sequence that is dropped with the column, or null.</summary>
+    [StoredSince(3)]
+    internal long? OwnedSequence { get; init; }
 
     /// <summary>The name of <see cref="Sequence"/> in SQL; null for <c>table_column_seq</c>.</summary>
     [StoredSince(3)]

@@ -173,13 +173,15 @@ internal sealed class GeneratedDefaults(GatewayServices core)
     private async Task<(long[]? Values, GeoError? Error)> NumbersAsync(RequestState scope, TableInfo table, int position, int count)
     {
         var column = table.Spec.Columns[position];
-        if (SequenceObjects.UsedBy(column) is not { } name)
+        if (SequenceObjects.NameIn(column) is not { } name)
         {
             return await core.Sequences.NextAsync(scope, table, position, count);
         }
 
-        var (found, error) = await new CatalogReader(core).TableAsync(scope, new(table.Database, name));
-        return found is not null && SequenceObjects.Is(found.Info.Spec) ? await core.Sequences.NextAsync(scope, found.Info, 0, count)
+        // The text of the default finds a sequence that this node does not know yet.
+        var current = ObjectGraph.Of(core.View, table.Database).FindSequence(column.UsedSequence)?.Spec.Name ?? name;
+        var (found, error) = await new CatalogReader(core).TableAsync(scope, new(table.Database, current));
+        return found is not null && found.Info.Id == column.UsedSequence ? await core.Sequences.NextAsync(scope, found.Info, 0, count)
             : error is { Kind: not GeoErrorKind.NotFound } ? (null, error)
             : (null, new RowViolation(SqlStates.UndefinedTable, column.Name, null) { Message = $"its sequence {name} does not exist" }
                 .ToError(table));

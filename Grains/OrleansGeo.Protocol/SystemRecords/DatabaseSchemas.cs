@@ -53,10 +53,9 @@ internal static class DatabaseSchemas
             ? changes.Replace(earlier, next with { Existed = earlier.Existed, KeepsTables = earlier.KeepsTables && next.KeepsTables })
             : changes.Add(next);
 
-    /// <summary>Returns the tables in a schema, in the order of their names.</summary>
+    /// <summary>Returns the tables and sequences in a schema.</summary>
     public static IEnumerable<TableInfo> TablesIn(SystemView view, string database, string schema) =>
-        view.Tables.Values.Select(static table => table.Info).Where(table =>
-            table.Database == database && !UnfinishedTables.IsName(table.Spec.Name) && QualifiedNames.SchemaOf(table.Spec.Name) == schema);
+        ObjectGraph.Of(view, database).DependentsOf(ObjectId.OfSchema(schema)).Select(static one => one.Record);
 
     private static DatabaseRecord After(DatabaseRecord database, SchemaChange change)
     {

@@ -5,10 +5,13 @@ namespace OrleansGeo.Protocol;
 
 /// <summary>
 /// The sequences of CREATE SEQUENCE. Each is a table without rows, whose only column has the counter. Columns of other tables refer to it
-/// by its stored name, as their default and as its owner. See docs/adr/0055. Pure.
+/// by its id, as their default and as its owner. The text of such a default shows its name. See docs/adr/0055. Pure.
 /// </summary>
 internal static class SequenceObjects
 {
+    /// <summary>The id in a default that was restored without its sequence. No sequence ever has it.</summary>
+    public const long Lost = -1;
+
     private const string DefaultStart = "nextval('";
     private const string DefaultEnd = "'::regclass)";
 
@@ -21,19 +24,16 @@ internal static class SequenceObjects
             Checks = [new("a_sequence_has_no_rows", "false")],
         };
 
-    /// <summary>Returns the stored names of the sequences that the columns of a table own.</summary>
-    public static IEnumerable<string> OwnedBy(TableSpec table) => table.Columns.Select(static one => one.OwnedSequence).OfType<string>();
-
-    /// <summary>Returns a table that owns no sequence, and whose own ones have their usual names, as a copy does.</summary>
-    public static TableSpec WithoutOwned(TableSpec table) =>
-        table with { Columns = [.. table.Columns.Select(static one => one with { OwnedSequence = null, SequenceName = null })] };
+    /// <summary>Returns a column whose default takes the next value of a sequence.</summary>
+    public static ColumnSpec Using(ColumnSpec column, long id, string name) =>
+        column with { UsedSequence = id, DefaultFunction = DefaultOf(name) };
 
     /// <summary>Returns the default that takes the next value of the sequence with a stored name.</summary>
     public static string DefaultOf(string name) =>
         DefaultStart + QuotedNameOf(name).Replace("'", "''", StringComparison.Ordinal) + DefaultEnd;
 
-    /// <summary>Returns the stored name of the sequence that the default of a column uses; null for other defaults.</summary>
-    public static string? UsedBy(ColumnSpec column)
+    /// <summary>Returns the stored name in a default that calls nextval; null for other defaults.</summary>
+    public static string? NameIn(ColumnSpec column)
     {
         if (column.DefaultFunction is not { } text || text.Length < DefaultStart.Length + DefaultEnd.Length
             || !text.StartsWith(DefaultStart, StringComparison.Ordinal) || !text.EndsWith(DefaultEnd, StringComparison.Ordinal))
@@ -55,7 +55,7 @@ internal static class SequenceObjects
     }
 
     /// <summary>True if a sequence gives a column its default: its own, or one of CREATE SEQUENCE.</summary>
-    public static bool IsNumbered(ColumnSpec column) => column.Sequence is not null || UsedBy(column) is not null;
+    public static bool IsNumbered(ColumnSpec column) => column.Sequence is not null || NameIn(column) is not null;
 
     private static string QuotedNameOf(string name) =>
         $"{Identifiers.Quote(QualifiedNames.SchemaOf(name))}.{Identifiers.Quote(QualifiedNames.LocalOf(name))}";

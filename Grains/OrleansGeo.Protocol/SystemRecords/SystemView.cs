@@ -87,6 +87,9 @@ internal sealed record SystemView(
     public ImmutableSortedDictionary<long, TableRecord> TablesByPartition { get; init; } =
         ImmutableSortedDictionary<long, TableRecord>.Empty;
 
+    /// <summary>The index of <see cref="Tables"/> that an <see cref="ObjectGraph"/> needs.</summary>
+    public DependencyIndex Dependencies { get; init; } = DependencyIndex.Empty;
+
     /// <summary>Operations that are running, and those that ended recently, by id.</summary>
     public ImmutableSortedDictionary<string, OperationRecord> Operations { get; init; } =
         ImmutableSortedDictionary<string, OperationRecord>.Empty.WithComparers(StringComparer.Ordinal);
@@ -255,6 +258,9 @@ internal static class SystemKeys
 
     /// <summary>A table's record.</summary>
     public static Key Table(string database, string table) => WithText('t', database + "\0" + table);
+
+    /// <summary>True for a key of <see cref="Table"/>.</summary>
+    public static bool IsOfTable(Key key) => key.Span is [0x10, (byte)'t', ..];
 
     /// <summary>The id of the table that has a former name.</summary>
     public static Key FormerTableName(string database, string table) => WithText('a', database + "\0" + table);

@@ -173,13 +173,15 @@ internal sealed class SystemViewBuilder
         }
 
         var key = (name[..separator], name[(separator + 1)..]);
-        var byPartition = Without(view.TablesByPartition, view.Tables.GetValueOrDefault(key));
-        if (change.Value is null)
+        var before = view.Tables.GetValueOrDefault(key);
+        var byPartition = Without(view.TablesByPartition, before);
+        var table = change.Value is null ? null : SystemRecords.DecodeTable(change.Value, change.Version).After(before).Under(view.Version);
+        view = view with { Dependencies = view.Dependencies.Replace(before?.Info, table?.Info) };
+        if (table is null)
         {
             return view with { Tables = view.Tables.Remove(key), TablesByPartition = byPartition };
         }
 
-        var table = SystemRecords.DecodeTable(change.Value, change.Version).After(view.Tables.GetValueOrDefault(key)).Under(view.Version);
         return view with { Tables = view.Tables.SetItem(key, table), TablesByPartition = With(byPartition, table) };
     }
 

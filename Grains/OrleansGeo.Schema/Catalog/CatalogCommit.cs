@@ -144,6 +144,12 @@ internal sealed class CatalogCommit(GatewayServices core)
         {
             var (plan, error) = await decide();
             var isForced = plan?.IsForced is true;
+            if (plan is { Writes: var unlinked } && SequenceLinks.AreConcerned(unlinked))
+            {
+                var late = await core.RefreshSystemAsync(scope);
+                (plan, error) = late is null ? SequenceLinks.Follow(core.View, unlinked) : (null, late);
+            }
+
             if (plan is { Writes: var writes } && ForeignKeyRecords.AreConcerned(core.View, writes))
             {
                 var late = await core.RefreshSystemAsync(scope);

@@ -60,6 +60,5 @@ internal sealed class DraftGate(GatewayServices core)
         .Select(static write => SystemRecords.DecodeTable(write.Value.Span, HlcTimestamp.Zero).Info)
         .FirstOrDefault(static table => table.Hold is not null);
 
-    private static bool IsOfTable(Key key) =>
-        key.Span.StartsWith(SystemKeys.Table("", "").Span[..2]) || key.Span.StartsWith(SystemKeys.Dropped(0).Span[..2]);
+    private static bool IsOfTable(Key key) => SystemKeys.IsOfTable(key) || key.Span.StartsWith(SystemKeys.Dropped(0).Span[..2]);
 }

@@ -63,6 +63,9 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
     /// <summary>The schemas that the changes have created and dropped, in their order.</summary>
     public List<SchemaChange> Schemas { get; } = [];
 
+    /// <summary>The ids of the sequences that have got a dependent. The draft must hold them.</summary>
+    public List<long> NeededSequences { get; } = [];
+
     /// <summary>The work on rows, in the order in which it must be done.</summary>
     public List<RowWork> Work { get; } = [];
 
@@ -161,9 +164,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         var changed = table;
         var unusable = alteration is not TableAlteration.Rename { Name: var name } ? null
             : CatalogRules.CheckTableName(name) ?? TableNames.CheckFree(View, new(database.Name, name), table.Id);
-        return unusable ?? TableEdits.TryAlter(alteration, ref changed) ?? Write(table, SerialNames.Kept(table, changed))
-            ?? (SequenceObjects.Is(table.Spec) && changed.Spec.Name != table.Spec.Name
-                ? WriteAll(SequenceEdits.Referring(View, table, changed.Spec.Name)) : null);
+        return unusable ?? TableEdits.TryAlter(alteration, ref changed) ?? Write(table, SerialNames.Kept(table, changed));
     }
 
     private GeoError? ChangeSequence(TableInfo sequence, SequenceChange change)
@@ -254,6 +255,18 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
 
     private GeoError? Write(ImmutableArray<KeyWrite> writes)
     {
+        if (SequenceLinks.AreConcerned(writes))
+        {
+            var links = new SequenceLinks(View, writes);
+            if (links.TryLink() is { } missing)
+            {
+                return missing;
+            }
+
+            writes = links.Writes;
+            NeededSequences.AddRange(links.Needed.Select(static sequence => sequence.Info.Id));
+        }
+
         var (plan, error) = ForeignKeyRecords.AreConcerned(View, writes) ? ForeignKeyRecords.Follow(View, writes) : (new(writes), null);
         if (plan is not null)
         {

@@ -13,12 +13,14 @@ internal static class DraftViews
     {
         var (named, dropped) = (view.Tables.ToBuilder(), view.Dropped.ToBuilder());
         var (formerNames, byPartition) = (view.FormerTableNames.ToBuilder(), view.TablesByPartition.ToBuilder());
+        var dependencies = view.Dependencies;
 
         // Tables may exchange their names, so all of them give up their names first.
         foreach (var table in tables)
         {
             if (view.TableOf(table.Id)?.Info is { } before && !dropped.Remove(before.Id))
             {
+                dependencies = dependencies.Replace(named.GetValueOrDefault((before.Database, before.Spec.Name))?.Info, after: null);
                 named.Remove((before.Database, before.Spec.Name));
                 formerNames.RemoveRange(before.FormerNames.Except(table.FormerNames).Select(name => (before.Database, name)));
             }
@@ -33,6 +35,7 @@ internal static class DraftViews
             }
             else
             {
+                dependencies = dependencies.Replace(named.GetValueOrDefault((table.Database, table.Spec.Name))?.Info, table);
                 named[(table.Database, table.Spec.Name)] = record;
             }
 
@@ -48,6 +51,7 @@ internal static class DraftViews
             Dropped = dropped.ToImmutable(),
             FormerTableNames = formerNames.ToImmutable(),
             TablesByPartition = byPartition.ToImmutable(),
+            Dependencies = dependencies,
         };
     }
 }

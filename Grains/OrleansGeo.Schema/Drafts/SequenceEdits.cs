@@ -6,55 +6,36 @@ namespace OrleansGeo.Schema.Drafts;
 internal static class SequenceEdits
 {
     /// <summary>Returns the tables that a change writes, or the error that refuses it.</summary>
-    public static (TableInfo[] Tables, GeoError? Error) Apply(SystemView view, TableInfo sequence, SequenceChange change)
+    public static (TableInfo[] Tables, GeoError? Error) Apply(SystemView view, TableInfo sequence, SequenceChange change) => change switch
     {
-        var name = sequence.Spec.Name;
-        return change switch
+        SequenceChange.RenameSerial rename => RenameSerial(sequence, rename),
+        _ when !SequenceObjects.Is(sequence.Spec) => ([], Successors.Changed),
+        SequenceChange.Drop drop when sequence.Id != drop.Planned.Id => ([], Successors.Changed),
+        SequenceChange.SetOptions set when sequence.Spec.Columns[0] != set.Planned => ([], Successors.Changed),
+        SequenceChange.SetOptions set => ([WithOptions(sequence, set.Counter)], null),
+        SequenceChange.SetOwner set => WithOwner(view, sequence, set.Owner),
+        _ => Drop(ObjectGraph.Of(view, sequence.Database), sequence, ((SequenceChange.Drop)change).Cascades),
+    };
+
+    private static (TableInfo[], GeoError?) Drop(ObjectGraph objects, TableInfo sequence, bool cascades)
+    {
+        Dependency[] defaults = [.. objects.DependentsOf(ObjectId.Of(sequence))];
+        if (defaults is [var first, ..] && !cascades)
         {
-            SequenceChange.RenameSerial rename => RenameSerial(sequence, rename),
-            _ when !SequenceObjects.Is(sequence.Spec) => ([], Successors.Changed),
-            SequenceChange.Drop drop when sequence.Id != drop.Planned.Id => ([], Successors.Changed),
-            SequenceChange.SetOptions set when sequence.Spec.Columns[0] != set.Planned => ([], Successors.Changed),
-            SequenceChange.SetOptions set => ([WithOptions(sequence, set.Counter)], null),
-            SequenceChange.SetOwner set => WithOwner(view, sequence, set.Owner),
-            SequenceChange.Drop { Cascades: false } when FindUse(view, sequence) is { } use => ([], DefinitionErrors.Of(
-                SqlStates.DependentObjects, "sequence-in-use",
-                $"cannot drop sequence {name} because the default of {use} depends on it; use CASCADE to drop that too", "sql")),
-            _ => ([.. Referring(view, sequence, name: null), DroppedTables.Kept(sequence)], null),
-        };
+            var refusal = first.RefusalOf($"sequence {sequence.Spec.Name}");
+            return ([], DefinitionErrors.Of(SqlStates.DependentObjects, "sequence-in-use", refusal, "sql"));
+        }
+
+        return ([.. Without(defaults.Concat(objects.OwnersOf(ObjectId.Of(sequence)))), DroppedTables.Kept(sequence)], null);
     }
 
-    /// <summary>Returns the tables that refer to a sequence, after it has got another name, or for null after its drop.</summary>
-    public static TableInfo[] Referring(SystemView view, TableInfo sequence, string? name)
-    {
-        var former = sequence.Spec.Name;
-        return Changed(view, sequence, (table, position) =>
-        {
-            var column = table.Spec.Columns[position];
-            table = column.OwnedSequence == former ? Owning(table, position, name) : table;
-            return SequenceObjects.UsedBy(column) != former ? table : ColumnChanges.Apply(
-                table, new TableAlteration.SetDefault(column.Name, Datum.Null, name is null ? null : SequenceObjects.DefaultOf(name)));
-        });
-    }
+    // Returns the tables that declare some defaults and owners, without them.
+    private static IEnumerable<TableInfo> Without(IEnumerable<Dependency> dependencies) => dependencies
+        .GroupBy(static one => one.Record.Id).Select(static all => all.Aggregate(HeldTables.WithoutHold(all.First().Record), Without));
 
-    private static IEnumerable<TableInfo> TablesBeside(SystemView view, TableInfo sequence) => view.Tables.Values
-        .Select(static table => table.Info).Where(table => table.Database == sequence.Database)
-        .Where(static table => !UnfinishedTables.IsName(table.Spec.Name) && !DroppedTables.IsKeptName(table.Spec.Name))
-        .Select(HeldTables.WithoutHold);
-
-    private static string? FindUse(SystemView view, TableInfo sequence) => (
-        from table in TablesBeside(view, sequence)
-        from column in table.Spec.Columns
-        where SequenceObjects.UsedBy(column) == sequence.Spec.Name
-        select $"column {column.Name} of table {table.Spec.Name}").FirstOrDefault();
-
-    private static TableInfo[] Changed(SystemView view, TableInfo sequence, Func<TableInfo, int, TableInfo> changeColumn) =>
-    [
-        .. from table in TablesBeside(view, sequence)
-           let next = Enumerable.Range(0, table.Spec.Columns.Length).Aggregate(table, changeColumn)
-           where !ReferenceEquals(next, table)
-           select next,
-    ];
+    private static TableInfo Without(TableInfo table, Dependency dependency) => dependency.Dependent.Kind == ObjectKind.Default
+        ? ColumnChanges.Apply(table, new TableAlteration.SetDefault(dependency.Column.Name, Datum.Null, null))
+        : Owning(table, dependency.Position, sequence: null);
 
     private static (TableInfo[], GeoError?) RenameSerial(TableInfo table, SequenceChange.RenameSerial rename) =>
         table.IndexOf(rename.Column) is >= 0 and var position && table.Spec.Columns[position] is { Sequence: not null } column
@@ -67,18 +48,25 @@ internal static class SequenceEdits
     // The sequence gets a new version too, so that two transactions cannot each give it an owner.
     private static (TableInfo[], GeoError?) WithOwner(SystemView view, TableInfo sequence, (string Table, string Column)? owner)
     {
-        var (name, isGiven) = (sequence.Spec.Name, owner is null);
-        var tables = Changed(view, sequence, (table, position) =>
+        var objects = ObjectGraph.Of(view, sequence.Database);
+        var tables = Without(objects.OwnersOf(ObjectId.Of(sequence))).ToList();
+        if (owner is var (name, columnName))
         {
-            var column = table.Spec.Columns[position];
-            var isOwner = owner == (table.Spec.Name, column.Name) && (column.OwnedSequence ?? name) == name;
-            isGiven |= isOwner;
-            return isOwner == (column.OwnedSequence == name) ? table : Owning(table, position, isOwner ? name : null);
-        });
-        return isGiven ? ([.. tables, IndexSteps.Newer(sequence)], null) : ([], Successors.Changed);
+            var table = tables.Find(one => one.Spec.Name == name) ?? view.Tables.GetValueOrDefault((sequence.Database, name))?.Info;
+            if (table?.Spec.Columns.FirstOrDefault(one => one.Name == columnName) is not { } column
+                || objects.FindSequence(column.OwnedSequence) is not null)
+            {
+                return ([], Successors.Changed);
+            }
+
+            tables.RemoveAll(one => one.Id == table.Id);
+            tables.Add(Owning(HeldTables.WithoutHold(table), table.IndexOf(columnName), sequence.Id));
+        }
+
+        return ([.. tables, IndexSteps.Newer(sequence)], null);
     }
 
-    private static TableInfo Owning(TableInfo table, int position, string? sequence) =>
+    private static TableInfo Owning(TableInfo table, int position, long? sequence) =>
         WithColumn(table, position, table.Spec.Columns[position] with { OwnedSequence = sequence });
 
     private static TableInfo WithColumn(TableInfo table, int position, ColumnSpec column) =>

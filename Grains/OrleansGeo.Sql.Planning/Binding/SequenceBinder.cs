@@ -50,7 +50,7 @@ internal static class SequenceBinder
 
     /// <summary>Binds the default of a column. A table may have been restored without its sequence.</summary>
     public static SequenceCall NextOf(ColumnDefault.NextValue next, Scope scope, int offset) =>
-        Create(FindStored(next.Name, scope) ?? throw new SqlException(
+        Create((next.IsLost ? null : FindStored(next.Name, scope)) ?? throw new SqlException(
             SqlStates.UndefinedTable, $"the sequence \"{next.Name}\" of a default does not exist", offset), 0, [], scope.Statement);
 
     /// <summary>Returns the one row of a sequence in FROM. No values are logged ahead, so log_cnt is zero.</summary>
@@ -112,12 +112,12 @@ internal static class SequenceBinder
             return null;
         var (parsed, catalog) = (ParseName(text, syntax.Offset, scope), scope.Statement.Catalog!);
         var name = parsed.Name.Text;
-        var schema = catalog.Path.For(parsed.Schema?.Text)
-            .FirstOrDefault(one => catalog.FindTable(QualifiedNames.Join(one, name)) is not null || FindOwners(one, name, catalog).Any());
+        var schemas = catalog.Path.For(parsed.Schema?.Text);
+        var (schema, found) = schemas.Select(one => (Schema: (string?)one, Owners: FindOwners(one, name, catalog).ToList()))
+            .FirstOrDefault(one => catalog.FindTable(QualifiedNames.Join(one.Schema!, name)) is not null || one.Owners.Count > 0);
 
         // Released programs find a sequence by the new name of its table.
-        var found = (schema is not null ? FindOwners(schema, name, catalog)
-            : catalog.Path.For(parsed.Schema?.Text).SelectMany(one => FindByUsualName(one, name, catalog))).ToList();
+        found ??= [.. schemas.SelectMany(one => FindByUsualName(one, name, catalog))];
         if (schema is not null && FindStored(QualifiedNames.Join(schema, name), scope) is { } sequence)
             found.Add((sequence, 0));
         return found switch

@@ -60,7 +60,11 @@ internal abstract record ColumnDefault
     }
 
     /// <summary>The next value of a sequence of CREATE SEQUENCE, which has this stored name.</summary>
-    public sealed record NextValue(string Name) : ColumnDefault;
+    public sealed record NextValue(string Name) : ColumnDefault
+    {
+        /// <summary>True if the sequence is gone. Another one may have its name.</summary>
+        public bool IsLost { get; init; }
+    }
 
     /// <summary>An expression on the other columns, which holds after every INSERT and UPDATE. A statement cannot give a value.</summary>
     public sealed record Computed(string Text) : ColumnDefault;

@@ -31,7 +31,8 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
         _run = new(sql, draft);
         var notices = await _run.RunAsync(
             request.Scope,
-            view => DefinitionPlanner.Plan(statement, DatabaseIn(view, draft), TablesIn(view), context, view.Version, text.Connection));
+            view => DefinitionPlanner.Plan(
+                statement, DatabaseIn(view, draft), TablesIn(view), view.Dependencies, context, view.Version, text.Connection));
         return new([], []) { Command = statement.Command, Notices = [.. notices] };
     }
 

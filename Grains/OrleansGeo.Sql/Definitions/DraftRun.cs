@@ -65,7 +65,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             var causes = await _core.Host.ScanBesideAsync(() => Apply(plan, edits));
 
             var read = edits.Work.SelectMany(static work => work.Tables).Select(static table => table.Id);
-            error = await _holds.HoldAsync(scope, view, edits.Changed.Keys.Concat(read));
+            error = await _holds.HoldAsync(scope, view, edits.Changed.Keys.Concat(read).Concat(edits.NeededSequences));
             if (!ReferenceEquals(error, DraftHolds.Outdated) || scope.IsOver)
             {
                 StepErrors.Require(error);

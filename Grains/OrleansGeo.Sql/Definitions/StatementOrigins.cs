@@ -13,6 +13,9 @@ internal sealed record StatementOrigin(HlcTimestamp At, string Region, DatabaseR
 {
     /// <summary>True if the cluster could read a draft then. A repetition must take the same way, to find what was done.</summary>
     public bool MayDraft { get; init; }
+
+    /// <summary>The index of the tables; null if they were read from the past.</summary>
+    public DependencyIndex? Index { get; init; }
 }
 
 /// <summary>
@@ -94,7 +97,10 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
     private IEnumerable<TableRecord> TablesOf(string database) => core.View.Tables.Values.Where(table => table.Info.Database == database);
 
     private StatementOrigin Present(string database, HlcTimestamp at, string region) =>
-        new(at, region, core.View.Databases.GetValueOrDefault(database), [.. TablesOf(database).Select(static table => table.Info)]);
+        new(at, region, core.View.Databases.GetValueOrDefault(database), [.. TablesOf(database).Select(static table => table.Info)])
+        {
+            Index = core.View.Dependencies,
+        };
 
     private async Task<StatementOrigin> ReadAsync(string database, HlcTimestamp at, string region)
     {

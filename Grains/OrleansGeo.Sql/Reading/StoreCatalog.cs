@@ -22,6 +22,8 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     /// <summary>The definitions at the timestamp of the statements; null if they read the present, or choose their timestamp.</summary>
     public PastDefinitions? Past { get; init; }
 
+    private ObjectGraph Objects => field ??= ObjectGraph.Of(view, database);
+
     /// <summary>Returns a catalog that only finds the tables that the names of a connection mean.</summary>
     public static StoreCatalog OfNames(SystemView view, string database, SqlConnection? connection) =>
         new(view, database, HlcTimestamp.Max, caller: "", SessionSettings.PathOf(connection, DatabaseSchemas.In(view, database)));
@@ -49,10 +51,9 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         return Past?.Describe(name, record, today) ?? today;
     }
 
-    public IEnumerable<SqlTable> FindTablesOfSequence(string schema, string name) => view.Tables.Values.Select(static one => one.Info)
-        .Where(table => table.Database == database && table.Spec.Columns.Any(column => column.SequenceName == name)
-            && QualifiedNames.SchemaOf(table.Spec.Name) == schema && !DroppedTables.IsKeptName(table.Spec.Name))
-        .Select(table => FindTable(table.Spec.Name)).OfType<SqlTable>();
+    public IEnumerable<SqlTable> FindTablesOfSequence(string schema, string name) =>
+        Objects.OwnersOf(ObjectId.OfSerial(QualifiedNames.Join(schema, name))).DistinctBy(static owner => owner.Record.Id)
+            .Select(owner => FindTable(owner.Record.Spec.Name)).OfType<SqlTable>();
 
     public bool HasSchema(string name) => DatabaseSchemas.In(view, database).Contains(name);
 
@@ -90,19 +91,22 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         return new(column.Name, type.Sql, column.Nullable && !layout.Table.IsKey(column.Name) && !isRegion)
         {
             IsHidden = column.Hidden,
-            OwnedSequence = column.OwnedSequence,
+            OwnedSequence = Objects.FindSequence(column.OwnedSequence)?.Spec.Name,
             SequenceName = column.SequenceName,
             IsImplicit = ImplicitColumns.IsImplicit(layout.Table, column),
             AsStored = type is { Form: ValueForm.Canonical, HasSpellings: true } ? AsStored(type, layout.Table.IsKey(column.Name)) : null,
             Default = isRegion ? RegionOf(layout.Table, column)
                 : column.Sequence is { } sequence ?
                     new ColumnDefault.Sequence(sequence.Kind == SequenceKind.Always) { IsSerial = sequence.Kind == SequenceKind.Serial }
-                : SequenceObjects.UsedBy(column) is { } used ? new ColumnDefault.NextValue(used)
+                : SequenceObjects.NameIn(column) is { } used ? NextValueOf(column, used)
                 : column.DefaultFunction is { } text ? new ColumnDefault.Evaluated(text)
                 : column.Default is { IsNull: false } value ? new ColumnDefault.Fixed(type.ToSql(value, new()))
                 : null,
         };
     }
+
+    private ColumnDefault.NextValue NextValueOf(ColumnSpec column, string written) =>
+        Objects.FindSequence(column.UsedSequence) is { } sequence ? new(sequence.Spec.Name) : new(written) { IsLost = true };
 
     private static ScalarFunction AsStored(StoredType type, bool isKey) => new(
         "stored", [type.Sql], type.Sql, FunctionTraits.None,

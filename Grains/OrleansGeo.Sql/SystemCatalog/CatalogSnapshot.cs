@@ -49,8 +49,7 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     private Dictionary<string, long> SchemaOids => field ??= Schemas.ToDictionary(static one => one.Name, static one => one.Oid);
 
-    private ILookup<string?, CatalogColumn> Owners => field ??= Tables.Where(static table => SequenceObjects.OwnedBy(table.Spec).Any())
-        .SelectMany(static table => table.Columns).ToLookup(static column => column.Spec!.OwnedSequence, StringComparer.Ordinal);
+    private ObjectGraph Objects => field ??= ObjectGraph.Of(view, database);
 
     private ObjectOids Oids => field ??= new();
 
@@ -76,9 +75,9 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
     /// <summary>Returns the name of a relation as a statement must write it, with its schema unless the path leads to it.</summary>
     public string NameOf(CatalogRelation relation) => IsOnPath(relation) ? Identifiers.Quote(relation.Name) : relation.QualifiedName;
 
-    /// <summary>Does the same for a stored name; null if the database has no such relation.</summary>
-    public string? NameOf(string stored) =>
-        Find(QualifiedNames.SchemaOf(stored), QualifiedNames.LocalOf(stored)) is { } relation ? NameOf(relation) : null;
+    /// <summary>Does the same for the sequence in the default of a column; null if the database does not have it.</summary>
+    public string? NameOfSequenceIn(ColumnSpec column) =>
+        Objects.FindSequence(column.UsedSequence) is { } sequence ? NameOfRelation(ObjectOids.Of(sequence.Identity)) : null;
 
     public string? NameOfRelation(long oid) => RelationsByOid.GetValueOrDefault(oid) is { } relation ? NameOf(relation) : null;
 
@@ -133,7 +132,10 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
         .Where(table => SequenceObjects.Is(table.Spec) == areSequences).OrderBy(static table => table.Id);
 
     private CatalogSequence SequenceOf(TableInfo sequence) => new(
-        ObjectOids.Of(sequence.Identity), sequence.Spec.Name, sequence.Spec.Columns[0], () => Owners[sequence.Spec.Name].FirstOrDefault());
+        ObjectOids.Of(sequence.Identity), sequence.Spec.Name, sequence.Spec.Columns[0], () => OwnerOf(sequence));
+
+    private CatalogColumn? OwnerOf(TableInfo sequence) =>
+        Objects.OwnersOf(ObjectId.Of(sequence)).Select(owner => TablesById[owner.Record.Id].Columns[owner.Position]).FirstOrDefault();
 
     private IEnumerable<CatalogConstraint> ListForeignKeys() =>
         from table in Tables

@@ -53,8 +53,8 @@ internal static class DefinitionTexts
         { Rule: { } rule, Relation: CatalogTable table } => TablePrinter.RuleOf(rule, table.Spec),
         { Spec.Sequence.Kind: SequenceKind.Serial, Relation: CatalogTable table } =>
             OfNextValue(table.Catalog.NameOf(table.Sequences.First(one => one.Owner!.Name == column.Name))),
-        { Spec: { } spec, Relation: CatalogTable table } when SequenceObjects.UsedBy(spec) is { } used =>
-            table.Catalog.NameOf(used) is { } name ? OfNextValue(name) : spec.DefaultFunction,
+        { Spec: { UsedSequence: not null } spec, Relation: CatalogTable table } =>
+            table.Catalog.NameOfSequenceIn(spec) is { } name ? OfNextValue(name) : spec.DefaultFunction,
         { Spec.DefaultFunction: { } text } => OfComputedDefault(text, column.Type),
         { Spec: { Default: { IsNull: false } value } spec } => OfFixedDefault(RowLayout.TypeOf(spec).ToSql(value, new()), column.Type),
         _ => null,

@@ -20,7 +20,7 @@ internal static class CurrentValues
 
     /// <summary>Returns the value of the sequence of a column; for no table, that of the last nextval.</summary>
     /// <exception cref="SqlException">There is none, or it is not known.</exception>
-    public static long Find(SqlConnection? connection, SystemView view, TableInfo? table, int column)
+    public static long Find(SqlConnection? connection, SystemView view, string database, TableInfo? table, int column)
     {
         if (connection?.Settings.GetValueOrDefault(Setting) is not { } text || view.Version < ClusterVersion.Third)
         {
@@ -32,7 +32,7 @@ internal static class CurrentValues
             : known.Find(table.Identity, table.ColumnIds[column]);
         return found is null && known.IsIncomplete
                 ? throw SqlException.Unsupported("currval or lastval after a failed statement, or after very many other sequences,")
-            : found is not null && (table is not null || Exists(view, found)) ? found.Value
+            : found is not null && (table is not null || Exists(ObjectGraph.Of(view, database), found)) ? found.Value
             : throw new SqlException(
                 SqlStates.WrongObjectState,
                 $"{(table is null ? "lastval" : "currval of this sequence")} is not yet defined in this session");
@@ -48,6 +48,6 @@ internal static class CurrentValues
             text.EndsWith(Incomplete, StringComparison.Ordinal));
     }
 
-    private static bool Exists(SystemView view, SqlSequenceValue value) => view.Tables.Values.Select(static one => one.Info).Any(table =>
-        table.Identity == value.Table && !DroppedTables.IsKeptName(table.Spec.Name) && table.ColumnIds.Contains(value.Column));
+    private static bool Exists(ObjectGraph objects, SqlSequenceValue value) => objects.FindSequence(value.Table) is not null
+        || objects.DependentsOf(ObjectId.OfColumn(value.Table, value.Column)).Any();
 }

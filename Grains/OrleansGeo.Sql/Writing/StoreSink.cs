@@ -67,7 +67,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     }
 
     public async ValueTask<long> CurrentValueAsync(SqlTable? table, int column) => CurrentValues.Find(
-        run.Request.Whole.Sql.Connection, await OnNodeAsync(() => Task.FromResult(run.Scope.View)),
+        run.Request.Whole.Sql.Connection, await OnNodeAsync(() => Task.FromResult(run.Scope.View)), run.Request.Whole.Database,
         table is null ? null : StoreCatalog.InfoOf(table), column);
 
     public async ValueTask<(long Last, bool IsCalled)> ReadSequenceAsync(SqlTable sequence) =>

@@ -45,6 +45,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         var plan = new Plan(id, database, existing is null, nextId, regions, before.Regions)
         {
             Schemas = DatabaseSchemas.AreNewer(restored) ? [.. restored.Schemas] : null,
+            IsSameDatabase = !manifest.Backup.IsForeign(core.View) && existing?.Id == manifest.DecodeDatabase().Id,
         };
         foreach (var table in manifest.Tables.Where(table => spec.Tables.IsEmpty || spec.Tables.ContainsKey(table.Name)))
         {
@@ -92,6 +93,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         var plan = new Plan(id, database, false, nextId, RegionMapping.None, database.Spec.Regions)
         {
             SequencesOf = SavedSequences.HasAny(original) ? original.Id : null,
+            IsSameDatabase = true,
         };
         error ??= await AddAsync(
             scope, plan, original, copy.Name, [], (partition, pattern, _) => [pattern with { Original = partition.Id }]);
@@ -183,7 +185,6 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             return refused;
         }
 
-        original = name == original.Spec.Name ? original : original with { Spec = SequenceObjects.WithoutOwned(original.Spec) };
         var position = plan.Tables.Count;
         var table = RestoredTables.Create(original, UnfinishedTables.Name(plan.Id, position), database, plan.Regions, ref plan.NextId);
         if (RestoredTables.CheckHomes(original, stored, table, database, plan.Regions) is { } leaving)
@@ -235,6 +236,8 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
 
         public string[]? Schemas { get; init; }
 
+        public bool IsSameDatabase { get; init; }
+
         public PlannedOperation Finish(string kind, string what, HlcTimestamp at, string? location = null, string? folder = null)
         {
             long[]? originals = folder is null ? [.. Parts.Select(static part => part.Original).OfType<long>()] : null;
@@ -242,7 +245,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
                 at, [.. Tables], [.. Parts], location, folder, IsNew ? Database.Id : null, originals,
                 Sequences.Count == 0 ? null : [.. Sequences], SequencesOf, Schemas);
             var owner = CatalogChanges.Touch(Database);
-            var (tables, leftOut) = RestoredForeignKeys.Link(Records, Regions);
+            var (tables, leftOut) = RestoredForeignKeys.Link(RestoredSequences.Link(Records, IsSameDatabase), Regions);
             var records = tables.Select(static table => new KeyWrite(
                 WriteKind.Put, SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(table), Precondition.Absent));
             what += leftOut.Count == 0 ? "" : $", without the foreign keys to other tables ({string.Join(", ", leftOut.Take(10))})";

@@ -35,8 +35,12 @@ internal static class ColumnChanges
     }
 
     /// <summary>Returns a column with another default.</summary>
-    public static ColumnSpec WithDefault(ColumnSpec column, TableAlteration.SetDefault set) =>
-        column with { Default = set.Value.IsNull ? null : DatumWidening.To(column.Type, set.Value), DefaultFunction = set.Function };
+    public static ColumnSpec WithDefault(ColumnSpec column, TableAlteration.SetDefault set) => column with
+    {
+        Default = set.Value.IsNull ? null : DatumWidening.To(column.Type, set.Value),
+        DefaultFunction = set.Function,
+        UsedSequence = null,
+    };
 
     /// <summary>Returns a column with another sequence, or with none.</summary>
     public static ColumnSpec WithSequence(ColumnSpec column, TableAlteration.SetSequence set) => column with

@@ -62,13 +62,15 @@ internal static class TableEdits
     };
 
     /// <summary>Returns null unless a table is a sequence to which others refer. Only a draft changes these together with it.</summary>
-    public static GeoError? CheckNoUsedSequence(SystemView view, TableInfo table) => SequenceObjects.Is(table.Spec)
-        && view.Tables.Values.Select(static one => one.Info).FirstOrDefault(one => one.Database == table.Database && one.Spec.Columns.Any(
-            column => column.OwnedSequence == table.Spec.Name || SequenceObjects.UsedBy(column) == table.Spec.Name)) is { } user
-            ? DefinitionErrors.Of(
-                Expressions.SqlStates.DependentObjects, "sequence-in-use",
-                $"the table {user.Spec.Name} uses the sequence {table.Spec.Name}; use DROP SEQUENCE or ALTER SEQUENCE of SQL", "table")
-            : null;
+    public static GeoError? CheckNoUsedSequence(SystemView view, TableInfo table)
+    {
+        var (objects, sequence) = (ObjectGraph.Of(view, table.Database), ObjectId.OfSequence(table.Id));
+        return objects.DependentsOf(sequence).Concat(objects.OwnersOf(sequence)).FirstOrDefault() is not { } use ? null
+            : DefinitionErrors.Of(
+                SqlStates.DependentObjects, "sequence-in-use",
+                $"the table {use.Record.Spec.Name} uses the sequence {table.Spec.Name}; use DROP SEQUENCE or ALTER SEQUENCE of SQL",
+                "table");
+    }
 
     private static GeoError? CheckNoSequence(TableInfo table) => !SequenceObjects.Is(table.Spec) ? null : DefinitionErrors.Of(
         Expressions.SqlStates.WrongObjectType, "bad-sequence", $"{table.Spec.Name} is a sequence; change it with ALTER SEQUENCE", "table");

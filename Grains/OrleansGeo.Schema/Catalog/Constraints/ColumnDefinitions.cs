@@ -37,7 +37,7 @@ internal static class ColumnDefinitions
         {
             (false, false, false) => null,
             (true, false, false) => CheckValue(type, ref normal),
-            (false, true, false) when SequenceObjects.UsedBy(column) is not null => type.Sql.IsInteger ? null
+            (false, true, false) when SequenceObjects.NameIn(column) is not null => type.Sql.IsInteger ? null
                 : DefinitionErrors.Unsupported("bad-default", $"nextval needs whole numbers in the column {column.Name}", column.Name),
             (false, true, false) => CheckFunction(type, ref normal),
             (false, false, true) => CheckSequence(type, column),

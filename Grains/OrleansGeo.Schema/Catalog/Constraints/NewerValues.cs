@@ -16,7 +16,7 @@ internal static class NewerValues
             }
 
             if (column is not { SequenceLimits: null, OwnedSequence: null, SequenceName: null }
-                || SequenceObjects.UsedBy(column) is not null)
+                || SequenceObjects.NameIn(column) is not null)
             {
                 return $"the column {column.Name} needs a sequence of CREATE SEQUENCE";
             }

@@ -99,8 +99,7 @@ internal sealed class ForeignKeyRecords
     private static bool TakesPart(TableInfo? table) => table is not (null or { Spec.ForeignKeys.IsEmpty: true, Referrers.IsEmpty: true });
 
     private static TableRef? NameOf(Key key) =>
-        key.Span.StartsWith(SystemKeys.Table("", "").Span[..2])
-            && Encoding.UTF8.GetString(key.Span[2..]).Split('\0') is [var database, var table]
+        SystemKeys.IsOfTable(key) && Encoding.UTF8.GetString(key.Span[2..]).Split('\0') is [var database, var table]
             ? new(database, table)
             : null;
 

@@ -129,8 +129,7 @@ internal sealed class AlterTablePlanner(TableSteps steps)
 
         foreach (var drop in actions.OfType<TableAction.DropColumn>())
         {
-            var column = steps.Before.Spec.Columns.FirstOrDefault(one => one.Name == drop.Column.Text);
-            Sequences.Drop(column?.OwnedSequence is { } owned ? [owned] : [], drop.Cascades);
+            Sequences.DropOwned(steps.Before.Spec.Columns.Where(one => one.Name == drop.Column.Text), drop.Cascades);
         }
     }
 

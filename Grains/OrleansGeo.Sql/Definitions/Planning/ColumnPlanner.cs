@@ -25,7 +25,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
         }
 
         var column = ColumnSpecs.Of(add.Column, _table);
-        if (SequenceObjects.UsedBy(column) is not null)
+        if (SequenceObjects.NameIn(column) is not null)
         {
             AddToEmptyTable(column, SqlException.Unsupported("a new column with nextval in a table that has rows", name.Offset));
             return true;
@@ -157,7 +157,8 @@ internal sealed class ColumnPlanner(TableSteps steps)
             steps.SetSequence(column.Name, null);
         }
 
-        if (changed.Default != column.Default || changed.DefaultFunction != column.DefaultFunction)
+        // The same name may mean another sequence by now.
+        if (changed.Default != column.Default || changed.DefaultFunction != column.DefaultFunction || column.UsedSequence is not null)
         {
             Ordinary(set.Column, "changing the default of");
             steps.SetDefault(changed);

@@ -77,7 +77,7 @@ internal static class ColumnSpecs
     /// <summary>Returns a column with another default, or with none. A constant is stored as its value, and all else as text.</summary>
     public static ColumnSpec WithDefault(ColumnSpec column, WrittenExpression? written, TableDraft table)
     {
-        column = column with { Default = null, DefaultFunction = null };
+        column = column with { Default = null, DefaultFunction = null, UsedSequence = null };
         if (written is null)
         {
             return column;

@@ -40,10 +40,13 @@ internal sealed class DefinitionCatalog
     /// <summary>The connection of the statement; null for a request of REST.</summary>
     public SqlConnection? Connection { get; init; }
 
-    public SearchPath Path => field ??= SessionSettings.PathOf(Connection, Database.Schemas);
+    /// <summary>The index of the tables; null if the catalog must make its own.</summary>
+    public DependencyIndex? Index { get; init; }
 
-    /// <summary>The tables as they were before the statement.</summary>
-    public IEnumerable<TableInfo> Tables => _infos.Values.OrderBy(static table => table.Id);
+    /// <summary>The objects as they were before the statement.</summary>
+    public ObjectGraph Objects => field ??= new(Index ?? DependencyIndex.Of(_infos.Values), Database.Name, InfoOf);
+
+    public SearchPath Path => field ??= SessionSettings.PathOf(Connection, Database.Schemas);
 
     public static SqlException Exists(Identifier name) =>
         new(SqlStates.DuplicateTable, $"relation \"{name.Text}\" already exists", name.Offset);
@@ -106,12 +109,8 @@ internal sealed class DefinitionCatalog
         .Select(SerialOf).FirstOrDefault(static found => found is not null);
 
     /// <summary>Does the same for a stored name.</summary>
-    public (TableSpec Table, ColumnSpec Column)? SerialOf(string name) => (
-        from table in Tables.Select(static one => one.Spec)
-        from column in table.Columns
-        where column is { Sequence: not null, SequenceLimits: null }
-            && name == QualifiedNames.Beside(table.Name, SerialNames.Of(table, column))
-        select ((TableSpec, ColumnSpec)?)(table, column)).FirstOrDefault();
+    public (TableSpec Table, ColumnSpec Column)? SerialOf(string name) =>
+        Objects.OwnersOf(ObjectId.OfSerial(name)).FirstOrDefault() is { } owner ? (owner.Record.Spec, owner.Column) : null;
 
     public bool HasUnfinishedUniqueIndex(string name) => _owners[name].Any(table =>
         RowLayout.Of(_infos[table.Name]).IndexOf(QualifiedNames.LocalOf(name))

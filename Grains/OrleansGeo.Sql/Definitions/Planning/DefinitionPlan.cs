@@ -30,6 +30,11 @@ internal sealed class DefinitionPlan
 
     public void Add(DefinitionStep step) => Steps.Add(step with { Offset = Offset });
 
+    /// <summary>Notes that the drop of something, such as "table orders", also drops a dependent.</summary>
+    /// <exception cref="SqlException">The statement has no CASCADE.</exception>
+    public void Cascade(Dependency dependency, string dropped, bool cascades, int offset) => Notices.Add(
+        cascades ? dependency.Notice : throw new SqlException(SqlStates.DependentObjects, dependency.RefusalOf(dropped), offset));
+
     /// <summary>Fails, unless the statement has IF [NOT] EXISTS. Then the error is only a notice.</summary>
     public void Skip(bool isExcused, SqlException error) => Notices.Add(isExcused ? NoticeOf(error) : throw error);
 

@@ -11,8 +11,8 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
     /// <summary>Plans a statement that changes the catalog. The database may be null only for a statement about databases.</summary>
     /// <exception cref="SqlException">The statement is wrong.</exception>
     public static DefinitionPlan Plan(
-        DefinitionStatement statement, DatabaseRecord? database, IReadOnlyList<TableInfo> tables, EvaluationContext context,
-        ClusterVersion version, SqlConnection? connection, bool prefersRewrite = false)
+        DefinitionStatement statement, DatabaseRecord? database, IReadOnlyList<TableInfo> tables, DependencyIndex? index,
+        EvaluationContext context, ClusterVersion version, SqlConnection? connection, bool prefersRewrite = false)
     {
         var plan = new DefinitionPlan { Offset = statement.Offset, PrefersRewrite = prefersRewrite };
         if (statement is DatabaseStatement ofDatabase)
@@ -21,11 +21,12 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         }
         else
         {
-            new DefinitionPlanner(new(database!.Spec, tables) { Version = version, Connection = connection }, context, plan).Add(statement);
+            var catalog = new DefinitionCatalog(database!.Spec, tables) { Version = version, Connection = connection, Index = index };
+            new DefinitionPlanner(catalog, context, plan).Add(statement);
         }
 
         plan.WithRewrite = plan.MayRound
-            ? () => Plan(statement, database, tables, context, version, connection, prefersRewrite: true) : null;
+            ? () => Plan(statement, database, tables, index, context, version, connection, prefersRewrite: true) : null;
         return plan;
     }
 
@@ -131,10 +132,10 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             };
         }
 
-        var ordered = ForeignKeySteps.ReleaseTables(plan, catalog.Tables, tables, drop.Cascades);
+        var ordered = ForeignKeySteps.ReleaseTables(plan, catalog.Objects, tables, drop.Cascades);
         plan.Steps.AddRange(ordered.Select(table =>
-            steps[table.Id] with { RemovedForeignKeys = ForeignKeySteps.RemovedFor(plan, catalog.Tables, table) }));
-        new SequencePlanner(catalog, context, plan).Drop(tables.SelectMany(static one => SequenceObjects.OwnedBy(one.Spec)), drop.Cascades);
+            steps[table.Id] with { RemovedForeignKeys = ForeignKeySteps.RemovedFor(plan, catalog.Objects, table) }));
+        new SequencePlanner(catalog, context, plan).DropOwned(tables.SelectMany(static one => one.Spec.Columns), drop.Cascades);
     }
 
     private void CreateIndex(CreateIndexStatement create)

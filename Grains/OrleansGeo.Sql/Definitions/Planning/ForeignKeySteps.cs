@@ -16,7 +16,7 @@ internal static class ForeignKeySteps
     /// <summary>Tests the valid keys that refer to a column again, if its new type has taken their validity.</summary>
     public static void ValidateReferrers(TableSteps steps, string column)
     {
-        foreach (var (child, key) in KeysTo(steps.Before, steps.Table.Catalog.Tables))
+        foreach (var (child, key) in KeysTo(steps.Before, steps.Table.Catalog.Objects).Select(static one => (one.Record, one.Key)))
         {
             if (key.Valid && key.ReferencedColumns.Contains(column) && !steps.Plan.DroppedKeys.Contains((child.Id, key.Name)))
             {
@@ -44,9 +44,9 @@ internal static class ForeignKeySteps
     public static void DropDependents(TableSteps steps, TableSpec after, string what, bool cascades)
     {
         var before = steps.Table.Spec;
-        foreach (var (child, key) in KeysTo(steps.Before, steps.Table.Catalog.Tables).Where(one => IsLost(one.Key)))
+        foreach (var dependency in KeysTo(steps.Before, steps.Table.Catalog.Objects).Where(one => IsLost(one.Key)))
         {
-            DropDependent(steps.Plan, child, key, what, cascades);
+            DropDependent(steps.Plan, dependency, what, cascades);
         }
 
         steps.Table.Spec = before with { ForeignKeys = before.ForeignKeys.RemoveAll(IsLost) };
@@ -59,52 +59,52 @@ internal static class ForeignKeySteps
     /// Drops the foreign keys that prevent the drop of some tables. Returns the tables in an order in which they can be dropped: children
     /// come first, so that they keep their keys for an undo, unless they are in a cycle.
     /// </summary>
-    public static List<TableInfo> ReleaseTables(DefinitionPlan plan, IEnumerable<TableInfo> all, List<TableInfo> dropped, bool cascades)
+    public static List<TableInfo> ReleaseTables(DefinitionPlan plan, ObjectGraph objects, List<TableInfo> dropped, bool cascades)
     {
-        var others = all.ExceptBy(dropped.Select(static table => table.Id), static table => table.Id).ToList();
+        var (left, ordered) = (dropped.ToList(), new List<TableInfo>());
+        var leftIds = dropped.Select(static table => table.Id).ToHashSet();
         foreach (var table in dropped)
         {
-            foreach (var (child, key) in KeysTo(table, others))
+            foreach (var dependency in KeysTo(table, objects).Where(one => !leftIds.Contains(one.Record.Id)))
             {
-                DropDependent(plan, child, key, $"table {table.Spec.Name}", cascades);
+                DropDependent(plan, dependency, $"table {table.Spec.Name}", cascades);
             }
         }
 
-        var (left, ordered) = (dropped.ToList(), new List<TableInfo>());
         while (left.Count > 0)
         {
-            var next = left.Find(table => !KeysTo(table, left).Any(one => one.Child.Id != table.Id)) ?? left[0];
+            var next = left.Find(table => !KeysOfOthersTo(table).Any()) ?? left[0];
             left.RemoveAll(table => table.Id == next.Id);
+            leftIds.Remove(next.Id);
             ordered.Add(next);
-            foreach (var (child, key) in KeysTo(next, left))
+            foreach (var dependency in KeysOfOthersTo(next))
             {
-                Drop(plan, child, key);
+                Drop(plan, dependency.Record, dependency.Key);
             }
         }
 
         return ordered;
+
+        IEnumerable<Dependency> KeysOfOthersTo(TableInfo table) =>
+            KeysTo(table, objects).Where(one => one.Record.Id != table.Id && leftIds.Contains(one.Record.Id));
     }
 
     /// <summary>Returns the foreign keys to a table that a plan drops, without those that were still being added.</summary>
-    public static RemovedForeignKey[] RemovedFor(DefinitionPlan plan, IEnumerable<TableInfo> all, TableInfo parent) =>
+    public static RemovedForeignKey[] RemovedFor(DefinitionPlan plan, ObjectGraph objects, TableInfo parent) =>
     [
-        .. KeysTo(parent, all).Where(one => plan.DroppedKeys.Contains((one.Child.Id, one.Key.Name)) && !one.Key.IsTentative)
-            .Select(static one => new RemovedForeignKey(one.Child.Id, one.Child.Spec.Name, one.Key)),
+        .. KeysTo(parent, objects).Where(one => plan.DroppedKeys.Contains((one.Record.Id, one.Key.Name)) && !one.Key.IsTentative)
+            .Select(static one => new RemovedForeignKey(one.Record.Id, one.Record.Spec.Name, one.Key)),
     ];
 
-    private static IEnumerable<(TableInfo Child, ForeignKeySpec Key)> KeysTo(TableInfo parent, IEnumerable<TableInfo> tables) =>
-        parent.Referrers.IsEmpty ? []
-        : tables.SelectMany(child => child.Spec.ForeignKeys.Where(key => key.Link!.Parent == parent.Id).Select(key => (child, key)));
+    private static IEnumerable<Dependency> KeysTo(TableInfo parent, ObjectGraph objects) =>
+        objects.DependentsOf(ObjectId.Of(parent)).Where(static one => one.Dependent.Kind == ObjectKind.ForeignKey);
 
-    private static void DropDependent(DefinitionPlan plan, TableInfo child, ForeignKeySpec key, string what, bool cascades)
+    private static void DropDependent(DefinitionPlan plan, Dependency dependency, string what, bool cascades)
     {
-        var dependent = $"constraint {key.Name} on table {child.Spec.Name}";
-        if (!plan.DroppedKeys.Contains((child.Id, key.Name)))
+        if (!plan.DroppedKeys.Contains((dependency.Record.Id, dependency.Key.Name)))
         {
-            plan.Notices.Add(cascades ? $"drop cascades to {dependent}" : throw new SqlException(
-                SqlStates.DependentObjects, $"cannot drop {what} because {dependent} depends on it; use CASCADE to drop that too",
-                    plan.Offset));
-            Drop(plan, child, key);
+            plan.Cascade(dependency, what, cascades, plan.Offset);
+            Drop(plan, dependency.Record, dependency.Key);
         }
     }
 

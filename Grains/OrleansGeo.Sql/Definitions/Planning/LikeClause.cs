@@ -76,6 +76,7 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
         {
             Default = Has(LikeParts.Defaults) ? column.Default : null,
             DefaultFunction = Has(LikeParts.Defaults) ? column.DefaultFunction : null,
+            UsedSequence = Has(LikeParts.Defaults) ? column.UsedSequence : null,
             Sequence = Has(LikeParts.Identity) && !isSerial ? column.Sequence : null,
             Comment = Has(LikeParts.Comments) ? column.Comment : null,
             SqlType = column.SqlType,

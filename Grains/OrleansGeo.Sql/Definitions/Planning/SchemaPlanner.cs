@@ -37,9 +37,7 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
 
     private bool Has(Identifier name) => Schemas.Contains(name.Text) || SearchPath.IsBuiltIn(name.Text);
 
-    private TableInfo[] TablesIn(string schema) => [.. catalog.Tables.Where(table => QualifiedNames.SchemaOf(table.Spec.Name) == schema)];
-
-    private string Named(string relation) => $"{(catalog.HasSequence(relation) ? "sequence" : "table")} {relation}";
+    private IEnumerable<Dependency> MembersOf(Identifier schema) => catalog.Objects.DependentsOf(ObjectId.OfSchema(schema.Text));
 
     private void Create(CreateSchemaStatement create)
     {
@@ -71,7 +69,7 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
 
         CheckName(name);
         Change(name, exists: true, catalog.Database.SchemaComments.GetValueOrDefault(schema.Text));
-        foreach (var table in TablesIn(schema.Text))
+        foreach (var table in MembersOf(schema).Select(static one => one.Record))
         {
             new AlterTablePlanner(new(new(catalog, table.Spec, context), plan))
                 .Rename(QualifiedNames.Join(name.Text, QualifiedNames.LocalOf(table.Spec.Name)));
@@ -82,7 +80,7 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
 
     private void Drop(DropSchemaStatement drop)
     {
-        var (names, tables, sequences) = (new List<Identifier>(), new List<TableSyntax>(), new List<string>());
+        var (names, tables, sequences) = (new List<Identifier>(), new List<TableSyntax>(), new List<TableInfo>());
         foreach (var name in drop.Names.DistinctBy(static one => one.Text))
         {
             if (!Has(name))
@@ -92,18 +90,16 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
             }
 
             names.Add(catalog.CheckSchema(name) is { } builtIn ? throw builtIn : name);
-            foreach (var table in TablesIn(name.Text).Select(static one => one.Spec.Name))
+            foreach (var member in MembersOf(name))
             {
-                plan.Notices.Add(drop.Cascades ? $"drop cascades to {Named(table)}" : throw new SqlException(
-                    SqlStates.DependentObjects,
-                    $"cannot drop schema {name.Text} because {Named(table)} depends on it; use CASCADE to drop that too", name.Offset));
-                if (catalog.HasSequence(table))
+                plan.Cascade(member, $"schema {name.Text}", drop.Cascades, name.Offset);
+                if (member.Dependent.Kind == ObjectKind.Sequence)
                 {
-                    sequences.Add(table);
+                    sequences.Add(member.Record);
                 }
                 else
                 {
-                    tables.Add(new(name, name with { Text = QualifiedNames.LocalOf(table) }, name.Offset));
+                    tables.Add(new(name, name with { Text = QualifiedNames.LocalOf(member.Record.Spec.Name) }, name.Offset));
                 }
             }
         }

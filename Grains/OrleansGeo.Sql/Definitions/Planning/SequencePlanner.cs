@@ -44,28 +44,27 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
         }
     }
 
-    /// <summary>Drops sequences by their stored names. Call it after the steps that drop their owners.</summary>
-    public void Drop(IEnumerable<string> names, bool cascades)
+    /// <summary>Drops sequences. Call it after the steps that drop their owners.</summary>
+    public void Drop(IEnumerable<TableInfo> sequences, bool cascades)
     {
         var dropped = plan.Steps.Select(static step => (step.Request as SequenceChange.Drop)?.Planned.Id).ToHashSet();
-        foreach (var sequence in Existing(names).Where(one => !dropped.Contains(one.Id)))
+        foreach (var sequence in sequences.Where(one => dropped.Add(one.Id)))
         {
             Add(new SequenceChange.Drop(sequence, cascades));
         }
     }
 
+    /// <summary>Does the same for the sequences that some columns own.</summary>
+    public void DropOwned(IEnumerable<ColumnSpec> columns, bool cascades) => Drop(catalog.Objects.OwnedBy(columns), cascades);
+
     /// <summary>Moves the sequences that a table owns to a schema.</summary>
     public void MoveOwned(TableSpec table, Identifier schema)
     {
-        foreach (var sequence in Existing(SequenceObjects.OwnedBy(table)))
+        foreach (var sequence in catalog.Objects.OwnedBy(table.Columns))
         {
             Rename(sequence, QualifiedNames.Join(schema.Text, QualifiedNames.LocalOf(sequence.Spec.Name)), schema.Offset);
         }
     }
-
-    // A table may have been restored without its sequences.
-    private IEnumerable<TableInfo> Existing(IEnumerable<string> names) =>
-        names.Distinct(StringComparer.Ordinal).Where(catalog.HasSequence).Select(catalog.InfoOf);
 
     private void Add(SequenceChange change) => plan.Add(new DefinitionStep.OnSequence(change));
 
@@ -113,7 +112,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
     private void SetSchema(TableInfo sequence, Identifier schema)
     {
         var name = sequence.Spec.Name;
-        if (catalog.Tables.Any(table => SequenceObjects.OwnedBy(table.Spec).Contains(name)))
+        if (catalog.Objects.OwnersOf(ObjectId.Of(sequence)).Any())
         {
             throw new SqlException(SqlStates.FeatureNotSupported, "cannot move an owned sequence into another schema", schema.Offset);
         }
@@ -145,7 +144,8 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
         }
 
         var column = new TableDraft(catalog, table, context).ColumnOf(columnName);
-        return column.Sequence is null && (column.OwnedSequence ?? sequence) == sequence ? (table.Name, column.Name)
+        var owned = catalog.Objects.FindSequence(column.OwnedSequence);
+        return column.Sequence is null && (owned?.Spec.Name ?? sequence) == sequence ? (table.Name, column.Name)
             : throw SqlException.Unsupported("a second sequence that a column owns", columnName.Offset);
     }
 
@@ -164,7 +164,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
 
     private void Drop(DropSequenceStatement drop)
     {
-        var names = new List<string>();
+        var sequences = new List<TableInfo>();
         foreach (var name in drop.Names)
         {
             if (catalog.FindSerial(name) is var (_, column))
@@ -178,7 +178,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
 
             if (catalog.FindSequence(name) is { } sequence)
             {
-                names.Add(sequence.Spec.Name);
+                sequences.Add(sequence);
             }
             else
             {
@@ -186,6 +186,6 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
             }
         }
 
-        Drop(names, drop.Cascades);
+        Drop(sequences, drop.Cascades);
     }
 }

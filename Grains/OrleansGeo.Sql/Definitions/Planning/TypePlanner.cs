@@ -32,7 +32,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
             ColumnSpecs.RequireIdentityType(_to.Sql, Offset);
         }
 
-        if (SequenceObjects.UsedBy(_column) is not null && !_to.Sql.IsInteger)
+        if (SequenceObjects.NameIn(_column) is not null && !_to.Sql.IsInteger)
         {
             throw SqlException.Unsupported($"nextval as the default of a column of the type {_to.Sql.Name}", Offset);
         }

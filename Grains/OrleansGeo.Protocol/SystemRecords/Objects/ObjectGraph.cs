@@ -1,0 +1,33 @@
+namespace OrleansGeo.Protocol;
+
+/// <summary>
+/// The objects of one database in a snapshot of the catalog, and their dependencies. A lookup reads only the records that it returns, in
+/// the order of their ids. Dropped tables and sequences are not part of it. Pure. See docs/adr/0056.
+/// </summary>
+/// <param name="index">The index of the snapshot.</param>
+/// <param name="database">The database.</param>
+/// <param name="recordOf">Returns the record with a stored name.</param>
+internal sealed class ObjectGraph(DependencyIndex index, string database, Func<string, TableInfo> recordOf)
+{
+    public static ObjectGraph Of(SystemView view, string database) =>
+        new(view.Dependencies, database, name => view.Tables[(database, name)].Info);
+
+    /// <summary>Returns the dependencies of other objects on one.</summary>
+    public IEnumerable<Dependency> DependentsOf(ObjectId id) => Declared(id, isDependent: false).Where(one => one.On == id);
+
+    /// <summary>Returns the dependencies of a sequence on the columns that own it. Two serial columns can have one name of it.</summary>
+    public IEnumerable<Dependency> OwnersOf(ObjectId sequence) => NeedsOf(sequence).Where(static one => one.On.Kind == ObjectKind.Column);
+
+    /// <summary>Returns a sequence of CREATE SEQUENCE; null if the database does not have it, and for no id.</summary>
+    public TableInfo? FindSequence(long? id) => id is null ? null
+        : NeedsOf(ObjectId.OfSequence(id.Value)).FirstOrDefault(static one => one.On.Kind == ObjectKind.Schema)?.Record;
+
+    /// <summary>Returns the sequences of CREATE SEQUENCE that some columns own.</summary>
+    public IEnumerable<TableInfo> OwnedBy(IEnumerable<ColumnSpec> columns) =>
+        columns.Select(column => FindSequence(column.OwnedSequence)).OfType<TableInfo>();
+
+    private IEnumerable<Dependency> NeedsOf(ObjectId id) => Declared(id, isDependent: true).Where(one => one.Dependent == id);
+
+    private IEnumerable<Dependency> Declared(ObjectId id, bool isDependent) =>
+        index.Find(database, id, isDependent).Select(recordOf).OrderBy(static record => record.Id).SelectMany(Dependency.In);
+}
