@@ -176,6 +176,12 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
     [StoredSince(3)]
     internal string? ConstraintComment { get; init; }
 
+    /// <summary>The declared order of each of <see cref="Columns"/>; empty if all are plain. No entry depends on it.</summary>
+    [StoredSince(3)]
+    internal ImmutableArray<IndexOrder> Orders { get; init; } = [];
+
+    internal IndexOrder OrderAt(int position) => Orders.ElementAtOrDefault(position);
+
     /// <summary>Returns the element of <see cref="Columns"/> that indexes a string column without its letter case.</summary>
     public static string Lower(string column) => $"lower({column})";
 
@@ -213,6 +219,9 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
         return !name.AsSpan(name.Length - quotes).ContainsAnyExcept('"') && IsLower(name[quotes..^quotes]);
     }
 }
+
+/// <summary>The declared direction of a part of an index, and the place of its nulls.</summary>
+internal readonly record struct IndexOrder(bool IsDescending, bool HasNullsFirst);
 
 /// <summary>The state of an index. Different nodes may use two consecutive states at the same time.</summary>
 public enum IndexPhase : byte

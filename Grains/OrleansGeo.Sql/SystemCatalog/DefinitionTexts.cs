@@ -88,9 +88,12 @@ internal static class DefinitionTexts
 
     private static string ListsOf(CatalogIndex index, bool isPretty)
     {
+        var keys = index.Spec.Columns.Select((one, i) => TextOf(one) + TablePrinter.OrderOf(index.Spec.OrderAt(i)));
         var stored = IndexSpec.ElementsOf(index.Spec.Storing);
-        return ListOf(index.Spec.Columns) + (stored.IsEmpty ? "" : $" INCLUDE {ListOf(stored)}");
+        return ListOf(keys) + (stored.IsEmpty ? "" : $" INCLUDE {ListOf(stored.Select(TextOf))}");
 
-        string ListOf(ImmutableArray<string> all) => $"({string.Join(", ", all.Select(one => OfElement(index.Table, one, isPretty)))})";
+        string TextOf(string element) => OfElement(index.Table, element, isPretty);
+
+        static string ListOf(IEnumerable<string> all) => $"({string.Join(", ", all)})";
     }
 }

@@ -85,10 +85,12 @@ internal static class RelationTables
                 .Select(one => IndexSpec.IsLower(one) ? 0 : index.Table.ColumnOf(IndexSpec.ColumnOf(one)).Number))
             .With("indcollation", static index => index.Keys.Select(static column => (int)column.Type.Behavior.CollationOid))
             .With("indclass", static index => index.Keys.Select(static _ => 0))
-            .With("indoption", static index => index.Keys.Select(static _ => 0))
+            .With("indoption", static index => index.Keys.Select((_, i) => OptionOf(index.Spec.OrderAt(i))))
             .With("indexprs", static index => DefinitionTexts.OfExpressions(index))
             .WithConstant(true, "indimmediate", "indisvalid", "indisready", "indislive")
             .Of(static catalog => catalog.Indexes);
+
+    private static int OptionOf(IndexOrder order) => (order.IsDescending ? 1 : 0) | (order.HasNullsFirst ? 2 : 0);
 
     private static SystemTable Constraints() =>
         new SystemTableBuilder<CatalogConstraint>(2606, "pg_constraint", """

@@ -39,7 +39,7 @@ public sealed class TableDefinitionTests
                 CONSTRAINT "Orders_pkey" PRIMARY KEY (id),
                 CONSTRAINT "Orders_n_key" UNIQUE (n),
                 CONSTRAINT "Orders_email_price_key" UNIQUE (email, price),
-                INDEX "Orders_lower_placed_id_price_idx" (lower(email), placed) INCLUDE (price),
+                INDEX "Orders_lower_placed_id_price_idx" (lower(email), placed DESC) INCLUDE (price),
                 CONSTRAINT "Orders_email_check" CHECK (email <> ''),
                 CONSTRAINT "Orders_price_check" CHECK (price >= 0),
                 CONSTRAINT "Orders_price_check1" CHECK (price < 100),

@@ -142,6 +142,7 @@ public sealed class DescriptorTests
         var plain when plain == typeof(HlcTimestamp) => HlcTimestamp.FromMillis(77),
         var plain when plain == typeof(Datum) => Datum.FromInt64(77),
         var plain when plain == typeof(ColumnValue) => new ColumnValue(2, Datum.Null, KeepsNull: true),
+        var plain when plain == typeof(IndexOrder) => new IndexOrder(IsDescending: true, HasNullsFirst: false),
         var plain when plain == typeof(TableLocality) => new TableLocality.Global { Except = ["west"] },
         var plain when plain == typeof(ImmutableSortedDictionary<string, string>) => DatabaseSpec.NoComments.Add("public", "x"),
         { IsEnum: true } plain => Enum.GetValues(plain).Cast<object>().Last(one => !one.Equals(value)),

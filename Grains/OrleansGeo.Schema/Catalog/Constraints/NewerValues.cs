@@ -1,4 +1,5 @@
 using OrleansGeo.Expressions;
+using OrleansGeo.Wire;
 
 namespace OrleansGeo.Schema;
 
@@ -30,6 +31,11 @@ internal static class NewerValues
         if (TableComments.Of(table).Any())
         {
             return "the table has comments";
+        }
+
+        if (DescriptorCodec.VersionOf(table) >= (byte)ClusterVersion.Third)
+        {
+            return "the table has newer properties of SQL, such as the order of an index";
         }
 
         if (table.Checks.FirstOrDefault(check => UsesJson(CompiledCheck.Bind(check, table).Bound)) is { } found)

@@ -76,7 +76,7 @@ internal static class IndexParser
         return index;
     }
 
-    // An index is read in both directions and has the order of "C", so the options after a column change nothing.
+    // An index has the order of "C", so its collation and operator class change nothing.
     private static IndexColumnSyntax ParseColumn(TokenCursor tokens)
     {
         var offset = tokens.Offset;
@@ -88,9 +88,9 @@ internal static class IndexParser
         if (Keywords.IsName(tokens.Current) && !tokens.At("nulls")
             && tokens.TakeName() is { Text: not ("text_pattern_ops" or "varchar_pattern_ops" or "bpchar_pattern_ops") } other)
             throw SqlException.Unsupported($"the operator class {other.Text}", other.Offset);
-        _ = tokens.Accept("asc") || tokens.Accept("desc");
-        _ = tokens.Accept("nulls", "first") || tokens.Accept("nulls", "last");
-        return column;
+        var isDescending = !tokens.Accept("asc") && tokens.Accept("desc");
+        var hasNullsFirst = tokens.Accept("nulls", "first") || (!tokens.Accept("nulls", "last") && isDescending);
+        return column with { IsDescending = isDescending, HasNullsFirst = hasNullsFirst };
     }
 
     // PostgreSQL prints lower of a varchar with a cast to text.

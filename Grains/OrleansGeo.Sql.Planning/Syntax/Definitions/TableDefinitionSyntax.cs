@@ -72,7 +72,8 @@ internal enum IndexForm
     PrimaryKey,
 }
 
-internal readonly record struct IndexColumnSyntax(Identifier Name, bool IsLower = false);
+internal readonly record struct IndexColumnSyntax(
+    Identifier Name, bool IsLower = false, bool IsDescending = false, bool HasNullsFirst = false);
 
 internal sealed record IndexSyntax(Identifier? Name, IndexForm Form, ImmutableArray<IndexColumnSyntax> Columns, int Offset)
     : ConstraintSyntax(Name, Offset)

@@ -92,7 +92,8 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
             IndexRole.Unique => IndexForm.UniqueConstraint,
             _ => index.Unique ? IndexForm.UniqueIndex : IndexForm.Index,
         };
-        var columns = index.Columns.Select(one => new IndexColumnSyntax(NameOf(IndexSpec.ColumnOf(one)), IndexSpec.IsLower(one)));
+        var columns = index.Columns.Select((one, i) => new IndexColumnSyntax(
+            NameOf(IndexSpec.ColumnOf(one)), IndexSpec.IsLower(one), index.OrderAt(i).IsDescending, index.OrderAt(i).HasNullsFirst));
         return new(Name: null, form, [.. columns], Offset) { Included = [.. index.Storing.Select(NameOf)] };
     }
 

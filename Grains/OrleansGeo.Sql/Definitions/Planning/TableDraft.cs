@@ -126,7 +126,9 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
             IndexForm.UniqueConstraint => (IndexRole.Unique, "key"),
             _ => (IndexRole.Index, "idx"),
         };
-        ImmutableArray<string> columns = [.. syntax.Columns.Select(element => ElementOf(element, syntax.Form)).Distinct()];
+        IndexColumnSyntax[] keys = [.. syntax.Columns.DistinctBy(element => ElementOf(element, syntax.Form))];
+        ImmutableArray<string> columns = [.. keys.Select(element => ElementOf(element, syntax.Form))];
+        ImmutableArray<IndexOrder> orders = [.. keys.Select(static element => new IndexOrder(element.IsDescending, element.HasNullsFirst))];
         if (role != IndexRole.Index && columns.Length < syntax.Columns.Length)
         {
             throw new SqlException(SqlStates.DuplicateColumn, "a column appears twice in the constraint", syntax.Offset);
@@ -141,6 +143,9 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
         return new(name, columns, Unique: syntax.Form != IndexForm.Index)
         {
             Role = role,
+
+            // Released programs declare orders while their cluster is being upgraded, so that must not fail.
+            Orders = catalog.Version >= ClusterVersion.Third && orders.Any(static order => order != default) ? orders : [],
             Storing = [.. included.Where(column => !columns.Contains(IndexSpec.ElementOf(column))).Except(Spec.PrimaryKey)],
         };
     }

@@ -91,6 +91,15 @@ internal static class TablePrinter
         : $"CASE {string.Concat(rule.Cases[..^1].Select(one => $"WHEN {ConditionOf(one, table)} THEN {Quoted(one.Region)} "))}"
             + $"ELSE {Quoted(rule.Cases[^1].Region)} END";
 
+    /// <summary>Returns the words after a part of an index, without those that are implied.</summary>
+    public static string OrderOf(IndexOrder order) => order switch
+    {
+        (IsDescending: true, HasNullsFirst: true) => " DESC",
+        (IsDescending: true, HasNullsFirst: false) => " DESC NULLS LAST",
+        (IsDescending: false, HasNullsFirst: true) => " NULLS FIRST",
+        _ => "",
+    };
+
     private static string IndexOf(IndexSpec index)
     {
         var head = index.Role switch
@@ -99,8 +108,8 @@ internal static class TablePrinter
             IndexRole.Unique => $"{NameOf(index.Name)}UNIQUE",
             _ => $"{(index.Unique ? "UNIQUE " : "")}INDEX {Name(index.Name)}",
         };
-        return $"{head} ({string.Join(", ", index.Columns.Select(ElementOf))})"
-            + (index.Storing.IsEmpty ? "" : $" INCLUDE {ListOf(index.Storing)}");
+        var keys = index.Columns.Select((element, i) => ElementOf(element) + OrderOf(index.OrderAt(i)));
+        return $"{head} ({string.Join(", ", keys)})" + (index.Storing.IsEmpty ? "" : $" INCLUDE {ListOf(index.Storing)}");
     }
 
     private static (string Name, string? Value)[] ParametersOf(TableSpec table) =>
