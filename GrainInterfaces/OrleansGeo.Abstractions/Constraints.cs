@@ -19,7 +19,11 @@ public sealed record CheckSpec(string Name, string Expression)
 /// <param name="Increment">The distance between two values; not zero.</param>
 /// <param name="Cache">How many values a node takes at once. Null for one, or for a block if the table is regional by row.</param>
 [Encoded]
-public sealed record ColumnSequence(SequenceKind Kind = SequenceKind.ByDefault, long Start = 1, long Increment = 1, int? Cache = null);
+public sealed record ColumnSequence(SequenceKind Kind = SequenceKind.ByDefault, long Start = 1, long Increment = 1, int? Cache = null)
+{
+    /// <summary>Returns the value that follows some values from the start. It may exceed every type.</summary>
+    internal decimal ValueAfter(long count) => Start + ((decimal)count * Increment);
+}
 
 /// <summary>The ways in which SQL declares a column with a sequence.</summary>
 public enum SequenceKind : byte

@@ -128,8 +128,7 @@ internal sealed class DraftReplacement(GatewayServices core, DraftServices servi
     private async Task<GeoError?> SetCounterAsync(RequestState scope, int position, long numbered)
     {
         var (origin, counter) = (work.Origins[position], new SequenceCounter(core, work.Table, position));
-        var (next, error) = origin.Added?.Sequence is { } added && numbered > 0
-                ? (added.Start + ((decimal)numbered * added.Increment), null)
+        var (next, error) = origin.Added?.Sequence is { } added && numbered > 0 ? (added.ValueAfter(numbered), null)
             : origin.KeepsCounter && !PlantedBug.Is(BugLosesCounters) ? await ReadCounterAsync(scope, origin.Position)
             : default;
 

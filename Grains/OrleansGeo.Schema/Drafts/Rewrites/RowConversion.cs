@@ -150,7 +150,7 @@ internal sealed class RowConversion
     }
 
     private static Datum ValueOf(ColumnSequence sequence, long number, string column) =>
-        sequence.Start + ((decimal)number * sequence.Increment) is >= long.MinValue and <= long.MaxValue and var value
+        sequence.ValueAfter(number) is >= long.MinValue and <= long.MaxValue and var value
             ? Datum.FromInt64((long)value)
             : throw new SqlException(SqlStates.SequenceExhausted, $"the sequence of {column} has reached the end of its type");
 
