@@ -33,8 +33,7 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         }
 
         var altered = table.Info;
-        error = TableEdits.TryAlter(alteration, ref altered) ?? await CheckVersionAsync(scope, alteration, altered);
-        altered = WithSequenceNames(table.Info, altered);
+        error = TableEdits.TryAlter(alteration, core.View.Version, ref altered) ?? await CheckVersionAsync(scope, alteration, altered);
         var released = TableNames.Release(core.View, table.Info, table.Info.FormerNames.Except(altered.FormerNames));
         return error is null ? (new([IndexRequests.Write(table, altered), .. released]), null) : (null, error);
     }
@@ -66,18 +65,16 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         }
 
         var (info, renamed) = (table!.Info, table.Info);
-        return TableEdits.TryAlter(new TableAlteration.Rename(newName), ref renamed) is { } tooMany ? (null, tooMany) : (new(
+        var tooMany = TableEdits.TryAlter(new TableAlteration.Rename(newName), core.View.Version, ref renamed);
+        return tooMany is not null ? (null, tooMany) : (new(
         [
-            new(WriteKind.Put, found[2].Key, SystemRecords.Encode(WithSequenceNames(info, renamed)), Precondition.Absent),
+            new(WriteKind.Put, found[2].Key, SystemRecords.Encode(renamed), Precondition.Absent),
             new(WriteKind.Delete, found[0].Key, default, Precondition.VersionIs(table.Version)),
             CatalogChanges.Touch(found[1].Key, found[1]),
             TableNames.Reserve(name, info.Id),
             .. TableNames.Release(core.View, info, info.FormerNames.Where(former => former == newName)),
         ]), null);
     }
-
-    private TableInfo WithSequenceNames(TableInfo before, TableInfo after) =>
-        core.View.Version < ClusterVersion.Third ? after : SerialNames.Kept(before, after);
 
     // Operations refer to their table by its name.
     private GeoError? CheckIdle(TableRef name) =>

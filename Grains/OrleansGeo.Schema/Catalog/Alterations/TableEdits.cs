@@ -48,18 +48,13 @@ internal static class TableEdits
     }
 
     /// <summary>Makes an alteration. For a rename, the caller must check that the name is valid and free.</summary>
-    public static GeoError? TryAlter(TableAlteration alteration, ref TableInfo table) => alteration switch
+    public static GeoError? TryAlter(TableAlteration alteration, ClusterVersion version, ref TableInfo table)
     {
-        TableAlteration.Rename rename => TryRename(rename.Name, ref table),
-        TableAlteration.KeepVersions keep => TryKeepVersions(keep.Time, ref table),
-        TableAlteration.DropFormerName drop => TryDropFormerName(drop.Name, ref table),
-        _ when CheckNoSequence(table) is { } fixedForm => fixedForm,
-        TableAlteration.DropCheck drop => TryDropCheck(drop.Name, ref table),
-        TableAlteration.DropForeignKey drop => TryDropForeignKey(drop.Name, ref table),
-        _ when ConstraintNames.IsRename(alteration) =>
-            ConstraintNames.TryApply(table, alteration, out table) ?? ConstraintRules.Check(table),
-        _ => ColumnRules.Check(table, alteration) ?? ConstraintRules.Check(table = ColumnChanges.Apply(table, alteration)),
-    };
+        var before = table;
+        var error = TryApply(alteration, ref table);
+        table = error is null && version >= ClusterVersion.Third ? SerialNames.Kept(before, table) : table;
+        return error;
+    }
 
     /// <summary>Returns null unless a table is a sequence to which others refer. Only a draft changes these together with it.</summary>
     public static GeoError? CheckNoUsedSequence(SystemView view, TableInfo table)
@@ -71,6 +66,19 @@ internal static class TableEdits
                 $"the table {use.Record.Spec.Name} uses the sequence {table.Spec.Name}; use DROP SEQUENCE or ALTER SEQUENCE of SQL",
                 "table");
     }
+
+    private static GeoError? TryApply(TableAlteration alteration, ref TableInfo table) => alteration switch
+    {
+        TableAlteration.Rename rename => TryRename(rename.Name, ref table),
+        TableAlteration.KeepVersions keep => TryKeepVersions(keep.Time, ref table),
+        TableAlteration.DropFormerName drop => TryDropFormerName(drop.Name, ref table),
+        _ when CheckNoSequence(table) is { } fixedForm => fixedForm,
+        TableAlteration.DropCheck drop => TryDropCheck(drop.Name, ref table),
+        TableAlteration.DropForeignKey drop => TryDropForeignKey(drop.Name, ref table),
+        _ when ConstraintNames.IsRename(alteration) =>
+            ConstraintNames.TryApply(table, alteration, out table) ?? ConstraintRules.Check(table),
+        _ => ColumnRules.Check(table, alteration) ?? ConstraintRules.Check(table = ColumnChanges.Apply(table, alteration)),
+    };
 
     private static GeoError? CheckNoSequence(TableInfo table) => !SequenceObjects.Is(table.Spec) ? null : DefinitionErrors.Of(
         Expressions.SqlStates.WrongObjectType, "bad-sequence", $"{table.Spec.Name} is a sequence; change it with ALTER SEQUENCE", "table");
