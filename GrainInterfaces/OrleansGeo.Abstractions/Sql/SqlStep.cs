@@ -18,6 +18,10 @@ internal sealed record SqlConnection(
 
     /// <summary>The data of the statement if it is a COPY FROM STDIN; else null.</summary>
     public SqlCopyData? CopyData { get; init; }
+
+    /// <summary>The values that the session has got from sequences; null unless the statement reads them. From cluster version 3.</summary>
+    [NotEncoded]
+    public SqlSequenceValues? CurrentValues { get; init; }
 }
 
 /// <summary>Identifies the open transaction of a block.</summary>

@@ -27,6 +27,7 @@ internal sealed partial record SqlText(string Text, ImmutableArray<Datum> Parame
     public string? RecordRegion { get; init; }
 
     /// <summary>Null unless it is one statement from a connection of PostgreSQL's protocol.</summary>
+    [EncodedAs("OptionalConnection")]
     public SqlConnection? Connection { get; init; }
 
     public SqlRights Rights { get; init; } = SqlRights.All;

@@ -1,3 +1,5 @@
+using OrleansGeo.Sql;
+
 namespace OrleansGeo.Wire;
 
 /// <summary>
@@ -22,6 +24,9 @@ internal static partial class StoreCodec
 
     // A flag in the state of an operation: the progress of a job follows. The name of its index is empty if it concerns none.
     private const byte WithProgress = 0x40;
+
+    // The flag before a connection that is followed by its current values. Older builds refuse it.
+    private const byte WithCurrentValues = 2;
 
     private const byte GlobalEverywhere = 3;
     private const byte GlobalExcept = 4;
@@ -121,6 +126,27 @@ internal static partial class StoreCodec
         WriteLast(writer, work, Write, work is IndexWork.Add add && NewerDefinitions.HasFields(add.Index));
 
     public static IndexWork ReadLastIndexWork(ref CodecReader reader) => ReadLast(ref reader, ReadIndexWork);
+
+    public static void WriteOptionalConnection(CodecWriter writer, SqlConnection? connection)
+    {
+        if (connection?.CurrentValues is not { } values)
+        {
+            writer.WriteOptional(connection, Write);
+            return;
+        }
+
+        writer.WriteByte(WithCurrentValues);
+        Write(writer, connection);
+        Write(writer, values);
+    }
+
+    public static SqlConnection? ReadOptionalConnection(ref CodecReader reader) => reader.ReadByte() switch
+    {
+        0 => null,
+        1 => ReadSqlConnection(ref reader),
+        WithCurrentValues => ReadSqlConnection(ref reader) with { CurrentValues = ReadSqlSequenceValues(ref reader) },
+        var flag => throw new CodecException($"this build does not know the form {flag} of a connection"),
+    };
 
     public static void WriteTypeOrZero(CodecWriter writer, DatumType? type) => writer.WriteByte((byte)(type ?? DatumType.None));
 

@@ -24,6 +24,9 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     private bool _hadWritten;
     private bool _hasDrafts;
 
+    /// <summary>The version of the cluster when the batch began.</summary>
+    public ClusterVersion Version { get; init; }
+
     public SessionState State { get; } = new(batch.Session);
 
     private SqlBlock Block => State.Block;
@@ -286,7 +289,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     }
 
     private SessionQuery WithCurrentValues(SessionQuery query) =>
-        query with { Sql = query.Sql with { Connection = CurrentValues.With(query.Sql.Connection!, State.Session) } };
+        query with { Sql = query.Sql with { Connection = CurrentValues.With(query.Sql.Connection!, State.Session, Version) } };
 
     // Returns null if the block has nothing on any node.
     private SessionAction? Release()

@@ -7,7 +7,7 @@ namespace OrleansGeo.Sql;
 /// <summary>Executes one batch of a connection on the called node, by performing the actions of its <see cref="BatchMachine"/>.</summary>
 internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBatch request)
 {
-    private readonly BatchMachine _machine = new(request.Batch, sql.Core.Host.Self.Region);
+    private readonly BatchMachine _machine = new(request.Batch, sql.Core.Host.Self.Region) { Version = sql.Core.View.Version };
 
     private SessionTransaction Transaction => field ??= new(sql, scope, request, _machine.State);
 

@@ -200,6 +200,22 @@ public sealed class SequenceObjectTests
     }
 
     [Long]
+    [Theory]
+    [InlineData("")]
+    [InlineData("BEGIN; UPDATE t SET n = 0;")]
+    public void Currval_reaches_the_node_that_runs_a_statement(string block)
+    {
+        Ok(Host.Define(Create));
+        var send = Host.Connect(7, SqlHost.Database);
+        send(Insert);
+
+        send($"{block} UPDATE t SET n = 10 * currval('s') + lastval() WHERE id = 1");
+        send("COMMIT");
+
+        Assert.Equal("11", Host.Query(1, "SELECT n FROM t").Text());
+    }
+
+    [Long]
     [Fact]
     public void Sequences_wait_for_the_upgrade_of_all_nodes()
     {
