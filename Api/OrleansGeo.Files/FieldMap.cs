@@ -54,18 +54,29 @@ internal sealed class FieldMap(RecordSource source, FileTable table, bool isProp
             _positions.Add(position == Unknown && options.IgnoresUnknown ? LeftOut : position);
         }
 
-        if (hasTwins && source.Names.All(_columns.Has) && source.Names.Distinct().Count() == source.Names.Count)
+        if (hasTwins)
         {
-            return;
+            SeparateTwins();
         }
+    }
 
-        // Names that differ only in their signs have columns with a suffix, if the table was made from such a file.
-        foreach (var (field, proposed) in (hasTwins ? ColumnNames.Propose(source.Names) : []).Index())
+    // Names that differ only in their signs have columns with a suffix, if the table was made from such a file.
+    private void SeparateTwins()
+    {
+        var proposed = ColumnNames.Propose(source.Names);
+        foreach (var twins in source.Names.Index().GroupBy(static one => ColumnNames.Propose(one.Item, one.Index)))
         {
-            if (_positions[field] != LeftOut && proposed != ColumnNames.Propose(source.Names[field], field)
-                && _columns.Find(proposed) is >= 0 and var position)
+            if (twins.Select(static one => one.Item).Distinct().Count(_columns.Has) == twins.Count())
             {
-                _positions[field] = position;
+                continue;
+            }
+
+            foreach (var (field, _) in twins)
+            {
+                if (_positions[field] != LeftOut && proposed[field] != twins.Key && _columns.Find(proposed[field]) is >= 0 and var position)
+                {
+                    _positions[field] = position;
+                }
             }
         }
     }

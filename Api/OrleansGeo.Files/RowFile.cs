@@ -126,7 +126,7 @@ internal sealed class RowFile
             ForeignFiles.RefuseOtherText(head, options);
         }
 
-        return new CsvSource(text, new CsvLayoutFinder(text, head, table, options).Find(), cancellation);
+        return new CsvSource(text, new CsvLayoutFinder(text, head, table, options).Find(), table, cancellation);
     }
 
     private RepeatedKeys FindRepeated(CancellationToken cancellation) =>

@@ -34,6 +34,20 @@ public sealed class NameTests
     }
 
     [Theory]
+    [InlineData("\"id\",\"n\",\" \"\na,5,\n", "id:string,n:int64")]
+    [InlineData("\"id\",\" \"\na,5\n", "id:string,column_2:int64")]
+    [InlineData("\"id\",\" \"\na,5\n", "id:string, :int64")]
+    public void Quoted_name_is_trimmed_unless_a_column_has_its_spaces(string text, string columns) =>
+        Assert.Equal("a|5", Sample.Open(text, columns).Show());
+
+    [Fact]
+    public void Exact_names_keep_their_columns_beside_an_unknown_field()
+    {
+        var file = Sample.Open("a b,a_b,extra\nx,y,z\n", "a b:string,a_b:string,a_b_2:string", "ignoreUnknown=true");
+        Assert.Equal([new(0, Datum.FromString("x")), new FileValue(1, Datum.FromString("y"))], Assert.Single(file.Read()).Values);
+    }
+
+    [Theory]
     [InlineData("id,qty\na,5\n", "a|5")]
     [InlineData("ID,Qty\na,5\n", "a|5")]
     [InlineData("id,amount,qty\na,5,5\nb,,\n", "a|5 / b")]

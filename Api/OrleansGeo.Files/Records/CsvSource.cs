@@ -12,11 +12,11 @@ internal sealed class CsvSource : RecordSource
     private readonly HashSet<long> _totals = [];
     private readonly long _lines;
 
-    public CsvSource(TextFile file, CsvLayout layout, CancellationToken cancellation)
+    public CsvSource(TextFile file, CsvLayout layout, FileTable? table, CancellationToken cancellation)
     {
         (_file, Layout, _options) = (file, layout, layout.Dialect.Options);
         var header = layout.Header?.Cells ?? [];
-        Names.AddRange(_options.Names.IsEmpty ? header.Select(NameOf) : _options.Names);
+        Names.AddRange(_options.Names.IsEmpty ? header.Select(cell => NameOf(cell, table)) : _options.Names);
 
         // A delimiter at the end of each line is not a column.
         _width = Math.Max(Names.Count, header.Length);
@@ -164,5 +164,7 @@ internal sealed class CsvSource : RecordSource
         : cells.Select(static cell => cell.Text).SequenceEqual(Names, StringComparer.OrdinalIgnoreCase);
 
     // The name of a column can begin or end with a space.
-    private static string NameOf(Cell cell) => cell.Kind == CellKind.Quoted ? cell.Text ?? "" : cell.Text?.Trim() ?? "";
+    private static string NameOf(Cell cell, FileTable? table) =>
+        cell.Kind == CellKind.Quoted && table?.Columns.Any(column => column.Name == cell.Text) is true ? cell.Text!
+        : cell.Text?.Trim() ?? "";
 }
