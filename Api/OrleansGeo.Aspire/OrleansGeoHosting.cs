@@ -3,6 +3,7 @@ using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Aspire;
 
@@ -33,7 +34,7 @@ public static partial class OrleansGeoHosting
         // The container disposes the services that a function has returned.
         builder.Services.AddKeyedSingleton(name, (_, _) => server);
         var geo = Add(
-            builder, name, ReferenceExpression.Create($"Endpoints={server.Address};Region={regions[0]};Database={database}"),
+            builder, name, ReferenceExpression.Create($"Endpoints={server.Address};Region={regions[0]};Database={TextOf(database)}"),
             async (services, cancellation) => await services.GetRequiredKeyedService<MemoryServer>(name).StartAsync(cancellation));
         geo.Resource.Server = server;
         return geo;
@@ -55,9 +56,15 @@ public static partial class OrleansGeoHosting
         }
 
         return Add(
-            builder, name, ReferenceExpression.Create($"Host=127.0.0.1;Port={server.SqlPort};Database={server.Database};Username=app"),
+            builder, name,
+            ReferenceExpression.Create($"Host=127.0.0.1;Port={server.SqlPort};Database={TextOf(server.Database)};Username=app"),
             async (_, cancellation) => await server.Address.GetValueAsync(cancellation));
     }
+
+    // Both kinds of connection strings have the name of SQL, in double quotes if it has signs.
+    private static string TextOf(string database) => database.All(static c => char.IsLetterOrDigit(c) || c is '-' or '_')
+        ? database
+        : QuotedNames.Quote(QualifiedNames.NameOf(database));
 
     private static IResourceBuilder<OrleansGeoResource> AddExisting(IDistributedApplicationBuilder builder, string name)
     {

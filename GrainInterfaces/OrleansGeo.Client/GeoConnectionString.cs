@@ -1,4 +1,5 @@
 using System.Globalization;
+using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Client;
 
@@ -6,7 +7,7 @@ namespace OrleansGeo.Client;
 /// <param name="Endpoints">The addresses, separated by commas.</param>
 /// <param name="Region">The region of the program; null if none is named.</param>
 /// <param name="ApiKey">The API key; null if none is named.</param>
-/// <param name="Database">The database; null if none is named.</param>
+/// <param name="Database">The stored name of the database; null if none is named.</param>
 /// <param name="RequestsMax">The most requests in flight; null for the default.</param>
 internal sealed record GeoConnectionString(string Endpoints, string? Region, string? ApiKey, string? Database, int? RequestsMax)
 {
@@ -19,7 +20,7 @@ internal sealed record GeoConnectionString(string Endpoints, string? Region, str
     public static GeoConnectionString Parse(string? text)
     {
         var values = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (i, part) in (text ?? "").Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Index())
+        foreach (var (i, part) in QuotedNames.Split(text ?? "", ';').Where(static part => !string.IsNullOrWhiteSpace(part)).Index())
         {
             if (part.Split('=', 2, StringSplitOptions.TrimEntries) is not [var name, var value]
                 || Array.Find(s_keys, known => known.Equals(name, StringComparison.OrdinalIgnoreCase)) is not { } key)
@@ -27,12 +28,7 @@ internal sealed record GeoConnectionString(string Endpoints, string? Region, str
                 throw Wrong($"part {i + 1} must begin with one of {string.Join("=, ", s_keys)}=");
             }
 
-            if (value.Length == 0 || value.AsSpan().ContainsAny('"', '\''))
-            {
-                throw Wrong($"{key} needs a value, without quotes");
-            }
-
-            if (!values.TryAdd(key, value))
+            if (!values.TryAdd(key, ValueOf(key, value)))
             {
                 throw Wrong($"{key} is given twice");
             }
@@ -62,6 +58,18 @@ internal sealed record GeoConnectionString(string Endpoints, string? Region, str
 
     // The generated text would show the key.
     public override string ToString() => Endpoints;
+
+    // A database has its name of SQL, which may stand in double quotes.
+    private static string ValueOf(string key, string written)
+    {
+        var value = key == nameof(Database) ? QuotedNames.Unquote(written) : written;
+        if (value.Length == 0 || (value == written && value.AsSpan().ContainsAny('"', '\'')))
+        {
+            throw Wrong($"{key} needs a value, without quotes{(key == nameof(Database) ? " or wholly in double quotes" : "")}");
+        }
+
+        return key == nameof(Database) ? QualifiedNames.PartOf(value) : value;
+    }
 
     private static int ParseRequestsMax(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && HttpGeoStoreOptions.IsRequestsMax(number)

@@ -32,6 +32,13 @@ public sealed class ProviderSettingsTests
     }
 
     [Theory]
+    [InlineData("my.app", "\"my.app\"")]
+    [InlineData("\"my.app\"", "\"my.app\"")]
+    [InlineData("\" Bob's; \"", " Bob's; ")]
+    public void Connection_string_names_its_database_as_SQL_does(string written, string stored) =>
+        Assert.Equal(stored, GeoConnectionString.Parse($"Database={written};Endpoints=http://127.0.0.1:1").Database);
+
+    [Theory]
     [InlineData("", "Endpoints is missing")]
     [InlineData("Endpoints=http://127.0.0.1:1", "Database is missing")]
     [InlineData("Endpoints=secret:7100;Database=shop", "must be addresses")]
