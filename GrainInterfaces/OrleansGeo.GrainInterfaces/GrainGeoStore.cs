@@ -11,13 +11,14 @@ public sealed class GrainGeoStore(IGrainFactory grains) : RemoteGeoStore
     protected override async Task<byte[]> SendAsync(StoreArea area, string subject, byte[] request, CancellationToken cancellation)
     {
         var bytes = new Orleans.Concurrency.Immutable<byte[]>(request);
+
+        // A grain key must not be empty or blank.
+        var key = string.IsNullOrWhiteSpace(subject) ? "*" : subject;
         var answer = area switch
         {
-            StoreArea.Read => grains.GetGrain<ILocalityGrain>(subject).ReadAsync(bytes, cancellation),
-            StoreArea.Write => grains.GetGrain<ILocalityGrain>(subject).WriteAsync(bytes, cancellation),
-
-            // A grain key must not be empty.
-            StoreArea.Catalog => grains.GetGrain<ILocalityGrain>(subject.Length > 0 ? subject : "*").CatalogAsync(bytes, cancellation),
+            StoreArea.Read => grains.GetGrain<ILocalityGrain>(key).ReadAsync(bytes, cancellation),
+            StoreArea.Write => grains.GetGrain<ILocalityGrain>(key).WriteAsync(bytes, cancellation),
+            StoreArea.Catalog => grains.GetGrain<ILocalityGrain>(key).CatalogAsync(bytes, cancellation),
             _ => grains.GetGrain<IClusterGrain>("*").AskAsync(bytes, cancellation),
         };
         return (await answer).Value;

@@ -58,6 +58,10 @@ public static class QuotedNames
         return [.. parts, text[start..]];
     }
 
+    /// <summary>Returns the text from which <see cref="ReadList"/> reads some names.</summary>
+    public static string WriteList(IEnumerable<string> names) =>
+        string.Join(',', names.Select(static name => name.AsSpan().ContainsAny(',', '"') || name.Trim() != name ? Quote(name) : name));
+
     /// <summary>Returns the names in a list with commas. Spaces around them are ignored.</summary>
     public static string[] ReadList(string text) => Array.ConvertAll(Split(text, ','), static part => Unquote(part.Trim()));
 }

@@ -6,11 +6,19 @@ namespace OrleansGeo.Api.OpenApi;
 /// <summary>Adds the limits of the members of requests: the length of names, and the number of items of lists.</summary>
 internal static class MemberLimits
 {
-    private static readonly HashSet<(string Body, string Member)> s_names =
-    [
-        (nameof(DatabaseBody), "name"), (nameof(TableBody), "name"), (nameof(ColumnBody), "name"), (nameof(IndexBody), "name"),
-        (nameof(SavepointBody), "name"), (nameof(CheckBody), "name"), (nameof(ForeignKeyBody), "name"),
-    ];
+    // In quotes, each character of a name may be doubled.
+    private const int QuotedCharsMax = (2 * GeoLimits.NameCharsMax) + 2;
+
+    private static readonly Dictionary<(string Body, string Member), int> s_nameCharsMax = new()
+    {
+        [(nameof(DatabaseBody), "name")] = QuotedCharsMax,
+        [(nameof(TableBody), "name")] = (2 * QuotedCharsMax) + 1,
+        [(nameof(ColumnBody), "name")] = GeoLimits.NameCharsMax,
+        [(nameof(IndexBody), "name")] = GeoLimits.NameCharsMax,
+        [(nameof(SavepointBody), "name")] = GeoLimits.NameCharsMax,
+        [(nameof(CheckBody), "name")] = GeoLimits.NameCharsMax,
+        [(nameof(ForeignKeyBody), "name")] = GeoLimits.NameCharsMax,
+    };
 
     private static readonly Dictionary<(string Body, string Member), int> s_itemsMax = new()
     {
@@ -35,9 +43,9 @@ internal static class MemberLimits
 
     public static void Add((string Body, string Member) member, OpenApiSchema schema)
     {
-        if (s_names.Contains(member))
+        if (s_nameCharsMax.TryGetValue(member, out var charsMax))
         {
-            (schema.MinLength, schema.MaxLength) = (1, GeoLimits.NameCharsMax);
+            (schema.MinLength, schema.MaxLength) = (1, charsMax);
         }
 
         if (s_itemsMax.TryGetValue(member, out var itemsMax))

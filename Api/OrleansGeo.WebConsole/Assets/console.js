@@ -279,13 +279,13 @@ function valueOf({ value, defaultValue, form, dataset: { type = 'string', whole 
   return type === 'bool' && /^\s*(true|false)\s*$/.test(value) ? JSON.parse(value) : value.trim();
 }
 
-// Returns only what was changed; null if a value cannot be sent.
+// Returns only what was changed; null if a value cannot be sent. An input drops the line breaks of its value.
 function changes(form) {
   const body = Object.create(null);
   for (const input of form.elements) {
     if (!input.name || input.disabled) continue;
     const before = input.tagName === 'SELECT' ? ([...input.options].find(option => option.defaultSelected) ?? input.options[0])?.value
-      : input.defaultValue;
+      : input.tagName === 'INPUT' ? input.defaultValue.replace(/[\r\n]/g, '') : input.defaultValue;
     if (input.value === before) continue;
     try {
       body[input.name] = valueOf(input);

@@ -133,7 +133,7 @@ internal static class DatabaseChangeRules
                 $"{region} cannot be dropped because of the tables {some}: {why}; {instead}",
                 "region") with
             {
-                Facts = ImmutableSortedDictionary<string, string>.Empty.Add("tables", string.Join(",", names)),
+                Facts = ImmutableSortedDictionary<string, string>.Empty.Add("tables", QuotedNames.WriteList(names)),
             };
         }
     }
