@@ -123,6 +123,18 @@ internal sealed class CatalogDraft : ICatalogDraft
             ? OpenTransactionErrors.Conflict("the changes of the schema were rolled back: this node was cut off, or ranges were lost")
         : null;
 
+    /// <summary>Adds definitions to its transaction. The cost does not grow with the number of earlier ones.</summary>
+    public void Define(ImmutableSortedDictionary<long, TableInfo> changed)
+    {
+        var before = Transaction.Definitions;
+        Transaction.Definitions = before.SetItems(changed);
+        if (_view is { } known && known.Definitions == before)
+        {
+            var own = DraftViews.With(known.Own, [.. changed.Values.Select(Usable)]);
+            _view = known with { Definitions = Transaction.Definitions, Own = own };
+        }
+    }
+
     /// <summary>Records that it is not known what the catalog has of this draft.</summary>
     public void NoteLost() => _isLost = true;
 

@@ -31,8 +31,7 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
         _run = new(sql, draft);
         var notices = await _run.RunAsync(
             request.Scope,
-            view => DefinitionPlanner.Plan(
-                statement, DatabaseIn(view, draft), TablesIn(view), view.Dependencies, context, view.Version, text.Connection));
+            view => DefinitionPlanner.Plan(statement, DatabaseIn(view, draft), view, context, view.Version, text.Connection));
         return new([], []) { Command = statement.Command, Notices = [.. notices] };
     }
 
@@ -47,12 +46,6 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
     // The regions and goals stay those with which the draft has begun.
     private DatabaseRecord DatabaseIn(SystemView view, CatalogDraft draft) =>
         draft.Database with { Spec = DatabaseSchemas.As(draft.Database.Spec, view.Databases.GetValueOrDefault(block.Database)?.Spec) };
-
-    private TableInfo[] TablesIn(SystemView view) =>
-    [
-        .. view.Tables.Values.Select(static table => table.Info).Where(table => table.Database == block.Database)
-            .Select(HeldTables.WithoutHold),
-    ];
 
     // The node of the connection has checked most of this, but any client can send a step.
     private async Task CheckAsync(DefinitionStatement statement)

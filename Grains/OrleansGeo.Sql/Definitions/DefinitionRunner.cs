@@ -73,7 +73,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
         var context = ContextOf(origin.At, origin.Region);
         var version = origin.MayDraft || core.View.Version < ClusterVersion.Third ? core.View.Version : ClusterVersion.TaggedFields;
         var plan = await core.Host.ScanBesideAsync(
-            () => DefinitionPlanner.Plan(statement, origin.Database, origin.Tables, origin.Index, context, version, request.Connection));
+            () => DefinitionPlanner.Plan(statement, origin.Database, origin.View, context, version, request.Connection));
         if (request.IdempotencyKey is null && HeldTableOf(plan) is { } held)
         {
             // The other transaction may give the name to another table, so the statement is planned again.

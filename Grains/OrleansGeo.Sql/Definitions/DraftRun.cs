@@ -148,7 +148,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
     private async Task CompleteAsync(RequestState scope, CatalogEdits edits, List<DefinitionStep> causes, bool isOnlyStep)
     {
         var (transaction, before) = (draft.Transaction, draft.Transaction.Mark);
-        transaction.Definitions = transaction.Definitions.SetItems(edits.Changed);
+        draft.Define(edits.Changed);
         transaction.Schemas = edits.Schemas.Aggregate(transaction.Schemas, DatabaseSchemas.Add);
         draft.UpdateTransaction();
         foreach (var (work, step) in edits.Work.Zip(causes))

@@ -75,8 +75,9 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
             or AlterTable { Alteration: TableAlteration.NamePrimaryKey { Name: "" } }
         || (step.Request is CreateTable create && create.Spec.Columns.Any(static column => column.SequenceName is not null));
 
-    private bool CancelsBuild(DefinitionStep step) => step.Request is WorkOnIndex { Work: IndexWork.Drop }
-        && origin.Tables.Any(table => table.IndexStates.Any(index => index.Id == step.DroppedId && index.Phase != IndexPhase.Ready));
+    private bool CancelsBuild(DefinitionStep step) => step.Request is WorkOnIndex { Work: IndexWork.Drop } drop
+        && origin.FindTable(drop.Table.Table)?.IndexStates.Any(index => index.Id == step.DroppedId && index.Phase != IndexPhase.Ready)
+            is true;
 
     private DefinitionStep[] DraftedOf(DefinitionStep[] rest)
     {
@@ -92,8 +93,7 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
         _ => false,
     };
 
-    private bool IsSettled(string name) =>
-        origin.Tables.All(table => table.Spec.Name != name || DraftHolds.IsSettled(table, origin.Database!.Spec));
+    private bool IsSettled(string name) => origin.FindTable(name) is not { } table || DraftHolds.IsSettled(table, origin.Database!.Spec);
 
     private async Task DraftAsync(DefinitionStep[] steps, string name)
     {

@@ -1,4 +1,5 @@
 using System.Text;
+using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
 
@@ -8,14 +9,15 @@ namespace OrleansGeo.Sql;
 /// <param name="At">When the statement began.</param>
 /// <param name="Region">The region of the called node.</param>
 /// <param name="Database">The database that the statement is about; null if it does not exist.</param>
-/// <param name="Tables">Its tables.</param>
-internal sealed record StatementOrigin(HlcTimestamp At, string Region, DatabaseRecord? Database, IReadOnlyList<TableInfo> Tables)
+/// <param name="View">A catalog with its tables.</param>
+internal sealed record StatementOrigin(HlcTimestamp At, string Region, DatabaseRecord? Database, SystemView View)
 {
     /// <summary>True if the cluster could read a draft then. A repetition must take the same way, to find what was done.</summary>
     public bool MayDraft { get; init; }
 
-    /// <summary>The index of the tables; null if they were read from the past.</summary>
-    public DependencyIndex? Index { get; init; }
+    /// <summary>Returns a table of the database by its stored name, or null.</summary>
+    public TableInfo? FindTable(string name) =>
+        View.Tables.TryGetValue((Database!.Spec.Name, name), out var table) ? HeldTables.WithoutHold(table.Info) : null;
 }
 
 /// <summary>
@@ -55,7 +57,7 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
         }
 
         return origin.Database is not null || statement is DatabaseStatement
-            ? origin with { Tables = [.. origin.Tables.Select(HeldTables.WithoutHold)] }
+            ? origin
             : throw new StoreFailedException(CatalogReader.NoDatabase(database));
     }
 
@@ -92,15 +94,11 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
 
     // Dropping or renaming a table also writes the record of its database.
     private bool IsUnchangedSince(string database, HlcTimestamp at) =>
-        core.View.Databases.GetValueOrDefault(database)?.Version <= at && TablesOf(database).All(table => table.Version <= at);
-
-    private IEnumerable<TableRecord> TablesOf(string database) => core.View.Tables.Values.Where(table => table.Info.Database == database);
+        core.View.Databases.GetValueOrDefault(database)?.Version <= at
+        && core.View.Tables.Values.All(table => table.Info.Database != database || table.Version <= at);
 
     private StatementOrigin Present(string database, HlcTimestamp at, string region) =>
-        new(at, region, core.View.Databases.GetValueOrDefault(database), [.. TablesOf(database).Select(static table => table.Info)])
-        {
-            Index = core.View.Dependencies,
-        };
+        new(at, region, core.View.Databases.GetValueOrDefault(database), core.View);
 
     private async Task<StatementOrigin> ReadAsync(string database, HlcTimestamp at, string region)
     {
@@ -113,13 +111,13 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
 
         if (found.Value is null)
         {
-            return new(at, region, null, []);
+            return new(at, region, null, SystemView.Empty);
         }
 
         var (rows, error) = await new CatalogReader(core).ScanAsync(_scope, SystemKeys.TablesOf(database), at);
         StepErrors.Require(error);
-        var tables = await core.Host.ScanBesideAsync(
-            () => rows.ConvertAll(static row => SystemRecords.DecodeTable(row.Value, row.Version).Info));
-        return new(at, region, SystemRecords.DecodeDatabase(found.Value, found.Version), tables);
+        var view = await core.Host.ScanBesideAsync(
+            () => DraftViews.With(SystemView.Empty, [.. rows.Select(static row => SystemRecords.DecodeTable(row.Value, default).Info)]));
+        return new(at, region, SystemRecords.DecodeDatabase(found.Value, found.Version), view);
     }
 }

@@ -13,7 +13,8 @@ public sealed class ObjectGraphTests
         var tables = Enumerable.Range(2, 500).Select(static id => Table(id, $"t{id}", id == 70 ? Sequence : null))
             .ToDictionary(static table => table.Spec.Name);
         var read = new List<string>();
-        var objects = new ObjectGraph(DependencyIndex.Of(tables.Values), "app", name =>
+        var index = tables.Values.Aggregate(DependencyIndex.Empty, static (index, table) => index.Replace(before: null, table));
+        var objects = new ObjectGraph(index, "app", name =>
         {
             read.Add(name);
             return tables[name];

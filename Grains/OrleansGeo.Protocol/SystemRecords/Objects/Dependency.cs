@@ -41,6 +41,11 @@ internal sealed record Dependency(ObjectId Dependent, ObjectId On, TableInfo Rec
             yield return new(new(ObjectKind.ForeignKey, record.Id, Name: key.Name), ObjectId.OfTable(key.Link!.Parent), record);
         }
 
+        foreach (var index in spec.Indexes.Select(static index => index.Name).Append(spec.KeyName()).Distinct())
+        {
+            yield return new(ObjectId.OfIndex(QualifiedNames.Beside(spec.Name, index)), ObjectId.OfTable(record.Id), record);
+        }
+
         for (var i = 0; i < spec.Columns.Length; i++)
         {
             var (column, id) = (spec.Columns[i], ObjectId.OfColumn(record.Identity, record.ColumnIds[i]));

@@ -12,8 +12,6 @@ internal sealed class DependencyIndex
 
     public static DependencyIndex Empty { get; } = new(ImmutableSortedSet<Entry>.Empty.WithComparer(Comparer<Entry>.Create(Compare)));
 
-    public static DependencyIndex Of(IEnumerable<TableInfo> records) => new(Empty._entries.Union(records.SelectMany(EntriesOf)));
-
     /// <summary>Returns the index after a name has got another record. Null stands for none.</summary>
     public DependencyIndex Replace(TableInfo? before, TableInfo? after)
     {

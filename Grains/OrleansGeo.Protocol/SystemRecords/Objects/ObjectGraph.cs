@@ -18,6 +18,9 @@ internal sealed class ObjectGraph(DependencyIndex index, string database, Func<s
     /// <summary>Returns the dependencies of a sequence on the columns that own it. Two serial columns can have one name of it.</summary>
     public IEnumerable<Dependency> OwnersOf(ObjectId sequence) => NeedsOf(sequence).Where(static one => one.On.Kind == ObjectKind.Column);
 
+    /// <summary>Returns the tables that have an index with a stored name. REST and the SDK can create several.</summary>
+    public IEnumerable<TableInfo> TablesOfIndex(string name) => NeedsOf(ObjectId.OfIndex(name)).Select(static one => one.Record);
+
     /// <summary>Returns a sequence of CREATE SEQUENCE; null if the database does not have it, and for no id.</summary>
     public TableInfo? FindSequence(long? id) => id is null ? null
         : NeedsOf(ObjectId.OfSequence(id.Value)).FirstOrDefault(static one => one.On.Kind == ObjectKind.Schema)?.Record;

@@ -16,6 +16,9 @@ internal enum ObjectKind
     /// <summary>The default of a column.</summary>
     Default,
     ForeignKey,
+
+    /// <summary>A secondary index, or that of the primary key.</summary>
+    Index,
 }
 
 /// <summary>Identifies an object within its database.</summary>
@@ -35,6 +38,8 @@ internal readonly record struct ObjectId(ObjectKind Kind, long Id = 0, int Colum
     public static ObjectId OfSequence(long id) => new(ObjectKind.Sequence, id);
 
     public static ObjectId OfSerial(string storedName) => new(ObjectKind.Serial, Name: storedName);
+
+    public static ObjectId OfIndex(string storedName) => new(ObjectKind.Index, Name: storedName);
 
     public static ObjectId OfColumn(long identity, int column) => new(ObjectKind.Column, identity, column);
 }

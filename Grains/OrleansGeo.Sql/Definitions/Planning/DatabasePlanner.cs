@@ -4,7 +4,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>Plans CREATE, ALTER and DROP DATABASE. The store checks whether regions and goals fit together.</summary>
-internal sealed class DatabasePlanner(DatabaseRecord? database, IReadOnlyList<TableInfo> tables, DefinitionPlan plan)
+internal sealed class DatabasePlanner(DatabaseRecord? database, SystemView view, DefinitionPlan plan)
 {
     private const int RegionsMax = 1_000;
 
@@ -122,7 +122,7 @@ internal sealed class DatabasePlanner(DatabaseRecord? database, IReadOnlyList<Ta
 
         Change(new DatabaseChange.AddRegion(primary));
         Change(set);
-        if (tables.Count == 0)
+        if (!view.Tables.Keys.Any(name => name.Database == spec.Name))
         {
             Change(new DatabaseChange.DropRegion(only));
             plan.Notices.Add($"database \"{spec.Name}\" has no tables, so \"{primary}\" replaces its only region \"{only}\"");

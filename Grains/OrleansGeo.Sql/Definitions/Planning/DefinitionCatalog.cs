@@ -8,31 +8,13 @@ namespace OrleansGeo.Sql;
 /// keys of a schema share their names. Unlike in queries, a name must have the exact case, so that no statement drops what it does not
 /// name.
 /// </summary>
-internal sealed class DefinitionCatalog
+/// <param name="database">The database.</param>
+/// <param name="view">The snapshot. Only the tables that a statement names are read from it.</param>
+internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view)
 {
-    private readonly Dictionary<string, TableSpec> _tables;
-    private readonly Dictionary<string, TableInfo> _infos;
-    private readonly ILookup<string, TableSpec> _owners;
+    private readonly Dictionary<string, TableInfo> _read = new(StringComparer.Ordinal);
 
-    public DefinitionCatalog(DatabaseSpec database, IEnumerable<TableInfo> tables)
-    {
-        _infos = tables.Where(static table => !UnfinishedTables.IsName(table.Spec.Name))
-            .ToDictionary(static table => table.Spec.Name, StringComparer.Ordinal);
-
-        // A check that is being added has its name already, and can be dropped.
-        TableSpec[] specs =
-        [
-            .. _infos.Values.Select(static table =>
-                table.Spec with { Checks = table.Spec.Checks.AddRange(table.PendingChecks.Select(static pending => pending.Check)) }),
-        ];
-        Database = database;
-        _tables = specs.ToDictionary(static table => table.Name, StringComparer.Ordinal);
-        _owners = specs
-            .SelectMany(PrimaryKeys.IndexNamesOf, static (table, index) => (Index: QualifiedNames.Beside(table.Name, index), Table: table))
-            .ToLookup(static one => one.Index, static one => one.Table, StringComparer.Ordinal);
-    }
-
-    public DatabaseSpec Database { get; }
+    public DatabaseSpec Database => database;
 
     /// <summary>The version of the cluster.</summary>
     public ClusterVersion Version { get; init; }
@@ -40,11 +22,8 @@ internal sealed class DefinitionCatalog
     /// <summary>The connection of the statement; null for a request of REST.</summary>
     public SqlConnection? Connection { get; init; }
 
-    /// <summary>The index of the tables; null if the catalog must make its own.</summary>
-    public DependencyIndex? Index { get; init; }
-
     /// <summary>The objects as they were before the statement.</summary>
-    public ObjectGraph Objects => field ??= new(Index ?? DependencyIndex.Of(_infos.Values), Database.Name, InfoOf);
+    public ObjectGraph Objects => field ??= new(view.Dependencies, Database.Name, InfoOf);
 
     public SearchPath Path => field ??= SessionSettings.PathOf(Connection, Database.Schemas);
 
@@ -83,11 +62,12 @@ internal sealed class DefinitionCatalog
         .Select(schema => QualifiedNames.Join(schema, name.Name.Text)).FirstOrDefault(one => one == created || HasRelation(one));
 
     /// <summary>Returns an existing table as it was before the statement.</summary>
-    public TableInfo InfoOf(string table) => _infos[table];
+    public TableInfo InfoOf(string table) =>
+        _read.GetValueOrDefault(table) ?? (_read[table] = HeldTables.WithoutHold(view.Tables[(database.Name, table)].Info));
 
-    public bool HasTable(string name) => _tables.ContainsKey(name);
+    public bool HasTable(string name) => view.Tables.ContainsKey((database.Name, name)) && !UnfinishedTables.IsName(name);
 
-    public bool HasRelation(string name) => HasTable(name) || _owners.Contains(name);
+    public bool HasRelation(string name) => HasTable(name) || OwnersOf(name).Any();
 
     /// <summary>The same, and also true for the sequence of a serial or identity column.</summary>
     public bool IsTaken(string name) => HasRelation(name) || SerialOf(name) is not null;
@@ -96,11 +76,11 @@ internal sealed class DefinitionCatalog
         : FindSerial(name) is not null;
 
     /// <summary>True for the stored name of a sequence of CREATE SEQUENCE.</summary>
-    public bool HasSequence(string name) => _tables.GetValueOrDefault(name) is { } table && SequenceObjects.Is(table);
+    public bool HasSequence(string name) => HasTable(name) && SequenceObjects.Is(InfoOf(name).Spec);
 
     /// <summary>Returns a sequence of CREATE SEQUENCE, or null.</summary>
     /// <exception cref="SqlException">The name is that of another relation.</exception>
-    public TableInfo? FindSequence(TableSyntax name) => Resolve(name) is not { } found ? null : HasSequence(found) ? _infos[found]
+    public TableInfo? FindSequence(TableSyntax name) => Resolve(name) is not { } found ? null : HasSequence(found) ? InfoOf(found)
         : throw new SqlException(SqlStates.WrongObjectType, $"\"{name.Name.Text}\" is not a sequence", name.Offset);
 
     /// <summary>Returns the serial or identity column whose sequence a name means, or null.</summary>
@@ -112,17 +92,18 @@ internal sealed class DefinitionCatalog
     public (TableSpec Table, ColumnSpec Column)? SerialOf(string name) =>
         Objects.OwnersOf(ObjectId.OfSerial(name)).FirstOrDefault() is { } owner ? (owner.Record.Spec, owner.Column) : null;
 
-    public bool HasUnfinishedUniqueIndex(string name) => _owners[name].Any(table =>
-        RowLayout.Of(_infos[table.Name]).IndexOf(QualifiedNames.LocalOf(name))
+    public bool HasUnfinishedUniqueIndex(string name) => OwnersOf(name).Any(table =>
+        RowLayout.Of(InfoOf(table.Name)).IndexOf(QualifiedNames.LocalOf(name))
             is { Spec.Unique: true, State.Phase: not IndexPhase.Ready });
 
     /// <summary>Returns the tables that have an index or primary key with a name. REST and the SDK can create several.</summary>
-    public IEnumerable<TableSpec> OwnersOf(string index) => _owners[index];
+    public IEnumerable<TableSpec> OwnersOf(string index) => Objects.TablesOfIndex(index).Select(SpecOf)
+        .Where(table => PrimaryKeys.IndexNamesOf(table).Contains(QualifiedNames.LocalOf(index)));
 
     /// <summary>Returns a table, or null.</summary>
     /// <exception cref="SqlException">The name is that of an index or a sequence.</exception>
     public TableSpec? FindTable(TableSyntax name) => Resolve(name) is not { } found ? null
-        : HasTable(found) && !HasSequence(found) ? _tables[found]
+        : HasTable(found) && !HasSequence(found) ? SpecOf(InfoOf(found))
         : throw new SqlException(SqlStates.WrongObjectType, $"\"{name.Name.Text}\" is not a table", name.Offset);
 
     /// <summary>Returns the table of an index, or null.</summary>
@@ -133,7 +114,7 @@ internal sealed class DefinitionCatalog
         var table = index.Table is { } named ? Resolve(new(index.Schema, named, offset)) ?? "" : null;
         var stored = table is null ? Resolve(new(index.Schema, index.Name, offset)) : QualifiedNames.Beside(table, name);
         return stored is null ? null
-            : _owners[stored].Where(owner => (table ?? owner.Name) == owner.Name).Take(2).ToArray() switch
+            : OwnersOf(stored).Where(owner => (table ?? owner.Name) == owner.Name).Take(2).ToArray() switch
             {
                 [] => HasTable(stored) ? throw new SqlException(SqlStates.WrongObjectType, $"\"{name}\" is not an index", offset) : null,
                 [var owner] => owner,
@@ -147,4 +128,8 @@ internal sealed class DefinitionCatalog
         SqlStates.UndefinedObject,
         $"region \"{region.Text}\" has not been added to database \"{Database.Name}\", which has {string.Join(", ", Database.Regions)}",
         region.Offset);
+
+    // A check that is being added has its name already, and can be dropped.
+    private static TableSpec SpecOf(TableInfo table) =>
+        table.Spec with { Checks = table.Spec.Checks.AddRange(table.PendingChecks.Select(static pending => pending.Check)) };
 }

@@ -1,4 +1,5 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -11,29 +12,30 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
     /// <summary>Plans a statement that changes the catalog. The database may be null only for a statement about databases.</summary>
     /// <exception cref="SqlException">The statement is wrong.</exception>
     public static DefinitionPlan Plan(
-        DefinitionStatement statement, DatabaseRecord? database, IReadOnlyList<TableInfo> tables, DependencyIndex? index,
-        EvaluationContext context, ClusterVersion version, SqlConnection? connection, bool prefersRewrite = false)
+        DefinitionStatement statement, DatabaseRecord? database, SystemView view, EvaluationContext context, ClusterVersion version,
+        SqlConnection? connection, bool prefersRewrite = false)
     {
         var plan = new DefinitionPlan { Offset = statement.Offset, PrefersRewrite = prefersRewrite };
         if (statement is DatabaseStatement ofDatabase)
         {
-            new DatabasePlanner(database, tables, plan).Add(ofDatabase, context.GatewayRegion);
+            new DatabasePlanner(database, view, plan).Add(ofDatabase, context.GatewayRegion);
         }
         else
         {
-            var catalog = new DefinitionCatalog(database!.Spec, tables) { Version = version, Connection = connection, Index = index };
+            var catalog = new DefinitionCatalog(database!.Spec, view) { Version = version, Connection = connection };
             new DefinitionPlanner(catalog, context, plan).Add(statement);
         }
 
         plan.WithRewrite = plan.MayRound
-            ? () => Plan(statement, database, tables, index, context, version, connection, prefersRewrite: true) : null;
+            ? () => Plan(statement, database, view, context, version, connection, prefersRewrite: true) : null;
         return plan;
     }
 
     /// <summary>Plans the rewrite of a table whose rows are still stored by a key that was dropped.</summary>
     public static DefinitionPlan PlanWithoutKey(DatabaseSpec database, TableInfo table, EvaluationContext context)
     {
-        var steps = new TableSteps(new(new(database, [table]) { Version = ClusterVersion.Third }, table.Spec, context), new());
+        var catalog = new DefinitionCatalog(database, DraftViews.With(SystemView.Empty, [table])) { Version = ClusterVersion.Third };
+        var steps = new TableSteps(new(catalog, table.Spec, context), new());
         steps.Rewrite.IsNeeded = true;
         steps.FinishRewrite();
         return steps.Plan;

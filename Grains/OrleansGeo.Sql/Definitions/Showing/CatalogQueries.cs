@@ -91,14 +91,14 @@ internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest req
 
     private async Task<SqlResult> ShowTablesAsync(DatabaseSpec spec, TableSyntax? name)
     {
-        var tables = (await TablesOfAsync(spec.Name)).RemoveAll(static one => UnfinishedTables.IsName(one.Spec.Name));
-        var view = request.Scope.View;
-        return await core.Host.ScanBesideAsync(() => name is null ? ListOf(tables) : StatementOf(CatalogOf(spec, tables, view), name));
+        var view = await CurrentViewAsync(spec.Name);
+        return await core.Host.ScanBesideAsync(() => name is null ? ListOf(view, spec.Name) : StatementOf(CatalogOf(spec, view), name));
     }
 
-    private static SqlResult ListOf(ImmutableArray<TableInfo> tables) => Result(
+    private static SqlResult ListOf(SystemView view, string database) => Result(
         [Text("schema_name"), Text("table_name"), Text("type"), Text("locality")],
-        tables.Select(static one => one.Spec).Where(static one => !SequenceObjects.Is(one))
+        view.Tables.Where(one => one.Key.Database == database).Select(static one => one.Value.Info.Spec)
+            .Where(static one => !SequenceObjects.Is(one) && !UnfinishedTables.IsName(one.Name))
             .OrderBy(static one => QualifiedNames.SchemaOf(one.Name), StringComparer.Ordinal),
         static one =>
         [
@@ -111,24 +111,23 @@ internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest req
         [Text("table_name"), Text("create_statement")], [catalog.FindTable(name) ?? throw catalog.Missing(name)],
         found => [Of(found.Name), Of(TablePrinter.Print(catalog.InfoOf(found.Name), catalog.Path.Listed is [QualifiedNames.Public, ..]))]);
 
-    private DefinitionCatalog CatalogOf(DatabaseSpec spec, ImmutableArray<TableInfo> tables, SystemView view) =>
-        new(spec with { Schemas = DatabaseSchemas.In(view, spec.Name) }, tables) { Connection = request.Connection };
+    private DefinitionCatalog CatalogOf(DatabaseSpec spec, SystemView view) =>
+        new(spec with { Schemas = DatabaseSchemas.In(view, spec.Name) }, view) { Connection = request.Connection };
 
-    private async Task<ImmutableArray<TableInfo>> TablesOfAsync(string database)
+    private async Task<SystemView> CurrentViewAsync(string database)
     {
+        StepErrors.Require(request.Scope.Draft is null ? await core.RefreshSystemAsync(request.Scope) : null);
         StepErrors.Require(await TableWait.AwaitPublicationAsync(core, request.Scope, database));
-        return request.Scope.Draft is { } draft
-            ? [.. draft.View.Tables.Values.Select(static table => table.Info).Where(table => table.Database == database)]
-            : (await _calls.ReadAsync(new ListTables(database))).Items;
+        return request.Scope.View;
     }
 
     private async Task<SqlResult> CheckAsync(MaintenanceStatement statement)
     {
         var spec = (await _calls.ReadAsync(new GetDatabase(request.Database))).Spec;
-        var (tables, view) = (await TablesOfAsync(request.Database), request.Scope.View);
+        var view = await CurrentViewAsync(request.Database);
         return await core.Host.ScanBesideAsync(() =>
         {
-            var catalog = CatalogOf(spec, tables, view);
+            var catalog = CatalogOf(spec, view);
             foreach (var (name, columns) in statement.Tables)
             {
                 var table = new TableDraft(catalog, catalog.FindTable(name) ?? throw catalog.Missing(name), new());
