@@ -33,8 +33,8 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
 
         TableInfo[] tables = [.. schema.Tables.Where(table => BackupCatalog.IsAmong(table, source.Tables))];
         var header = new BackupHeader(
-            BackupHeader.FormatOf(core.View, tables), name, BackupNames.IdOf(schema.At, id), core.View.ClusterId, source.Database,
-            schema.At, [], [], schedule, Instance: BackupHeader.InstanceOf(core.View));
+            BackupHeader.FormatOf(core.View, schema.Database.Spec, tables), name, BackupNames.IdOf(schema.At, id), core.View.ClusterId,
+            source.Database, schema.At, [], [], schedule, Instance: BackupHeader.InstanceOf(core.View));
         ImmutableArray<ExportedPart> parts = [.. tables.SelectMany(table => PartsOf(table, database.Spec, spec, header))];
         if (CheckParts(parts, source) is { } refused)
         {

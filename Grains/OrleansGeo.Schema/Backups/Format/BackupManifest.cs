@@ -22,21 +22,24 @@ internal sealed record BackupHeader(
 {
     public const int FirstFormat = 1;
 
-    /// <summary>The same files, whose rows may have values that need <see cref="ClusterVersion.Third"/>.</summary>
+    /// <summary>The same files, whose definitions or rows may need <see cref="ClusterVersion.Third"/>.</summary>
     public const int WithNewerValues = 2;
 
     [JsonIgnore]
     public string Folder => $"{Name}/{Id}";
 
     /// <summary>Returns the format of a new backup of some tables.</summary>
-    public static int FormatOf(SystemView view, IEnumerable<TableInfo> tables) => view.Version >= ClusterVersion.Third
-        && tables.Any(static table => RowLayout.Of(table).Types.Any(MayHaveNewerValues)) ? WithNewerValues : FirstFormat;
+    public static int FormatOf(SystemView view, DatabaseSpec database, IEnumerable<TableInfo> tables) =>
+        view.Version >= ClusterVersion.Third && (DatabaseSchemas.AreNewer(database) || tables.Any(IsNewer)) ? WithNewerValues : FirstFormat;
 
     /// <summary>Returns the instance for new backups. Nodes of the first release would write the same manifest without it.</summary>
     public static string? InstanceOf(SystemView view) => view.Version >= ClusterVersion.TaggedFields ? view.InstanceId : null;
 
     /// <summary>True if another cluster, or another installation of this one, has certainly written the backup.</summary>
     public bool IsForeign(SystemView view) => Cluster != view.ClusterId || (Instance is not null && Instance != view.InstanceId);
+
+    private static bool IsNewer(TableInfo table) => Wire.DescriptorCodec.VersionOf(table) >= (byte)ClusterVersion.Third
+        || NewerDefinitions.FindNameIn(table.Spec) is not null || RowLayout.Of(table).Types.Any(MayHaveNewerValues);
 
     private static bool MayHaveNewerValues(Expressions.StoredType type) =>
         type is { IsDeclared: true, Storage: DatumType.Float64 or DatumType.Decimal or DatumType.Json };

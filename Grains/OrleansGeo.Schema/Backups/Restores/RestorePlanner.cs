@@ -26,7 +26,6 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
 
         var (regions, before) = (new RegionMapping(spec.Regions), manifest.DecodeDatabase().Spec);
         var need = manifest.Backup.Format >= BackupHeader.WithNewerValues ? "the backup has the format 2"
-            : DatabaseSchemas.AreNewer(before) ? "the backup has schemas of SQL"
             : !ObjectNames.IsPlain(spec.Database, isWide: false) ? $"the database has the name {spec.Database}" : null;
         if (need is not null && await core.RequireVersionAsync(scope, ClusterVersion.Third, need, null) is { } early)
         {

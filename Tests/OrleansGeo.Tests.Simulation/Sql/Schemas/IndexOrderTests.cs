@@ -39,5 +39,6 @@ public sealed class IndexOrderTests
 
         Assert.Equal("0 0", _story.Host.Define(Options).Text());
         Assert.Equal("upgrade-needed", refused.Error?.Code);
+        Assert.Contains("the backup has the format 2", refused.Error!.Detail, StringComparison.Ordinal);
     }
 }
