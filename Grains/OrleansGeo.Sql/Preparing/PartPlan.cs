@@ -40,7 +40,7 @@ internal sealed class PartPlan
         IsBlindUpdate = IsLight && BlindUpdate.Fits(Queries);
         LocksFirst = IsLight && !IsBlindUpdate && Queries is [{ Command: "UPDATE" }]
             && Tables is [{ Spec.Locality: TableLocality.Regional }];
-        NamedTables = ReadsDefinitions || !Truncated.IsEmpty ? null : catalog.Named;
+        NamedTables = ReadsDefinitions || !Truncated.IsEmpty || catalog.MissesSequence ? null : catalog.Named;
         HasRegionalTable = Tables.Any(static table => table.Spec.Locality is TableLocality.Regional);
         Parts = Casts is null ? 0 : PlanWeight.PartsOf(Queries);
     }

@@ -19,6 +19,10 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     /// <summary>The names that were looked up, each with its table or null.</summary>
     public Dictionary<string, TableInfo?> Named { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>True if one of these tables owns a sequence that is gone. No name would show that it has come back.</summary>
+    public bool MissesSequence => _used.Values.SelectMany(static table => InfoOf(table).Spec.Columns)
+        .Any(column => column.OwnedSequence is not null && Objects.FindSequence(column.OwnedSequence) is null);
+
     /// <summary>The definitions at the timestamp of the statements; null if they read the present, or choose their timestamp.</summary>
     public PastDefinitions? Past { get; init; }
 

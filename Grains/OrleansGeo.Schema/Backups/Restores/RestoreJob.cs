@@ -185,17 +185,15 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
             Spec = indexes.Take(table.Info.Spec with { Name = name }),
             IndexStates = [.. table.Info.IndexStates.Select(index => index with { ReadableFrom = complete })],
         });
-        return new(job)
-        {
-            IsLast = true,
-            Writes =
-            [
-                CatalogChanges.Touch(DatabaseSchemas.With(database, schemas)),
-                .. tables.Select(Remove),
-                .. named.Select(static table =>
-                    new KeyWrite(WriteKind.Put, SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(table),
-                        Precondition.Absent)),
-            ],
-        };
+        ImmutableArray<KeyWrite> writes =
+        [
+            CatalogChanges.Touch(DatabaseSchemas.With(database, schemas)),
+            .. tables.Select(Remove),
+            .. named.Select(static table => new KeyWrite(
+                WriteKind.Put, SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(table), Precondition.Absent)),
+        ];
+
+        // A sequence that was not restored may have another name by now.
+        return new(job) { IsLast = true, Writes = SequenceLinks.Follow(core.View, writes).Plan?.Writes ?? writes };
     }
 }

@@ -53,6 +53,17 @@ internal sealed class SequenceLinks
             : (new([.. links.Writes, .. links.Needed.Select(static one => IndexRequests.Write(one, one.Info))]), null);
     }
 
+    /// <summary>Returns a table that comes back, without the sequences that have got other owners since its drop.</summary>
+    public static TableSpec WithoutTakenSequences(ObjectGraph objects, TableSpec table) => table with
+    {
+        Columns =
+        [
+            .. table.Columns.Select(column => column.OwnedSequence is { } id && objects.OwnersOf(ObjectId.OfSequence(id)).Any()
+                ? column with { OwnedSequence = null }
+                : column),
+        ],
+    };
+
     /// <summary>Returns null, or the error for a new default whose sequence does not exist.</summary>
     public GeoError? TryLink()
     {
@@ -98,8 +109,10 @@ internal sealed class SequenceLinks
 
     private void NoteNeeded(TableInfo table)
     {
-        var before = (_view.TableOf(table.Id) ?? _view.TableOf(table.Lineage?.Predecessor ?? 0))?.Info;
-        var added = SequencesOf(table).Except(before is null || _view.Dropped.ContainsKey(before.Id) ? [] : SequencesOf(before));
+        // A successor takes the name of the table that it replaces.
+        var before = (_view.TableOf(table.Id) ?? _view.Tables.GetValueOrDefault((table.Database, table.Spec.Name)))?.Info;
+        var wasInUse = before?.Identity == table.Identity && !_view.Dropped.ContainsKey(before.Id);
+        var added = SequencesOf(table).Except(wasInUse ? SequencesOf(before!) : []);
         foreach (var id in added.Where(id => !_written.ContainsKey(id) && Find(table.Database, id) is not null))
         {
             _needed[id] = _view.TableOf(id)!;

@@ -107,6 +107,7 @@ internal sealed class DroppedTableRequests(
         var version = Math.Max(table.SchemaVersion, enforced);
         var spec = new IndexNames(core.View, target.Database).Take(
             table.Spec with { Name = target.Table }, keepsIndexes: DroppedTables.PlainName(table.Spec.Name) == target.Table);
+        spec = SequenceLinks.WithoutTakenSequences(ObjectGraph.Of(core.View, target.Database), spec);
         table = table with { Spec = spec, SchemaVersion = version, MinSchemaVersion = version + 1 };
         (table, var validation) = ForeignKeyValidations.OfUndropped(core, table);
         var removal = new KeyWrite(WriteKind.Delete, SystemKeys.Dropped(table.Id), default, Precondition.VersionIs(kept.Version));

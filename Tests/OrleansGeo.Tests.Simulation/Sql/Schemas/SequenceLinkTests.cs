@@ -130,6 +130,60 @@ public sealed class SequenceLinkTests
     }
 
     [Fact]
+    public void A_restored_default_shows_the_present_name_of_its_sequence()
+    {
+        var story = new BackupStory(880_062);
+        Ok(story.Host.Define($"CREATE SEQUENCE s; {Create}"));
+        story.BackUp(BackupStory.Spec("full"));
+        Ok(story.Host.Define("ALTER SEQUENCE s RENAME TO r; CREATE SEQUENCE s"));
+        var restore = new RestoreSpec(new("main", "full"), SqlHost.Database) { Tables = BackupStory.Pairs(("t", "again")) };
+
+        story.End(story.Do((store, options) => store.RestoreBackupAsync(restore, options, default)));
+
+        Assert.Contains("nextval('public.r'::regclass)", story.Host.Define("SHOW CREATE TABLE again").Text(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_table_that_comes_back_leaves_its_sequence_to_a_new_owner()
+    {
+        var story = new BackupStory(880_063);
+        Ok(story.Host.Define($"CREATE SEQUENCE s; {Create}; ALTER SEQUENCE s OWNED BY t.id; CREATE TABLE u (id bigint)"));
+        Ok(story.Host.Define("DROP TABLE t"));
+        story.Do((store, options) => store.UndropTableAsync(new(SqlHost.Database, "s"), null, options, default));
+        Ok(story.Host.Define("ALTER SEQUENCE s OWNED BY u.id"));
+
+        story.Do((store, options) => store.UndropTableAsync(s_table, null, options, default));
+
+        story.Host.Expect("ok DROP TABLE t\nok SELECT nextval('s')\nok DROP TABLE u\n42P01 SELECT nextval('s')");
+    }
+
+    [Fact]
+    public void A_kept_plan_finds_an_owned_sequence_that_comes_back()
+    {
+        const string Restart = "SELECT setval(pg_get_serial_sequence('t', 'id'), 100)";
+        var story = new BackupStory(880_064);
+        Ok(story.Host.Define($"CREATE SEQUENCE s; {Create}; ALTER SEQUENCE s OWNED BY t.id"));
+        Ok(story.Host.Define("DROP TABLE t"));
+        story.Do((store, options) => store.UndropTableAsync(s_table, null, options, default));
+        Ok(story.Host.Define(Restart));
+
+        story.Do((store, options) => store.UndropTableAsync(new(SqlHost.Database, "s"), null, options, default));
+
+        Assert.Equal("100", story.Host.Define(Restart).Text());
+    }
+
+    [Fact]
+    public void Rewrites_of_a_table_do_not_hold_its_sequence()
+    {
+        var story = new LockStory();
+        Ok(story.Host.Define($"CREATE SEQUENCE s; {Create}; ALTER TABLE t ADD n int; {Insert}"));
+
+        story.Begin(Europe, Serializable, "ALTER TABLE t ALTER n TYPE text; ALTER TABLE t ALTER n TYPE int USING n::int");
+
+        Assert.Null(story.Host.NodeOf(new(1)).System.FindTable(new(SqlHost.Database, "s"))!.Info.Hold);
+    }
+
+    [Fact]
     public void REST_cannot_create_a_default_without_its_sequence()
     {
         var story = new BackupStory(880_061);
