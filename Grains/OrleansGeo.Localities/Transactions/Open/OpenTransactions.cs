@@ -43,7 +43,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         var id = core.RandomId();
         _incarnation ??= core.Host.Prng.NextUInt64();
         var transaction = new OpenTransaction(new(core.Host.Self.Id, _incarnation.Value, id), database, begin);
-        if (_registry.TryAdd(new Entry(transaction, begin.Caller, core.Host.Time), begin.CallerOpenMax) is { } refused)
+        if (_registry.TryAdd(new Entry(transaction, begin.Caller, core), begin.CallerOpenMax) is { } refused)
         {
             return scope.Fail<TransactionBegun>(refused);
         }
@@ -216,11 +216,12 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
             .FirstOrDefault();
     }
 
-    private sealed class Entry(OpenTransaction transaction, string? caller, TimeProvider time)
+    private sealed class Entry(OpenTransaction transaction, string? caller, GatewayServices core)
         : RegisteredTransaction(new([.. transaction.Handle.Id]), transaction.Database, caller)
     {
-        // When a change of the schema first found it in its way. For an idle transaction, that is its last step.
-        private long? _awaitedSince;
+        // By table: when a change first found it in its way. For an idle transaction, that is its last step. Each change writes the record
+        // of its table, so the version of that record tells them apart.
+        private Dictionary<long, (HlcTimestamp? Change, long Since)>? _awaited;
 
         public OpenTransaction Transaction => transaction;
 
@@ -244,8 +245,13 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
                 return null;
             }
 
-            _awaitedSince ??= IsBusy ? time.GetTimestamp() : UsedAt;
-            var isAwaited = time.GetElapsedTime(_awaitedSince.Value) < s_awaitedMax || PlantedBug.Is(BugIsAwaitedForever);
+            var (time, change) = (core.Host.Time, core.View.TableOf(fence.Table)?.Version);
+            if (!(_awaited ??= []).TryGetValue(fence.Table, out var awaited) || awaited.Change != change)
+            {
+                _awaited[fence.Table] = awaited = (change, IsBusy ? time.GetTimestamp() : UsedAt);
+            }
+
+            var isAwaited = time.GetElapsedTime(awaited.Since) < s_awaitedMax || PlantedBug.Is(BugIsAwaitedForever);
             return isAwaited ? new(fence.Table, Waiter: null) : null;
         }
     }

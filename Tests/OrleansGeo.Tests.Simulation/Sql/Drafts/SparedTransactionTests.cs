@@ -113,6 +113,21 @@ public sealed class SparedTransactionTests
         Assert.True(_story.Send(block, "COMMIT") == "40001", "a child has no parent");
     }
 
+    [Fact]
+    public void A_later_change_waits_again_for_an_active_transaction()
+    {
+        var open = Begin();
+        Ok(Step(open, Put(1)));
+        Assert.Equal("57014", Host.Define(Column, options: new(TimeSpan.FromSeconds(5))).State());
+        Host.RunFor(11_000);
+        Ok(Step(open, Put(5)));
+        var changed = Start(Index);
+        Host.RunFor(5_000);
+
+        Assert.Null(Step(open, new TransactionStep.Commit()).Error);
+        AssertChanged(changed);
+    }
+
     private static TransactionStep.Write Put(long id) => new([new(Items.Table, new(
         WriteKind.Put, [Datum.FromInt64(id)], [new("n", Datum.FromInt64(1))], Precondition.None))]);
 
