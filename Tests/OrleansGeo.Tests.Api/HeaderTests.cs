@@ -148,6 +148,20 @@ public sealed class HeaderTests : IAsyncLifetime
             .IsProblem(400, "bad-header", "Idempotency-Key");
     }
 
+    [Theory]
+    [InlineData("PATCH", "/city", """{"addColumns":[{"name":"note","type":"int64"}]}""")]
+    [InlineData("POST", "", """
+        {"name": "staff", "primaryKey": ["id"], "columns": [{"name": "id", "type": "int64"}, {"name": "boss", "type": "int64"}],
+         "foreignKeys": [{"name": "led", "columns": ["boss"], "referencedTable": "staff"}]}
+        """)]
+    public async Task Routes_that_wait_for_open_transactions_have_the_longest_timeout(string method, string path, string body)
+    {
+        await _api.SendAsync(method, $"/v1/databases/geo/tables{path}", body);
+        Assert.Equal(TimeSpan.FromSeconds(60), _api.Store.LastOptions!.Timeout);
+        await _api.SendAsync(method, $"/v1/databases/geo/tables{path}", body, ("Geo-Timeout-Ms", "700"));
+        Assert.Equal(TimeSpan.FromMilliseconds(700), _api.Store.LastOptions!.Timeout);
+    }
+
     [Fact]
     public async Task Timeout_and_session_reach_the_store()
     {

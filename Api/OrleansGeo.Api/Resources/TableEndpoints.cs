@@ -34,7 +34,8 @@ internal static class TableEndpoints
 
     private static Task<IResult> Create(string db, HttpContext http, IGeoStore store) =>
         JsonBody.ExecuteAsync(http, SpecReader.Table, async spec => Answer.Of(
-            await store.CreateTableAsync(db, spec, http.Options(), http.RequestAborted), TableView.Of, StatusCodes.Status201Created,
+            await store.CreateTableAsync(db, spec, spec.ForeignKeys.IsEmpty ? http.Options() : http.PatientOptions(), http.RequestAborted),
+            TableView.Of, StatusCodes.Status201Created,
             $"{http.Request.PathBase}{RowPath.OfTable(db, spec.Name)}"));
 
     private static async Task<IResult> Get(string db, string table, HttpContext http, IGeoStore store) =>
@@ -43,7 +44,7 @@ internal static class TableEndpoints
     private static Task<IResult> Change(string db, string table, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync<object>(
         http, static members => PlacementReader.IsOfPlacement(members) ? PlacementReader.Table(members) : SpecReader.Change(members),
         async change => change is TableChange columns
-            ? Answer.Of(await store.ChangeTableAsync(new(db, table), columns, http.Options(), http.RequestAborted), TableView.Of)
+            ? Answer.Of(await store.ChangeTableAsync(new(db, table), columns, http.PatientOptions(), http.RequestAborted), TableView.Of)
             : Answer.Accepted(http, await store.MoveTableAsync(new(db, table), (TableMove)change, http.Options(), http.RequestAborted)),
         allowPatch: true);
 
