@@ -12,6 +12,12 @@ internal sealed class SqlRequests(SqlServices sql)
 
     public async Task<GeoResult<SqlResults>> ExecuteAsync(RequestState scope, ExecuteSql request)
     {
+        // Only another node may say which region was called.
+        if (scope.ForwardedAs is null && request.Sql is { Connection: null, GatewayRegion: not null })
+        {
+            request = request with { Sql = request.Sql with { GatewayRegion = null } };
+        }
+
         var result = await ParseAndRunAsync(scope, request);
         return result.Error is { } error ? result with { Error = SqlErrors.WithState(error) } : result;
     }

@@ -33,12 +33,11 @@ internal static class SqlEndpoints
         }
 
         var rights = Credential.Of(http)?.SqlRightsIn(db) ?? SqlRights.All;
-
-        // A change of the schema waits for its operations.
-        var options = !http.Request.Headers.ContainsKey("Geo-Timeout-Ms") && sql.MayChangeSchema
-            ? http.Options() with { Timeout = TimeSpan.FromMilliseconds(GeoRequest.TimeoutMsMax) }
-            : http.Options();
-        var done = await store.ExecuteSqlAsync(db, sql with { Rights = rights }, GeoRequest.Of(http).Bound, options, http.RequestAborted);
+        var quota = OpenTransactionEndpoints.WithCaller(new(), http);
+        var options = sql.MayChangeSchema ? http.PatientOptions() : http.Options();
+        var done = await store.ExecuteSqlAsync(
+            db, sql with { Rights = rights, Caller = quota.Caller, CallerOpenMax = quota.CallerOpenMax }, GeoRequest.Of(http).Bound,
+            options, http.RequestAborted);
         return done.IsOk ? new SqlAnswer(done.Value, done.Meta)
             : done.Error.Code == RefusedChanges.Code ? new GeoProblem(ProblemKinds.OfStatus(StatusCodes.Status403Forbidden), done.Error)
             : new GeoProblem(done.Error, done.Meta);

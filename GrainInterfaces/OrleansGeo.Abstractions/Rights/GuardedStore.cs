@@ -74,7 +74,10 @@ internal abstract class GuardedStore(IGeoStore store) : IForwardingStore
     // Only the node finds out which rights statements need.
     private object Limited(object request) => request switch
     {
-        ExecuteSql one => one with { Sql = one.Sql with { Rights = one.Sql.Rights.LimitedTo(one.Database, Has) } },
+        ExecuteSql { Sql: var sql } one when WithCaller(new()) is var begin => one with
+        {
+            Sql = sql with { Rights = sql.Rights.LimitedTo(one.Database, Has), Caller = begin.Caller, CallerOpenMax = begin.CallerOpenMax },
+        },
         ExecuteSqlBatch { Batch: var batch } one when WithCaller(new()) is var begin => one with
         {
             Batch = batch with

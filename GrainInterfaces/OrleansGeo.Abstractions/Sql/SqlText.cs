@@ -16,9 +16,10 @@ internal sealed partial record SqlText(string Text, ImmutableArray<Datum> Parame
     public const int ParametersMax = ushort.MaxValue;
 
     /// <summary>The words of which every statement that writes has one, as a regular expression.</summary>
-    public const string WriteWords = $"insert|into|update|delete|upsert|truncate|nextval|setval|{SchemaWords}";
+    public const string WriteWords = $"insert|update|delete|upsert|truncate|nextval|setval|{SchemaWords}";
 
-    private const string SchemaWords = "create|alter|drop";
+    // Many columns have the name comment. An INTO without INSERT or UPSERT may be that of a SELECT.
+    private const string SchemaWords = @"create|alter|drop|comment(?=\s+on\b|\s*(?:/\*|--))|into(?<!\b(?:insert|upsert)\s+into)";
 
     /// <summary>The region of the called node, if that has passed the statements on; else null.</summary>
     public string? GatewayRegion { get; init; }
@@ -31,6 +32,14 @@ internal sealed partial record SqlText(string Text, ImmutableArray<Datum> Parame
     public SqlConnection? Connection { get; init; }
 
     public SqlRights Rights { get; init; } = SqlRights.All;
+
+    /// <summary>See <see cref="TransactionBegin.Caller"/>. It applies if the statements need a draft.</summary>
+    [NotEncoded]
+    public string? Caller { get; init; }
+
+    /// <inheritdoc cref="TransactionBegin.CallerOpenMax"/>
+    [NotEncoded]
+    public int? CallerOpenMax { get; init; }
 
     /// <summary>The positions of the parameters that <see cref="ArrayOf"/> has made. Their places must give them an array type.</summary>
     public ImmutableArray<int> Arrays { get; init; } = [];

@@ -162,6 +162,10 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         return Draft;
     }
 
+    /// <inheritdoc cref="RegisteredTransaction.UseBelow"/>
+    public TableUser? UseBelow(TableFence fence) =>
+        State.Tables.Find(fence.Table)?.VersionInRequests < fence.Fence ? new(fence.Table, Holder.Waiter) : null;
+
     /// <summary>Undoes the statements after a savepoint, if this node knows it.</summary>
     public void RollBackTo(string savepoint)
     {

@@ -229,8 +229,7 @@ internal sealed class OpenBlocks(SqlServices sql)
         public override bool IsAbandoned(TimeSpan idle) =>
             blocks._registry.IsDatabaseDropped(this) || (Running is null && (idle > IdleMax || IsConnectionLost));
 
-        public override TableUser? UseBelow(TableFence fence) =>
-            block.State.Tables.Find(fence.Table)?.VersionInRequests < fence.Fence ? new(fence.Table, block.Holder.Waiter) : null;
+        public override TableUser? UseBelow(TableFence fence) => block.UseBelow(fence);
 
         // A step that still runs ends the block when it returns.
         public override void OnRemoved()

@@ -1,3 +1,4 @@
+using System.Text;
 using OrleansGeo.Requests;
 using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Sql.Planning.Syntax;
@@ -17,24 +18,30 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
     /// <summary>Test builds only: a block runs although an earlier attempt has committed some of its statements without a draft.</summary>
     public const string BugRepeatsPieces = "sql.block-repeats-pieces";
 
+    /// <summary>Test builds only: a change of the schema that waits for a block does not learn that the block waits too.</summary>
+    public const string BugHidesWait = "sql.block-hides-wait";
+
     private static readonly TimeSpan s_commitTimeout = TimeSpan.FromMinutes(1);
 
     private readonly GatewayServices _core = sql.Core;
     private readonly DraftReceipt? _receipt = ReceiptOf(request);
     private readonly List<AuditName> _changes = [];
     private TimeSpan? _waitMax;
+    private bool _hasOutlastedRequest;
+    private GeoError? _refusalOfCommit;
 
     private string Database => request.Whole.Database;
 
     private ImmutableArray<ScriptPart> Pieces => request.Part.Pieces.IsEmpty ? [request.Part] : request.Part.Pieces;
 
-    /// <summary>Returns the answer of an earlier attempt that was such a block; null if there was none.</summary>
-    /// <exception cref="StoreFailedException">That could not be found out.</exception>
-    public async Task<GeoResult<SqlResults>?> FindAsync(RequestState scope)
+    /// <summary>Waits for an earlier attempt that is such a block, and returns its answer or the error of the search; else null.</summary>
+    public async Task<GeoResult<SqlResults>?> FindEarlierAsync()
     {
-        var (answer, at, error) = _receipt is null ? default : await sql.Drafts.Receipts.FindAsync(scope, Database, _receipt);
-        StepErrors.Require(error);
-        return answer is null ? null : RequestRecords.ResultOf(scope, RequestRecords.Decode([.. answer]), at);
+        var scope = request.Scope;
+        return _receipt is null ? null
+            : (await _core.RefreshSystemAsync(scope) ?? await sql.Drafts.Receipts.AwaitFreeAsync(scope, _receipt)) is { } error
+                ? scope.Fail<SqlResults>(error)
+            : await FindAsync(scope, _receipt);
     }
 
     /// <summary>Returns the answer; null if an earlier attempt has executed its first change without a block.</summary>
@@ -56,12 +63,19 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
 
         var run = new LastingRun(_core, scope);
         _waitMax = run.WaitMax;
-        var done = await run.RunAsync(own => RepeatAsync(own, nameOf), unknown => scope.Fail<SqlResults>(unknown));
+        var done = await run.RunAsync(own => RepeatAsync(own, nameOf), unknown =>
+        {
+            _hasOutlastedRequest = true;
+            return scope.Fail<SqlResults>(unknown);
+        });
         return done is null ? null : done with { Meta = scope.Meta("strong", done.Meta.ReadTimestamp, 0) };
     }
 
     private static DraftReceipt? ReceiptOf(PartRequest request) =>
         request.Name.IsSome ? DraftReceipt.Plain(Convert.ToHexStringLower(request.Name.Id.AsSpan()), request.Name.BodyHash) : null;
+
+    private static GeoError ConflictOr(GeoError error) =>
+        SqlErrors.IsRollback(error) ? OpenTransactionErrors.Conflict(error.Detail) : error;
 
     // The caller answers the other statements of a part without pieces.
     private IEnumerable<ScriptPart> StatementsOf(ScriptPart piece) => (request.Part.Pieces.IsEmpty ? piece.Queries : piece.Statements)
@@ -69,15 +83,31 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
 
     private bool UsesOnlyRows(ScriptPart? part) => part is { Queries.IsEmpty: false } && !LargeTruncation.MayApply(_core, part);
 
+    private async Task<GeoResult<SqlResults>?> FindAsync(RequestState scope, DraftReceipt receipt)
+    {
+        var (answer, at, error) = await sql.Drafts.Receipts.FindAsync(scope, Database, receipt);
+        return error is not null ? scope.Fail<SqlResults>(error)
+            : answer is null ? null : RequestRecords.ResultOf(scope, RequestRecords.Decode([.. answer]), at);
+    }
+
     private async Task<GeoResult<SqlResults>?> RepeatAsync(RequestState scope, Func<ScriptPart, RequestName> nameOf)
     {
         for (var round = 0; ; round++)
         {
-            var done = await AttemptAsync(scope, nameOf);
+            _changes.Clear();
+            var done = await AttemptAsync(scope, nameOf, open => ExecuteAsync(scope, open));
+
+            // The draft may have been announced, and then only its end shows that no rows have committed. So another records the error.
+            if (_refusalOfCommit is { } refusal)
+            {
+                _refusalOfCommit = null;
+                done = await AttemptAsync(scope, nameOf, open => FailAsync(scope, open.Block, refusal));
+            }
+
             var isConflict = done?.Error is { Kind: GeoErrorKind.Conflict } || GatewayServices.IsOutdated(done?.Error);
             if (!isConflict || request.Scope.IsOver)
             {
-                sql.Audit([.. _changes], done?.Error, request.Scope);
+                Audit(done);
                 return isConflict ? scope.Fail<SqlResults>(SqlErrors.ConflictsUntilDeadline) : done;
             }
 
@@ -86,25 +116,29 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
         }
     }
 
-    private async Task<GeoResult<SqlResults>?> AttemptAsync(RequestState scope, Func<ScriptPart, RequestName> nameOf)
+    // The caller logs each TRUNCATE with the answer to the request, which may lack the outcome.
+    private void Audit(GeoResult<SqlResults>? done)
     {
-        var block = new OpenBlock(sql, Database, scope.Began) { Now = _core.Host.WallTime };
-        var start = scope.Fork(s_commitTimeout);
-        _changes.Clear();
+        sql.Audit([.. _changes], done?.Error, request.Scope);
+        if (_hasOutlastedRequest && done is not null)
+        {
+            sql.Truncations.Add(request.Scope, Database, request.Part, done.Error);
+        }
+    }
+
+    private async Task<GeoResult<SqlResults>?> AttemptAsync(
+        RequestState scope, Func<ScriptPart, RequestName> nameOf, Func<Entry, Task<GeoResult<SqlResults>>> execute)
+    {
+        var open = new Entry(new(sql, Database, scope.Began) { Now = _core.Host.WallTime }, scope.Began, request.Whole.Sql.Caller);
         try
         {
-            if (_receipt is not null)
+            var known = await BeginAsync(scope, open);
+            if (known is not null || (_receipt is not null && await HasBegunInPiecesAsync(scope, nameOf)))
             {
-                var known = await ClaimAsync(start, block, _receipt);
-                var hasBegun = known is null && await HasBegunInPiecesAsync(start, nameOf);
-                scope.Join([start]);
-                if (known is not null || hasBegun)
-                {
-                    return known;
-                }
+                return known;
             }
 
-            return await ExecuteAsync(scope, block);
+            return await execute(open);
         }
         catch (StoreFailedException failure)
         {
@@ -112,27 +146,40 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
         }
         finally
         {
-            block.End();
-            await block.DraftEnded;
+            _core.Transactions.Remove(open);
+            open.Block.End();
+            await open.Block.DraftEnded;
         }
     }
 
-    // Returns the answer of an earlier attempt, or null. That attempt may have dropped the database later.
-    private async Task<GeoResult<SqlResults>?> ClaimAsync(RequestState scope, OpenBlock block, DraftReceipt receipt)
+    // Returns the answer of an earlier attempt, or null. That attempt may have dropped the database later, and no limit hides its answer.
+    private async Task<GeoResult<SqlResults>?> BeginAsync(RequestState whole, Entry open)
     {
-        var receipts = sql.Drafts.Receipts;
-        StepErrors.Require(await receipts.AwaitFreeAsync(request.Scope.Fork(), receipt));
-        if (await FindAsync(scope) is { } known)
+        if (_receipt is null)
         {
-            return known;
+            Register(open);
+            return null;
         }
 
-        var draft = await block.DraftAsync(scope);
-        StepErrors.Require(await receipts.ClaimAsync(scope, new(_core, sql.Drafts, draft), draft, receipt));
-        return await FindAsync(scope);
+        var receipts = sql.Drafts.Receipts;
+        StepErrors.Require(await receipts.AwaitFreeAsync(request.Scope.Fork(), _receipt));
+        var scope = whole.Fork(s_commitTimeout);
+        var known = await FindAsync(scope, _receipt);
+        if (known is null)
+        {
+            Register(open);
+            var draft = await open.Block.DraftAsync(scope);
+            StepErrors.Require(await receipts.ClaimAsync(scope, new(_core, sql.Drafts, draft), draft, _receipt));
+            known = await FindAsync(scope, _receipt);
+        }
+
+        whole.Join([scope]);
+        return known;
     }
 
-    // The pieces run in their order, so only the first one that changes anything needs a look.
+    private void Register(Entry open) => StepErrors.Require(_core.Transactions.TryAdd(open, request.Whole.Sql.CallerOpenMax));
+
+    // The pieces run in their order, so only the first one that leaves a record needs a look. A setval leaves none.
     private async Task<bool> HasBegunInPiecesAsync(RequestState scope, Func<ScriptPart, RequestName> nameOf)
     {
         if (PlantedBug.Is(BugRepeatsPieces))
@@ -140,25 +187,30 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
             return false;
         }
 
-        var first = Pieces.First(static piece => piece.Changes);
-        var alone = request with { Scope = scope.Fork(), Part = first, Name = nameOf(first) };
-        if (first.Statements is [DefinitionStatement definition])
-        {
-            return !await new StatementOrigins(_core, sql.DefinitionOf(alone)).TryMarkBlockAsync(definition);
-        }
+        var first = Pieces.First(
+            static piece => piece is { FirstWritten: not null } or { Statements: [DefinitionStatement { Changes: true }] });
+        var alone = request with { Scope = scope.Fork(s_commitTimeout), Part = first, Name = nameOf(first) };
+        var hasBegun = first.Statements is [DefinitionStatement definition]
+            ? !await new StatementOrigins(_core, sql.DefinitionOf(alone)).TryMarkBlockAsync(definition)
+            : await IsRecordedAsync(alone);
+        scope.Join([alone.Scope]);
+        return hasBegun;
+    }
 
-        var found = first.FirstWritten is null ? null : await new RequestRecords(_core, sql.Rows).FindAnywhereAsync(alone);
+    private async Task<bool> IsRecordedAsync(PartRequest alone)
+    {
+        var found = await new RequestRecords(_core, sql.Rows).FindAnywhereAsync(alone);
         var isRecorded = found?.Error is not { } error || error.Code == SqlErrors.Code || TransactionRefusals.IsCommitted(error);
         return isRecorded ? found is not null : throw new StoreFailedException(found!.Error!);
     }
 
-    private async Task<GeoResult<SqlResults>> ExecuteAsync(RequestState scope, OpenBlock block)
+    private async Task<GeoResult<SqlResults>> ExecuteAsync(RequestState scope, Entry open)
     {
-        var (results, bytes) = (ImmutableArray.CreateBuilder<SqlResult>(), 0L);
+        var (block, results, bytes) = (open.Block, ImmutableArray.CreateBuilder<SqlResult>(), 0L);
         foreach (var part in Pieces.SelectMany(StatementsOf))
         {
             var (result, error) = bytes > RequestRun.ResultBytesMax ? (null, SqlErrors.Of(RequestRun.ResultTooLarge(), ""))
-                : await RunAsync(scope, block, part);
+                : await RunAsync(scope, open, part);
             if (result is null)
             {
                 return await FailAsync(scope, block, SqlErrors.InPart(error!, request.Whole.Sql.Text, request.Part.Offset));
@@ -175,45 +227,57 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
             return scope.Ok(done, "strong", block.State.ReadAt);
         }
 
-        if (await RemoveDroppedKeysAsync(scope, block) is { } unfinished)
+        if (await RemoveDroppedKeysAsync(scope, open) is { } unfinished)
         {
             return await FailAsync(scope, block, unfinished);
         }
 
         NoteOutcome(block, new(done, null, []), bytes);
-        var committed = await StepAsync(scope, block, part: null, SqlStepEnd.Commit, s_commitTimeout);
-        return committed.Error switch
+        var committed = await StepAsync(scope, open, part: null, SqlStepEnd.Commit, s_commitTimeout);
+        if (BlockErrors.InDraft(committed.Error) is not { } refusal)
         {
-            null => scope.Ok(done, "strong", scope.Seen),
-            { Kind: GeoErrorKind.OutcomeUnknown } => scope.Fail<SqlResults>(RequestState.UnknownOutcome),
-            var refusal => scope.Fail<SqlResults>(BlockErrors.InDraft(refusal)!),
-        };
+            return scope.Ok(done, "strong", scope.Seen);
+        }
+
+        if (refusal.Kind == GeoErrorKind.OutcomeUnknown)
+        {
+            return scope.Fail<SqlResults>(RequestState.UnknownOutcome);
+        }
+
+        _refusalOfCommit = NeedsReceipt(refusal) ? refusal : null;
+        return scope.Fail<SqlResults>(ConflictOr(refusal));
     }
 
     // As on a connection, only a change of the schema has more time than a request.
-    private async Task<(SqlResult? Result, GeoError? Error)> RunAsync(RequestState scope, OpenBlock block, ScriptPart part)
+    private async Task<(SqlResult? Result, GeoError? Error)> RunAsync(RequestState scope, Entry open, ScriptPart part)
     {
         if (part.Statements[0] is TransactionStatement control)
         {
             return (new([], []) { Command = control.Tag }, null);
         }
 
-        if (part.FirstWritten is not null && await RemoveDroppedKeysAsync(scope, block) is { } unfinished)
+        if (part.FirstWritten is not null && await RemoveDroppedKeysAsync(scope, open) is { } unfinished)
         {
             return (null, unfinished);
         }
 
         var time = UsesOnlyRows(part) ? scope.Options.Timeout : DefinitionRunner.TimeMax;
-        var answer = await StepAsync(scope, block, part, SqlStepEnd.None, time);
+        var answer = await StepAsync(scope, open, part, SqlStepEnd.None, time);
         return answer.Error is null ? (answer.Results[0], null) : (null, answer.Error);
     }
 
-    private async Task<GeoError?> RemoveDroppedKeysAsync(RequestState scope, OpenBlock block) =>
-        block.Draft is not { } draft || !DraftRun.WithDroppedKeys(draft).Any() ? null
-        : (await StepAsync(scope, block, part: null, SqlStepEnd.None, DefinitionRunner.TimeMax)).Error;
+    private async Task<GeoError?> RemoveDroppedKeysAsync(RequestState scope, Entry open) =>
+        open.Block.Draft is not { } draft || !DraftRun.WithDroppedKeys(draft).Any() ? null
+        : (await StepAsync(scope, open, part: null, SqlStepEnd.None, DefinitionRunner.TimeMax)).Error;
 
-    private async Task<SqlStepAnswer> StepAsync(RequestState scope, OpenBlock block, ScriptPart? part, SqlStepEnd end, TimeSpan time)
+    private async Task<SqlStepAnswer> StepAsync(RequestState scope, Entry open, ScriptPart? part, SqlStepEnd end, TimeSpan time)
     {
+        var (block, registry) = (open.Block, _core.Transactions);
+        if (registry.IsDatabaseDropped(open))
+        {
+            return new([], DatabaseUse.Dropped(Database), IsOpen: false);
+        }
+
         // A query waits until its time is over, and so has 55P03 only from NOWAIT.
         var waitMax = UsesOnlyRows(part) ? null : _waitMax;
         if (_waitMax is not null)
@@ -223,24 +287,28 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
 
         var step = new SqlStep([], Number: 1, _core.Host.Self.Id.Value, end) { MayOutlastCall = part is null && end == SqlStepEnd.None };
         var (own, sent) = (scope.Fork(time), new StepSqlBlock(Database, part is null ? [] : [request.Whole.Sql], step));
-        var answer = await block.StepAsync(own, new(sent, part is null ? [] : [part], MayLeave: false), refusal: null);
+        var full = part is null ? null : registry.CheckGrowth(open);
+        var answer = await block.StepAsync(own, new(sent, part is null ? [] : [part], MayLeave: false), full);
+        registry.NoteUsed(open);
         scope.Join([own]);
         scope.RowsToRemove = null;
         _changes.AddRange(answer.Changes);
+        if (answer.Error is { Kind: not GeoErrorKind.OutcomeUnknown } && registry.IsDatabaseDropped(open))
+        {
+            return answer with { Error = DatabaseUse.Dropped(Database) };
+        }
+
         return answer.Error is { } error && waitMax is not null ? answer with { Error = LastingRun.OfWait(error) } : answer;
     }
 
     // Without a receipt, a delayed attempt could succeed after the client has got the error.
+    private bool NeedsReceipt(GeoError error) => _receipt is not null && error.Code == SqlErrors.Code && !SqlErrors.IsRollback(error);
+
     private async Task<GeoResult<SqlResults>> FailAsync(RequestState scope, OpenBlock block, GeoError error)
     {
-        if (SqlErrors.IsRollback(error))
+        if (!NeedsReceipt(error))
         {
-            return scope.Fail<SqlResults>(OpenTransactionErrors.Conflict(error.Detail));
-        }
-
-        if (_receipt is null || error.Code != SqlErrors.Code)
-        {
-            return scope.Fail<SqlResults>(error);
+            return scope.Fail<SqlResults>(ConflictOr(error));
         }
 
         var (recorded, own) = (SqlErrors.AsRecorded(error), scope.Fork(s_commitTimeout));
@@ -257,6 +325,23 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
         {
             var answer = RequestRecords.Encode(outcome, bytes, mayShowRows: !Domicile.Restricts(_core, Database), _core.View.Version);
             block.Draft!.NoteReceipt(_receipt with { Answer = answer });
+        }
+    }
+
+    // No two requests of a node have the same age. The attempt removes its entry itself.
+    private sealed class Entry(OpenBlock block, HlcTimestamp began, string? caller)
+        : RegisteredTransaction(new([.. Encoding.UTF8.GetBytes($"request {began}")]), block.Database, caller)
+    {
+        public OpenBlock Block => block;
+
+        public override (int Open, long Bytes) Needed => (1, block.State.Bytes);
+
+        public override bool IsAbandoned(TimeSpan idle) => false;
+
+        public override TableUser? UseBelow(TableFence fence)
+        {
+            var user = block.UseBelow(fence);
+            return user is not null && PlantedBug.Is(BugHidesWait) ? user with { Waiter = null } : user;
         }
     }
 }

@@ -37,8 +37,11 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
             return await block.RunAsync(_ => request.Name);
         }
 
-        // An earlier attempt may have found more rows.
-        return plan.Truncated.Any(static table => table.Lineage is not null) ? await block.FindAsync(_scope) : null;
+        // An earlier attempt may have found more rows. Without a key, only the called node can have been before a forwarded attempt.
+        // Its block changes the record of a table, so the forward is declined, or finds a successor of that table.
+        var isFirst = _scope.ForwardedAs is { } name && !RequestForwarder.HasKey(name)
+            && plan.Truncated.All(static table => table.Lineage is null);
+        return isFirst ? null : await block.FindEarlierAsync();
     }
 
     /// <summary>Executes the statement in a block. Returns null if its rows are to be deleted.</summary>

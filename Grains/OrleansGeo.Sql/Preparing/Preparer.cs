@@ -102,7 +102,7 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
     {
         var (scope, whole, part, _) = request;
         scope.NamesFrom ??= core.View.Tables;
-        var called = (scope.ForwardedAs is null && whole.Sql.Connection is null ? null : whole.Sql.GatewayRegion) ?? core.Host.Self.Region;
+        var called = whole.Sql.GatewayRegion ?? core.Host.Self.Region;
         var node = new NodeFacts(scope.View, core.Host.WallTime, core.Host.Prng.Fork(0), DrawUuidSecret(), called, scope.Region ?? called)
         {
             Block = request.Block,

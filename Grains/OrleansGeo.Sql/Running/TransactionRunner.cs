@@ -59,7 +59,7 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
         {
             // The statements may have been valid, and executed, before a table was changed.
             var mayBeRecorded = failure is SqlException && request is { Name.IsSome: true, Part.FirstWritten: not null };
-            return (mayBeRecorded ? await _records.FindAnywhereAsync(request) : null) ?? request.Scope.Fail<SqlResults>(error);
+            return (mayBeRecorded ? await FindOutcomeAsync(request) : null) ?? request.Scope.Fail<SqlResults>(error);
         }
 
         if (request.Whole.Sql.Connection is null)
@@ -87,6 +87,10 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
             return await ForwardAsync(request, part, elsewhere.Home);
         }
     }
+
+    private async Task<GeoResult<SqlResults>?> FindOutcomeAsync(PartRequest request) =>
+        (LargeTruncation.MayApply(core, request.Part) ? await new RequestBlock(sql, request).FindEarlierAsync() : null)
+        ?? await _records.FindAnywhereAsync(request);
 
     // Returns null unless a table is closed. Such a table serves a request until its ranges refuse it, so the first attempt does not wait.
     private async Task<GeoError?> AwaitOpenAsync(PartRequest request, PartPlan plan)

@@ -380,6 +380,8 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     private SqlText TextOf(string text) => new(text, _at.Command.Parameters)
     {
         Rights = batch.Rights,
+        Caller = batch.Caller,
+        CallerOpenMax = batch.CallerOpenMax,
         GatewayRegion = region,
         Connection = new(State.Session.User, State.Changed, Block.BeganUnixMs, _at.Command.ParameterTypes, _at.Command.BinaryColumns)
         {

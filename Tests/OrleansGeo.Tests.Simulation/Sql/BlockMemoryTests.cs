@@ -30,6 +30,18 @@ public sealed class BlockMemoryTests
         Assert.Null(BeginOverRest());
     }
 
+    [Fact]
+    [Long]
+    public void A_request_with_DDL_cannot_grow_beyond_the_limit()
+    {
+        const string Text = """
+            INSERT INTO items (id, region) SELECT i, repeat('x', 30000) FROM generate_series(2, 11) i; CREATE TABLE t ()
+            """;
+
+        Assert.Equal(GeoErrorKind.Overloaded, _host.Define(Text).Error?.Kind);
+        Assert.Null(BeginOverRest());
+    }
+
     private GeoErrorKind? BeginOverRest() =>
         _host.Ask(1, static store => store.BeginTransactionAsync(SqlHost.Database, new(), SqlHost.Patient, default)).Error?.Kind;
 }

@@ -41,6 +41,21 @@ public sealed class DefinitionLogTests : IRequestLog
     }
 
     [Fact]
+    [Long]
+    public void A_TRUNCATE_that_outlasts_its_request_is_logged_again_with_its_outcome()
+    {
+        var host = new ScenarioHost(880_013, syncMicros: 200);
+        Ok(host.Define("CREATE TABLE big AS SELECT generate_series(1, 6000) AS c"));
+        ((Gateway)host.NodeOf(new(1)).Gateway!).Log = this;
+
+        host.Define("TRUNCATE big; SELECT pg_sleep(1.5); SELECT pg_sleep(1.5)", options: new(TimeSpan.FromSeconds(2)));
+        host.RunFor(10_000);
+
+        var truncations = _changes.Where(static one => one.Operation == "truncateTable");
+        Assert.Equal(["outcome-unknown", "ok"], truncations.Select(static one => one.Outcome));
+    }
+
+    [Fact]
     public void TRUNCATE_is_logged_for_each_table_by_the_called_node()
     {
         var host = new ScenarioHost(880_013, syncMicros: 200);

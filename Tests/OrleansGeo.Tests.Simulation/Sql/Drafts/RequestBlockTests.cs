@@ -16,7 +16,9 @@ public sealed class RequestBlockTests
     private const string Failing = $"{Add}; CREATE UNIQUE INDEX ON items (n)";
     private const string Repeatable = $"CREATE TABLE IF NOT EXISTS zonal (); {Add} WHERE id = 1 RETURNING n";
     private const string Twice = "the request took effect twice";
+    private const string Slow = "SELECT pg_sleep(1.5); SELECT pg_sleep(1.5); SELECT pg_sleep(1.5); SELECT pg_sleep(1.5)";
 
+    private static readonly RequestOptions s_brief = new(TimeSpan.FromSeconds(2));
     private static readonly RequestOptions s_keyed = SqlHost.Patient with { IdempotencyKey = "migration" };
 
     private readonly LockStory _story = new();
@@ -169,10 +171,12 @@ public sealed class RequestBlockTests
     [Long]
     [InlineData($"{Add}; CREATE TABLE t (a int)")]
     [InlineData($"CREATE TABLE IF NOT EXISTS t (a int); {Add}")]
+    [InlineData($"SELECT setval('s_id_seq', 7); CREATE TABLE IF NOT EXISTS t (a int); {Add}")]
     [ShowsPlantedBug(RequestBlock.BugRepeatsPieces, Twice, $"CREATE TABLE IF NOT EXISTS t (a int); {Add}")]
     public void A_repeat_after_the_upgrade_finds_the_statements_that_have_committed_one_by_one(string text)
     {
         OlderBuild.Keep(Host, ClusterVersion.TaggedFields);
+        Ok(Host.Define("CREATE TABLE s (id serial PRIMARY KEY)"));
         Ok(Host.Define(text, options: s_keyed));
         Assert.Equal("0A000", Host.Define($"{Add}; CREATE TABLE u AS TABLE t").State());
         Host.Cluster.Net.Loses = null;
@@ -181,6 +185,135 @@ public sealed class RequestBlockTests
         Ok(Host.Define(text, options: s_keyed, node: Europe));
 
         Assert.True(_story.Values() == "5; 5; 5; 5", Twice);
+    }
+
+    [Theory]
+    [Long]
+    [InlineData(1)]
+    [InlineData(Europe)]
+    public void Small_TRUNCATEs_that_are_large_together_take_effect_once(int node)
+    {
+        const string Text = $"TRUNCATE a; TRUNCATE b; {Add}";
+        Fill("a", 3_000);
+        Fill("b", 3_000);
+
+        Ok(Host.Define(Text, options: s_keyed));
+        Host.RunFor(3_000);
+        Ok(Host.Define(Text, options: s_keyed, node: node));
+
+        Assert.True(_story.Values() == "5; 5; 5; 5", Twice);
+    }
+
+    [Fact]
+    [Long]
+    public void A_repeat_gets_the_error_of_a_TRUNCATE_that_has_become_small()
+    {
+        const string Text = "TRUNCATE big; INSERT INTO items (id) VALUES (1)";
+        Fill("big", 6_000);
+        Assert.Equal("23505", Host.Define(Text, options: s_keyed).State());
+        Ok(Host.Define("DELETE FROM big WHERE c > 1; DELETE FROM items"));
+        Host.RunFor(3_000);
+
+        Assert.Equal("23505", Host.Define(Text, options: s_keyed, node: 2).State());
+    }
+
+    [Fact]
+    [Long]
+    public void A_repeated_large_TRUNCATE_gets_its_results_after_a_column_was_renamed()
+    {
+        const string Text = "TRUNCATE big; INSERT INTO big (c) VALUES (7) RETURNING c";
+        Fill("big", 6_000);
+        Ok(Host.Define(Text, options: s_keyed));
+        Ok(Host.Define("ALTER TABLE big RENAME c TO d"));
+        Host.RunFor(3_000);
+        Assert.Equal("42703", Host.Define(Text, node: 2).State());
+
+        Assert.Equal("7", Host.Define(Text, options: s_keyed, node: 2).Text());
+    }
+
+    [Fact]
+    [Long]
+    public void A_forwarded_large_TRUNCATE_has_the_region_of_the_called_node()
+    {
+        Fill("big", 6_000);
+
+        Assert.Equal("europe-west1", Host.Define("TRUNCATE big; SELECT gateway_region()", node: Europe).Text());
+    }
+
+    [Fact]
+    [Long]
+    public void A_repeat_gets_the_error_of_the_commit()
+    {
+        var text = string.Join("; ", Enumerable.Range(0, 60).Select(static i => $"CREATE TABLE t{i} (LIKE wide INCLUDING ALL)"));
+        var patient = s_keyed with { Timeout = TimeSpan.FromMinutes(1) };
+        Ok(Host.Define($"CREATE TABLE wide (c int); COMMENT ON COLUMN wide.c IS '{new string('€', 99_000)}'"));
+        var first = _story.Finish(Start(1, text, patient));
+        Assert.Contains("too many tables at once", first.Error?.Detail, StringComparison.Ordinal);
+        Ok(Host.Define("DROP TABLE wide"));
+
+        Assert.Equal(first.Error!.Detail, _story.Finish(Start(2, text, patient)).Error?.Detail);
+    }
+
+    [Fact]
+    [Long]
+    public void A_script_counts_for_the_open_transactions_of_its_caller()
+    {
+        var text = new SqlText(Repeatable, []) { Caller = "ann", CallerOpenMax = 1 };
+        GeoError? Send(RequestOptions options) =>
+            Host.Ask(1, store => store.ExecuteSqlAsync(SqlHost.Database, text, ReadBound.Strong, options, default)).Error;
+        Assert.Null(Send(s_keyed));
+
+        Ok(Host.Ask(1, store => store.BeginTransactionAsync(SqlHost.Database, new() { Caller = "ann" }, SqlHost.Patient, default)));
+
+        Assert.Equal(("caller-limit", null), (Send(SqlHost.Patient)?.Code, Send(s_keyed)?.Code));
+    }
+
+    [Fact]
+    [Long]
+    public void An_index_of_another_client_waits_for_a_script()
+    {
+        Assert.Equal("40003", Host.Define($"{Add}; CREATE TABLE t (); {Slow}", options: s_brief).State());
+
+        Ok(Host.Define("CREATE INDEX ON items (n)", node: 2));
+        Host.RunUntil(() => Host.Cluster.View.Drafts.IsEmpty, 30_000, "the draft stays");
+
+        Assert.Equal("5; 5; 5; 5", _story.Values());
+    }
+
+    [Fact]
+    [Long]
+    public void A_database_is_in_use_while_a_script_runs()
+    {
+        Ok(Host.Define("CREATE DATABASE d"));
+        Assert.Equal("40003", Host.Define($"CREATE TABLE t (); {Slow}; {Slow}", "d", s_brief).State());
+
+        Assert.Equal("55006", Host.Define("DROP DATABASE d", node: 2).State());
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(RequestBlock.BugHidesWait, "the deadlock stays")]
+    public void A_deadlock_of_a_script_and_a_lock_of_its_table_is_found()
+    {
+        var other = _story.Begin(2, Serializable, "LOCK TABLE zonal");
+        var script = Start(1, $"{Add}; TABLE zonal; CREATE TABLE t ()", SqlHost.Patient);
+        Host.RunFor(2_000);
+
+        var locked = _story.Start(other, "LOCK TABLE items; COMMIT");
+        Host.RunFor(10_000);
+
+        Assert.True(locked.IsCompleted, "the deadlock stays");
+        Ok(_story.Finish(script));
+        Assert.Equal("5; 5; 5; 5", _story.Values());
+    }
+
+    private void Fill(string table, int rows)
+    {
+        Ok(Host.Define($"CREATE TABLE {table} (c int PRIMARY KEY)"));
+        Ok(Host.Define($"INSERT INTO {table} SELECT generate_series(1, {rows})"));
+
+        // The estimate of the rows counts no intents.
+        Host.RunFor(3_000);
     }
 
     private Task<GeoResult<SqlResults>> Start(int node, string text, RequestOptions options) =>
