@@ -3,7 +3,6 @@ using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Aspire;
 
@@ -61,10 +60,9 @@ public static partial class OrleansGeoHosting
             async (_, cancellation) => await server.Address.GetValueAsync(cancellation));
     }
 
-    // Both kinds of connection strings have the name of SQL, in double quotes if it has signs.
-    private static string TextOf(string database) => database.All(static c => char.IsLetterOrDigit(c) || c is '-' or '_')
-        ? database
-        : QuotedNames.Quote(QualifiedNames.NameOf(database));
+    // Both kinds of connection strings take a name in double quotes. A stored name has them already if it contains one.
+    private static string TextOf(string database) =>
+        database is ['"', ..] || database.All(static c => char.IsLetterOrDigit(c) || c is '-' or '_') ? database : $"\"{database}\"";
 
     private static IResourceBuilder<OrleansGeoResource> AddExisting(IDistributedApplicationBuilder builder, string name)
     {
