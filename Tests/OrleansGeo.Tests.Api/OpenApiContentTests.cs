@@ -78,7 +78,8 @@ public sealed partial class OpenApiContentTests
 
     [Theory]
     [InlineData("TableBody", "primaryKey", "maxItems", GeoLimits.KeyColumnsMax)]
-    [InlineData("TableBody", "name", "maxLength", GeoLimits.NameCharsMax)]
+    [InlineData("ColumnBody", "name", "maxLength", GeoLimits.NameCharsMax)]
+    [InlineData("TableBody", "name", "maxLength", 257)]
     [InlineData("BatchBody", "writes", "maxItems", GeoLimits.BatchWritesMax)]
     [InlineData("TransactionBody", "reads", "maxItems", GeoLimits.TransactionStepsMax)]
     [InlineData("TransactionBeginBody", "idleTimeoutMs", "maximum", 600_000)]

@@ -162,7 +162,7 @@ public sealed class CatalogTests
 
     public static TheoryData<DatabaseSpec, string> BadDatabases => new()
     {
-        { s_app with { Name = "App" }, "name" },
+        { s_app with { Name = "my.app" }, "name" },
         { s_app with { Name = string.Empty }, "name" },
         { s_app with { Name = new('a', 64) }, "name" },
         { s_app with { Regions = [] }, "regions" },
@@ -184,7 +184,7 @@ public sealed class CatalogTests
 
     public static TheoryData<TableSpec, string> BadTables => new()
     {
-        { Spec with { Name = "1x" }, "name" },
+        { Spec with { Name = "a.b.c" }, "name" },
         { Spec with { Columns = [] }, "columns" },
         { Spec with { PrimaryKey = [] }, "primaryKey" },
         { Spec with { PrimaryKey = ["nope"] }, "primaryKey" },
