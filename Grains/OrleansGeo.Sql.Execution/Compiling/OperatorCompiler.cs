@@ -32,7 +32,7 @@ internal sealed class OperatorCompiler
         {
             _ when _rowCounts is null && FlatOperator.ScanOf(node) is { } scan => CompileFlat(node, scan, outer),
             ScanNode scan => CompileScan(scan, outer),
-            SystemScanNode scan => new SystemScanOperator(context => scan.Table.Read(context, scan.Positions)),
+            SystemScanNode scan => new SystemScanOperator(scan, scan.Lookup is { } lookup ? Calculate([lookup.Value], [], outer) : null),
             ValuesNode values when values.Rows.All(row => row.All(value => value is Constant)) =>
                 new ConstantRowsOperator([.. values.Rows.Select(row => row.Select(value => ((Constant)value).Value).ToArray())]),
             ValuesNode values => new ValuesOperator([.. values.Rows.Select(row => Calculate(row, [], outer))]),

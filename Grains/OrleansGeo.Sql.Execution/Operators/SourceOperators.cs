@@ -1,3 +1,6 @@
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+
 namespace OrleansGeo.Sql.Execution;
 
 internal sealed class ValuesOperator(Calculation[] rows) : Operator
@@ -48,14 +51,28 @@ internal sealed class CopyOperator(CopyLayout layout) : Operator
 }
 
 /// <summary>Computes the rows of a system table, only as far as they are needed.</summary>
-internal sealed class SystemScanOperator(Func<EvaluationContext, IEnumerable<SqlValue[]>> read) : Operator
+/// <param name="key">Computes the value of the look-up; null if the scan has none.</param>
+internal sealed class SystemScanOperator(SystemScanNode scan, Calculation? key) : Operator
 {
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
-        foreach (var rows in read(frame.Run.Context).Chunk(BatchRowsMax))
+        foreach (var rows in scan.Table.Read(frame.Run.Context, scan.Positions, EvaluateKey(frame)).Chunk(BatchRowsMax))
         {
             await frame.Run.SpendAsync(rows.Sum(MemoryBudget.BytesOf) + (rows.Length * StatementRun.RowWorkBytes));
             yield return [.. rows];
+        }
+    }
+
+    private SystemKeyValue? EvaluateKey(Frame frame)
+    {
+        try
+        {
+            return key is null ? null : new(scan.Lookup!.Position, key.Evaluate(frame, [])[0]);
+        }
+        catch (SqlException)
+        {
+            // The filter reports the error, if it reaches this condition.
+            return null;
         }
     }
 }

@@ -11,15 +11,23 @@ internal enum SystemColumnRole
     CompositeRelation,
 }
 
-internal sealed record SystemColumn(string Name, SqlType Type, SystemColumnRole Role);
+/// <summary>A column of a system table.</summary>
+/// <param name="IsKey">Whether the table finds the rows with one value without computing the others. A key is an oid or a name.</param>
+internal sealed record SystemColumn(string Name, SqlType Type, SystemColumnRole Role, bool IsKey);
+
+/// <summary>A value of the key at a position of a system table.</summary>
+internal sealed record SystemKeyValue(int Position, SqlValue Value);
 
 /// <summary>A table of pg_catalog or information_schema. Each execution computes its rows, so a plan has none.</summary>
 /// <param name="ShowsDefinitions">Whether its rows change with the definitions of tables or databases.</param>
-/// <param name="Read">Returns the rows, with the columns at some positions.</param>
+/// <param name="Read">Returns the columns at some positions, of all rows or of those that have a value of a key.</param>
 internal sealed record SystemTable(
     long Oid, string Schema, string Name, ImmutableArray<SystemColumn> Columns, bool ShowsDefinitions,
-    Func<EvaluationContext, ImmutableArray<int>, IEnumerable<SqlValue[]>> Read)
+    Func<EvaluationContext, ImmutableArray<int>, SystemKeyValue?, IEnumerable<SqlValue[]>> Read)
 {
+    /// <summary>Whether the table has no rows in any database.</summary>
+    public bool IsEmpty { get; init; }
+
     /// <summary>
     /// Tells whether a query of some tables needs the newest definitions. Drivers join the types with their schemas when they connect.
     /// The node answers such a query alone, because all types are in pg_catalog and have no comments.

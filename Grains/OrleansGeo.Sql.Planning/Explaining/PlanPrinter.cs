@@ -67,7 +67,8 @@ internal sealed class PlanPrinter
         ScanNode scan => $"Scan {scan.Table.Name}{(scan.Alias == scan.Table.LocalName ? "" : $" {scan.Alias}")} by "
             + (scan.Access.Index is { } index ? $"index {index.Name}" : "primary key"),
         ValuesNode values => $"Values: {values.Rows.Length} {(values.Rows.Length == 1 ? "row" : "rows")}",
-        SystemScanNode scan => $"System table {scan.Table.Name}",
+        SystemScanNode scan => $"System table {scan.Table.Name}"
+            + (scan.Lookup is { } lookup ? $" by {scan.Table.Columns[lookup.Position].Name}" : ""),
         TableFunctionNode => "Table function",
         CopyNode => "Data of COPY",
         FilterNode => "Filter",

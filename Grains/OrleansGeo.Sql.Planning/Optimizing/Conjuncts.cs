@@ -91,5 +91,6 @@ internal static class Conjuncts
     };
 
     private static bool IsTotal(Cast cast) => !cast.Type.HasModifiers
-        && (cast.Type.IsString || (cast.Operand.Type.IsInteger && Conversions.Exists(cast.Operand.Type, cast.Type, CastContext.Implicit)));
+        && (cast.Type.IsString || (cast.Operand.Type.Kind, cast.Type.Kind) is (TypeKind.RegClass, TypeKind.Oid)
+            || (cast.Operand.Type.IsInteger && Conversions.Exists(cast.Operand.Type, cast.Type, CastContext.Implicit)));
 }

@@ -9,6 +9,9 @@ internal readonly record struct JoinStart(Planned Planned, bool IsRestricted)
     /// <summary>Whether it has at most one row. Then it may also give the bounds of a look-up, because no range is read twice.</summary>
     public bool IsOneRow { get; init; }
 
+    /// <summary>Whether it has the rows of some keys. Only then do look-ups in a system table cost less than a hash table of it.</summary>
+    public bool IsFew { get; init; }
+
     public static JoinStart Plan(PlanNode node, Goal goal)
     {
         // An unrestricted side goes into a hash join, which would lose its order.
@@ -16,7 +19,7 @@ internal readonly record struct JoinStart(Planned Planned, bool IsRestricted)
         var isRestricted = reach.IsRestricted();
         goal = isRestricted || goal.IsLimited ? goal.For(node.ColumnIds()) : Goal.None;
         var planned = PhysicalPlanner.Plan(node, goal);
-        return new(planned, isRestricted || goal.EndsEarly(planned.Sorted)) { IsOneRow = reach == Reach.One };
+        return new(planned, isRestricted || goal.EndsEarly(planned.Sorted)) { IsOneRow = reach == Reach.One, IsFew = reach <= Reach.Few };
     }
 }
 
@@ -26,7 +29,7 @@ internal static class JoinMethod
     public static Planned Plan(JoinKind kind, JoinStart start, PlanNode right, List<Expression> conjuncts)
     {
         var (left, ids) = (start.Planned, start.Planned.Node.ColumnIds());
-        if (kind == JoinKind.Full || !start.IsRestricted || FindLookup(right, conjuncts, ids, start.IsOneRow) is null)
+        if (kind == JoinKind.Full || !start.IsRestricted || FindLookup(right, conjuncts, ids, start) is null)
         {
             var keys = Conjuncts.FindKeys(conjuncts, ids.Contains, right.ColumnIds().Contains);
             return new(
@@ -50,7 +53,7 @@ internal static class JoinMethod
     }
 
     /// <summary>Returns the reach of the best table of the right side whose spans would depend on the left row, or null.</summary>
-    public static Reach? FindLookup(PlanNode right, List<Expression> conjuncts, HashSet<int> left, bool withBounds = false)
+    public static Reach? FindLookup(PlanNode right, List<Expression> conjuncts, HashSet<int> left, JoinStart start = default)
     {
         if (conjuncts.Count == 0 || RowEstimate.Of(right) == Reach.One || right.IsVolatile())
         {
@@ -58,8 +61,18 @@ internal static class JoinMethod
         }
 
         var filters = FilterPushdown.Place(right, conjuncts).Descendants(entersSubqueries: false).OfType<FilterNode>();
-        return filters.Min(filter => filter.AsTable() is var (scan, all) && AccessChoice.Choose(scan, all, []) is var access
-            && access.Path.Prefix.Concat(withBounds ? access.Path.Bounds : [])
-                .Any(condition => condition.Values.Any(value => value.Reads(left))) ? access.Reach : (Reach?)null);
+        return filters.Min(filter => FindLookup(filter, left, start));
+    }
+
+    private static Reach? FindLookup(FilterNode filter, HashSet<int> left, JoinStart start)
+    {
+        if (filter.AsTable() is not var (scan, all))
+        {
+            return start.IsFew && SystemLookups.Find(filter)?.Value.Reads(left) == true ? Reach.Few : null;
+        }
+
+        var access = AccessChoice.Choose(scan, all, []);
+        return access.Path.Prefix.Concat(start.IsOneRow ? access.Path.Bounds : [])
+            .Any(condition => condition.Values.Any(value => value.Reads(left))) ? access.Reach : null;
     }
 }

@@ -169,7 +169,7 @@ internal sealed class JoinOrder
     private (int Method, Reach Lookup, Reach Own) Rank(Candidate input, HashSet<int> joined, JoinStart start)
     {
         var conjuncts = FindReady(input, joined);
-        return start.IsRestricted && JoinMethod.FindLookup(input.Node, conjuncts, joined, start.IsOneRow) is { } lookup
+        return start.IsRestricted && JoinMethod.FindLookup(input.Node, conjuncts, joined, start) is { } lookup
             ? (1, lookup, input.Reach)
             : (input.Reach == Reach.One ? 0
                 : !Conjuncts.FindKeys(conjuncts, joined.Contains, input.Columns.Contains).IsEmpty ? 2

@@ -35,16 +35,19 @@ internal static class PhysicalPlanner
     public static PlanNode PlanStatement(PlanNode root)
     {
         var caches = new CachePlacement(new(root));
-        return PlanQuery(root, Goal.None, isRepeated: false);
+        return caches.Apply(PlanQuery(root, Goal.None), isRepeated: false);
 
         // Subqueries come first, so that a filter and the spans that follow from it share one plan of each.
-        PlanNode PlanQuery(PlanNode plan, Goal goal, bool isRepeated) => caches.Apply(Plan(PlanSubqueries(plan), goal).Node, isRepeated);
+        PlanNode PlanQuery(PlanNode plan, Goal goal) => Plan(PlanSubqueries(plan), goal).Node;
 
         PlanNode PlanSubqueries(PlanNode node)
         {
             PlanTraversal.CheckStack();
             return node.Map(PlanSubqueries, expression => expression.MapSubqueries(query =>
-                query.WithPlan(PlanQuery(query.Plan, new([], query.Kind == SubqueryKind.Exists), !query.OuterColumns.IsEmpty))));
+            {
+                var plan = SystemLookups.ForSubqueryOf(node, PlanQuery(query.Plan, new([], query.Kind == SubqueryKind.Exists)));
+                return query.WithPlan(caches.Apply(plan, isRepeated: !query.OuterColumns.IsEmpty));
+            }));
         }
     }
 
@@ -53,6 +56,8 @@ internal static class PhysicalPlanner
         PlanTraversal.CheckStack();
         return node.AsTable() is var (scan, conjuncts) ? PlanTable(scan, conjuncts, goal) : node switch
         {
+            FilterNode { Input: SystemScanNode system } filter =>
+                new(filter with { Input = system with { Lookup = SystemLookups.Find(filter) } }),
             FilterNode or DistinctNode or LockNode => PlanInput((UnaryNode)node, goal),
 
             // A reader that sorts a WITH query with FOR UPDATE locks all its rows, so no index may replace that sort.

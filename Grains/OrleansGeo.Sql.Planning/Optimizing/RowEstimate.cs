@@ -23,6 +23,8 @@ internal static class RowEstimate
         {
             ValuesNode { Rows.Length: <= 1 } or AggregateNode { Keys.IsEmpty: true } => Reach.One,
             ValuesNode or TableFunctionNode or WorkTableNode or LimitNode { Count: not null } => Reach.Few,
+            SystemScanNode { Table.IsEmpty: true } => Reach.Few,
+            FilterNode filter when SystemLookups.Find(filter) is not null => Reach.Few,
             CteScanNode or CopyNode or SystemScanNode => Reach.Range,
             FilterNode filter => Min(Of(filter.Input), Reach.Filtered),
             UnaryNode unary => Of(unary.Input),

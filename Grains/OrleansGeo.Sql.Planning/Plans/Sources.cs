@@ -48,10 +48,17 @@ internal sealed record SystemScanNode(SystemTable Table, ImmutableArray<PlanColu
     /// <summary>The position in the table of each column of <see cref="Output"/>.</summary>
     public ImmutableArray<int> Positions { get; init; } = [.. Enumerable.Range(0, Output.Length)];
 
+    /// <summary>The rows that are needed; null for all. The scan may return more, so a filter above it repeats the condition.</summary>
+    public SystemLookup? Lookup { get; init; }
+
     public override ImmutableArray<PlanColumn> Columns => Output;
 
-    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) => this;
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
+        Lookup is null ? this : this with { Lookup = Lookup with { Value = expression(Lookup.Value) } };
 }
+
+/// <summary>Selects the rows of a system table in which the key at a position equals a value. The value has no subquery.</summary>
+internal sealed record SystemLookup(int Position, Expression Value);
 
 /// <summary>Rows of expressions, which have the types of the columns. A query without FROM has one row without columns.</summary>
 internal sealed record ValuesNode(ImmutableArray<PlanColumn> Output, ImmutableArray<ImmutableArray<Expression>> Rows) : PlanNode

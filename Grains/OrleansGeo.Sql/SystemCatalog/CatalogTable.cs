@@ -9,10 +9,9 @@ internal sealed class CatalogTable : CatalogRelation
     // The system columns of PostgreSQL have the numbers -1 to -6.
     private const int FirstHiddenNumber = -7;
 
-    public CatalogTable(TableInfo info, ObjectOids oids, CatalogSnapshot catalog) : base(
+    public CatalogTable(TableInfo info, ObjectOids oids) : base(
         ObjectOids.Of(info.Identity), QualifiedNames.SchemaOf(info.Spec.Name), QualifiedNames.LocalOf(info.Spec.Name), RelationKind.Table)
     {
-        Catalog = catalog;
         var spec = Spec = (Info = info).Spec;
         IEnumerable<(IndexSpec Spec, long Id)> indexes = spec.Indexes.Zip(info.IndexStates)
             .Where(static index => index.Second.Phase == IndexPhase.Ready).Select(static index => (index.First, index.Second.Id));
@@ -39,8 +38,6 @@ internal sealed class CatalogTable : CatalogRelation
                 new CatalogConstraint(oids.Take(info, $"check {check.Name}"), check.Name, ConstraintKind.Check, this) { Check = check }),
         ];
     }
-
-    public CatalogSnapshot Catalog { get; }
 
     public TableInfo Info { get; }
 

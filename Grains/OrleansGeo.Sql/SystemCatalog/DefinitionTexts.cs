@@ -6,13 +6,13 @@ namespace OrleansGeo.Sql;
 /// <summary>Writes indexes, constraints and defaults as PostgreSQL does. The pretty form has fewer parentheses and no schema.</summary>
 internal static class DefinitionTexts
 {
-    public static string Of(CatalogIndex index, bool isPretty) =>
+    public static string Of(CatalogIndex index, bool isPretty, CatalogSnapshot catalog) =>
         $"CREATE {(index.Spec.Unique ? "UNIQUE " : "")}INDEX {Identifiers.Quote(index.Name)} ON "
-        + $"{(isPretty ? index.Table.Catalog.NameOf(index.Table) : index.Table.QualifiedName)} USING btree {ListsOf(index, isPretty)}";
+        + $"{(isPretty ? catalog.NameOf(index.Table) : index.Table.QualifiedName)} USING btree {ListsOf(index, isPretty)}";
 
-    public static string Of(CatalogConstraint constraint, bool isPretty) => constraint switch
+    public static string Of(CatalogConstraint constraint, bool isPretty, CatalogSnapshot catalog) => constraint switch
     {
-        { Reference: var (key, parent) } => TablePrinter.ForeignKeyOf(key, parent.Catalog.NameOf(parent)),
+        { Reference: var (key, parent) } => TablePrinter.ForeignKeyOf(key, catalog.NameOf(parent)),
         { Index: { } index } => $"{KeywordsOf(constraint.Kind)} {ListsOf(index, isPretty)}",
         _ => $"{KeywordsOf(constraint.Kind)} ({OfCondition(constraint, isPretty)})",
     };
@@ -48,13 +48,13 @@ internal static class DefinitionTexts
         new ExpressionTexts(check.Table.Columns, isPretty).TryPrint(check.Table.Bind(check.Check!).Bound) ?? check.Check!.Expression;
 
     /// <summary>Returns the default of a column, or the expression that computes it; null if it has neither.</summary>
-    public static string? OfDefault(CatalogColumn column) => column switch
+    public static string? OfDefault(CatalogColumn column, CatalogSnapshot catalog) => column switch
     {
         { Rule: { } rule, Relation: CatalogTable table } => TablePrinter.RuleOf(rule, table.Spec),
         { Spec.Sequence.Kind: SequenceKind.Serial, Relation: CatalogTable table } =>
-            OfNextValue(table.Catalog.NameOf(table.Sequences.First(one => one.Owner!.Name == column.Name))),
-        { Spec: { UsedSequence: not null } spec, Relation: CatalogTable table } =>
-            table.Catalog.NameOfSequenceIn(spec) is { } name ? OfNextValue(name) : spec.DefaultFunction,
+            OfNextValue(catalog.NameOf(table.Sequences.First(one => one.Owner!.Name == column.Name))),
+        { Spec: { UsedSequence: not null } spec, Relation: CatalogTable } =>
+            catalog.NameOfSequenceIn(spec) is { } name ? OfNextValue(name) : spec.DefaultFunction,
         { Spec.DefaultFunction: { } text } => OfComputedDefault(text, column.Type),
         { Spec: { Default: { IsNull: false } value } spec } => OfFixedDefault(RowLayout.TypeOf(spec).ToSql(value, new()), column.Type),
         _ => null,

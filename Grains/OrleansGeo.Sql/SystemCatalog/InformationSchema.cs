@@ -25,6 +25,12 @@ internal static class InformationSchema
         .With($"{prefix}constraint_schema", item => name(item)?.Schema)
         .With($"{prefix}constraint_name", item => name(item)?.Name);
 
+    // Clients join these views by the names of the constraints.
+    private static SystemTable OfConstraints<T>(
+        this SystemTableBuilder<T> view, Func<IEnumerable<CatalogConstraint>, IEnumerable<T>> items) =>
+        view.WithNameKey("constraint_name", (objects, name) => items(objects.ConstraintsByName[name]))
+            .Of(catalog => items(catalog.Objects.Constraints));
+
     private static SystemTable Schemas() =>
         new SystemTableBuilder<BuiltInObject>(13382, "information_schema.schemata", """
             catalog_name schema_name schema_owner default_character_set_catalog default_character_set_schema
@@ -45,10 +51,11 @@ internal static class InformationSchema
             .With("table_type", static table => table.Kind == RelationKind.Table ? "BASE TABLE" : "VIEW")
             .With("is_insertable_into", static table => YesOrNo(table is CatalogTable))
             .WithConstant("NO", "is_typed")
-            .Of(TablesOf);
+            .WithNameKey("table_name", static (objects, name) => TablesOf(objects.RelationsByName[name]))
+            .Of(static catalog => TablesOf(catalog.Objects.Relations));
 
-    private static IEnumerable<CatalogRelation> TablesOf(CatalogSnapshot catalog) =>
-        catalog.Relations.Where(static one => one.Kind is RelationKind.Table or RelationKind.View);
+    private static IEnumerable<CatalogRelation> TablesOf(IEnumerable<CatalogRelation> relations) =>
+        relations.Where(static one => one.Kind is RelationKind.Table or RelationKind.View);
 
     private static SystemTable Columns() =>
         new SystemTableBuilder<CatalogColumn>(13295, "information_schema.columns", """
@@ -63,7 +70,8 @@ internal static class InformationSchema
             .WithTable(static column => column.Relation)
             .With("column_name", static column => column.Name)
             .With("ordinal_position", static column => column.Number)
-            .With("column_default", static column => column.Rule is null ? DefinitionTexts.OfDefault(column) : null)
+            .WithCatalog("column_default", static (column, catalog) =>
+                column.Rule is null ? DefinitionTexts.OfDefault(column, catalog) : null)
             .With("is_nullable", static column => YesOrNo(!column.IsRequired))
             .With("data_type", static column => column.Type.Element is null ? column.Type.Name : "ARRAY")
             .With("character_maximum_length", static column => column.Type.Length)
@@ -85,10 +93,15 @@ internal static class InformationSchema
             .With("identity_maximum", static column => column.Identity is null ? null : $"{SequenceCounter.BoundsOf(column.Spec!).Max}")
             .With("identity_minimum", static column => column.Identity is null ? null : $"{SequenceCounter.BoundsOf(column.Spec!).Min}")
             .With("is_generated", static column => column.Rule is null ? "NEVER" : "ALWAYS")
-            .With("generation_expression", static column => column.Rule is null ? null : DefinitionTexts.OfDefault(column))
+            .WithCatalog("generation_expression", static (column, catalog) =>
+                column.Rule is null ? null : DefinitionTexts.OfDefault(column, catalog))
             .With("is_updatable", static column => YesOrNo(column.Relation is CatalogTable))
             .WithConstant(BuiltInObjects.CatalogSchema, "udt_schema").WithConstant("NO", "is_self_referencing", "identity_cycle")
-            .Of(static catalog => TablesOf(catalog).SelectMany(static table => table.Columns).Where(static column => column.Number > 0));
+            .WithNameKey("table_name", static (objects, name) => ColumnsOf(objects.RelationsByName[name]))
+            .Of(static catalog => ColumnsOf(catalog.Objects.Relations));
+
+    private static IEnumerable<CatalogColumn> ColumnsOf(IEnumerable<CatalogRelation> relations) =>
+        TablesOf(relations).SelectMany(static table => table.Columns).Where(static column => column.Number > 0);
 
     private static (int? Precision, int? Radix) DigitsOf(SqlType type) => type.Kind switch
     {
@@ -109,7 +122,8 @@ internal static class InformationSchema
             .With("constraint_type", static one => DefinitionTexts.KeywordsOf(one.Kind))
             .With("nulls_distinct", static one => one.Kind == ConstraintKind.Unique ? "YES" : null)
             .WithConstant("NO", "is_deferrable", "initially_deferred").WithConstant("YES", "enforced")
-            .Of(static catalog => catalog.Constraints);
+            .WithNameKey("table_name", static (objects, name) => objects.ConstraintsByTableName[name])
+            .OfConstraints(static all => all);
 
     private static SystemTable Checks() =>
         new SystemTableBuilder<CatalogConstraint>(13260, "information_schema.check_constraints", """
@@ -117,7 +131,7 @@ internal static class InformationSchema
             """)
             .WithConstraint(static one => (one.Table.Schema, one.Name))
             .With("check_clause", static one => $"({DefinitionTexts.OfCondition(one, isPretty: false)})")
-            .Of(static catalog => catalog.Constraints.Where(static one => one.Check is not null));
+            .OfConstraints(static all => all.Where(static one => one.Check is not null));
 
     private static SystemTable References() =>
         new SystemTableBuilder<CatalogConstraint>(13339, "information_schema.referential_constraints", """
@@ -130,7 +144,7 @@ internal static class InformationSchema
             .With("update_rule", static one => DefinitionTexts.KeywordsOf(one.Reference!.Key.OnUpdate))
             .With("delete_rule", static one => DefinitionTexts.KeywordsOf(one.Reference!.Key.OnDelete))
             .WithConstant("NONE", "match_option")
-            .Of(static catalog => catalog.Constraints.Where(static one => one.Reference is not null));
+            .OfConstraints(static all => all.Where(static one => one.Reference is not null));
 
     private static SystemTable KeyColumns() =>
         new SystemTableBuilder<(CatalogConstraint Key, CatalogColumn Column, int Place)>(13329, "information_schema.key_column_usage", """
@@ -143,8 +157,11 @@ internal static class InformationSchema
             .With("ordinal_position", static use => use.Place)
             .With("position_in_unique_constraint", static use => use.Key.Reference is { Index: { } index } reference
                 ? index.Spec.ColumnNames().IndexOf(reference.Columns.ElementAt(use.Place - 1).Name, StringComparer.Ordinal) + 1 : null)
-            .Of(static catalog => catalog.Constraints.Where(static one => one.Check is null)
-                .SelectMany(static key => key.Columns.Select((column, i) => (key, column, i + 1))));
+            .WithNameKey("table_name", static (objects, name) => KeyColumnsOf(objects.ConstraintsByTableName[name]))
+            .OfConstraints(KeyColumnsOf);
+
+    private static IEnumerable<(CatalogConstraint Key, CatalogColumn Column, int Place)> KeyColumnsOf(IEnumerable<CatalogConstraint> all) =>
+        all.Where(static one => one.Check is null).SelectMany(static key => key.Columns.Select((column, i) => (key, column, i + 1)));
 
     private static SystemTable ConstraintColumns() =>
         new SystemTableBuilder<(CatalogConstraint Key, CatalogColumn Column)>(13300, "information_schema.constraint_column_usage", """
@@ -153,6 +170,9 @@ internal static class InformationSchema
             .WithTable(static use => use.Column.Relation)
             .With("column_name", static use => use.Column.Name)
             .WithConstraint(static use => (use.Key.Table.Schema, use.Key.Name))
-            .Of(static catalog => catalog.Constraints
-                .SelectMany(static one => (one.Reference?.Columns ?? one.Columns).Select(column => (one, column))));
+            .WithNameKey("table_name", static (objects, name) => UsedColumnsOf(objects.ConstraintsByUsedTableName[name]))
+            .OfConstraints(UsedColumnsOf);
+
+    private static IEnumerable<(CatalogConstraint Key, CatalogColumn Column)> UsedColumnsOf(IEnumerable<CatalogConstraint> all) =>
+        all.SelectMany(static one => (one.Reference?.Columns ?? one.Columns).Select(column => (one, column)));
 }

@@ -19,7 +19,7 @@ internal static class RelationTables
             """)
             .With("oid", static one => one.Oid).WithRole("oid", SystemColumnRole.Relation)
             .With("relname", static one => one.Name)
-            .WithContext("relnamespace", static (one, context) => ((CatalogSnapshot)context.Catalog!).OidOfSchema(one.Schema))
+            .WithCatalog("relnamespace", static (one, catalog) => catalog.Objects.SchemaOids[one.Schema])
             .With("relam", static one =>
                 one.Kind switch { RelationKind.Table => ServerTables.HeapOid, RelationKind.Index => ServerTables.BtreeOid, _ => 0 })
             .With("relhasindex", static one => one is CatalogTable { Indexes.IsEmpty: false })
@@ -30,7 +30,9 @@ internal static class RelationTables
             .With("relreplident", static one => one is CatalogTable ? 'd' : 'n')
             .WithConstant(BuiltInObjects.RoleOid, "relowner").WithConstant(-1, "reltuples").WithConstant('p', "relpersistence")
             .WithConstant(true, "relispopulated")
-            .Of(static catalog => catalog.Relations);
+            .WithOidKey("oid", static (objects, oid) => objects.RelationsWith(oid))
+            .WithNameKey("relname", static (objects, name) => objects.RelationsByName[name])
+            .Of(static catalog => catalog.Objects.Relations);
 
     private static SystemTable Attributes() =>
         new SystemTableBuilder<CatalogColumn>(1249, "pg_attribute", """
@@ -54,20 +56,17 @@ internal static class RelationTables
             .With("attgenerated", static column => column.Rule is null ? "" : "s")
             .With("attcollation", static column => column.Type.Behavior.CollationOid)
             .WithConstant(-1, "attstattarget", "attcacheoff").WithConstant(true, "attislocal")
-            .Of(static catalog => catalog.Relations.SelectMany(static one => one.Columns));
+            .WithOidKey("attrelid", static (objects, oid) => objects.RelationsWith(oid).SelectMany(static one => one.Columns))
+            .Of(static catalog => catalog.Objects.Relations.SelectMany(static one => one.Columns));
 
     private static SystemTable Defaults() =>
         new SystemTableBuilder<(long Oid, CatalogColumn Column)>(2604, "pg_attrdef", "oid adrelid:oid adnum:int2 adbin:text")
             .With("oid", static one => one.Oid)
             .With("adrelid", static one => one.Column.Relation.Oid)
             .With("adnum", static one => one.Column.Number)
-            .With("adbin", static one => DefinitionTexts.OfDefault(one.Column))
-            .Of(static catalog =>
-            {
-                var oids = new ObjectOids();
-                return catalog.Tables.SelectMany(table => table.Columns.Where(static column => column.HasDefault)
-                    .Select(column => (oids.Take(table.Info, $"default {column.Number}"), column)));
-            });
+            .WithCatalog("adbin", static (one, catalog) => DefinitionTexts.OfDefault(one.Column, catalog))
+            .WithOidKey("adrelid", static (objects, oid) => objects.DefaultsByTable[oid])
+            .Of(static catalog => catalog.Objects.Defaults);
 
     private static SystemTable Indexes() =>
         new SystemTableBuilder<CatalogIndex>(2610, "pg_index", """
@@ -88,7 +87,12 @@ internal static class RelationTables
             .With("indoption", static index => index.Keys.Select((_, i) => OptionOf(index.Spec.OrderAt(i))))
             .With("indexprs", static index => DefinitionTexts.OfExpressions(index))
             .WithConstant(true, "indimmediate", "indisvalid", "indisready", "indislive")
-            .Of(static catalog => catalog.Indexes);
+            .WithOidKey("indexrelid", static (objects, oid) => objects.RelationsWith(oid).OfType<CatalogIndex>())
+            .WithOidKey("indrelid", static (objects, oid) => IndexesOf(objects.RelationsWith(oid)))
+            .Of(static catalog => catalog.Objects.Indexes);
+
+    private static IEnumerable<CatalogIndex> IndexesOf(IEnumerable<CatalogRelation> relations) =>
+        relations.OfType<CatalogTable>().SelectMany(static table => table.Indexes);
 
     private static int OptionOf(IndexOrder order) => (order.IsDescending ? 1 : 0) | (order.HasNullsFirst ? 2 : 0);
 
@@ -100,7 +104,7 @@ internal static class RelationTables
             """)
             .With("oid", static one => one.Oid)
             .With("conname", static one => one.Name)
-            .With("connamespace", static one => one.Table.Catalog.OidOfSchema(one.Table.Schema))
+            .WithCatalog("connamespace", static (one, catalog) => catalog.Objects.SchemaOids[one.Table.Schema])
             .With("contype", static one => one.Kind)
             .With("conrelid", static one => one.Table.Oid)
             .With("conindid", static one => (one.Index ?? one.Reference?.Index)?.Oid ?? 0)
@@ -114,7 +118,9 @@ internal static class RelationTables
             .With("confdeltype", static one => LetterOf(one.Reference?.Key.OnDelete))
             .With("confmatchtype", static one => one.Reference is null ? ' ' : 's')
             .WithConstant(true, "conislocal")
-            .Of(static catalog => catalog.Constraints);
+            .WithOidKey("conrelid", static (objects, oid) => objects.ConstraintsByTable[oid])
+            .WithOidKey("confrelid", static (objects, oid) => objects.ConstraintsByParent[oid])
+            .Of(static catalog => catalog.Objects.Constraints);
 
     private static char LetterOf(ForeignKeyAction? action) => action switch
     {
@@ -137,7 +143,7 @@ internal static class RelationTables
             .With("seqmin", static one => one.Limits.Min)
             .With("seqcache", static one => one.Spec.Cache ?? 1)
             .With("seqcycle", static one => one.Cycles)
-            .Of(static catalog => catalog.Sequences);
+            .Of(static catalog => catalog.Objects.Sequences);
 
     // Clients find the column of a sequence here. Other dependencies are not listed.
     private static SystemTable Dependencies() =>
@@ -149,7 +155,7 @@ internal static class RelationTables
             .With("refobjsubid", static one => one.Owner!.Number)
             .With("deptype", static one => one.IsIdentity ? 'i' : 'a')
             .WithConstant(ClassesOid, "classid", "refclassid")
-            .Of(static catalog => catalog.Sequences.Where(static one => one.Owner is not null));
+            .Of(static catalog => catalog.Objects.Sequences.Where(static one => one.Owner is not null));
 
     private static SystemTable Comments() =>
         new SystemTableBuilder<CatalogComment>(2609, "pg_description", "objoid classoid:oid objsubid:int4 description:text")
@@ -157,7 +163,7 @@ internal static class RelationTables
             .With("classoid", static one => SystemTables.Find(BuiltInObjects.CatalogSchema, one.Table)!.Oid)
             .With("objsubid", static one => one.Column)
             .With("description", static one => one.Text)
-            .Of(static catalog => catalog.Comments.SelectMany(static all => all));
+            .Of(static catalog => catalog.Objects.Comments.SelectMany(static all => all));
 
     private static SystemTable TableList() =>
         new SystemTableBuilder<CatalogRelation>(12033, "pg_tables", """
@@ -168,7 +174,10 @@ internal static class RelationTables
             .WithContext("tableowner", static (_, context) => context.User)
             .With("hasindexes", static table => table is CatalogTable { Indexes.IsEmpty: false })
             .With("hastriggers", static table => table is CatalogTable { HasTriggers: true })
-            .Of(static catalog => catalog.Relations.Where(static one => one.Kind == RelationKind.Table));
+            .WithNameKey("tablename", static (objects, name) => objects.RelationsByName[name].Where(IsTable))
+            .Of(static catalog => catalog.Objects.Relations.Where(IsTable));
+
+    private static bool IsTable(CatalogRelation relation) => relation.Kind == RelationKind.Table;
 
     private static SystemTable IndexList() =>
         new SystemTableBuilder<CatalogIndex>(12043, "pg_indexes", """
@@ -177,6 +186,7 @@ internal static class RelationTables
             .With("schemaname", static index => index.Schema)
             .With("tablename", static index => index.Table.Name)
             .With("indexname", static index => index.Name)
-            .With("indexdef", static index => DefinitionTexts.Of(index, isPretty: false))
-            .Of(static catalog => catalog.Indexes);
+            .WithCatalog("indexdef", static (index, catalog) => DefinitionTexts.Of(index, isPretty: false, catalog))
+            .WithNameKey("tablename", static (objects, name) => IndexesOf(objects.RelationsByName[name]))
+            .Of(static catalog => catalog.Objects.Indexes);
 }

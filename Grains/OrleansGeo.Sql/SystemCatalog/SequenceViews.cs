@@ -24,7 +24,7 @@ internal static class SequenceViews
             .With("cycle", static one => one.Cycles)
             .With("cache_size", static one => one.Spec.Cache ?? 1)
             .With("last_value", static _ => throw SqlException.Unsupported("the column last_value of pg_sequences"))
-            .Of(static catalog => catalog.Sequences);
+            .Of(static catalog => catalog.Objects.Sequences);
 
     private static SystemTable OfStandard() =>
         new SystemTableBuilder<CatalogSequence>(13386, "information_schema.sequences", """
@@ -42,5 +42,5 @@ internal static class SequenceViews
             .With("maximum_value", static one => $"{one.Limits.Max}")
             .With("increment", static one => $"{one.Spec.Increment}")
             .With("cycle_option", static one => one.Cycles ? "YES" : "NO")
-            .Of(static catalog => catalog.Sequences.Where(static one => !one.IsIdentity));
+            .Of(static catalog => catalog.Objects.Sequences.Where(static one => !one.IsIdentity));
 }

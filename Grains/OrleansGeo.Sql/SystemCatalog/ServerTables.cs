@@ -87,8 +87,8 @@ internal static class ServerTables
             """)
             .With("oid", static oid => oid)
             .WithContext("rolname", static (_, context) => context.User)
-            .WithContext("rolsuper", static (_, context) => ((CatalogSnapshot)context.Catalog!).IsAdministrator)
-            .WithContext("rolcreatedb", static (_, context) => ((CatalogSnapshot)context.Catalog!).IsAdministrator)
+            .WithContext("rolsuper", static (_, context) => CatalogSnapshot.Of(context).IsAdministrator)
+            .WithContext("rolcreatedb", static (_, context) => CatalogSnapshot.Of(context).IsAdministrator)
             .WithConstant(true, "rolinherit", "rolcanlogin").WithConstant(-1, "rolconnlimit").WithConstant("********", "rolpassword")
             .Of([Role]);
 

@@ -13,6 +13,7 @@ internal sealed class SystemTableBuilder<T>(long oid, string name, string column
 {
     private readonly Dictionary<string, Func<T, EvaluationContext, object?>> _values = new(StringComparer.Ordinal);
     private readonly Dictionary<string, SystemColumnRole> _roles = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Func<DatabaseObjects, SqlValue, IEnumerable<T>>> _keys = new(StringComparer.Ordinal);
 
     /// <summary>Sets the value of a column: a number, a boolean, a text, a character or its enum, integers, or null.</summary>
     public SystemTableBuilder<T> With(string column, Func<T, object?> value) => WithContext(column, (item, _) => value(item));
@@ -20,6 +21,23 @@ internal sealed class SystemTableBuilder<T>(long oid, string name, string column
     public SystemTableBuilder<T> WithContext(string column, Func<T, EvaluationContext, object?> value)
     {
         _values.Add(column, value);
+        return this;
+    }
+
+    public SystemTableBuilder<T> WithCatalog(string column, Func<T, CatalogSnapshot, object?> value) =>
+        WithContext(column, (item, context) => value(item, CatalogSnapshot.Of(context)));
+
+    /// <summary>Makes a column of oids a key. The function returns the items that have a value in it, in the order of all items.</summary>
+    public SystemTableBuilder<T> WithOidKey(string column, Func<DatabaseObjects, long, IEnumerable<T>> find)
+    {
+        _keys.Add(column, (objects, oid) => find(objects, oid.AsInt64));
+        return this;
+    }
+
+    /// <summary>Does the same for a column of names.</summary>
+    public SystemTableBuilder<T> WithNameKey(string column, Func<DatabaseObjects, string, IEnumerable<T>> find)
+    {
+        _keys.Add(column, (objects, text) => find(objects, text.AsText));
         return this;
     }
 
@@ -34,11 +52,12 @@ internal sealed class SystemTableBuilder<T>(long oid, string name, string column
     }
 
     /// <summary>Returns a table whose items are the same in all databases and at all times.</summary>
-    public SystemTable Of(IEnumerable<T> items) => Build(_ => items, showsDefinitions: false);
+    public SystemTable Of(IEnumerable<T> items) =>
+        Build(_ => items, showsDefinitions: false) with { IsEmpty = items.TryGetNonEnumeratedCount(out var count) && count == 0 };
 
     /// <summary>Returns a table whose items are objects of the database.</summary>
     public SystemTable Of(Func<CatalogSnapshot, IEnumerable<T>> items) =>
-        Build(context => items((CatalogSnapshot)context.Catalog!), showsDefinitions: true);
+        Build(context => items(CatalogSnapshot.Of(context)), showsDefinitions: true);
 
     private static SqlValue ValueOf(object? value, SqlType type) => value switch
     {
@@ -67,7 +86,7 @@ internal sealed class SystemTableBuilder<T>(long oid, string name, string column
         foreach (var parts in declared.Select(static one => one.Split(':')).Reverse())
         {
             type = parts is [_, var given] ? TypeNames.FindByShortName(given) ?? SqlType.Named(given) : type;
-            parsed.Push(new(parts[0], type, _roles.GetValueOrDefault(parts[0])));
+            parsed.Push(new(parts[0], type, _roles.GetValueOrDefault(parts[0]), _keys.ContainsKey(parts[0])));
         }
 
         return [.. parsed];
@@ -78,9 +97,17 @@ internal sealed class SystemTableBuilder<T>(long oid, string name, string column
         var (schema, table) = name.Split('.') is [var first, var last] ? (first, last) : (BuiltInObjects.CatalogSchema, name);
         var all = ParseColumns();
         Invariant.Holds(all.Count(column => _values.ContainsKey(column.Name)) == _values.Count);
+        Invariant.Holds(all.Count(static column => column.IsKey) == _keys.Count);
         var values = all.Select(column => _values.GetValueOrDefault(column.Name)
             ?? ((_, _) => schema == BuiltInObjects.CatalogSchema ? ZeroOf(column.Type) : null)).ToArray();
-        return new(oid, schema, table, all, showsDefinitions, (context, positions) => items(context).Select(item =>
+        return new(oid, schema, table, all, showsDefinitions, (context, positions, key) => Find(context, key).Select(item =>
             positions.Select(position => ValueOf(values[position](item, context), all[position].Type)).ToArray()));
+
+        IEnumerable<T> Find(EvaluationContext context, SystemKeyValue? key) => key switch
+        {
+            null => items(context),
+            { Value.IsNull: true } => [],
+            _ => _keys[all[key.Position].Name](CatalogSnapshot.Of(context).Objects, key.Value),
+        };
     }
 }

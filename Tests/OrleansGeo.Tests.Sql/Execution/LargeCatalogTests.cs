@@ -1,11 +1,6 @@
-using OrleansGeo.Protocol;
-using OrleansGeo.Schema.Drafts;
-using OrleansGeo.Sql;
-using OrleansGeo.Sql.Planning.Syntax;
-
 namespace OrleansGeo.Tests.Sql.Execution;
 
-/// <summary>The work of a change of the schema must not grow with the tables that it does not name.</summary>
+/// <summary>The work of a change of the schema, or of a query about one table, must not grow with the other tables.</summary>
 [Long]
 public sealed class LargeCatalogTests
 {
@@ -18,50 +13,51 @@ public sealed class LargeCatalogTests
         DROP TABLE other CASCADE
         """;
 
-    private static readonly DatabaseRecord s_database = new(1, new("shop", "east", ["east"], SurvivalGoal.Zone), HlcTimestamp.Zero);
-
-    private SystemView _view = SystemView.Empty with { Databases = SystemView.Empty.Databases.Add("shop", s_database) };
-    private long _nextId = 100;
+    private readonly MemoryCatalog _catalog = new();
 
     [Fact]
     public void A_migration_allocates_hardly_more_beside_five_thousand_tables()
     {
-        AddTables(0, 50);
+        _catalog.AddTables(0, 50);
         BytesOfMigration();
         var few = BytesOfMigration();
-        AddTables(50, 5_000);
+        _catalog.AddTables(50, 5_000);
 
         Assert.InRange(BytesOfMigration(), few / 2, few * 3 / 2);
     }
 
-    private void AddTables(int from, int to)
+    [Fact]
+    public async Task A_query_about_one_table_allocates_hardly_more_beside_five_thousand_tables()
     {
-        for (var i = from; i < to; i++)
-        {
-            _view = Apply(_view, $"CREATE TABLE t{i} (id serial PRIMARY KEY, a int UNIQUE, parent int REFERENCES t{Math.Max(0, i - 1)})");
-        }
+        _catalog.AddTables(0, 50);
+        var few = await BytesOfQueriesAsync();
+        _catalog.AddTables(50, 5_000);
+        var many = await BytesOfQueriesAsync();
+
+        Assert.All(few, one => Assert.InRange(many[one.Key], one.Value / 2, one.Value * 3 / 2));
     }
 
     private long BytesOfMigration()
     {
         var before = GC.GetAllocatedBytesForCurrentThread();
-        var view = Apply(_view, Migration);
+        var view = _catalog.After(Migration);
         var bytes = GC.GetAllocatedBytesForCurrentThread() - before;
         Assert.Empty(view.Tables[("shop", "t6")].Info.Spec.ForeignKeys);
         return bytes;
     }
 
-    private SystemView Apply(SystemView view, string text)
+    // The first request after a change builds the objects that the later ones share. No query leaves the thread.
+    private async Task<Dictionary<string, long>> BytesOfQueriesAsync()
     {
-        foreach (var statement in SqlParser.Parse(text).Cast<DefinitionStatement>())
+        var bytes = new Dictionary<string, long>(StringComparer.Ordinal);
+        foreach (var sql in await TableQueries.ForAsync(_catalog, "t5"))
         {
-            var plan = DefinitionPlanner.Plan(statement, s_database, view, new(), ClusterVersion.Third, connection: null);
-            var edits = new CatalogEdits(view, s_database.Spec, _nextId, new(HlcTimestamp.Zero, "east", 0), new(1));
-            plan.Steps.ForEach(step => Assert.Null(edits.Apply(step.Edit)));
-            _nextId += plan.Steps.Sum(step => step.Edit.IdsIn(s_database.Spec));
-            view = edits.View;
+            await _catalog.QueryAsync(sql);
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            await _catalog.QueryAsync(sql);
+            bytes[sql] = GC.GetAllocatedBytesForCurrentThread() - before;
         }
 
-        return view;
+        return bytes;
     }
 }

@@ -1,0 +1,160 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// The objects of one database in one state of the catalog. Requests on any thread share them. Each list and lookup is built when it is
+/// first needed, and never changes. Two threads may build the same one, unless it takes oids that depend on those of another list.
+/// </summary>
+internal sealed class DatabaseObjects
+{
+    // The key is the collection of the tables, which views share until a table changes. No value refers to a view.
+    private static readonly ConditionalWeakTable<object, ConcurrentDictionary<string, DatabaseObjects>> s_shared = [];
+
+    private readonly ImmutableSortedDictionary<(string, string), TableRecord> _records;
+    private readonly string _database;
+    private readonly DatabaseSpec? _spec;
+    private readonly Lazy<List<CatalogTable>> _tables;
+    private readonly Lazy<List<CatalogConstraint>> _constraints;
+
+    private DatabaseObjects(SystemView view, string database, DatabaseSpec? spec)
+    {
+        (_records, _database, _spec) = (view.Tables, database, spec);
+        Graph = new(view.Dependencies, database, name => _records[(_database, name)].Info);
+
+        // The foreign keys take their oids after all tables have taken theirs.
+        var oids = new ObjectOids();
+        _tables = new(() => [.. Stored(areSequences: false).Select(table => new CatalogTable(table, oids))]);
+        _constraints = new(() => [.. Tables.SelectMany(static table => table.Constraints), .. ListForeignKeys(oids)]);
+    }
+
+    public ObjectGraph Graph { get; }
+
+    public IReadOnlyList<BuiltInObject> Schemas => field ??= ListSchemas();
+
+    public IReadOnlyList<CatalogTable> Tables => _tables.Value;
+
+    public IEnumerable<CatalogIndex> Indexes => Tables.SelectMany(static table => table.Indexes);
+
+    public IReadOnlyList<CatalogSequence> Sequences =>
+        field ??= [.. Tables.SelectMany(static table => table.Sequences), .. Stored(areSequences: true).Select(SequenceOf)];
+
+    public IReadOnlyList<CatalogConstraint> Constraints => _constraints.Value;
+
+    /// <summary>The relations, in the order in which a name finds those of one schema.</summary>
+    public IReadOnlyList<CatalogRelation> Relations =>
+        field ??= [.. Tables, .. SystemTables.All.Select(static table => new SystemRelation(table)), .. Indexes, .. Sequences];
+
+    /// <summary>The columns that have a default, with the oid of the default.</summary>
+    public IReadOnlyList<(long Oid, CatalogColumn Column)> Defaults => field ??= ListDefaults();
+
+    /// <summary>The comments, by the oids of their objects and the numbers of their columns.</summary>
+    public ILookup<(long Oid, long Column), CatalogComment> Comments =>
+        field ??= ListComments().Where(static one => one.Text is not null).ToLookup(static one => (one.Oid, (long)one.Column));
+
+    public IReadOnlyDictionary<string, long> SchemaOids => field ??= Schemas.ToDictionary(static one => one.Name, static one => one.Oid);
+
+    public IReadOnlyDictionary<long, CatalogRelation> RelationsByOid => field ??= Relations.ToDictionary(static one => one.Oid);
+
+    public ILookup<string, CatalogRelation> RelationsByName => field ??= Relations.ToLookup(static one => one.Name, StringComparer.Ordinal);
+
+    public ILookup<long, (long Oid, CatalogColumn Column)> DefaultsByTable =>
+        field ??= Defaults.ToLookup(static one => one.Column.Relation.Oid);
+
+    public IReadOnlyDictionary<long, CatalogConstraint> ConstraintsByOid => field ??= Constraints.ToDictionary(static one => one.Oid);
+
+    public ILookup<string, CatalogConstraint> ConstraintsByName =>
+        field ??= Constraints.ToLookup(static one => one.Name, StringComparer.Ordinal);
+
+    public ILookup<long, CatalogConstraint> ConstraintsByTable => field ??= Constraints.ToLookup(static one => one.Table.Oid);
+
+    public ILookup<string, CatalogConstraint> ConstraintsByTableName =>
+        field ??= Constraints.ToLookup(static one => one.Table.Name, StringComparer.Ordinal);
+
+    /// <summary>The foreign keys by the names of their parents, and all other constraints by those of their own tables.</summary>
+    public ILookup<string, CatalogConstraint> ConstraintsByUsedTableName =>
+        field ??= Constraints.ToLookup(static one => (one.Reference?.Parent ?? one.Table).Name, StringComparer.Ordinal);
+
+    /// <summary>The foreign keys by the oids of their parents, and all other constraints under 0.</summary>
+    public ILookup<long, CatalogConstraint> ConstraintsByParent =>
+        field ??= Constraints.ToLookup(static one => one.Reference?.Parent.Oid ?? 0);
+
+    private Dictionary<long, CatalogTable> TablesById => field ??= Tables.ToDictionary(static one => one.Info.Id);
+
+    /// <summary>Returns the same instance for all views that have the same tables and the same definition of the database.</summary>
+    public static DatabaseObjects Of(SystemView view, string database)
+    {
+        if (view.Databases.GetValueOrDefault(database)?.Spec is not { } spec)
+        {
+            return new(view, database, spec: null);
+        }
+
+        return s_shared.GetValue(view.Tables, static _ => new(StringComparer.Ordinal)).AddOrUpdate(
+            database, _ => new(view, database, spec), (_, known) => ReferenceEquals(known._spec, spec) ? known : new(view, database, spec));
+    }
+
+    /// <summary>Returns the relation with an oid, if there is one.</summary>
+    public IEnumerable<CatalogRelation> RelationsWith(long oid) => RelationsByOid.TryGetValue(oid, out var relation) ? [relation] : [];
+
+    private IEnumerable<CatalogComment> ListComments() =>
+    [
+        .. (_spec?.SchemaComments ?? DatabaseSpec.NoComments)
+            .Select(one => new CatalogComment(SchemaOids[one.Key], "pg_namespace", one.Value)),
+        .. Tables.Select(static table => new CatalogComment(table.Oid, "pg_class", table.Spec.Comment)),
+        .. Tables.Where(static table => table.Spec.Columns.Any(static column => column.Comment is not null))
+            .SelectMany(static table => table.Columns)
+            .Select(static column => new CatalogComment(column.Relation.Oid, "pg_class", column.Spec!.Comment, column.Number)),
+        .. Indexes.Select(static index => new CatalogComment(index.Oid, "pg_class", index.Spec.Comment)),
+        .. Constraints.Select(static one => new CatalogComment(one.Oid, "pg_constraint", one.Comment)),
+    ];
+
+    private List<BuiltInObject> ListSchemas()
+    {
+        var (own, oids) = (_spec?.Schemas ?? DatabaseSpec.FirstSchemas, new ObjectOids());
+        return
+        [
+            .. BuiltInObjects.Schemas.Where(one => SearchPath.IsBuiltIn(one.Name) || own.Contains(one.Name)),
+            .. own.Where(static name => name != QualifiedNames.Public).Select(name => new BuiltInObject(oids.Take($"schema {name}"), name)),
+        ];
+    }
+
+    private List<(long Oid, CatalogColumn Column)> ListDefaults()
+    {
+        var oids = new ObjectOids();
+        return
+        [
+            .. Tables.SelectMany(table => table.Columns.Where(static column => column.HasDefault)
+                .Select(column => (oids.Take(table.Info, $"default {column.Number}"), column))),
+        ];
+    }
+
+    private IEnumerable<TableInfo> Stored(bool areSequences) => _records.Values.Select(static table => table.Info)
+        .Where(table => table.Database == _database && !UnfinishedTables.IsName(table.Spec.Name))
+        .Where(table => SequenceObjects.Is(table.Spec) == areSequences).OrderBy(static table => table.Id);
+
+    private CatalogSequence SequenceOf(TableInfo sequence) => new(
+        ObjectOids.Of(sequence.Identity), sequence.Spec.Name, sequence.Spec.Columns[0], () => OwnerOf(sequence));
+
+    private CatalogColumn? OwnerOf(TableInfo sequence) =>
+        Graph.OwnersOf(ObjectId.Of(sequence)).Select(owner => TablesById[owner.Record.Id].Columns[owner.Position]).FirstOrDefault();
+
+    private IEnumerable<CatalogConstraint> ListForeignKeys(ObjectOids oids) =>
+        from table in Tables
+        from key in table.Spec.ForeignKeys
+        let parent = key is { IsTentative: false, Link: { } link } ? TablesById.GetValueOrDefault(link.Parent) : null
+        where parent is not null
+        select new CatalogConstraint(oids.Take(table.Info, $"reference {key.Name}"), key.Name, ConstraintKind.ForeignKey, table)
+        {
+            Reference = new(key, parent),
+        };
+
+    // The oids of PostgreSQL's own tables are below 10,000. Higher ones are its views.
+    private sealed class SystemRelation(SystemTable table)
+        : CatalogRelation(table.Oid, table.Schema, table.Name, table.Oid < 10_000 ? RelationKind.Table : RelationKind.View)
+    {
+        protected override IEnumerable<CatalogColumn> ListColumns() =>
+            table.Columns.Select((column, i) => new CatalogColumn(this, i + 1, column.Name, column.Type));
+    }
+}
