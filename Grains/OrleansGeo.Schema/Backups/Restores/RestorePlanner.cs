@@ -25,7 +25,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         }
 
         var (regions, before) = (new RegionMapping(spec.Regions), manifest.DecodeDatabase().Spec);
-        var need = manifest.Backup.Format >= BackupHeader.WithNewerValues ? "the backup has the format 2"
+        var need = DatabaseSchemas.AreNewer(before) ? "the backup has schemas of SQL"
             : !ObjectNames.IsPlain(spec.Database, isWide: false) ? $"the database has the name {spec.Database}" : null;
         if (need is not null && await core.RequireVersionAsync(scope, ClusterVersion.Third, need, null) is { } early)
         {
@@ -54,6 +54,12 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             plan.Sequences.AddRange((table.Sequences ?? []).Select(one => one with { Table = plan.Tables.Count }));
             error ??= await AddAsync(scope, plan, original, name, HomesOf(manifest, table, regions), (partition, pattern, isShared) =>
                 table.Parts.Where(part => part.Partition == partition.Id).SelectMany(part => Passes(part, pattern, isShared)));
+        }
+
+        // This comes last, because the checks of the tables name a more exact reason.
+        if (error is null && manifest.Backup.Format >= BackupHeader.WithNewerValues)
+        {
+            error = await core.RequireVersionAsync(scope, ClusterVersion.Third, "the backup has the format 2", null);
         }
 
         var what = $"restore the backup {spec.Backup.Location}/{spec.Backup.Name} into {spec.Database}";

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using OrleansGeo.Protocol;
 using OrleansGeo.Tests.Simulation.Backups;
 using OrleansGeo.Tests.Simulation.Scenarios;
@@ -39,6 +40,7 @@ public sealed class IndexOrderTests
 
         Assert.Equal("0 0", _story.Host.Define(Options).Text());
         Assert.Equal("upgrade-needed", refused.Error?.Code);
-        Assert.Contains("the backup has the format 2", refused.Error!.Detail, StringComparison.Ordinal);
+        var header = _story.Main.Files.Single(static file => file.Key.EndsWith("backup.json", StringComparison.Ordinal)).Value;
+        Assert.Equal(2, JsonElement.Parse(header).GetProperty("format").GetInt32());
     }
 }
