@@ -3,8 +3,8 @@ namespace OrleansGeo;
 /// <summary>The definition of a secondary index, which finds rows by its columns, in their order.</summary>
 /// <param name="Name">The name, with the rules of column names. It is unique in the table.</param>
 /// <param name="Columns">
-/// At least one column. A string column written as <c>lower(email)</c> is indexed without its letter case. A column whose own name has
-/// that form, with or without double quotes around it, is written in a further pair of them.
+/// At least one column. A string column written as <c>lower(email)</c> is indexed without its letter case. If a column is itself named
+/// <c>lower(x)</c> or <c>"lower(x)"</c>, put its name in one more pair of double quotes.
 /// </param>
 /// <param name="Unique">
 /// True if no two rows may have the same values in all of these columns, whatever their regions. Nulls are not equal to each other.

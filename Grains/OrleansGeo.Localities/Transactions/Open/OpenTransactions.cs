@@ -219,8 +219,8 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
     private sealed class Entry(OpenTransaction transaction, string? caller, GatewayServices core)
         : RegisteredTransaction(new([.. transaction.Handle.Id]), transaction.Database, caller)
     {
-        // By table: when a change first found it in its way. For an idle transaction, that is its last step. Each change writes the record
-        // of its table, so the version of that record tells them apart.
+        // By table: when the current change began to wait for this transaction, or the time of its last step if it was idle. Each change
+        // writes the record of its table, so the version of that record identifies the change.
         private Dictionary<long, (HlcTimestamp? Change, long Since)>? _awaited;
 
         public OpenTransaction Transaction => transaction;

@@ -41,7 +41,7 @@ public sealed class SequenceLinkTests
     [InlineData(Create)]
     [InlineData($"BEGIN; {Create}; COMMIT")]
     [ShowsPlantedBug(SequenceLinks.BugIgnoresDrops, "both succeeded", Create)]
-    public void Of_a_racing_drop_and_new_default_exactly_one_succeeds(string create)
+    public void Exactly_one_succeeds_when_a_drop_races_a_new_default(string create)
     {
         var (story, winners) = (new LockStory(), new HashSet<bool>());
         for (var leadMs = -1_200; leadMs <= 1_200; leadMs += 50)
