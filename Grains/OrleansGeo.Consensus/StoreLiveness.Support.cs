@@ -22,6 +22,14 @@ internal sealed partial class StoreLiveness
     public bool Hears(NodeId peer, MonoTime now) =>
         peer == _self || (_received.TryGetValue(peer, out var supporter) && now < supporter.HeardUntil);
 
+    /// <summary>
+    /// True if this node hears the peer, or cannot tell yet: it heard the peer until its own process was paused, and has run for less than
+    /// D since. This decides only whether a request fails at once or waits.
+    /// </summary>
+    public bool MayHear(NodeId peer, MonoTime now) =>
+        Hears(peer, now)
+        || (_received.TryGetValue(peer, out var supporter) && (now < supporter.AwaitedUntil || WasHeardUntilPause(supporter, now)));
+
     public HlcTimestamp AcknowledgedBound(NodeId peer) =>
         peer == _self ? DurableLimit : _received.TryGetValue(peer, out var supporter) ? supporter.Bound : HlcTimestamp.Zero;
 
@@ -44,6 +52,24 @@ internal sealed partial class StoreLiveness
     /// <summary>Smoothed round-trip time to the peer, or null before the first measurement.</summary>
     public long? MeasuredRttMicros(NodeId peer) =>
         _received.TryGetValue(peer, out var supporter) && supporter.IsMeasured ? supporter.RttMicros : null;
+
+    // This node was paused if it has left out a whole heartbeat.
+    private bool WasHeardUntilPause(Supporter supporter, MonoTime now) =>
+        _lastHeartbeat < supporter.HeardUntil && now.MicrosSince(_lastHeartbeat) > 2 * _settings.HeartbeatMicros
+        && !PlantedBug.Is(BugIgnoresOwnPause);
+
+    private void NotePause(MonoTime now)
+    {
+        foreach (var (_, supporter) in _received)
+        {
+            if (WasHeardUntilPause(supporter, now))
+            {
+                supporter.AwaitedUntil = now.AddMicros(_settings.SupportMicros);
+            }
+        }
+
+        _lastHeartbeat = now;
+    }
 
     private void OnHeartbeat(LivenessMessage heartbeat, MonoTime now, HlcTimestamp clock)
     {

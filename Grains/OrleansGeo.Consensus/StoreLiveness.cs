@@ -32,6 +32,9 @@ namespace OrleansGeo.Consensus;
 /// </summary>
 internal sealed partial class StoreLiveness : ISupportView
 {
+    /// <summary>Test builds only: a node that was paused takes the silence of its peers for their loss.</summary>
+    public const string BugIgnoresOwnPause = "liveness.ignores-own-pause";
+
     private const long DefaultRttMicros = 1_000;
     private const long RetryMicros = 10_000;
     private const long BoundSlackMillis = 20;
@@ -51,6 +54,7 @@ internal sealed partial class StoreLiveness : ISupportView
     private MonoTime _peersClockUntil = MonoTime.Never;
     private HlcTimestamp _limitCap = HlcTimestamp.Max;
     private MonoTime _nextHeartbeat = MonoTime.Never;
+    private MonoTime _lastHeartbeat = MonoTime.Forever;
     private MonoTime _retryHeartbeat = MonoTime.Forever;
     private bool _isLowOnSpace;
     private long _lastToken;
@@ -246,6 +250,7 @@ internal sealed partial class StoreLiveness : ISupportView
 
     private void SendHeartbeats(MonoTime now, HlcTimestamp clock, bool storageHealthy, long physicalMillis)
     {
+        NotePause(now);
         var regular = now >= _nextHeartbeat;
         _nextHeartbeat = regular ? now.AddMicros(_settings.HeartbeatMicros) : _nextHeartbeat;
         _latestWallMillis = Math.Max(_latestWallMillis, physicalMillis);
@@ -353,6 +358,8 @@ internal sealed partial class StoreLiveness : ISupportView
         public MonoTime Until { get; set; } = MonoTime.Never;
 
         public MonoTime HeardUntil { get; set; } = MonoTime.Never;
+
+        public MonoTime AwaitedUntil { get; set; } = MonoTime.Never;
 
         public MonoTime LapseAt { get; set; } = MonoTime.Forever;
 

@@ -32,6 +32,9 @@ internal interface IGatewayHost
     /// <summary>True while a node answers heartbeats, and for this node.</summary>
     bool IsLive(NodeId node);
 
+    /// <summary>True if a node is live, or if its silence may be due to a pause of this node's own process.</summary>
+    bool MayBeLive(NodeId node) => IsLive(node);
+
     /// <summary>
     /// True if a replica could acknowledge a write now: its node is live and has disk space, and it has neither failed nor fallen behind.
     /// </summary>

@@ -4,8 +4,8 @@ using OrleansGeo.Placement;
 namespace OrleansGeo.Protocol;
 
 /// <summary>
-/// Explains why a range does not answer, as far as this node knows. A node counts as lost if it is not live now, and this node either heard
-/// it before or has run for long enough to have heard it.
+/// Explains why a range does not answer, as far as this node knows. A node counts as lost if it is not live now, and this node has run for
+/// long enough to have heard it, since its start and since a pause of its process.
 /// <para>
 /// When a majority of the voters is lost, there are two possible causes, which look alike from here: the voters are down, or this node is
 /// cut off. This node reports <c>quorum-unavailable</c> when it hears a majority of the cluster, or when enough of the lost voters are in
@@ -18,14 +18,15 @@ internal sealed class RangeAvailability(IGatewayHost host)
 
     /// <summary>True when the node is not live, and would have been heard by now if it were.</summary>
     public bool IsLost(NodeId node) =>
-        !host.IsLive(node) && (host.LastHeardMicros(node) is not null || host.Time.GetElapsedTime(_started) > 2 * host.SupportDuration);
+        !host.MayBeLive(node)
+        && (host.LastHeardMicros(node) is not null || host.Time.GetElapsedTime(_started) > 2 * host.SupportDuration);
 
     /// <summary>True when the node has been lost for so long that any node that can take over from it has done so.</summary>
     public bool IsLongLost(NodeId node) =>
         IsLost(node) && !(host.LastHeardMicros(node) is { } micros && micros < 3 * host.SupportDuration.TotalMicroseconds);
 
     /// <summary>True when more than half of all nodes are live, so that this node is not the one that is cut off.</summary>
-    public bool HearsMajorityOfCluster() => host.System.Nodes.Keys.Count(host.IsLive) > host.System.Nodes.Count / 2;
+    public bool HearsMajorityOfCluster() => host.System.Nodes.Keys.Count(host.MayBeLive) > host.System.Nodes.Count / 2;
 
     /// <summary>Returns the error that applies to the range now; null when the range may have a leaseholder that can be reached.</summary>
     public GeoError? KnownLoss(RangeDescriptor range) => LossOf(range.Configuration) switch
@@ -144,7 +145,7 @@ internal sealed class RangeAvailability(IGatewayHost host)
 
         foreach (var (id, node) in host.System.Nodes)
         {
-            if (string.Equals(node.Region, record.Region, StringComparison.Ordinal) && host.IsLive(id))
+            if (string.Equals(node.Region, record.Region, StringComparison.Ordinal) && host.MayBeLive(id))
             {
                 return true;
             }

@@ -280,6 +280,8 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
 
     public bool IsLive(NodeId node) => node == Id || Liveness.Hears(node, Clock.Mono());
 
+    public bool MayBeLive(NodeId node) => Liveness.MayHear(node, Clock.Mono());
+
     public bool IsDraining(NodeId node) => Liveness.Drains(node);
 
     public ImmutableArray<string> OlderNodes() => Upgrade.OlderNodes();

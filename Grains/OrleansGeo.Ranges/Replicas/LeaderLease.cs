@@ -49,7 +49,7 @@ internal sealed class LeaderLease(DurableLog log, NodeId self, NodeClock clock, 
         foreach (var voter in voters)
         {
             // A node that has just started has not heard the others yet. That does not mean that they are lost.
-            heard += voter == self || liveness.Hears(voter, now)
+            heard += voter == self || liveness.MayHear(voter, now)
                 || (now < startGraceEnds && liveness.LastHeardMicros(voter, now) is null) ? 1 : 0;
         }
 
