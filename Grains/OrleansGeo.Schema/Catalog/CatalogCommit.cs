@@ -144,16 +144,9 @@ internal sealed class CatalogCommit(GatewayServices core)
         {
             var (plan, error) = await decide();
             var isForced = plan?.IsForced is true;
-            if (plan is { Writes: var unlinked } && SequenceLinks.AreConcerned(unlinked))
+            if (plan is { Writes: var writes } && (SequenceLinks.AreConcerned(writes) || ForeignKeyRecords.AreConcerned(core.View, writes)))
             {
-                var late = await core.RefreshSystemAsync(scope);
-                (plan, error) = late is null ? SequenceLinks.Follow(core.View, unlinked) : (null, late);
-            }
-
-            if (plan is { Writes: var writes } && ForeignKeyRecords.AreConcerned(core.View, writes))
-            {
-                var late = await core.RefreshSystemAsync(scope);
-                (plan, error) = late is null ? ForeignKeyRecords.Follow(core.View, writes) : (null, late);
+                (plan, error) = await core.RefreshSystemAsync(scope) is { } late ? (null, late) : WithDependents(writes);
             }
 
             if (isForced && plan is not null && _drafts.Abandonment(request.Database) is { } abandon)
@@ -167,6 +160,14 @@ internal sealed class CatalogCommit(GatewayServices core)
                 return blocked is null ? (plan, error) : (null, blocked);
             }
         }
+    }
+
+    private (CatalogPlan? Plan, GeoError? Error) WithDependents(ImmutableArray<KeyWrite> writes)
+    {
+        var (plan, error) = SequenceLinks.AreConcerned(writes) ? SequenceLinks.Follow(core.View, writes) : (new(writes), null);
+        return plan is not null && ForeignKeyRecords.AreConcerned(core.View, plan.Writes)
+            ? ForeignKeyRecords.Follow(core.View, plan.Writes)
+            : (plan, error);
     }
 
     private async Task<CatalogEnd> ReplayAsync(RequestState scope, CatalogRequest request, GeoError error)
