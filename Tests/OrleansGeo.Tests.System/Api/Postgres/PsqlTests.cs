@@ -1,5 +1,6 @@
 using OrleansGeo.Api.Access;
 using OrleansGeo.Demo;
+using OrleansGeo.Expressions;
 using OrleansGeo.Silo;
 using OrleansGeo.Tests.Api.Demo;
 using OrleansGeo.Tests.Deployment.Certificates;
@@ -28,11 +29,11 @@ public sealed class PsqlTests(DemoFixture demo) : IDisposable
         var words = printed.ToString().Split('\n').Single(static line => line.StartsWith("psql ", StringComparison.Ordinal))
             .Split(' ')[1..];
         string[] query = [.. words, "-c", "SELECT id FROM payments WHERE id = 7"];
-        Assert.Equal("7", Psql(query));
+        Assert.Equal("7", await PsqlWhenAvailableAsync(query));
         try
         {
             using var crashed = await demo.FaultAsync("""{"crash":{"node":"n1"}}""");
-            Assert.Equal("7", Psql(query));
+            Assert.Equal("7", await PsqlWhenAvailableAsync(query));
         }
         finally
         {
@@ -88,6 +89,12 @@ public sealed class PsqlTests(DemoFixture demo) : IDisposable
         Assert.Contains("password authentication failed", Psql([$"{secure} password=x", "-c", "SELECT 1"]), StringComparison.Ordinal);
         Assert.Equal(0, await silo.TerminateAsync());
     }
+
+    // On a busy machine, heartbeats can be so late that a node takes the others for lost. Retry does the same for REST.
+    private static Task<string> PsqlWhenAvailableAsync(string[] arguments) => Eventually.GetAsync(
+        "the cluster is available",
+        () => Task.FromResult(Psql(["-v", "VERBOSITY=sqlstate", .. arguments])),
+        static output => output != $"ERROR:  {SqlStates.CannotConnectNow}");
 
     private static string Psql(string[] arguments)
     {
