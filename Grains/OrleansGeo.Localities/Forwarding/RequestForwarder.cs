@@ -32,9 +32,6 @@ internal sealed class RequestForwarder(GatewayServices core)
     /// <summary>Returns the name under which a write without an idempotency key is forwarded.</summary>
     public static RequestName NameOf(ImmutableArray<byte> randomId) => new(randomId, RowWrites.EmptyBodyHash, RetainMs);
 
-    /// <summary>False for a name from <see cref="NameOf"/>.</summary>
-    public static bool HasKey(RequestName name) => !name.BodyHash.SequenceEqual(RowWrites.EmptyBodyHash);
-
     /// <summary>Returns the time that another node has for the rest of a request.</summary>
     public TimeSpan TimeoutFor(RequestState scope, NodeId node) =>
         scope.Remaining - TimeSpan.FromMicroseconds(core.RttMicros(node)) - TimeSpan.FromMilliseconds(MarginMs);

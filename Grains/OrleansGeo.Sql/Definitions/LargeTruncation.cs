@@ -12,6 +12,9 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
     /// <summary>Test builds only: every TRUNCATE counts as large. This must change no result.</summary>
     public const string Always = "sql.truncates-by-replacing";
 
+    /// <summary>Test builds only: an attempt that finds its tables large does not tell the attempts that find them small.</summary>
+    public const string BugLeavesNoMark = "sql.truncation-leaves-no-mark";
+
     /// <summary>The most rows of all its tables that a TRUNCATE deletes.</summary>
     public const int DeletedRowsMax = 5_000;
 
@@ -23,25 +26,26 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
 
     private bool RestartsIdentity => Statements.Any(static one => one.RestartsIdentity);
 
+    private bool WasReplaced => plan.Truncated.Any(static table => table.Lineage is not null);
+
     /// <summary>True for a part with a TRUNCATE, in a cluster that can replace tables.</summary>
     public static bool MayApply(GatewayServices core, ScriptPart part) =>
         part.FirstWritten is not null && part.Queries.Any(static one => SyntaxOf(one) is not null)
         && core.View.Version >= ClusterVersion.Third;
 
-    /// <summary>Executes a whole transaction as a block. Returns null if its rows are to be deleted.</summary>
-    public async Task<GeoResult<SqlResults>?> TryAloneAsync()
+    /// <summary>
+    /// Executes a whole transaction, as a block if its tables are large. Attempts of one request may find different sizes, so the record of
+    /// the request decides: it holds either the outcome of deleting the rows, or the mark that sends every attempt to the block.
+    /// </summary>
+    public async Task<GeoResult<SqlResults>> RunAloneAsync(WriteAttempts attempts, TransactionRunner runner)
     {
+        // The mark may have gone with the former rows of a table, which can be purged.
         var block = new RequestBlock(sql, request);
-        if (await IsLargeAsync())
-        {
-            return await block.RunAsync(_ => request.Name);
-        }
-
-        // An earlier attempt may have found more rows. Without a key, only the called node can have been before a forwarded attempt.
-        // Its block changes the record of a table, so the forward is declined, or finds a successor of that table.
-        var isFirst = _scope.ForwardedAs is { } name && !RequestForwarder.HasKey(name)
-            && plan.Truncated.All(static table => table.Lineage is null);
-        return isFirst ? null : await block.FindEarlierAsync();
+        var recorded = !await IsLargeAsync() ? (WasReplaced ? await block.FindEarlierAsync() : null) ?? await attempts.RunAsync(runner)
+            : request.Name.IsSome && !PlantedBug.Is(BugLeavesNoMark) ? await attempts.MarkAsBlockAsync(runner) : null;
+        return RequestRecords.WithoutMark(recorded)
+            ?? await block.RunAsync(_ => request.Name)
+            ?? _scope.Fail<SqlResults>(RequestState.UnknownOutcome);
     }
 
     /// <summary>Executes the statement in a block. Returns null if its rows are to be deleted.</summary>

@@ -127,10 +127,9 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
         var run = new PartRun(core, rows, request, part, memory) { MayLeave = mayLeave };
         try
         {
-            if (LargeTruncation.MayApply(core, request.Part)
-                && await new LargeTruncation(sql, request, part.Plan).TryAloneAsync() is { } done)
+            if (LargeTruncation.MayApply(core, request.Part))
             {
-                return done;
+                return await new LargeTruncation(sql, request, part.Plan).RunAloneAsync(new(run, _records), this);
             }
 
             return request.Part.FirstWritten is null && !part.Plan.LocksRows && !(request.Name.IsSome && part.Plan.SetsSequences)

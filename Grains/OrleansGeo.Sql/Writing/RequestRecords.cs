@@ -23,6 +23,12 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
 
     private static readonly RecordFormat<SqlOutcome> s_format = new("the outcome of SQL", StoreCodec.Write, StoreCodec.ReadSqlOutcome);
 
+    /// <summary>What a record holds if the request runs as a <see cref="RequestBlock"/>, whose receipt has the outcome.</summary>
+    public static GeoError BlockMark { get; } = new(GeoErrorKind.OutcomeUnknown, "runs-as-block", "the request runs as a block");
+
+    /// <summary>Returns null instead of <see cref="BlockMark"/>.</summary>
+    public static GeoResult<SqlResults>? WithoutMark(GeoResult<SqlResults>? found) => found?.Error?.Code == BlockMark.Code ? null : found;
+
     public static Key AnchorOf(PartRequest request, TableInfo table)
     {
         var partition = table.Spec.Locality is TableLocality.RegionalByRow byRow
@@ -96,7 +102,7 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
             return null;
         }
 
-        return await FindAsync(request, table);
+        return WithoutMark(await FindAsync(request, table));
     }
 
     /// <summary>Returns the answer to a request that was executed before; null if it was not.</summary>

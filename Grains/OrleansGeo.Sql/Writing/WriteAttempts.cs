@@ -63,6 +63,15 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         }
     }
 
+    /// <summary>Records <see cref="RequestRecords.BlockMark"/> unless another attempt was first. Returns what the record holds.</summary>
+    public async Task<GeoResult<SqlResults>> MarkAsBlockAsync(TransactionRunner runner) =>
+        await records.FindEarlierAsync(run.Request, run.Prepared.Plan.FirstWritten!)
+        ?? await runner.RepeatAsync(run.Scope, this, static (self, _) => self.TryMarkAsync());
+
+    private async ValueTask<GeoResult<SqlResults>?> TryMarkAsync() => run.Scope.IsOver
+        ? run.Scope.Fail<SqlResults>(SqlErrors.OutOfTime)
+        : await CommitAsync(new(run, mayAssume: false), new(null, RequestRecords.BlockMark, []), resultBytes: 0);
+
     private async ValueTask<GeoResult<SqlResults>?> TryAsync(int round)
     {
         if (run.Scope.IsOver)

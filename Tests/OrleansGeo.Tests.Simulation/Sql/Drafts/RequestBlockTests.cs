@@ -206,6 +206,27 @@ public sealed class RequestBlockTests
 
     [Fact]
     [Long]
+    [ShowsPlantedBug(LargeTruncation.BugLeavesNoMark, Twice)]
+    public void Simultaneous_attempts_of_a_TRUNCATE_take_effect_once_if_only_one_finds_the_table_large()
+    {
+        const string Text = "SELECT pg_sleep(8); INSERT INTO runs VALUES (1); TRUNCATE big";
+        Ok(Host.Define("CREATE TABLE runs (a int)"));
+        Fill("big", 1);
+        var small = Start(1, Text, s_keyed);
+        Host.RunFor(500);
+        Ok(Host.Define("INSERT INTO big SELECT generate_series(2, 6000)"));
+        Host.RunFor(4_000);
+        Assert.False(small.IsCompleted);
+
+        var large = Start(2, Text, s_keyed);
+
+        Ok(_story.Finish(small));
+        Ok(_story.Finish(large));
+        Assert.True(Host.Define("SELECT count(*) FROM runs").Text() == "1", Twice);
+    }
+
+    [Fact]
+    [Long]
     public void A_repeat_gets_the_error_of_a_TRUNCATE_that_has_become_small()
     {
         const string Text = "TRUNCATE big; INSERT INTO items (id) VALUES (1)";

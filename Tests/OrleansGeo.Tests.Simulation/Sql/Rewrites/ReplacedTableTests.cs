@@ -133,12 +133,23 @@ public sealed class ReplacedTableTests
         Assert.NotEqual(before, Host.TableOf("t").Id);
     }
 
-    [Fact]
-    public void A_repeated_large_TRUNCATE_keeps_the_rows_that_were_written_since()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_repeated_large_TRUNCATE_keeps_the_rows_that_were_written_since(bool arePurged)
     {
         Send($"INSERT INTO t (a) SELECT generate_series(1, {LargeTruncation.DeletedRowsMax})");
+
+        // The estimate of the rows counts no intents.
+        Host.RunFor(3_000);
         Ok(Execute(1, "TRUNCATE t"));
+        var former = s_table with { Table = Assert.Single(Host.Cluster.View.Dropped.Values).Info.Spec.Name };
         Send("INSERT INTO t (a) VALUES (1)");
+        if (arePurged)
+        {
+            Ok(Host.Ask(1, store => store.PurgeTableAsync(former, SqlHost.Patient, default)));
+            Host.RunUntil(() => Host.Cluster.View.Dropped.IsEmpty, 60_000, "the former rows stay");
+        }
 
         Ok(Execute(Europe, "TRUNCATE t"));
 
