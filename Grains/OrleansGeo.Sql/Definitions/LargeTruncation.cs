@@ -43,9 +43,14 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
         var block = new RequestBlock(sql, request);
         var recorded = !await IsLargeAsync() ? (WasReplaced ? await block.FindEarlierAsync() : null) ?? await attempts.RunAsync(runner)
             : request.Name.IsSome && !PlantedBug.Is(BugLeavesNoMark) ? await attempts.MarkAsBlockAsync(runner) : null;
-        return RequestRecords.WithoutMark(recorded)
-            ?? await block.RunAsync(_ => request.Name)
-            ?? _scope.Fail<SqlResults>(RequestState.UnknownOutcome);
+        if (RequestRecords.WithoutMark(recorded) is { } outcome)
+        {
+            return outcome;
+        }
+
+        // The block raises the versions of its tables, and must not be refused for the older ones when it begins again.
+        _scope.ForgetTables();
+        return await block.RunAsync(_ => request.Name) ?? _scope.Fail<SqlResults>(RequestState.UnknownOutcome);
     }
 
     /// <summary>Executes the statement in a block. Returns null if its rows are to be deleted.</summary>

@@ -19,15 +19,21 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     private const long ResultBytesMax = 16L * RequestName.AnswerBytesMax;
     private const int DetailCharsMax = 1_000;
     private const int NamingParametersMax = 16;
+    private const string BlockFact = "runsAsBlock";
     private const string WithheldDetail = "the request has failed before; its message is not kept, because rows must stay in their regions";
 
     private static readonly RecordFormat<SqlOutcome> s_format = new("the outcome of SQL", StoreCodec.Write, StoreCodec.ReadSqlOutcome);
 
-    /// <summary>What a record holds if the request runs as a <see cref="RequestBlock"/>, whose receipt has the outcome.</summary>
-    public static GeoError BlockMark { get; } = new(GeoErrorKind.OutcomeUnknown, "runs-as-block", "the request runs as a block");
+    /// <summary>
+    /// What a record holds if the request runs as a <see cref="RequestBlock"/>, whose receipt has the outcome. A node that has not learned
+    /// of the upgrade yet passes it on, and its client repeats the request.
+    /// </summary>
+    public static GeoError BlockMark { get; } =
+        RequestState.UnknownOutcome with { Facts = ImmutableSortedDictionary<string, string>.Empty.Add(BlockFact, "true") };
 
     /// <summary>Returns null instead of <see cref="BlockMark"/>.</summary>
-    public static GeoResult<SqlResults>? WithoutMark(GeoResult<SqlResults>? found) => found?.Error?.Code == BlockMark.Code ? null : found;
+    public static GeoResult<SqlResults>? WithoutMark(GeoResult<SqlResults>? found) =>
+        found?.Error?.Facts?.ContainsKey(BlockFact) == true ? null : found;
 
     public static Key AnchorOf(PartRequest request, TableInfo table)
     {
