@@ -1,3 +1,5 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>Errors of the transactions that span several requests.</summary>
@@ -13,6 +15,13 @@ internal static class BlockErrors
     {
         Detail = $"{error.Detail}; with autocommit_before_ddl = on, each change of the schema commits the rows before it",
     };
+
+    /// <summary>Returns the error for a transaction that cannot have both a change of the schema and rows.</summary>
+    public static SqlException NeedsBlock(DefinitionStatement statement) => new(
+        SqlStates.FeatureNotSupported,
+        $"{statement.Command} needs autocommit_before_ddl off and all nodes upgraded; otherwise "
+        + (statement is DoStatement ? "send its statements without it" : "use CREATE TABLE and INSERT … SELECT"),
+        statement.Offset);
 
     public static GeoError Lost(string why) =>
         new(GeoErrorKind.Conflict, "transaction-lost", $"the transaction is lost, because {why}; nothing was written: begin it again");

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using OrleansGeo.Requests;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
@@ -14,11 +15,17 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     // The statement keeps its locks, and others wait while it pauses.
     private const int RoundsWithoutPause = 4;
 
+    private BlockDefinition? _definition;
+    private DoRun? _code;
+
     /// <summary>True if it may end with a <see cref="RowsElsewhereException"/>.</summary>
     public bool MayLeave { get; init; }
 
     /// <summary>True if its result may be returned in pieces.</summary>
     public bool MayStream { get; init; }
+
+    /// <inheritdoc cref="PartRequest.StatementBegan"/>
+    public HlcTimestamp? Began { get; init; }
 
     /// <summary>The memory of the earlier results of the step.</summary>
     public long EarlierBytes { get; init; }
@@ -26,8 +33,8 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     /// <summary>The memory of its result.</summary>
     public long ResultBytes { get; private set; }
 
-    /// <summary>Null unless it is a statement about the catalog.</summary>
-    public BlockDefinition? Definition { get; private set; }
+    /// <inheritdoc cref="DraftRun.Changes"/>
+    public ImmutableArray<AuditName> Changes => _code?.Changes ?? _definition?.Changes ?? [];
 
     /// <summary>Returns the result or the error, whose position counts in the text.</summary>
     /// <param name="parsed">The statement, if it is parsed already.</param>
@@ -40,10 +47,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             var request = Check(part, isOfThisNode: parsed is not null);
             if (part.Statements[0] is DefinitionStatement definition)
             {
-                Definition = new(sql, block, request);
-                return (await (definition is CreateTableAsStatement create
-                    ? new TableFromQuery(sql, request, create).RunAsync(Definition, RunQueryAsync)
-                    : Definition.RunAsync(definition)), null);
+                return (await DefineAsync(request, definition), null);
             }
 
             if (part.Statements[0] is SessionStatement.LockTable locking)
@@ -57,6 +61,17 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         {
             return (null, error);
         }
+    }
+
+    private Task<SqlResult> DefineAsync(PartRequest request, DefinitionStatement statement)
+    {
+        _definition = new(sql, block, request);
+        return statement switch
+        {
+            DoStatement code => (_code = new(sql, block, request)).RunAsync(code),
+            CreateTableAsStatement create => new TableFromQuery(sql, request, create).RunAsync(_definition, RunQueryAsync),
+            _ => _definition.RunAsync(statement),
+        };
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -89,6 +104,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         {
             Block = kind,
             Now = block.Now,
+            StatementBegan = Began,
         };
         return EarlierBytes > RequestRun.ResultBytesMax ? throw RequestRun.ResultTooLarge()
             : part.FirstWritten is not null && CallerStore.RefusalOfWrites(request.Whole) is { } refusal

@@ -104,7 +104,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             };
             scope.Draft = Draft;
             (var result, error) = await statement.RunAsync(step.Parts?[i]);
-            (bytes, changes) = (bytes + statement.ResultBytes, changes.AddRange(statement.Definition?.Changes ?? []));
+            (bytes, changes) = (bytes + statement.ResultBytes, changes.AddRange(statement.Changes));
             if (result is not null)
             {
                 results.Add(result);

@@ -11,12 +11,6 @@ internal sealed class TableFromQuery(SqlServices sql, PartRequest request, Creat
 {
     private int Offset => statement.Query.Offset;
 
-    /// <summary>Returns the error for a transaction that cannot have both a change of the schema and rows.</summary>
-    public static SqlException NeedsBlock(int offset) => new(
-        SqlStates.FeatureNotSupported,
-        "CREATE TABLE … AS needs autocommit_before_ddl off and all nodes upgraded; otherwise use CREATE TABLE and INSERT … SELECT",
-        offset);
-
     /// <summary>Returns the result.</summary>
     /// <param name="definition">Changes the catalog.</param>
     /// <param name="write">Executes a write in the block.</param>

@@ -19,6 +19,9 @@ internal readonly record struct NodeFacts(
 
     /// <inheritdoc cref="PartRequest.Now"/>
     public HlcTimestamp? BlockBegan { get; init; }
+
+    /// <inheritdoc cref="PartRequest.StatementBegan"/>
+    public HlcTimestamp? StatementBegan { get; init; }
 }
 
 /// <summary>Binds the statements of a transaction to the tables and the parameters of one request. Pure.</summary>
@@ -193,7 +196,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         var context = new EvaluationContext
         {
             NowUnixMicroseconds = (request.Sql.Connection?.NowUnixMs ?? (node.BlockBegan ?? node.Now).WallMillis) * 1_000,
-            StatementUnixMicroseconds = node.Block == BlockKind.None ? null : node.Now.WallMillis * 1_000,
+            StatementUnixMicroseconds = node.Block == BlockKind.None ? null : (node.StatementBegan ?? node.Now).WallMillis * 1_000,
             Random = node.Random,
             UuidSecret = node.UuidSecret,
             TimeZones = SystemTimeZones.Instance,

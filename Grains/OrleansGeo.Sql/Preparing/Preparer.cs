@@ -107,6 +107,7 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
         {
             Block = request.Block,
             BlockBegan = request.Now,
+            StatementBegan = request.StatementBegan,
         };
         return new(whole, part, node);
     }

@@ -155,7 +155,7 @@ internal sealed class Script
         if (_commitsBeforeDefinition || !DefinitionRunner.IsTransactional(definition))
         {
             EndPart();
-            _open.Add(definition is CreateTableAsStatement ? throw TableFromQuery.NeedsBlock(definition.Offset) : definition);
+            _open.Add(definition.NeedsBlock ? throw BlockErrors.NeedsBlock(definition) : definition);
             EndPart();
             _committedInBlock ??= _begin is null ? null : definition;
             return;
@@ -165,7 +165,7 @@ internal sealed class Script
         _open.Add(definition);
         EndPiece();
         _definedInBlock ??= _begin is null ? null : definition;
-        _refusalOfPieces ??= definition is CreateTableAsStatement ? () => TableFromQuery.NeedsBlock(definition.Offset) : null;
+        _refusalOfPieces ??= definition.NeedsBlock ? () => BlockErrors.NeedsBlock(definition) : null;
     }
 
     private void Control(TransactionStatement statement)

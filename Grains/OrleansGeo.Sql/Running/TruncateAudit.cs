@@ -10,21 +10,30 @@ internal sealed class TruncateAudit(GatewayServices core, Func<IRequestLog?> log
     /// <summary>Logs the statements of a part that are a TRUNCATE, with the error that has ended the part, or null.</summary>
     public void Add(RequestState scope, string database, ScriptPart part, GeoError? error, SqlConnection? connection = null)
     {
-        foreach (var statement in part.Queries)
+        foreach (var (operation, target) in NamesOf(database, part, connection))
         {
-            var query = statement is ExplainStatement { Analyze: true } explain ? explain.Statement : statement as QueryStatement;
-            if (query?.Query is TruncateSyntax truncate && log() is { } audit)
-            {
-                foreach (var table in TablesOf(database, truncate, connection))
-                {
-                    audit.Changed(new("truncateTable", $"{database}/{table}", error?.Code ?? ChangeEntry.Ok, scope.Options.Source));
-                }
-            }
+            log()?.Changed(new(operation, target, error?.Code ?? ChangeEntry.Ok, scope.Options.Source));
         }
     }
 
+    /// <summary>Returns the entries of the statements of a part.</summary>
+    public ImmutableArray<AuditName> NamesOf(string database, ScriptPart part, SqlConnection? connection)
+    {
+        ImmutableArray<AuditName> names = [];
+        foreach (var statement in part.Queries)
+        {
+            var query = statement is ExplainStatement { Analyze: true } explain ? explain.Statement : statement as QueryStatement;
+            foreach (var table in query?.Query is TruncateSyntax truncate ? TablesOf(database, truncate, connection) : [])
+            {
+                names = names.Add(new("truncateTable", $"{database}/{table}"));
+            }
+        }
+
+        return names;
+    }
+
     // Another node may have planned the statement.
-    private List<string> TablesOf(string database, TruncateSyntax truncate, SqlConnection? connection)
+    private string[] TablesOf(string database, TruncateSyntax truncate, SqlConnection? connection)
     {
         var (view, seen) = (core.View, new HashSet<string>(StringComparer.Ordinal));
         var catalog = StoreCatalog.OfNames(view, database, connection);
@@ -41,6 +50,6 @@ internal sealed class TruncateAudit(GatewayServices core, Func<IRequestLog?> log
             }
         }
 
-        return names;
+        return [.. names];
     }
 }

@@ -247,9 +247,9 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
             return _at.Alone is { } part ? DefineInBlock(part) : new SessionAction.Parse(_at.Text);
         }
 
-        if (definition is CreateTableAsStatement)
+        if (definition.NeedsBlock)
         {
-            throw TableFromQuery.NeedsBlock(definition.Offset);
+            throw BlockErrors.NeedsBlock(definition);
         }
 
         if (!definition.Changes || _at.HasCommittedBefore)
@@ -278,7 +278,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     private bool JoinsBlock(DefinitionStatement definition) =>
         _hasDrafts && State[SessionSettings.CommitsBeforeDefinition] == "off" && DefinitionRunner.IsTransactional(definition)
         && (Block.IsExplicit || HasWorkToCommit() || !_at.IsLast || batch is not { EndsImplicitBlock: true, EndsWithError: false }
-            || definition is CreateTableAsStatement);
+            || definition.NeedsBlock);
 
     private SessionAction.Run DefineInBlock(ScriptPart part)
     {

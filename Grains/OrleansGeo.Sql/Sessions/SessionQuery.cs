@@ -13,9 +13,11 @@ internal sealed record SessionQuery(int Command, int Start, SqlText Sql, ScriptP
         Part.FirstWritten is not null || Part.Statements[0] is DefinitionStatement { Changes: true } or SessionStatement.LockTable;
 
     /// <summary>True if it may change the result of currval.</summary>
-    public bool MayTakeValues => Part.FirstWritten is not null || Query is { TakesValues: true } or { SetsSequences: true };
+    public bool MayTakeValues =>
+        Part.FirstWritten is not null || Part.Statements[0] is DoStatement || Query is { TakesValues: true } or { SetsSequences: true };
 
-    public bool ReadsCurrentValues => Query is { ReadsCurrentValues: true };
+    public bool ReadsCurrentValues =>
+        Query is { ReadsCurrentValues: true } || Part.Statements[0] is DoStatement { ReadsCurrentValues: true };
 
     private QueryStatement? Query => Part.Statements[0] switch
     {

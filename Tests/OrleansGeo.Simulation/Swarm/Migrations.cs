@@ -103,8 +103,12 @@ internal sealed class Migrations : SwarmFeature
             ["CREATE INDEX ON t (id)", "DROP TABLE t CASCADE", "ALTER TABLE t ADD junk int", "CREATE TABLE junk (); TABLE junk"]);
         var other = hasSavepoints && Prng.Chance(0.5) ? $"SAVEPOINT s; {undone}; ROLLBACK TO s" : "SELECT FROM t WHERE id = 0";
         steps.Insert(Prng.Below(steps.Count), other);
-        return steps;
+        return from % 3 == 1 ? steps.ConvertAll(InDo) : steps;
     }
+
+    // As in the idempotent scripts of Entity Framework Core, each step has a DO of its own.
+    private static string InDo(string step) => step.StartsWith('S') ? step
+        : $"DO $$ BEGIN IF EXISTS (SELECT FROM t WHERE id = 0) THEN {step}; END IF; END $$";
 
     private async Task MigrateAsync()
     {

@@ -31,6 +31,18 @@ public sealed class DefinitionLogTests : IRequestLog
     }
 
     [Fact]
+    public void The_changes_that_a_DO_has_reached_are_logged()
+    {
+        const string Code = "IF false THEN DROP TABLE regional; ELSE TRUNCATE regional; DROP TABLE zonal; END IF;";
+        var host = new ScenarioHost(880_013, syncMicros: 200);
+        ((Gateway)host.NodeOf(new(1)).Gateway!).Log = this;
+
+        Ok(host.Define($"DO $$ BEGIN {Code} END $$"));
+
+        Assert.Equal(["truncateTable geo/regional", "dropTable geo/zonal"], _changes.Select(static one => $"{one.Operation} {one.Target}"));
+    }
+
+    [Fact]
     [Long]
     public void The_rollback_of_a_change_is_logged_after_it()
     {

@@ -29,7 +29,7 @@ internal static class DefinitionParser
             "drop" when tokens.Accept("schema") => SchemaParser.ParseDrop(tokens),
             "create" or "alter" or "drop" when tokens.Accept("sequence") => SequenceParser.Parse(tokens, verb),
             "comment" => CommentParser.Parse(tokens, verb.Offset),
-            "do" => SchemaParser.ParseBlock(tokens, verb.Offset),
+            "do" => DoParser.Parse(tokens),
             _ => throw RefuseOtherObject(tokens, verb),
         };
         return statement with { Offset = verb.Offset, Length = tokens.TakenEnd - verb.Offset, Text = $"{tokens.TextFrom(verb.Offset)}" };

@@ -7,6 +7,9 @@ internal abstract record DefinitionStatement(string Command) : SqlStatement(0, 0
     /// <summary>False for SHOW, VACUUM and ANALYZE.</summary>
     public virtual bool Changes => true;
 
+    /// <summary>True if it both changes the schema and uses rows, which only one transaction with a draft can do.</summary>
+    public virtual bool NeedsBlock => false;
+
     /// <summary>The statement as it was written.</summary>
     public string Text { get; init; } = "";
 }
@@ -44,7 +47,10 @@ internal sealed record CreateTableStatement(
 /// <param name="HasData">False for WITH NO DATA.</param>
 internal sealed record CreateTableAsStatement(
     CreateTableStatement Create, ImmutableArray<Identifier> Names, QueryStatement Query, bool HasData)
-    : DefinitionStatement("CREATE TABLE AS");
+    : DefinitionStatement("CREATE TABLE AS")
+{
+    public override bool NeedsBlock => true;
+}
 
 internal sealed record AlterTableStatement(TableSyntax Table, bool IfExists, ImmutableArray<TableAction> Actions)
     : DefinitionStatement("ALTER TABLE");

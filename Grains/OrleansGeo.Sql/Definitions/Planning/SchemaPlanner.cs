@@ -54,7 +54,7 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
             Change(Schemas.Length < DatabaseSchemas.CountMax ? name : throw new SqlException(
                 SqlStates.LimitExceeded, $"a database can have at most {DatabaseSchemas.CountMax} schemas", name.Offset), exists: true);
         }
-        else if (create.Command != SchemaParser.BlockCommand)
+        else
         {
             plan.Skip(create.IfNotExists, Exists(name));
         }

@@ -19,7 +19,6 @@ DO $EF$ BEGIN IF NOT EXISTS(SELECT 1 FROM pg_namespace WHERE nspname = 'idle') T
 > DO
 DO $EF$ BEGIN IF NOT EXISTS(SELECT 1 FROM pg_namespace WHERE nspname = 'idle') THEN CREATE SCHEMA idle; END IF; END $EF$;
 > DO
--- refused: 0A000
 DO $$ BEGIN IF NOT EXISTS(SELECT 1 FROM pg_namespace WHERE nspname = 'idle') THEN CREATE SCHEMA other; END IF; END $$;
 > DO
 SELECT nspname, oid::regnamespace FROM pg_namespace WHERE nspname !~ '^pg_toast';
