@@ -16,13 +16,16 @@ internal readonly record struct SystemChange(Key Key, byte[]? Value, HlcTimestam
 
 /// <summary>
 /// Builds views from applied changes of the system range. A view shares everything unchanged with the previous one, so the cost of a change
-/// is logarithmic, except that of a table. Unknown keys are ignored: a later version may add kinds of records.
+/// is logarithmic, unless it removes a table for good. Unknown keys are ignored: a later version may add kinds of records.
 /// </summary>
 internal sealed class SystemViewBuilder
 {
     // Directory entries are stored by range id, but shown by start key. A removal contains only the id.
     private readonly Dictionary<RangeId, Key> _startOf = [];
     private readonly List<RangeId> _changedRanges = [];
+
+    // The partitions of the records that were replaced or removed since the last view.
+    private readonly HashSet<long> _releasedPartitions = [];
 
     // Recovered ranges, few or none. Any range of an older era that has one of their keys is obsolete.
     private readonly SortedDictionary<RangeId, RangeDescriptor> _recovered = [];
@@ -32,6 +35,9 @@ internal sealed class SystemViewBuilder
 
     /// <summary>The ranges whose directory entries were set by the last changes.</summary>
     public IReadOnlyList<RangeId> ChangedRanges => _changedRanges;
+
+    /// <summary>The partitions that the last changes have removed.</summary>
+    public ImmutableHashSet<long> RemovedPartitions { get; private set; } = [];
 
     /// <summary>The record of the cluster; null before it was applied.</summary>
     public ClusterRecord? Cluster { get; private set; }
@@ -44,6 +50,7 @@ internal sealed class SystemViewBuilder
     {
         _startOf.Clear();
         _recovered.Clear();
+        _releasedPartitions.UnionWith(View.TablesByPartition.Keys);
         View = SystemView.Empty;
         Cluster = null;
     }
@@ -58,6 +65,8 @@ internal sealed class SystemViewBuilder
             view = Apply(view, change);
         }
 
+        RemovedPartitions = _releasedPartitions.Count == 0 ? [] : [.. _releasedPartitions.Where(one => view.TableOf(one) is null)];
+        _releasedPartitions.Clear();
         return View = WithoutOrphans(view) with { Applied = applied };
     }
 
@@ -66,8 +75,7 @@ internal sealed class SystemViewBuilder
     private SystemView WithoutOrphans(SystemView view)
     {
         var partitions = view.TablesByPartition;
-        var isAnyRemoved = !ReferenceEquals(View.TablesByPartition, partitions) && !View.TablesByPartition.Keys.All(partitions.ContainsKey);
-        var candidates = isAnyRemoved ? view.RangesByStart.Values : _changedRanges.Select(range => Find(view, range));
+        var candidates = RemovedPartitions.IsEmpty ? _changedRanges.Select(range => Find(view, range)) : view.RangesByStart.Values;
         foreach (var orphan in candidates.Where(range => range is { PartitionId: not 0 } && !partitions.ContainsKey(range.PartitionId)))
         {
             view = RemoveRange(view, orphan!.Id);
@@ -164,7 +172,7 @@ internal sealed class SystemViewBuilder
         return view;
     }
 
-    private static SystemView ApplyTable(SystemView view, string name, SystemChange change)
+    private SystemView ApplyTable(SystemView view, string name, SystemChange change)
     {
         var separator = name.IndexOf('\0');
         if (separator < 0)
@@ -185,7 +193,7 @@ internal sealed class SystemViewBuilder
         return view with { Tables = view.Tables.SetItem(key, table), TablesByPartition = With(byPartition, table) };
     }
 
-    private static SystemView ApplyDropped(SystemView view, long id, SystemChange change)
+    private SystemView ApplyDropped(SystemView view, long id, SystemChange change)
     {
         var byPartition = Without(view.TablesByPartition, view.Dropped.GetValueOrDefault(id));
         if (change.Value is null)
@@ -202,10 +210,17 @@ internal sealed class SystemViewBuilder
         byPartition.SetItems(table.Info.Partitions.Select(partition => KeyValuePair.Create(partition.Id, table)));
 
     // When a table is dropped, brought back or renamed, its record under the new key may already have its partitions. These must stay.
-    private static ImmutableSortedDictionary<long, TableRecord> Without(
-        ImmutableSortedDictionary<long, TableRecord> byPartition, TableRecord? table) => table is null ? byPartition
-        : byPartition.RemoveRange(table.Info.Partitions.Select(static partition => partition.Id)
-            .Where(partition => ReferenceEquals(byPartition.GetValueOrDefault(partition), table)));
+    private ImmutableSortedDictionary<long, TableRecord> Without(
+        ImmutableSortedDictionary<long, TableRecord> byPartition, TableRecord? table)
+    {
+        long[] released = table is null ? [] :
+        [
+            .. table.Info.Partitions.Select(static partition => partition.Id)
+                .Where(partition => ReferenceEquals(byPartition.GetValueOrDefault(partition), table)),
+        ];
+        _releasedPartitions.UnionWith(released);
+        return byPartition.RemoveRange(released);
+    }
 
     // A range never changes its start, and the entry of an older generation, published late, never replaces a newer one.
     private SystemView ApplyRange(SystemView view, RangeId range, byte[]? value)

@@ -18,14 +18,8 @@ internal sealed class RemovedPartitions(Node node)
     public bool IsUnknown(RangeReplica replica) =>
         replica.Descriptor is { PartitionId: not 0 and var partition } && node.System.TableOf(partition) is null;
 
-    public void RemoveBetween(SystemView before, SystemView view)
-    {
-        var removed = before.TablesByPartition.Keys.Where(partition => !view.TablesByPartition.ContainsKey(partition)).ToHashSet();
-        if (removed.Count > 0)
-        {
-            Remove(node.Replicas.Values.Where(replica => replica.Descriptor is { } range && removed.Contains(range.PartitionId)));
-        }
-    }
+    public void RemoveReplicasOf(ImmutableHashSet<long> partitions) =>
+        Remove(node.Replicas.Values.Where(replica => replica.Descriptor is { } range && partitions.Contains(range.PartitionId)));
 
     /// <summary>Housekeeping calls this for every replica in turn. One refresh decides for all replicas of unknown partitions.</summary>
     public void Check(RangeReplica replica)

@@ -112,9 +112,9 @@ internal sealed class LocalSystemRange(Node node, NodeScheduler scheduler)
             node.Timers.At(node.Clock.Mono(), node.QuorumRecoveries.Apply);
         }
 
-        if (!ReferenceEquals(before.TablesByPartition, view.TablesByPartition))
+        if (!_builder.RemovedPartitions.IsEmpty)
         {
-            node.RemovedPartitions.RemoveBetween(before, view);
+            node.RemovedPartitions.RemoveReplicasOf(_builder.RemovedPartitions);
         }
 
         if (!ReferenceEquals(before.Operations, view.Operations) || !ReferenceEquals(before.Dropped, view.Dropped)
