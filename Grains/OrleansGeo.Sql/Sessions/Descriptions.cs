@@ -56,7 +56,8 @@ internal sealed class Descriptions(SqlServices sql)
             return part.Statements.IsEmpty ? Of(new([], [])) : throw SqlErrors.SeveralStatements();
         }
 
-        new SessionState(request.Session).Enter(statement, nowUnixMs: 0);
+        var state = new SessionState(request.Session);
+        state.Enter(statement, nowUnixMs: 0);
         return statement switch
         {
             SessionStatement.Show show => Of(SessionState.ColumnsOf(show)),
@@ -74,7 +75,7 @@ internal sealed class Descriptions(SqlServices sql)
         {
             var text = new SqlText(request.Text, [.. types.Select(static _ => Datum.Null)])
             {
-                Connection = new(request.Session.User, request.Session.Settings, NowUnixMs: 0, types, BinaryColumns: []),
+                Connection = new(request.Session.User, state.Changed, NowUnixMs: 0, types, BinaryColumns: []),
             };
             return new(scope, new(request.Database, text, ReadBound.Strong), part, RequestName.None);
         }
