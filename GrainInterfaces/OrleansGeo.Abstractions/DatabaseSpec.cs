@@ -23,7 +23,7 @@ public sealed record DatabaseSpec(
     /// <summary>Groups of regions. Data whose home is in a group never leaves it. A region belongs to at most one group.</summary>
     public ImmutableArray<SuperRegion> SuperRegions { get; init; } = [];
 
-    internal static ImmutableSortedDictionary<string, string> NoComments { get; } =
+    internal static ImmutableSortedDictionary<string, string> NoTexts { get; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
     /// <summary>The schemas of a new database.</summary>
@@ -35,7 +35,11 @@ public sealed record DatabaseSpec(
 
     /// <summary>The comments of its schemas, by their names.</summary>
     [StoredSince(3)]
-    internal ImmutableSortedDictionary<string, string> SchemaComments { get; init; } = NoComments;
+    internal ImmutableSortedDictionary<string, string> SchemaComments { get; init; } = NoTexts;
+
+    /// <summary>The values with which connections of SQL begin, by the names of their settings in lower case.</summary>
+    [StoredSince(3)]
+    internal ImmutableSortedDictionary<string, string> SessionDefaults { get; init; } = NoTexts;
 }
 
 /// <summary>A group of regions. Data whose home is in one of them stays within the group, except that of global tables.</summary>

@@ -40,6 +40,11 @@ public partial interface IGeoStore
         TableRef table, string column, string sqlType, RequestOptions options, CancellationToken cancellation) =>
         AskAsync(new SetSqlType(table, column, sqlType), options, cancellation);
 
+    /// <summary>Sets or removes the value of a setting with which connections of SQL begin. Only SQL calls this.</summary>
+    internal sealed Task<GeoResult<DatabaseInfo>> SetSessionDefaultAsync(
+        string database, string? name, string? value, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new SetSessionDefault(database, name, value), options, cancellation);
+
     /// <summary>
     /// Returns a table with its former names and the histories of its columns, which other answers of a remote store omit.
     /// </summary>

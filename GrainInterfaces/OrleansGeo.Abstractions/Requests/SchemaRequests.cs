@@ -148,3 +148,10 @@ internal sealed partial record SetExpiry(TableRef Table, TableExpiry? Expiry) : 
 {
     protected override AuditName Audit => new(Expiry is null ? "removeExpiry" : "setExpiry", Subject);
 }
+
+/// <summary>Sets or removes the value with which connections of SQL begin. From cluster version 3.</summary>
+/// <param name="Database">The database.</param>
+/// <param name="Name">The setting in lower case; null to remove all.</param>
+/// <param name="Value">The value in its usual form; null to remove it.</param>
+[StoreOperation(156, StoreArea.Catalog, RightLevel.Admin)]
+internal sealed partial record SetSessionDefault(string Database, string? Name, string? Value) : DatabaseRequest<DatabaseInfo>(Database);

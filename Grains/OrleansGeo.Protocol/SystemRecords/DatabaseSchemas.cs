@@ -28,11 +28,12 @@ internal static class DatabaseSchemas
     /// <summary>True if the record of a database needs <see cref="ClusterVersion.Third"/>.</summary>
     public static bool AreNewer(DatabaseSpec database) => DescriptorCodec.VersionOf(database) >= (byte)ClusterVersion.Third;
 
-    /// <summary>Returns a database with the schemas of another one, or for null with those of a new one.</summary>
+    /// <summary>Returns a database with the schemas and settings of another one, or for null with those of a new one.</summary>
     public static DatabaseSpec As(DatabaseSpec database, DatabaseSpec? other) => database with
     {
         Schemas = other?.Schemas ?? DatabaseSpec.FirstSchemas,
-        SchemaComments = other?.SchemaComments ?? DatabaseSpec.NoComments,
+        SchemaComments = other?.SchemaComments ?? DatabaseSpec.NoTexts,
+        SessionDefaults = other?.SessionDefaults ?? DatabaseSpec.NoTexts,
     };
 
     /// <summary>Returns the schemas of a database; those of a new one if the view does not have it.</summary>

@@ -27,13 +27,15 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
     public ValueTask<SqlDescription> DescribeAsync(PartRequest request) => WithCatalogAsync(
         request, (preparer, part) => new ValueTask<SqlDescription>(core.Host.ScanBesideAsync(preparer.BindingOf(part).Describe)));
 
-    /// <summary>Returns null if statements can be executed in a database.</summary>
-    public async ValueTask<GeoError?> RefusalOfDatabaseAsync(RequestState scope, string database) =>
-        database == CatalogSnapshot.DefaultDatabase ? null : (await catalog.DatabaseAsync(scope, database)).Error;
+    /// <summary>Returns no error if statements can be executed in a database. The default one needs no record.</summary>
+    public ValueTask<(DatabaseRecord? Database, GeoError? Error)> FindDatabaseAsync(RequestState scope, string database) =>
+        database == CatalogSnapshot.DefaultDatabase
+            ? new((core.View.Databases.GetValueOrDefault(database), null))
+            : catalog.DatabaseAsync(scope, database);
 
     private async ValueTask<T> WithCatalogAsync<T>(PartRequest request, Func<Preparer, PartRequest, ValueTask<T>> bind)
     {
-        if (await RefusalOfDatabaseAsync(request.Scope, request.Whole.Database) is { } missing)
+        if ((await FindDatabaseAsync(request.Scope, request.Whole.Database)).Error is { } missing)
         {
             throw new StoreFailedException(missing);
         }

@@ -50,8 +50,9 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     {
         try
         {
-            _machine.State.Start();
-            return await sql.Preparer.RefusalOfDatabaseAsync(scope, request.Database);
+            var (database, refusal) = await sql.Preparer.FindDatabaseAsync(scope, request.Database);
+            _machine.State.Start(database?.Spec.SessionDefaults ?? SqlSession.NoSettings);
+            return refusal;
         }
         catch (SqlException failure)
         {

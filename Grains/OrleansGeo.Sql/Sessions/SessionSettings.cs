@@ -124,6 +124,16 @@ internal static class SessionSettings
         return value is null ? null : setting.Read(value) ?? throw Refused(setting, value);
     }
 
+    /// <summary>Does the same for the default of a database.</summary>
+    /// <inheritdoc cref="Read" path="/exception"/>
+    public static string? ReadDefault(string name, string? value) => name is Isolation or ReadOnly && value is not null
+        ? throw new SqlException(SqlStates.FeatureNotSupported, $"{name} belongs to one transaction; set default_{name} instead")
+        : Read(name, value);
+
+    /// <summary>Returns the defaults of a database without those that this build refuses, which must not keep connections out.</summary>
+    public static ImmutableSortedDictionary<string, string> UsableOf(ImmutableSortedDictionary<string, string> defaults) =>
+        defaults.RemoveRange(defaults.Where(static one => !IsUsable(one.Key, one.Value)).Select(static one => one.Key));
+
     /// <summary>Returns the value of a setting for SHOW; null if PostgreSQL does not know it either.</summary>
     /// <exception cref="SqlException">Only PostgreSQL has the setting.</exception>
     public static string? Show(ImmutableSortedDictionary<string, string> changed, string name) =>
@@ -148,6 +158,18 @@ internal static class SessionSettings
         $"{feature} is not supported in an optimistic transaction; begin the transaction with SET LOCAL {Optimistic} = off");
 
     public static SqlException Unknown(string name) => new(SqlStates.UndefinedObject, $"unrecognized configuration parameter \"{name}\"");
+
+    private static bool IsUsable(string name, string value)
+    {
+        try
+        {
+            return ReadDefault(name, value) is not null;
+        }
+        catch (SqlException)
+        {
+            return false;
+        }
+    }
 
     private static string? ReadOther(string name, string? value)
     {

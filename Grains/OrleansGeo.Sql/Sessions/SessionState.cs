@@ -65,10 +65,11 @@ internal sealed class SessionState(SqlSession session)
     }
 
     /// <summary>Checks the settings with which the connection begins, and gives them their usual form.</summary>
+    /// <param name="defaults">The settings of its database, which its own replace.</param>
     /// <exception cref="SqlException">A setting is wrong.</exception>
-    public void Start() => Session = Session with
+    public void Start(Settings defaults) => Session = Session with
     {
-        StartSettings = Session.StartSettings.Aggregate(
+        StartSettings = SessionSettings.UsableOf(defaults).SetItems(Session.StartSettings).Aggregate(
             SqlSession.NoSettings, static (all, one) => With(all, one.Key, SessionSettings.Read(one.Key, one.Value))),
     };
 

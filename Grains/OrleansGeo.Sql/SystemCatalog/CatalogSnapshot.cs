@@ -25,6 +25,11 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     public bool IsAdministrator => rights.Everywhere == RightLevel.Admin;
 
+    /// <summary>Those of <see cref="Databases"/> that have defaults for settings.</summary>
+    public IEnumerable<(long Oid, DatabaseSpec Spec)> DatabasesWithSettings => view.Databases.Values
+        .Where(one => !one.Spec.SessionDefaults.IsEmpty && ListsDatabase(QualifiedNames.NameOf(one.Spec.Name)))
+        .Select(static one => (ObjectOids.Of(one.Id), one.Spec));
+
     /// <summary>All databases if the caller may list them, and else that of the request.</summary>
     public IEnumerable<BuiltInObject> Databases =>
         view.Databases.Values.Select(static one => new BuiltInObject(ObjectOids.Of(one.Id), QualifiedNames.NameOf(one.Spec.Name)))

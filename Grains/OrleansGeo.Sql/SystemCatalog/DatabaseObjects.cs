@@ -100,7 +100,7 @@ internal sealed class DatabaseObjects
 
     private IEnumerable<CatalogComment> ListComments() =>
     [
-        .. (_spec?.SchemaComments ?? DatabaseSpec.NoComments)
+        .. (_spec?.SchemaComments ?? DatabaseSpec.NoTexts)
             .Select(one => new CatalogComment(SchemaOids[one.Key], "pg_namespace", one.Value)),
         .. Tables.Select(static table => new CatalogComment(table.Oid, "pg_class", table.Spec.Comment)),
         .. Tables.Where(static table => table.Spec.Columns.Any(static column => column.Comment is not null))

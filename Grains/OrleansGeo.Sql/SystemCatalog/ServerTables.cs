@@ -17,7 +17,7 @@ internal static class ServerTables
 
     public static SystemTable[] Create() =>
     [
-        Types(), Functions(), Databases(), Roles(), Collations(), Settings(),
+        Types(), Functions(), Databases(), DatabaseSettings(), Roles(), Collations(), Settings(),
         Named("nspname", 2615, "pg_namespace", "oid:oid nspname:name nspowner:oid nspacl:_text")
             .WithConstant(Role, "nspowner").Of(static catalog => catalog.Schemas),
         Named("amname", 2601, "pg_am", "oid:oid amname:name amhandler:regproc amtype:char")
@@ -79,6 +79,13 @@ internal static class ServerTables
             .WithConstant(true, "datallowconn").WithConstant(-1, "datconnlimit").WithConstant(TablespaceOid, "dattablespace")
             .WithConstant(Locale, "datcollate", "datctype")
             .Of(static catalog => catalog.Databases);
+
+    private static SystemTable DatabaseSettings() =>
+        new SystemTableBuilder<(long Oid, DatabaseSpec Spec)>(2964, "pg_db_role_setting", "setdatabase setrole:oid setconfig:_text")
+            .With("setdatabase", static one => one.Oid).WithConstant(0L, "setrole")
+            .With("setconfig", static one => one.Spec.SessionDefaults.Select(
+                static setting => $"{SessionSettings.DisplayName(setting.Key)}={setting.Value}"))
+            .Of(static catalog => catalog.DatabasesWithSettings);
 
     private static SystemTable Roles() =>
         new SystemTableBuilder<long>(12000, "pg_roles", """

@@ -68,6 +68,7 @@ internal sealed class SystemTableBuilder<T>(long oid, string name, string column
         Enum => SqlValue.Text($"{(char)(int)value}"),
         int number => type.IsFloat ? SqlValue.Double(number) : SqlValue.Int64(number),
         IEnumerable<int> numbers => SqlValue.Array([.. numbers.Select(static number => SqlValue.Int64(number))]),
+        IEnumerable<string> texts => SqlValue.Array([.. texts.Select(static text => SqlValue.Text(text))]),
         _ => SqlValue.Int64((long)value),
     };
 

@@ -59,6 +59,7 @@ public sealed class StoreRightTests : IDisposable
         Of(new PurgeDatabase(Database), "purgeDatabase"),
         Of(new GetDatabaseUsage(1), "listDatabases"),
         Of(new ChangeDatabase(Database, new DatabaseChange.AddRegion("us-west1")), "addRegion"),
+        Of(new SetSessionDefault(Database, "lock_timeout", "1s"), "addRegion") with { AuditedAs = "setSessionDefault" },
         Of(new CreateTable(Database, new("orders", [], [], new TableLocality.Regional())), "createTable"),
         Of(new GetTable(s_table, ReadBound.Strong), "getTable"),
         Of(new ListTables(Database), "listTables"),
@@ -137,14 +138,16 @@ public sealed class StoreRightTests : IDisposable
             .ToDictionary(
                 static endpoint => endpoint.Metadata.GetMetadata<IEndpointNameMetadata>()!.EndpointName,
                 static endpoint => endpoint.Metadata.GetMetadata<EndpointRight>());
-        foreach (var (type, needed, audit, name) in s_operations)
+        foreach (var operation in s_operations)
         {
+            var (type, needed, audit, name) = operation;
             var (right, database) = (EndpointRight.Of(needed), needed.Database);
             Assert.True(endpoints[name] == right, $"{type} needs {right.Describe("its database")}, unlike {name}");
             Assert.Equal(right.IsOfDatabase ? Database : null, database);
 
             // The audit log has the requests that need the right of an administrator.
-            Assert.Equal(right.Right == Right.Admin ? (name, true) : ("", false), (audit?.Operation ?? "", audit?.Target.Length > 0));
+            var logged = right.Right == Right.Admin ? (operation.AuditedAs, true) : ("", false);
+            Assert.Equal(logged, (audit?.Operation ?? "", audit?.Target.Length > 0));
         }
 
         // REST checks this when it has read the body.
@@ -259,7 +262,11 @@ public sealed class StoreRightTests : IDisposable
     private static Operation Of<T>(StoreRequest<T> request, string endpoint)
         where T : class => new(request.GetType().Name, request.Right, request.Audited, endpoint);
 
-    private sealed record Operation(string Type, StoreRight Right, AuditName? Audit, string Endpoint);
+    private sealed record Operation(string Type, StoreRight Right, AuditName? Audit, string Endpoint)
+    {
+        /// <summary>Differs from the endpoint only for an operation that REST lacks.</summary>
+        public string AuditedAs { get; init; } = Endpoint;
+    }
 
     private sealed record Order(string Id);
 

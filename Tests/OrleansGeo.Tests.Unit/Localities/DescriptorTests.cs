@@ -79,7 +79,7 @@ public sealed class DescriptorTests
                 .Select(static one => SystemRecords.Encode(3, (DatabaseSpec)one.Value)));
         byte[] all = [.. records.Where(static record => record[1] == (byte)ClusterVersion.Third).SelectMany(static record => record)];
 
-        Assert.Equal("1db3380afe6ec1f2", Convert.ToHexStringLower(SHA256.HashData(all))[..16]);
+        Assert.Equal("3a0202f06f17d8e3", Convert.ToHexStringLower(SHA256.HashData(all))[..16]);
     }
 
     [Fact]
@@ -144,7 +144,7 @@ public sealed class DescriptorTests
         var plain when plain == typeof(ColumnValue) => new ColumnValue(2, Datum.Null, KeepsNull: true),
         var plain when plain == typeof(IndexOrder) => new IndexOrder(IsDescending: true, HasNullsFirst: false),
         var plain when plain == typeof(TableLocality) => new TableLocality.Global { Except = ["west"] },
-        var plain when plain == typeof(ImmutableSortedDictionary<string, string>) => DatabaseSpec.NoComments.Add("public", "x"),
+        var plain when plain == typeof(ImmutableSortedDictionary<string, string>) => DatabaseSpec.NoTexts.Add("public", "x"),
         { IsEnum: true } plain => Enum.GetValues(plain).Cast<object>().Last(one => !one.Equals(value)),
         var plain when IsRecord(plain) && HasRecord(s_newer, plain) => null,
         _ => throw new InvalidOperationException($"give this test a value for {path}"),

@@ -25,7 +25,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         }
 
         var (regions, before) = (new RegionMapping(spec.Regions), manifest.DecodeDatabase().Spec);
-        var need = DatabaseSchemas.AreNewer(before) ? "the backup has schemas of SQL"
+        var need = DatabaseSchemas.AreNewer(before) ? "the backup has schemas or settings of SQL"
             : !ObjectNames.IsPlain(spec.Database, isWide: false) ? $"the database has the name {spec.Database}" : null;
         if (need is not null && await core.RequireVersionAsync(scope, ClusterVersion.Third, need, null) is { } early)
         {

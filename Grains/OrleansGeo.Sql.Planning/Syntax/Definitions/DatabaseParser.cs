@@ -74,13 +74,29 @@ internal static class DatabaseParser
             return new DatabaseAction.SetSuperRegion(isNew, name, tokens.TakeList(ParseRegion));
         }
         var first = tokens.Current;
+        if (first.Is("reset")
+            || (first.Is("set") && tokens.Peek(1).Word is not ("primary" or "secondary" or "survive" or "placement" or "tablespace")))
+            return ParseDefault(tokens);
+
         tokens.Accept("set");
         if (TryParseSetting(tokens, new()) is { } settings)
             return new DatabaseAction.Set(settings);
-        throw first.Word is "set" or "reset" or "rename" or "owner" or "refresh" or "with" or "connection" or "allow_connections"
+        throw first.Word is "set" or "rename" or "owner" or "refresh" or "with" or "connection" or "allow_connections"
             or "is_template" or "configure"
             ? SqlException.Unsupported($"ALTER DATABASE … {first.Text.ToUpperInvariant()}", first.Offset)
             : tokens.Unexpected();
+    }
+
+    private static DatabaseAction.SetDefault ParseDefault(TokenCursor tokens)
+    {
+        tokens.Refuse("ALTER DATABASE … SET SESSION", "set", "session");
+        var offset = tokens.Peek(1).Offset;
+        return SessionParser.TryParse(tokens) switch
+        {
+            SessionStatement.Set { IsLocal: false } set => new(set.Name, set.Value),
+            SessionStatement.ResetAll => new(Name: null, Value: null),
+            _ => throw new SqlException(SqlStates.SyntaxError, "ALTER DATABASE … SET needs the name of a setting", offset),
+        };
     }
 
     private static DatabaseSettings? TryParseSetting(TokenCursor tokens, DatabaseSettings settings) =>

@@ -100,6 +100,10 @@ internal sealed class DatabasePlanner(DatabaseRecord? database, SystemView view,
             case DatabaseAction.DropSuperRegion drop:
                 Change(new DatabaseChange.DropSuperRegion(drop.Name.Text));
                 break;
+            case DatabaseAction.SetDefault set:
+                var value = set.Name is { } setting ? SessionSettings.ReadDefault(setting, set.Value) : null;
+                plan.Add(new DefinitionStep.OnDatabase(new SetSessionDefault(spec.Name, set.Name, value)));
+                break;
             default:
                 Set(spec, ((DatabaseAction.Set)action).Settings);
                 break;

@@ -41,6 +41,20 @@ public sealed class RestoredSchemaTests
         Assert.Equal((schemas, "1 2 3"), (Host.Define(Schemas, "other").Text(), Host.Define("TABLE sales.orders", "other").Text()));
     }
 
+    [Theory]
+    [InlineData(null, "{search_path=sales}")]
+    [InlineData("sales.orders", "")]
+    public void Only_the_restore_of_a_whole_database_has_its_settings(string? table, string settings)
+    {
+        const string Settings = "SELECT setconfig::text FROM pg_db_role_setting, pg_database WHERE oid = setdatabase AND datname = 'b'";
+        Ok(Host.Define($"ALTER DATABASE {SqlHost.Database} SET search_path = sales"));
+        _story.BackUp(BackupStory.Spec("full"));
+
+        Restore("b", table is null ? [] : [(table, table)]);
+
+        Assert.Equal(settings, Host.Define(Settings, "b").Text());
+    }
+
     [Fact]
     [ShowsPlantedBug(BackupCatalog.BugIgnoresSchemas, "lacks the schema")]
     public void A_backup_has_the_schemas_that_fit_its_rows()
