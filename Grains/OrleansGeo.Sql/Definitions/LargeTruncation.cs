@@ -39,10 +39,18 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
     /// </summary>
     public async Task<GeoResult<SqlResults>> RunAloneAsync(WriteAttempts attempts, TransactionRunner runner)
     {
-        // The mark may have gone with the former rows of a table, which can be purged.
         var block = new RequestBlock(sql, request);
-        var recorded = !await IsLargeAsync() ? (WasReplaced ? await block.FindEarlierAsync() : null) ?? await attempts.RunAsync(runner)
-            : request.Name.IsSome && !PlantedBug.Is(BugLeavesNoMark) ? await attempts.MarkAsBlockAsync(runner) : null;
+        GeoResult<SqlResults>? recorded = null;
+        if (!await IsLargeAsync())
+        {
+            // The mark may have gone with the former rows of a table, which can be purged.
+            recorded = (WasReplaced ? await block.FindEarlierAsync() : null) ?? await attempts.RunAsync(runner);
+        }
+        else if (request.Name.IsSome && !PlantedBug.Is(BugLeavesNoMark))
+        {
+            recorded = await attempts.MarkAsBlockAsync(runner);
+        }
+
         if (RequestRecords.WithoutMark(recorded) is { } outcome)
         {
             return outcome;
