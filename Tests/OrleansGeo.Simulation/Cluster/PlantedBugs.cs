@@ -1,4 +1,3 @@
-using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
 
 namespace OrleansGeo.Simulation;
@@ -72,7 +71,6 @@ internal static class PlantedBugs
         new("indexes.fill-overwrites", Scenario.ChangingIndexes),
         new("indexes.reads-early", Scenario.ChangingIndexes),
         new("columns.reuses-id", Scenario.ChangingColumns),
-        new(PeerRequests.BugNoAnswerIsNotSent, Scenario.CarriedRequests, 43),
         new(ClosedTimestamps.BugTrustsEndedLease, Scenario.Sleeps),
         new(RequestAges.BugServesOldRequests, Scenario.Sleeps),
         new("consensus.promotes-early", Scenario.Fleet),

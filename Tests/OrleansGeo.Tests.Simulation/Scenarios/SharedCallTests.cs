@@ -99,6 +99,25 @@ public sealed class SharedCallTests
         Assert.InRange(ms, 100, 400);
     }
 
+    // While the write commits, the caller takes the other voters for lost. So it makes no second attempt, whose outcome would be open too.
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(PeerRequests.BugNoAnswerIsNotSent, "a write has taken effect after the answer")]
+    public void A_write_whose_call_breaks_after_it_has_arrived_has_an_unknown_outcome()
+    {
+        var (caller, leaseholder) = (_host.NodeOf(new(Caller)), _host.LeaseholderOf(s_table));
+        NodeId[] others = [.. _host.Nodes.Except([caller.Id, leaseholder])];
+        _host.Cluster.Network.Cut(WanSide.Nodes(others), WanSide.Nodes(caller.Id));
+        var voters = _host.RangeOf(s_table).Configuration.Voters;
+        _host.RunUntil(() => voters.Count(voter => caller.LastHeardMicros(voter) > 1_420_000) > voters.Length / 2, 2_000, "all are heard");
+        _host.Cluster.Network.Cut(WanSide.Nodes(leaseholder), WanSide.Nodes(caller.Id));
+
+        var answer = _host.Write(Caller, s_table, "new", "v");
+
+        Ok(_host.Read(1, s_table, "new"));
+        Assert.True(answer.Error?.Kind == GeoErrorKind.OutcomeUnknown, $"a write has taken effect after the answer {answer.Error}");
+    }
+
     private static async Task<GeoResult<TransactionResult>> PutTwoAsync(IGeoStore store) => await store.TransactAsync(
         s_table.Database, new(TransactionIsolation.Serializable, [], [], [Put("a"), Put("b")]), new(TimeSpan.FromSeconds(30)), default);
 
