@@ -21,6 +21,9 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
     /// <summary>Test builds only: a change of the schema that waits for a block does not learn that the block waits too.</summary>
     public const string BugHidesWait = "sql.block-hides-wait";
 
+    /// <summary>Test builds only: a block that ends with ROLLBACK continues after its request.</summary>
+    public const string BugRollbackOutlastsRequest = "sql.rollback-outlasts-request";
+
     private static readonly TimeSpan s_commitTimeout = TimeSpan.FromMinutes(1);
 
     private readonly GatewayServices _core = sql.Core;
@@ -56,7 +59,8 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
             return scope.Fail<SqlResults>(refusal);
         }
 
-        if (request.Whole.Sql.Connection is not null)
+        // A transaction that is rolled back leaves nothing for a repeat to find. After its request it would only keep others waiting.
+        if (request.Whole.Sql.Connection is not null || (request.Part.IsRolledBack && !PlantedBug.Is(BugRollbackOutlastsRequest)))
         {
             return await RepeatAsync(scope, nameOf);
         }
