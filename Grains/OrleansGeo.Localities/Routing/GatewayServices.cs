@@ -220,6 +220,21 @@ internal sealed class GatewayServices
 
     private const string OutdatedCode = "schema-changed";
 
+    /// <summary>The longest timeout of a request of REST.</summary>
+    public static TimeSpan LongWait { get; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>
+    /// Returns an error if this node does not follow the catalog, because it is cut off or has left the cluster. A change of the schema has
+    /// hours, so one that waits for the catalog calls this after each <see cref="LongWait"/>.
+    /// </summary>
+    public async Task<GeoError?> CheckFollowsCatalogAsync(RequestState scope)
+    {
+        var part = scope.Fork(LongWait / 6);
+        var error = await RefreshSystemAsync(part);
+        scope.Join([part]);
+        return error;
+    }
+
     /// <summary>Waits until this node has applied an index of the system range. Returns null, or the error that prevents it.</summary>
     public async Task<GeoError?> AwaitViewAsync(RequestState scope, LogIndex index)
     {
@@ -228,19 +243,26 @@ internal sealed class GatewayServices
             return null;
         }
 
-        var remaining = scope.Remaining;
-        if (remaining > TimeSpan.Zero)
+        while (scope.Remaining is var remaining && remaining > TimeSpan.Zero)
         {
-            using var timer = new CancellationTokenSource(remaining, Host.Time);
+            var isLast = remaining <= LongWait;
+            using var timer = new CancellationTokenSource(isLast ? remaining : LongWait, Host.Time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, scope.Cancellation);
             try
             {
                 await Host.AwaitSystemAsync(index, either.Token);
                 return null;
             }
+            catch (OperationCanceledException) when (isLast || scope.Cancellation.IsCancellationRequested)
+            {
+                break;
+            }
             catch (OperationCanceledException)
             {
-                // The deadline passed, which the error below says.
+                if (await CheckFollowsCatalogAsync(scope) is { } cutOff)
+                {
+                    return cutOff;
+                }
             }
         }
 

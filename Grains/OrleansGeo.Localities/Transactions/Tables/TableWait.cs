@@ -92,13 +92,20 @@ internal sealed class TableWait(GatewayServices core, LockHolder? holder)
     /// <summary>Returns null as soon as a function finds no obstacle, or the error that ends the wait.</summary>
     public async Task<GeoError?> RunAsync(RequestState scope, Func<ValueTask<TableObstacle?>> findObstacle)
     {
-        var began = core.Host.Time.GetTimestamp();
+        var (began, checkAfter) = (core.Host.Time.GetTimestamp(), GatewayServices.LongWait);
         try
         {
             for (var round = 0; await findObstacle() is { } obstacle; round++)
             {
                 holder?.NoteWaiting(obstacle.Lock);
-                if (await RefusalOfAsync(scope, obstacle, began) is { } error)
+                var error = await RefusalOfAsync(scope, obstacle, began);
+                if (error is null && core.Host.Time.GetElapsedTime(began) > checkAfter)
+                {
+                    checkAfter += GatewayServices.LongWait;
+                    error = await core.CheckFollowsCatalogAsync(scope);
+                }
+
+                if (error is not null)
                 {
                     return error;
                 }

@@ -1,3 +1,4 @@
+using OrleansGeo.Hosting;
 using OrleansGeo.Rights;
 using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Simulation.Scenarios;
@@ -299,6 +300,35 @@ public sealed class RequestBlockTests
         Host.RunUntil(() => Host.Cluster.View.Drafts.IsEmpty, 30_000, "the draft stays");
 
         Assert.Equal("5; 5; 5; 5", _story.Values());
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(RequestBlock.BugRollbackOutlastsRequest, "the table stays closed")]
+    public void A_script_that_ends_with_ROLLBACK_ends_with_its_request()
+    {
+        var error = Host.Define($"BEGIN; DROP TABLE items; {Slow}; {Slow}; ROLLBACK", options: s_brief).Error;
+        Host.RunFor(1_000);
+
+        Assert.True(Host.Cluster.View.Drafts.IsEmpty, "the table stays closed");
+        Assert.Equal(("57014", "0; 0; 0; 0"), (error!.Facts![SqlFacts.State], _story.Values()));
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("BEGIN; DROP TABLE items")]
+    [InlineData("DROP TABLE items")]
+    public void A_change_that_waits_for_a_table_ends_a_minute_after_its_node_was_cut_off(string text)
+    {
+        _story.Begin(2, Serializable, "ALTER TABLE items ADD a int");
+        var change = _story.StartWaiting(_story.Connect(Europe), text);
+        Host.RunFor(2_000);
+
+        Host.Cluster.Network.Partition(WanSide.Nodes(new NodeId(Europe)), CutDirection.Both);
+        Host.RunFor(65_000);
+
+        Assert.True(change.IsCompleted, "the change still waits");
+        Assert.Equal("57P03", _story.Finish(change).State);
     }
 
     [Fact]
