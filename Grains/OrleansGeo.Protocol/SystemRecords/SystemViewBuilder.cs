@@ -16,7 +16,7 @@ internal readonly record struct SystemChange(Key Key, byte[]? Value, HlcTimestam
 
 /// <summary>
 /// Builds views from applied changes of the system range. A view shares everything unchanged with the previous one, so the cost of a change
-/// is logarithmic, unless it removes a table for good. Unknown keys are ignored: a later version may add kinds of records.
+/// is logarithmic, unless it removes a partition. Unknown keys are ignored: a later version may add kinds of records.
 /// </summary>
 internal sealed class SystemViewBuilder
 {

@@ -25,8 +25,8 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     private static readonly RecordFormat<SqlOutcome> s_format = new("the outcome of SQL", StoreCodec.Write, StoreCodec.ReadSqlOutcome);
 
     /// <summary>
-    /// What a record holds if the request runs as a <see cref="RequestBlock"/>, whose receipt has the outcome. A node that has not learned
-    /// of the upgrade yet passes it on, and its client repeats the request.
+    /// The error that is recorded for a request that runs as a <see cref="RequestBlock"/>. The receipt of the block has the outcome.
+    /// A node that still has an older cluster version returns this error, and its client repeats the request.
     /// </summary>
     public static GeoError BlockMark { get; } =
         RequestState.UnknownOutcome with { Facts = ImmutableSortedDictionary<string, string>.Empty.Add(BlockFact, "true") };
