@@ -21,7 +21,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
 
     private readonly IGatewayHost _host;
     private readonly GatewayServices _core;
-    private readonly RequestHandlers _handlers = new();
+    private readonly RequestHandlers _handlers;
     private readonly RowServices _rows;
     private readonly OperationServices _operations;
     private readonly ClusterServices _cluster;
@@ -29,6 +29,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     public Gateway(IGatewayHost host)
     {
         (_host, _core) = (host, new(host));
+        _handlers = _core.Handlers;
         _rows = new(_core, _handlers);
         var catalog = new CatalogServices(_core, _rows.Catalog, _handlers);
         _operations = new(_core, _rows, catalog, this, _handlers);

@@ -1,3 +1,5 @@
+using OrleansGeo.Sql.Planning.Catalog;
+
 namespace OrleansGeo.Sql.Execution;
 
 /// <summary>Shares the processor between statements.</summary>
@@ -9,6 +11,9 @@ internal interface IQueryHost
 
     /// <summary>Waits for pg_sleep, and throws to end the statement. A host without a clock does not wait.</summary>
     ValueTask SleepAsync(TimeSpan time) => ValueTask.CompletedTask;
+
+    /// <summary>Returns a system table with its present rows. They are the same for all scans of a statement.</summary>
+    Task<SystemTable> LoadAsync(ILiveTable table) => throw new NotSupportedException($"{GetType().Name} knows no nodes");
 }
 
 internal sealed record QueryLimits

@@ -20,7 +20,7 @@ internal sealed class SqlAnswer(SqlResults results, ResponseMeta meta) : ValuesA
 
             WriteColumns(writer, result.Columns);
             WriteRows(writer, result, int64AsString);
-            WriteNotices(writer, result.Notices);
+            WriteNotices(writer, result.Notices.AddRange(result.Warnings));
             writer.WriteEndObject();
         }
 

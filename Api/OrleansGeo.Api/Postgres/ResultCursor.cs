@@ -135,6 +135,11 @@ internal sealed class ResultCursor(StoreSession session, SqlResult first)
             writer.CopyDone();
         }
 
+        foreach (var warning in _piece.Warnings)
+        {
+            writer.WarningResponse(warning);
+        }
+
         writer.CommandComplete(_piece.Command, _piece.RowCount - sentBefore);
         return CursorState.Ended;
     }

@@ -17,6 +17,23 @@ internal enum ReportGap : byte
     UpgradeNeeded = 3,
 }
 
+/// <summary>A node whose part an answer lacks.</summary>
+[Encoded]
+internal sealed record MissingNode(string Node, string Region, ReportGap Gap)
+{
+    /// <summary>Returns a sentence for each region and reason.</summary>
+    public static IEnumerable<string> Describe(IEnumerable<MissingNode> nodes) =>
+        nodes.GroupBy(static one => (one.Region, one.Gap), static one => one.Node).Select(static group =>
+            $"the result lacks {string.Join(", ", group)} in {group.Key.Region}: {ReasonOf(group.Key.Gap)}");
+
+    private static string ReasonOf(ReportGap gap) => gap switch
+    {
+        ReportGap.Silent => "no heartbeats",
+        ReportGap.NoAnswer => "no answer in time",
+        _ => "an upgrade is needed",
+    };
+}
+
 /// <summary>The state of a node in a few kilobytes. It has names and numbers, and no keys or values of rows.</summary>
 /// <param name="Version">The build of the node.</param>
 /// <param name="Usage">The work and the data of the node.</param>

@@ -42,6 +42,10 @@ internal sealed record SqlResult(ImmutableArray<SqlResultColumn> Columns, Immuta
     /// <summary>The values that a statement of a connection has got from sequences; null for none.</summary>
     [Since(3)]
     public SqlSequenceValues? Sequences { get; init; }
+
+    /// <summary>Remarks that the result may not be what the user expects, such as that it lacks a silent node.</summary>
+    [Since(3)]
+    public ImmutableArray<string> Warnings { get; init; } = [];
 }
 
 /// <summary>Rows in the format of PostgreSQL's protocol.</summary>

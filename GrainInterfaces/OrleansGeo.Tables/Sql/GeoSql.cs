@@ -67,7 +67,7 @@ public static class GeoSql
     {
         var (results, meta) = await SendAsync(database, sql, options, cancellation);
         var changed = results.Sum(static result => result.Command is "INSERT" or "UPDATE" or "DELETE" ? result.RowCount ?? 0 : 0);
-        return new(changed, [.. results.SelectMany(static result => result.Notices)], meta);
+        return new(changed, [.. results.SelectMany(static result => result.Notices.Concat(result.Warnings))], meta);
     }
 
     private static async Task<(ImmutableArray<SqlResult> Results, ResponseMeta Meta)> SendAsync(

@@ -30,6 +30,8 @@ internal sealed class GatewayServices
     /// </summary>
     public HlcTimestamp AgeBefore(HlcTimestamp readAt) => new(readAt.Value - (ulong)(_agesBefore++ % AgesBeforeMax));
 
+    public RequestHandlers Handlers { get; } = new();
+
     public RangeRouter Router { get; } = new();
 
     public RangeAvailability Availability { get; }

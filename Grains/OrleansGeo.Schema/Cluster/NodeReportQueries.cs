@@ -1,11 +1,9 @@
 using OrleansGeo.Reports;
+using OrleansGeo.Requests;
 
 namespace OrleansGeo.Schema.Cluster;
 
-/// <summary>
-/// Collects the reports of nodes. It asks their gateways directly and uses no range, so it works without any quorum. A node that sends no
-/// heartbeats is not asked, and the timeout of the request limits the wait for the others.
-/// </summary>
+/// <summary>Collects the reports of nodes. It works without any quorum.</summary>
 internal sealed class NodeReportQueries(GatewayServices core, ClusterQueries cluster, RecentSlowRequests slow)
 {
     private const int ReplicasMax = 10_000;
@@ -14,13 +12,14 @@ internal sealed class NodeReportQueries(GatewayServices core, ClusterQueries clu
     // The first reading of the metrics lets the node collect its statistics, which it does within this time.
     private static readonly TimeSpan s_statisticsDelay = TimeSpan.FromSeconds(1);
 
-    // The list must work without a quorum, so it does not refresh the view.
-    private bool MayAskOthers => core.View.Version >= ClusterVersion.TaggedFields;
-
     private INodeReporter Reporter => core.Host.Reporter;
 
-    public async Task<Listing<ReportedNode>> ListAsync(RequestState scope, bool withSlowRequests) =>
-        new([.. await Task.WhenAll(cluster.Nodes().Items.Select(node => AskAsync(scope, node, withSlowRequests)))]);
+    public async Task<Listing<ReportedNode>> ListAsync(RequestState scope, bool withSlowRequests)
+    {
+        var nodes = cluster.Nodes().Items;
+        var answers = await new NodePoll(core, scope).AskAllAsync(new GetNodeReport(withSlowRequests), ClusterVersion.TaggedFields);
+        return new([.. nodes.Zip(answers, static (node, answer) => new ReportedNode(node, answer.Value, answer.Gap))]);
+    }
 
     public async Task<NodeReport> ReportAsync(bool withSlowRequests) => new(
         ClusterQueries.Version, Reporter.MeasureUsage(),
@@ -52,23 +51,6 @@ internal sealed class NodeReportQueries(GatewayServices core, ClusterQueries clu
             ? scope.Ok(details)
             : scope.Fail<NodeDiagnostics>(new(
                 GeoErrorKind.RegionUnavailable, "region-unavailable", $"{name} does not answer {core.Host.Self.Name}", RetryAfterMs: 1000));
-    }
-
-    private async Task<ReportedNode> AskAsync(RequestState scope, NodeInfo node, bool withSlowRequests)
-    {
-        if (node.Id == core.Host.Self.Id.Value)
-        {
-            return new(node, await ReportAsync(withSlowRequests), null);
-        }
-
-        if (!node.Live || !MayAskOthers)
-        {
-            return new(node, null, node.Live ? ReportGap.UpgradeNeeded : ReportGap.Silent);
-        }
-
-        IGeoStore peer = new PeerStore(core, scope.Fork(), new(node.Id));
-        var answer = scope.IsOver ? null : await peer.GetNodeReportAsync(withSlowRequests, new(scope.Remaining), CancellationToken.None);
-        return new(node, answer?.Value, answer is { IsOk: true } ? null : ReportGap.NoAnswer);
     }
 
     private async Task<NodeDiagnostics> DiagnoseSelfAsync()

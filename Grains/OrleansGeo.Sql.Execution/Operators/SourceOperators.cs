@@ -56,7 +56,8 @@ internal sealed class SystemScanOperator(SystemScanNode scan, Calculation? key) 
 {
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
-        foreach (var rows in scan.Table.Read(frame.Run.Context, scan.Positions, EvaluateKey(frame)).Chunk(BatchRowsMax))
+        var table = scan.Table.Live is { } live ? await frame.Run.LoadAsync(live) : scan.Table;
+        foreach (var rows in table.Read(frame.Run.Context, scan.Positions, EvaluateKey(frame)).Chunk(BatchRowsMax))
         {
             await frame.Run.SpendAsync(rows.Sum(MemoryBudget.BytesOf) + (rows.Length * StatementRun.RowWorkBytes));
             yield return [.. rows];

@@ -1,3 +1,5 @@
+using OrleansGeo.Sql.Planning.Catalog;
+
 namespace OrleansGeo.Sql.Execution;
 
 /// <summary>A part of compiled operators that remembers something for the length of one execution.</summary>
@@ -82,6 +84,8 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
     }
 
     public ValueTask SleepAsync(TimeSpan time) => _host.SleepAsync(time);
+
+    public Task<SystemTable> LoadAsync(ILiveTable table) => _host.LoadAsync(table);
 
     /// <summary>Disposes something when the statement ends.</summary>
     public T Keep<T>(T resource)

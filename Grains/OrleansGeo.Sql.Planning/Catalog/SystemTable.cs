@@ -18,6 +18,9 @@ internal sealed record SystemColumn(string Name, SqlType Type, SystemColumnRole 
 /// <summary>A value of the key at a position of a system table.</summary>
 internal sealed record SystemKeyValue(int Position, SqlValue Value);
 
+/// <summary>Tells the host of a statement how to load the rows of a system table.</summary>
+internal interface ILiveTable;
+
 /// <summary>A table of pg_catalog or information_schema. Each execution computes its rows, so a plan has none.</summary>
 /// <param name="ShowsDefinitions">Whether its rows change with the definitions of tables or databases.</param>
 /// <param name="Read">Returns the columns at some positions, of all rows or of those that have a value of a key.</param>
@@ -27,6 +30,9 @@ internal sealed record SystemTable(
 {
     /// <summary>Whether the table has no rows in any database.</summary>
     public bool IsEmpty { get; init; }
+
+    /// <summary>Null unless running nodes have its rows. Then only the table that the host of a statement has loaded can be read.</summary>
+    public ILiveTable? Live { get; init; }
 
     /// <summary>
     /// Tells whether a query of some tables needs the newest definitions. Drivers join the types with their schemas when they connect.

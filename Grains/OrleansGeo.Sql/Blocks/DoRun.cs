@@ -15,6 +15,7 @@ internal sealed class DoRun(SqlServices sql, OpenBlock block, PartRequest reques
     private readonly HlcTimestamp _began = sql.Core.Host.WallTime;
     private readonly List<string> _notices = [];
     private readonly List<AuditName> _changes = [];
+    private ImmutableArray<string> _warnings = [];
     private SqlSequenceValues? _taken;
     private int _statements;
 
@@ -25,7 +26,7 @@ internal sealed class DoRun(SqlServices sql, OpenBlock block, PartRequest reques
     public async Task<SqlResult> RunAsync(DoStatement statement)
     {
         await RunAsync(statement.Steps);
-        return new([], []) { Command = statement.Command, Notices = [.. _notices], Sequences = _taken };
+        return new([], []) { Command = statement.Command, Notices = [.. _notices], Warnings = _warnings, Sequences = _taken };
     }
 
     private static bool ReturnsRows(SqlResult result) => !result.Columns.IsEmpty || result.Command == "SELECT";
@@ -77,6 +78,7 @@ internal sealed class DoRun(SqlServices sql, OpenBlock block, PartRequest reques
             var part = (await sql.Scripts.ParseWithLiteralsAsync(text, isPart: true))[0];
             var result = await RunInBlockAsync(scope, own, part);
             _notices.AddRange([.. part.Statements[0].Notices, .. result.Notices]);
+            _warnings = _warnings.AddRange(result.Warnings);
             _taken = result.Sequences is { } taken ? _taken?.Then(taken) ?? taken : _taken;
             return (part.Statements[0], result);
         }

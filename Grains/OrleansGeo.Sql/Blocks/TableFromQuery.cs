@@ -34,7 +34,13 @@ internal sealed class TableFromQuery(SqlServices sql, PartRequest request, Creat
 
         var insert = new InsertSyntax(statement.Create.Table, [.. columns.Select(TargetOf)], statement.Query.Query, Offset);
         var inserted = await write(RequestOf(statement.Query with { Query = insert }));
-        return created with { Command = "SELECT", RowCount = inserted.RowCount, Sequences = inserted.Sequences };
+        return created with
+        {
+            Command = "SELECT",
+            RowCount = inserted.RowCount,
+            Sequences = inserted.Sequences,
+            Warnings = inserted.Warnings,
+        };
 
         static TargetSyntax TargetOf(ColumnDefinition column) => new(column.Name, HasField: false);
     }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Catalog;
 
 namespace OrleansGeo.Sql;
 
@@ -19,6 +20,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     private readonly EvaluationContext _context = run.Prepared.Context;
     private readonly SqlTransaction? _transaction = reads as SqlTransaction;
     private long _heldBytes;
+    private LiveReads? _live;
 
     /// <summary>True to let the only read of the statements choose the timestamp.</summary>
     public bool IsOnlyRead { get; init; }
@@ -61,6 +63,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         await run.Core.PauseAsync(run.Scope, time);
         return Obstacle() is { } error ? throw new StoreFailedException(error) : true;
     });
+
+    Task<SystemTable> IQueryHost.LoadAsync(ILiveTable table) => _thread.OnNodeAsync(() => ((LiveTable)table).LoadAsync(_live ??= new(run)));
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResults> CollectAllAsync()
@@ -121,9 +125,10 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         }
 
         var count = query.ChangedRows ?? (query.Command == "SELECT" ? rows!.Count : null);
+        (ImmutableArray<string> warnings, _live) = (_live is null ? [] : [.. _live.Warnings], null);
         return rows is null
-            ? new([], []) { Command = query.Command, RowCount = count, Sequences = sink.Taken }
-            : rows.ToResult() with { Command = query.Command, RowCount = count, Sequences = sink.Taken };
+            ? new([], []) { Command = query.Command, RowCount = count, Sequences = sink.Taken, Warnings = warnings }
+            : rows.ToResult() with { Command = query.Command, RowCount = count, Sequences = sink.Taken, Warnings = warnings };
     }
 
     private IResultRows RowsOf(PreparedQuery query, ResultShape shape) => (query.Copy, run.Request.Whole.Sql.Connection) switch

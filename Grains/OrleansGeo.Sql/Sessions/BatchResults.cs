@@ -112,8 +112,13 @@ internal sealed class BatchResults(SqlBatch batch)
         var results = new SqlResult[some.Length];
         for (var i = 0; i < results.Length; i++)
         {
-            var isQuiet = !some[i].Result.Notices.IsEmpty && after[SessionSettings.MessageLevel] is "warning" or "error";
-            results[i] = isQuiet ? some[i].Result with { Notices = [] } : some[i].Result;
+            var result = some[i].Result;
+            results[i] = result is { Notices.IsEmpty: true, Warnings.IsEmpty: true } ? result : after[SessionSettings.MessageLevel] switch
+            {
+                "warning" => result with { Notices = [] },
+                "error" => result with { Notices = [], Warnings = [] },
+                _ => result,
+            };
         }
 
         return new(ImmutableCollectionsMarshal.AsImmutableArray(results));

@@ -15,7 +15,7 @@ internal sealed class SystemTableBuilder<T>(long oid, string name, string column
     private readonly Dictionary<string, SystemColumnRole> _roles = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Func<DatabaseObjects, SqlValue, IEnumerable<T>>> _keys = new(StringComparer.Ordinal);
 
-    /// <summary>Sets the value of a column: a number, a boolean, a text, a character or its enum, integers, or null.</summary>
+    /// <summary>Sets the value of a column: a number, a boolean, a text, a letter or its enum, integers, a SqlValue, or null.</summary>
     public SystemTableBuilder<T> With(string column, Func<T, object?> value) => WithContext(column, (item, _) => value(item));
 
     public SystemTableBuilder<T> WithContext(string column, Func<T, EvaluationContext, object?> value)
@@ -59,9 +59,23 @@ internal sealed class SystemTableBuilder<T>(long oid, string name, string column
     public SystemTable Of(Func<CatalogSnapshot, IEnumerable<T>> items) =>
         Build(context => items(CatalogSnapshot.Of(context)), showsDefinitions: true);
 
+    /// <summary>Returns a table whose items running nodes have. Each statement loads them when it first scans the table.</summary>
+    /// <param name="source">See <see cref="LiveReads.ReadAsync"/>. Several tables can share one.</param>
+    /// <param name="items">Finds the items in its result, beside the node's thread.</param>
+    public SystemTable OfLive<TState>(Func<LiveReads, Task<TState>> source, Func<TState, IEnumerable<T>> items) =>
+        Build(_ => throw new InvalidOperationException($"{name} was not loaded"), showsDefinitions: false) with
+        {
+            Live = new LiveTable(async reads =>
+            {
+                var state = await reads.ReadAsync(source);
+                return Build(_ => items(state), showsDefinitions: false);
+            }),
+        };
+
     private static SqlValue ValueOf(object? value, SqlType type) => value switch
     {
         null => SqlValue.Null,
+        SqlValue ready => ready,
         string text => SqlValue.Text(text),
         bool flag => SqlValue.Boolean(flag),
         char letter => SqlValue.Text($"{letter}"),

@@ -100,6 +100,9 @@ internal static class BackendMessages
     public static void NoticeResponse(this MessageWriter writer, string message) =>
         writer.AddReport("NOTICE", "00000", message).AddByte(0).End('N');
 
+    public static void WarningResponse(this MessageWriter writer, string message) =>
+        writer.AddReport("WARNING", "01000", message).AddByte(0).End('N');
+
     public static void ErrorResponse(this MessageWriter writer, GeoError error, bool isFatal = false)
     {
         writer.AddReport(isFatal ? "FATAL" : "ERROR", PostgresError.StateOf(error), error.Detail);

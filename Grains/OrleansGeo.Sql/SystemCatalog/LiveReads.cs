@@ -1,0 +1,28 @@
+using OrleansGeo.Schema.Cluster;
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>A system table whose rows come from running nodes.</summary>
+/// <param name="LoadAsync">Runs on the node's thread, and returns the table with its present rows.</param>
+internal sealed record LiveTable(Func<LiveReads, Task<SystemTable>> LoadAsync) : ILiveTable;
+
+/// <summary>
+/// What one statement learns from running nodes. Each source is read once, so all its scans and functions see the same state. Used on the
+/// node's thread.
+/// </summary>
+internal sealed class LiveReads(PartRun run)
+{
+    private readonly Dictionary<Delegate, Task> _sources = [];
+
+    public PartRun Run => run;
+
+    public NodePoll Nodes { get; } = new(run.Core, run.Scope);
+
+    /// <summary>A warning for each region and reason by which the result lacks nodes.</summary>
+    public IEnumerable<string> Warnings => Reports.MissingNode.Describe(Nodes.Missing);
+
+    /// <summary>Returns the result of a source. A source is a static method, which must check the rights of the caller.</summary>
+    public Task<T> ReadAsync<T>(Func<LiveReads, Task<T>> source) =>
+        (Task<T>)(_sources.GetValueOrDefault(source) ?? (_sources[source] = source(this)));
+}
