@@ -19,20 +19,40 @@ internal sealed class Lexer
     /// <summary>Returns the tokens. The last one has the kind <see cref="TokenKind.End"/>.</summary>
     public static List<Token> Split(string text)
     {
-        RequireUnicode(text);
         var lexer = new Lexer(text);
         var tokens = new List<Token>();
-        while (lexer.SkipSpace())
-        {
-            if (tokens.Count == SyntaxLimits.TokensMax)
-                throw new SqlException(SqlStates.LimitExceeded, $"the text has more than {SyntaxLimits.TokensMax} tokens", lexer._next);
-            var start = lexer._next;
-            var (kind, value) = lexer.Read();
-            var kept = kind is TokenKind.Word or TokenKind.QuotedName ? NameLength.Truncate(value) : value;
-            tokens.Add(new(kind, kept, start, lexer._next) { Untruncated = kept.Length < value.Length ? value : null });
-        }
+        lexer.AddTo(tokens, SyntaxLimits.TokensMax);
+        if (lexer._next < text.Length)
+            throw new SqlException(SqlStates.LimitExceeded, $"the text has more than {SyntaxLimits.TokensMax} tokens", lexer._next);
         tokens.Add(new(TokenKind.End, "", text.Length, text.Length));
         return tokens;
+    }
+
+    /// <summary>Returns the first tokens of any text, up to its first mistake. None has the kind <see cref="TokenKind.End"/>.</summary>
+    public static (List<Token> Tokens, bool HasMistake) SplitBeginning(string text, int countMax)
+    {
+        var tokens = new List<Token>();
+        try
+        {
+            new Lexer(text).AddTo(tokens, countMax);
+            return (tokens, false);
+        }
+        catch (SqlException)
+        {
+            return (tokens, true);
+        }
+    }
+
+    private void AddTo(List<Token> tokens, int countMax)
+    {
+        RequireUnicode(_text);
+        while (SkipSpace() && tokens.Count < countMax)
+        {
+            var start = _next;
+            var (kind, value) = Read();
+            var kept = kind is TokenKind.Word or TokenKind.QuotedName ? NameLength.Truncate(value) : value;
+            tokens.Add(new(kind, kept, start, _next) { Untruncated = kept.Length < value.Length ? value : null });
+        }
     }
 
     private static void RequireUnicode(string text)

@@ -1,0 +1,49 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Tests.Sql.Syntax;
+
+/// <summary>Tests the texts of statements that are stored and shown to others.</summary>
+public sealed class StatementTextTests
+{
+    [Theory]
+    [InlineData("SELECT a FROM t WHERE id = 17;", "SELECT a FROM t WHERE id = $1")]
+    [InlineData("  select /* x /* y */ */ \"A\"--z\n\tfrom t limit 5 ;; ", "select \"A\" from t limit $1")]
+    [InlineData("update t set a=a+-5, b=b-1, c=$2 where d='x'", "update t set a=a+$3, b=b-$4, c=$2 where d=$5")]
+    [InlineData("select date'2020-01-01'as d, E'a\\'b', N'c', 'd'\n'e', 1.5e3, .5", "select date $1 as d, $2, N $3, $4, $5, $6")]
+    [InlineData("select true, a is true, a is not false, not false", "select $1, a is true, a is not false, not $2")]
+    [InlineData("CREATE TABLE t (a text DEFAULT 'x' CHECK (a <> $q$y$q$))", "CREATE TABLE t (a text DEFAULT $1 CHECK (a <> $2))")]
+    [InlineData("DO $$ BEGIN INSERT INTO t VALUES ('x'); END $$", "DO $1")]
+    [InlineData("SET app.tenant = acme, \"Beta\"; update t set a = b", "SET app.tenant = $1, $2; update t set a = b")]
+    [InlineData("alter database d set app.tenant to acme", "alter database d set app.tenant to $1")]
+    [InlineData("alter table t alter a set default b = c", "alter table t alter a set default b = c")]
+    [InlineData("SET TimeZone TO DEFAULT", "SET TimeZone TO DEFAULT")]
+    [InlineData("selec 'x' form", "selec $1 form")]
+    [InlineData("", "")]
+    public void Literals_become_parameters_and_comments_disappear(string text, string expected) =>
+        Assert.Equal(expected, StatementText.Of(text));
+
+    [Theory]
+    [InlineData("select 'secret", "select...")]
+    [InlineData("insert into t values ('it's secret')", "insert into t values ($1...")]
+    [InlineData("select a /* secret", "select a...")]
+    [InlineData("do $x$ secret", "do...")]
+    [InlineData("select U&'secret', 1", "select...")]
+    [InlineData("select 1secret", "select...")]
+    [InlineData("select \0 'secret'", "...")]
+    public void Nothing_follows_where_a_text_may_have_lost_a_quote(string text, string expected) =>
+        Assert.Equal(expected, StatementText.Of(text));
+
+    [Theory]
+    [InlineData("('secret', 1), ")]
+    [InlineData(";")]
+    [InlineData("name")]
+    public void A_long_text_is_cut_between_tokens(string repeated)
+    {
+        var text = StatementText.Of($"insert into t values {string.Concat(Enumerable.Repeat(repeated, 5_000))}");
+
+        Assert.InRange(text.Length, 0, StatementText.CharsMax);
+        Assert.StartsWith("insert into t values", text, StringComparison.Ordinal);
+        Assert.EndsWith(StatementText.Ellipsis, text, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", text, StringComparison.Ordinal);
+    }
+}
