@@ -2,18 +2,18 @@ using OrleansGeo.Sql.Planning.Catalog;
 
 namespace OrleansGeo.Sql.Execution;
 
-/// <summary>Shares the processor between statements.</summary>
+/// <summary>Shares the processor between statements, and makes their calls of the gateway.</summary>
 internal interface IQueryHost
 {
     /// <summary>Called after each bounded amount of work. It lets other work run, and throws to end the statement.</summary>
     /// <param name="heldBytes">The memory that the statement holds now.</param>
     ValueTask YieldAsync(long heldBytes);
 
-    /// <summary>Waits for pg_sleep, and throws to end the statement. A host without a clock does not wait.</summary>
-    ValueTask SleepAsync(TimeSpan time) => ValueTask.CompletedTask;
-
     /// <summary>Returns a system table with its present rows. They are the same for all scans of a statement.</summary>
     Task<SystemTable> LoadAsync(ILiveTable table) => throw new NotSupportedException($"{GetType().Name} knows no nodes");
+
+    /// <summary>Returns the value of a function of the gateway, or throws to end the statement. No argument is null.</summary>
+    ValueTask<SqlValue> CallAsync(GatewayFunction function, SqlValue[] arguments);
 }
 
 internal sealed record QueryLimits

@@ -35,6 +35,7 @@ internal sealed class FunctionCatalog
         SystemCasts.AddTo(this);
         SessionFunctions.AddTo(this);
         CatalogFunctions.AddTo(this);
+        GatewayFunction.AddTo(this);
         PostgresNames.AddMissingOverloads(this);
     }
 

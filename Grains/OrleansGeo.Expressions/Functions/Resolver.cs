@@ -104,8 +104,12 @@ internal sealed class Resolver(EvaluationContext context)
         }
 
         var (routine, passed, result) = Resolve(name, arguments);
-        return routine is ScalarFunction function ? new Call(function, passed, result)
-            : throw SqlException.Unsupported($"{name} in this place");
+        return routine switch
+        {
+            ScalarFunction function => new Call(function, passed, result),
+            GatewayFunction function => new GatewayCall(function, passed, result),
+            _ => throw SqlException.Unsupported($"{name} in this place"),
+        };
     }
 
     /// <summary>Resolves an aggregate. count(*) has no arguments.</summary>

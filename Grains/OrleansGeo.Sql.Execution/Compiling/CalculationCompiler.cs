@@ -20,7 +20,7 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
         foreach (var expression in expressions)
         {
             nodes += expression.Descendants().Count(node => node is not Constant) + 1;
-            var waits = expression.Contains(node => node is Subquery or SequenceCall or SleepCall);
+            var waits = expression.Contains(node => node is Subquery or WaitingCall);
             effects.AddRange(waits ? expression.Descendants().Where(IsEffect) : []);
             evaluators.Add(ExpressionCompiler.Compile(Lower(expression, scope, waits ? () => slots++ : null), scope.SlotOf));
         }
@@ -34,8 +34,11 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
 
     private static bool IsEffect(Expression node) => Effects.IsCall(node) || (node is Subquery query && query.Plan.HasEffects());
 
+    private static IDeferredValues RunnerOf(WaitingCall call) =>
+        call is GatewayCall { Function: var function } ? new GatewayRunner(function) : new SequenceRunner((SequenceCall)call);
+
     // Rows are evaluated column by column, and their subqueries side by side. Two calls for one sequence would then get their values in
-    // another order than in PostgreSQL.
+    // another order than in PostgreSQL, and a row would get its lock although an earlier row fails.
     private static int? RowsMaxOf(List<Expression> effects)
     {
         if (effects.Count == 0)
@@ -44,7 +47,7 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
         }
 
         var sequences = effects.OfType<SequenceCall>().CountBy(call => (call.Table.Name, call.Column));
-        var repeats = sequences.Any(calls => calls.Value > 1)
+        var repeats = sequences.Any(calls => calls.Value > 1) || effects.Exists(Effects.IsStepwise)
             || effects.Exists(effect => effect is Subquery { OuterColumns.IsEmpty: false });
         return repeats ? 1 : Operator.BatchRowsMax;
     }
@@ -53,9 +56,8 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
     {
         ColumnRef column when scope.SlotOf(column.Column) < 0 => new OuterValue(run, FindOuter(column, scope), column.Type),
         Subquery query => LowerSubquery(query, scope, takeSlot!),
-        SleepCall call => new SubqueryValue(run, new SleepRunner(), [Lower(call.Seconds, scope, takeSlot)], takeSlot!(), call.Type),
-        SequenceCall call => new SubqueryValue(
-            run, new SequenceRunner(call), [.. call.Arguments.Select(value => Lower(value, scope, takeSlot))], takeSlot!(), call.Type),
+        WaitingCall call => new SubqueryValue(
+            run, RunnerOf(call), [.. call.Arguments.Select(value => Lower(value, scope, takeSlot))], takeSlot!(), call.Type),
         { OwnVolatility: Volatility.Volatile } when takeSlot is not null =>
             new RememberedValue(run, node.WithChildren([.. node.Children.Select(child => Lower(child, scope, takeSlot))]), takeSlot()),
         _ => null,

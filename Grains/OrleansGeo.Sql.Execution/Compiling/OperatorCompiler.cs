@@ -10,6 +10,7 @@ internal sealed class OperatorCompiler
     private readonly Invariance _invariance;
     private readonly CalculationCompiler _calculations;
     private readonly Dictionary<PlanNode, long>? _rowCounts;
+    private readonly bool _hasSteps;
 
     /// <summary>Creates the compiler of a plan.</summary>
     /// <param name="rowCounts">Receives the number of rows of each node that runs, if it is given.</param>
@@ -17,6 +18,7 @@ internal sealed class OperatorCompiler
     {
         (_run, _invariance, _rowCounts) = (run, new(root), rowCounts);
         _calculations = new(run, _invariance, this);
+        _hasSteps = root.IsStepwise();
     }
 
     /// <summary>The work that the replicas of each scan may do.</summary>
@@ -72,8 +74,10 @@ internal sealed class OperatorCompiler
                 cache.Probes.IsEmpty ? null : _calculations.CompileKey(cache.Probes, new([], outer)))),
             _ => throw new InvalidOperationException($"{node.GetType().Name} has no operator."),
         };
-        return _rowCounts is not { } counts ? compiled
+        compiled = _rowCounts is not { } counts ? compiled
             : new CountingOperator(compiled, rows => counts[node] = counts.GetValueOrDefault(node) + rows);
+        compiled.IsStepwise = IsStepwise(node);
+        return compiled;
     }
 
     private static bool KeepsRows(ProjectNode project) => project.Items.Select(item => (item.Value as ColumnRef)?.Column)
@@ -82,6 +86,9 @@ internal sealed class OperatorCompiler
     private static KeyComparer CompareRows(PlanNode node) => new(node.Columns.Select(column => column.Type));
 
     private static KeyComparer CompareKeys(IEnumerable<Expression> keys) => new(keys.Select(key => key.Type));
+
+    // A common table computes its rows when they are read.
+    private bool IsStepwise(PlanNode node) => _hasSteps && (node.IsStepwise() || node.Descendants().Any(part => part is CteScanNode));
 
     private Calculation Calculate(IEnumerable<Expression> expressions, IEnumerable<PlanColumn> row, ImmutableArray<int> outer) =>
         _calculations.Compile(expressions, new(row, outer));
@@ -238,7 +245,7 @@ internal sealed class OperatorCompiler
             Calculate(arguments, apply.Left.Columns, outer),
             CompileShape(apply.Kind, apply.Left, right, condition: null, outer),
             right.IsVolatile() ? Repetition.PerRow : Repetition.PerBatch,
-            right.Descendants().Count(node => node is ScanNode)
+            !IsStepwise(right) && right.Descendants().Count(node => node is ScanNode)
                 > right.Descendants().OfType<CacheNode>().SelectMany(cache => cache.Descendants()).Count(node => node is ScanNode));
     }
 

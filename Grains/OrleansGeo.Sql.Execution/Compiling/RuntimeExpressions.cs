@@ -6,7 +6,7 @@ internal sealed record OuterValue(StatementRun Run, int Index, SqlType Type) : E
     public override Evaluator CreateEvaluator(ExpressionCompiler compiler) => (_, _) => Run.Outer[Index];
 }
 
-/// <summary>The value of a subquery or sequence. If it is not known yet, this notes the request for <see cref="Calculation"/>.</summary>
+/// <summary>The value of a subquery or a waiting call. If it is unknown, this notes the request for <see cref="Calculation"/>.</summary>
 internal sealed record SubqueryValue(StatementRun Run, IDeferredValues Runner, ImmutableArray<Expression> Arguments, int Slot, SqlType Type)
     : Expression(Type)
 {

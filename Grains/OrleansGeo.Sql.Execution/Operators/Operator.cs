@@ -17,6 +17,9 @@ internal abstract class Operator
 
     private const long GatheredBytesMax = 4 << 20;
 
+    /// <summary>True if no row may be requested before it is needed. See <see cref="Planning.Plans.Effects"/>.</summary>
+    public bool IsStepwise { get; set; }
+
     /// <summary>Returns batches that are not empty. Neither batches nor rows are changed afterwards.</summary>
     /// <param name="goal">The number of rows after which the caller will probably stop.</param>
     public abstract IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal);
@@ -33,6 +36,7 @@ internal abstract class Operator
     /// <param name="exactRowsMax">For work that has effects: the largest batch. No batch then reaches beyond the goal.</param>
     protected static async IAsyncEnumerable<Batch> GatherAsync(Operator input, Frame frame, int goal, int? exactRowsMax = null)
     {
+        exactRowsMax = input.IsStepwise ? 1 : exactRowsMax;
         await using var batches = input.RunAsync(frame, goal).GetAsyncEnumerator();
         var (gathered, size, bytes) = (new Batch(), Math.Clamp(goal, 1, exactRowsMax ?? OuterRowsMax), 0L);
         SqlException? failure = null;

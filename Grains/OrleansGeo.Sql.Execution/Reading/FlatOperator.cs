@@ -50,7 +50,7 @@ internal sealed class FlatOperator(ReadBuilder reads, FlatStep[] steps) : Operat
         }
     }
 
-    private static bool Waits(Expression expression) => expression.Contains(node => node is Subquery or SequenceCall or SleepCall);
+    private static bool Waits(Expression expression) => expression.Contains(node => node is Subquery or WaitingCall);
 
     private SqlValue[]? Calculate(Frame frame, SqlValue[] row)
     {

@@ -83,7 +83,7 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
         return _host.YieldAsync(Memory.UsedBytes + (_changes?.Bytes ?? 0));
     }
 
-    public ValueTask SleepAsync(TimeSpan time) => _host.SleepAsync(time);
+    public ValueTask<SqlValue> CallAsync(GatewayFunction function, SqlValue[] arguments) => _host.CallAsync(function, arguments);
 
     public Task<SystemTable> LoadAsync(ILiveTable table) => _host.LoadAsync(table);
 

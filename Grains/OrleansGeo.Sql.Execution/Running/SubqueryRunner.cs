@@ -18,7 +18,7 @@ internal enum Repetition
 /// <summary>Reduces the rows of a subquery to its value.</summary>
 internal delegate ValueTask<SqlValue> Reduction(Operator plan, Frame frame);
 
-/// <summary>Gives the values for which an expression must wait: those of a subquery or of a sequence.</summary>
+/// <summary>Gives the values for which an expression must wait: those of a subquery or of a <see cref="WaitingCall"/>.</summary>
 internal interface IDeferredValues
 {
     /// <summary>The value for all rows, if it is the same and known already.</summary>

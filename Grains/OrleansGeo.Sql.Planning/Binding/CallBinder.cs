@@ -25,10 +25,12 @@ internal static class CallBinder
         }
         if (Resolver.IsTableFunction(call.Name))
             return BindSetFunction(call, arguments, scope);
-        var function = call.Name == "pg_sleep" && scope.Statement.Catalog is not null
-            ? BindSleep(arguments, scope)
-            : scope.Resolver.Function(call.Name, arguments);
+        var function = scope.Resolver.Function(call.Name, arguments);
         RequirePlain(call);
+
+        // Without a catalog, the expression is not part of a statement that the gateway executes.
+        if (function is GatewayCall && scope.Statement.Catalog is null)
+            throw SqlException.Unsupported($"{call.Name} in {scope.Clause.Name}");
         return function;
     }
 
@@ -85,11 +87,6 @@ internal static class CallBinder
         scope.Level.SetFunctions.Count > 0 && scope.Columns.Find(value, scope.Level, ColumnRole.SetFunction) is { } column
             ? throw SqlException.Unsupported($"a set-returning function in {construct}", scope.Columns.OffsetOf(column))
             : value;
-
-    private static SleepCall BindSleep(ImmutableArray<Expression> arguments, Scope scope) =>
-        arguments is [var seconds] && Conversions.Exists(seconds.Type, SqlType.Double, CastContext.Implicit)
-            ? new(scope.Resolver.Cast(seconds, SqlType.Double, CastContext.Implicit))
-            : throw new SqlException(SqlStates.UndefinedFunction, "function pg_sleep with these arguments does not exist");
 
     private static Expression BindSetFunction(CallSyntax syntax, ImmutableArray<Expression> arguments, Scope scope)
     {

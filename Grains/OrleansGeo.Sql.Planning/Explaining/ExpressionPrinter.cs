@@ -84,7 +84,7 @@ internal sealed class ExpressionPrinter
             + $"ELSE {Print(choice.Else)} END",
         ArrayConstructor array => $"ARRAY[{Join(", ", array.Elements.Select(Print))}]",
         Subquery query => PrintSubquery(query),
-        SleepCall call => Print("pg_sleep", call.Children),
+        GatewayCall call => Print(call.Function.Name, call.Arguments),
         SequenceCall { Field: SequenceField.Lastval } => "lastval()",
         SequenceCall { Field: SequenceField.Currval } call => Print("currval", [Constant.Unknown(call.Name)]),
         SequenceCall { Field: { } part } call =>

@@ -16,7 +16,7 @@ internal enum SequenceField
 /// <param name="Arguments">Empty for nextval. For setval, the value and whether it counts as taken.</param>
 /// <param name="Field">The part of the state that it reads instead, without a change; else null.</param>
 internal sealed record SequenceCall(SqlTable Table, int Column, ImmutableArray<Expression> Arguments, SequenceField? Field = null)
-    : Expression(Field == SequenceField.IsCalled ? SqlType.Boolean : SqlType.BigInt)
+    : WaitingCall(Arguments, Field == SequenceField.IsCalled ? SqlType.Boolean : SqlType.BigInt)
 {
     /// <summary>A call of lastval, which names no sequence.</summary>
     public static SequenceCall Lastval { get; } = new(new("", [], [], []), 0, [], SequenceField.Lastval);
@@ -24,16 +24,12 @@ internal sealed record SequenceCall(SqlTable Table, int Column, ImmutableArray<E
     /// <summary>The name of the sequence, without its schema.</summary>
     public string Name => NameOf(Table, Column);
 
-    public override ImmutableArray<Expression> Children => Arguments;
-
-    public override Volatility OwnVolatility => Volatility.Volatile;
+    public override bool HasEffects => true;
 
     public static string NameOf(SqlTable table, int column) =>
         table.IsSequence ? table.LocalName : table.Columns[column].SequenceName ?? $"{table.LocalName}_{table.Columns[column].Name}_seq";
 
     public static bool IsIn(Expression expression) => expression.Contains(node => node is SequenceCall);
-
-    public override Expression WithChildren(ImmutableArray<Expression> children) => this with { Arguments = children };
 
     public bool Equals(SequenceCall? other) =>
         Table.Name == other?.Table.Name && Column == other.Column && Field == other.Field && HasSameChildren(other);

@@ -19,6 +19,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     private readonly QueryThread _thread = new(run.Core.Host, run.Prepared.IsLight);
     private readonly EvaluationContext _context = run.Prepared.Context;
     private readonly SqlTransaction? _transaction = reads as SqlTransaction;
+    private GatewayCalls? _calls;
     private long _heldBytes;
     private LiveReads? _live;
 
@@ -58,10 +59,10 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         }
     }
 
-    async ValueTask IQueryHost.SleepAsync(TimeSpan time) => await _thread.OnNodeAsync(async () =>
+    async ValueTask<SqlValue> IQueryHost.CallAsync(GatewayFunction function, SqlValue[] arguments) => await _thread.OnNodeAsync(async () =>
     {
-        await run.Core.PauseAsync(run.Scope, time);
-        return Obstacle() is { } error ? throw new StoreFailedException(error) : true;
+        var value = await (_calls ??= new(run)).CallAsync(function, arguments);
+        return Obstacle() is { } error ? throw new StoreFailedException(error) : value;
     });
 
     Task<SystemTable> IQueryHost.LoadAsync(ILiveTable table) => _thread.OnNodeAsync(() => ((LiveTable)table).LoadAsync(_live ??= new(run)));
@@ -74,7 +75,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         var results = new SqlResult[run.Prepared.Queries.Length];
         for (var i = 0; i < results.Length; i++)
         {
-            results[i] = await CollectAsync(run.Prepared.Queries[i], run.Prepared.Plan.Results[i]);
+            var result = await CollectAsync(run.Prepared.Queries[i], run.Prepared.Plan.Results[i]);
+            results[i] = _calls?.Finish(result) ?? result;
         }
 
         return new(ImmutableCollectionsMarshal.AsImmutableArray(results));

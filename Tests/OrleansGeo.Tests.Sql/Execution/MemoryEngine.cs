@@ -21,6 +21,9 @@ internal sealed class MemoryEngine(MemoryTables tables) : IQueryHost
     /// <summary>Creates the context of each statement.</summary>
     public Func<EvaluationContext> CreateContext { get; set; } = () => new();
 
+    /// <summary>The arguments of all calls of the gateway so far.</summary>
+    public List<SqlValue[]> Calls { get; } = [];
+
     /// <summary>The yields of the last statement.</summary>
     public int Yields { get; private set; }
 
@@ -59,6 +62,12 @@ internal sealed class MemoryEngine(MemoryTables tables) : IQueryHost
 
         Assert.True(!query.ReadsAtMostOnce || tables.Reads.Count <= 1, "The plan promised one read.");
         return result with { ChangedRows = query.ChangedRows };
+    }
+
+    public ValueTask<SqlValue> CallAsync(GatewayFunction function, SqlValue[] arguments)
+    {
+        Calls.Add(arguments);
+        return new(GatewayFunction.Void);
     }
 
     public ValueTask YieldAsync(long heldBytes) =>

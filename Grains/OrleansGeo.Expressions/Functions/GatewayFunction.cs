@@ -1,0 +1,24 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>
+/// A volatile, strict function whose value the gateway computes, and may wait for. The executor makes each <see cref="GatewayCall"/>
+/// outside of the evaluation, and only where its value is needed. A new one needs a line here, and one in GatewayCalls.
+/// </summary>
+/// <param name="hasEffects">
+/// True if a call does more than return a value. It is then made for one row at a time, and only for the rows that the statement needs.
+/// </param>
+internal sealed class GatewayFunction(string name, ImmutableArray<SqlType> parameters, SqlType result, bool hasEffects)
+    : Routine(name, parameters, result, FunctionTraits.Volatile)
+{
+    public const string Sleep = "pg_sleep";
+
+    /// <summary>The result of a function of the type void.</summary>
+    public static SqlValue Void => SqlValue.Text("");
+
+    public bool HasEffects => hasEffects;
+
+    public static void AddTo(FunctionCatalog catalog)
+    {
+        catalog.Add(new GatewayFunction(Sleep, [SqlType.Double], SqlType.Void, hasEffects: true));
+    }
+}
