@@ -1,3 +1,4 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -17,7 +18,7 @@ internal interface IRowSink
     ValueTask WriteAsync(IReadOnlyList<RowChange> changes);
 
     /// <summary>Locks stored rows that the statement has read, by their handles. Returns for each whether it was not skipped.</summary>
-    ValueTask<bool[]> LockAsync(SqlTable table, IReadOnlyList<SqlValue> rows, RowLocking locking);
+    ValueTask<bool[]> LockAsync(SqlTable table, IReadOnlyList<SqlValue> rows, RowLocking locking, LockStrength strength);
 
     /// <summary>Applies NOT NULL and the checks to a row that is not written, because it conflicts or is changed twice.</summary>
     /// <exception cref="SqlException">A constraint is violated.</exception>

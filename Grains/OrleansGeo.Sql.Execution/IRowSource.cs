@@ -1,3 +1,4 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
@@ -52,6 +53,8 @@ internal sealed record TableRead(SqlTable Table, SqlIndex? Index, IReadOnlyList<
 
     /// <inheritdoc cref="ScanNode.Locking"/>
     public RowLocking Locking { get; init; }
+
+    public LockStrength Strength { get; init; }
 }
 
 /// <summary>

@@ -8,7 +8,8 @@ internal sealed record FoundChild(ImmutableArray<Datum> Key, Datum[] Columns, Lo
 
 /// <summary>
 /// Finds the children of parents as a transaction sees them. The scanned spans belong to its reads, so the commit fails if others add a
-/// child. It uses the key or index that begins with most columns of the foreign key; without one, it scans the whole table.
+/// child. READ COMMITTED keeps <see cref="AbsentChildren"/> instead. It uses the key or index that begins with most columns of the foreign
+/// key; without one, it scans the whole table.
 /// </summary>
 internal sealed class ChildScans(GatewayServices core, OpenScans scans)
 {
@@ -41,6 +42,11 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
             {
                 return (children, error);
             }
+        }
+
+        if (KeepsOnlyResult(transaction))
+        {
+            transaction.ChildSearches = transaction.ChildSearches.Add(ResultOf(scope, search, transaction.ReadAt ?? HlcTimestamp.Zero));
         }
 
         return (children, transaction.ReadAt < search.ReadableFrom
@@ -142,11 +148,33 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
     {
         var reader = !PlantedBug.Is(BugForgetsSpan) ? transaction
             : new(transaction.Handle, transaction.Database, new()) { Limits = transaction.Limits, Writes = transaction.Writes };
+        var statement = KeepsOnlyResult(transaction) ? transaction.Statement : null;
+        statement?.Purpose = ReadPurpose.Query;
         var (left, error) = await scans.ScanAsync(scope, reader, pages);
+        statement?.Purpose = ReadPurpose.Write;
         return (left, error
             ?? (scope.IsOver ? GatewayServices.Deadline("the deadline passed while the children of a foreign key were read")
             : RowRemoval.IsBatchFull(scope) ? OpenTransactionErrors.Conflict("the request has to remove expired rows first")
             : null));
+    }
+
+    private bool KeepsOnlyResult(OpenTransaction transaction) =>
+        transaction.Statement is { ForgetsQueries: true } && core.View.Version >= ClusterVersion.Third;
+
+    // The spans are those of all regions. A row can become a child without a change of an index that lacks one of the columns.
+    private AbsentChildren ResultOf(RequestState scope, Search search, HlcTimestamp at)
+    {
+        var isUsable = search.Index is not { } used || Array.TrueForAll(search.Key.Columns, used.Holds);
+        var (index, spans) = (isUsable ? search.Index : null, new List<KeySpan>());
+        foreach (var scan in isUsable && search.Prefixes.Length <= ScansAtOnce ? search.Prefixes.Select(search.Of) : [search.Pattern])
+        {
+            if (TryPlan(scope, search, scan with { Index = index?.Spec.Name, Region = null }, out var page, out var span) is null)
+            {
+                spans.AddRange(page.PlacesOf(span));
+            }
+        }
+
+        return new(search.Key, index, [.. spans], search.ParentNames, at);
     }
 
     private GeoError? TryPlan(RequestState scope, Search search, ScanRequest scan, out ScanPageBuilder page, out KeySpan span)
@@ -186,7 +214,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
             }
 
             (Prefixes, IsExact) = ([.. prefixes.Values], prefix.Length == key.Columns.Length && _found is null);
-            ReadableFrom = index?.State.ReadableFrom ?? HlcTimestamp.Zero;
+            (Index, ParentNames) = (index, [.. _parents.Keys]);
             Pattern = new([], null, null, [], false, PageRows, null)
             {
                 Index = index?.Spec.Name,
@@ -208,7 +236,11 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
         /// <summary>True if every row with one of the prefixes is a child.</summary>
         public bool IsExact { get; }
 
-        public HlcTimestamp ReadableFrom { get; }
+        public RowIndex? Index { get; }
+
+        public Key[] ParentNames { get; }
+
+        public HlcTimestamp ReadableFrom => Index?.State.ReadableFrom ?? HlcTimestamp.Zero;
 
         /// <summary>Whether the span from one prefix to another has the children of all between them.</summary>
         public bool MayScanTogether => _found is null;

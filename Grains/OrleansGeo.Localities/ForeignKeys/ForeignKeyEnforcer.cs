@@ -6,7 +6,7 @@ namespace OrleansGeo.Localities;
 /// <para>
 /// <b>No race leaves an orphan.</b> The commit of a new child requires that its parent exists at the commit timestamp
 /// (<see cref="RequiredParents"/>). That is a read, so a deletion of the parent commits later. The deletion has scanned the span of the
-/// children, which its commit checks again, and so it meets the child.
+/// children, which its commit checks again, and so it meets the child. Usually <see cref="ParentLocks"/> let one of them wait instead.
 /// </para>
 /// </summary>
 internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads transactionReads, RowReads rowReads)
@@ -102,6 +102,11 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
             {
                 key.AddTo(scope);
                 losses.Add((key, parents));
+                if (transaction.Locks?.Keys is { } locks && await locks.LockLostAsync(scope, key, parents) is { } unlocked)
+                {
+                    return ForeignKeyFault.Of(key, unlocked, parents[0].Cause);
+                }
+
                 if (await ActAsync(scope, transaction, (key, parents), moved, order, caller, near) is { } refused)
                 {
                     return refused;
@@ -211,6 +216,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
             }
 
             var (children, error) = await _children.FindAsync(scope, transaction, key, parents, countMax: 1, needsWholeRows: false);
+            error ??= children.Count > 0 ? await AwaitRemovalAsync(scope, transaction, key.Child, children[0]) : null;
             if (error is not null || children.Count > 0)
             {
                 return error is null ? ForeignKeyFault.HasChild(key, children[0].Parent) : ForeignKeyFault.Of(key, error, parents[0].Cause);
@@ -222,6 +228,12 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
         return kept.Count == 0 ? null
             : await core.RunAsync(effects.Count > RowsOnThreadMax, () => ActionOrder.FindLateAction(kept, effects));
     }
+
+    // Another transaction may be deleting the child. The statement then begins again.
+    private static async Task<GeoError?> AwaitRemovalAsync(RequestState scope, OpenTransaction transaction, TableInfo table, FoundChild child) =>
+        transaction.Locks is { } locks && RowMapper.TryKey(table, child.Key, out var name) is null
+            ? (await locks.Keys.ShareRowsAsync(scope, table, new RowLocations(table, child.Key, name).Places, LockWaiting.Wait)).Error
+            : null;
 
     private async Task<ForeignKeyFault?> RequireParentsAsync(RequestState scope, OpenTransaction transaction, List<RowEffect> effects)
     {

@@ -44,6 +44,7 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
     private const int KeysAtOnce = 1_000;
 
     private readonly OpenReads _reads = new(core, transactionReads);
+    private HlcTimestamp _latest;
 
     /// <summary>True if a transaction writes a value under one of the keys.</summary>
     public static bool IsWritten(OpenTransaction transaction, ImmutableArray<Key> places) =>
@@ -106,30 +107,72 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
         }
 
         var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Session);
-        var read = await _reads.ReadRangesAsync(scope, transaction, keys, at, static _ => HlcTimestamp.Max);
-        if (read.Error is { } unread)
+        var (found, error) = await ShareAndReadAsync(scope, transaction, keys, at);
+        if (error is not null)
         {
-            return unread;
+            return error;
         }
 
-        foreach (var (key, readAt) in keys.Zip(read.ReadAt).Where(one => read.Found[one.First].Value is not null))
+        foreach (var (row, readAt) in found.Where(static one => one.Row.Value is not null))
         {
-            transaction.Parents.Add(key, read.Found[key].Version, readAt);
+            transaction.Parents.Add(row.Key, row.Version, readAt);
         }
 
         // A commit at the timestamp of these reads need not ask again.
-        core.Host.TryObserve(read.ReadAt.Max());
+        _latest = HlcTimestamp.Later(_latest, found.Max(static one => one.ReadAt));
+        core.Host.TryObserve(_latest);
         return transaction.Parents.Count > transaction.Limits.ReadsMax
             ? OpenTransactionErrors.TooMany("writes", "the transaction refers to too many parents", transaction.Limits.ReadsMax)
-            : transaction.ReadAt is null ? await _reads.MoveTimestampAsync(scope, transaction, read.ReadAt.Max())
+            : transaction.ReadAt is null ? await _reads.MoveTimestampAsync(scope, transaction, _latest)
             : null;
+    }
+
+    private async Task<(List<(FoundValue Row, HlcTimestamp ReadAt)> Found, GeoError? Error)> ShareAndReadAsync(
+        RequestState scope, OpenTransaction transaction, Key[] keys, HlcTimestamp at)
+    {
+        var (answers, _, error) = await ShareAsync(scope, transaction, keys, at);
+        var found = answers.SelectMany(static answer => answer.Rows, static (answer, row) => (Row: row, answer.ReadAt)).ToList();
+        if (error is not null || found.Count == keys.Length)
+        {
+            return (found, error);
+        }
+
+        Key[] others = [.. keys.Except(found.Select(static one => one.Row.Key))];
+        var read = await _reads.ReadRangesAsync(scope, transaction, others, at, static _ => HlcTimestamp.Max);
+        found.AddRange(read.Error is null ? others.Zip(read.ReadAt, (key, readAt) => (read.Found[key], readAt)) : []);
+        return (found, read.Error);
+    }
+
+    // A transaction that takes no locks between its requests shares its parents when it commits.
+    private Task<LockResult> ShareAsync(RequestState scope, OpenTransaction transaction, Key[] keys, HlcTimestamp at)
+    {
+        if (transaction.Locks?.Keys is { } locks)
+        {
+            return locks.ShareParentsAsync(scope, keys, at);
+        }
+
+        if (!transaction.EndsWithRequest || !ParentLocks.AreTaken(core))
+        {
+            return Task.FromResult(new LockResult([], null, null));
+        }
+
+        var holder = WriteTurn.HolderOf(core, scope);
+        return WriteTurn.RepeatAsync(core, holder, scope, () => new ParentLocks(core, holder).ShareAsync(scope, keys, at));
     }
 
     // The parent may have moved between the reads. So all its places are read at one timestamp, that of the transaction.
     private async Task<ForeignKeyFault?> ConfirmMissingAsync(RequestState scope, OpenTransaction transaction, WantedParent parent)
     {
+        // A deletion for which the statement has waited is above its timestamp.
+        if (transaction.Locks is not null && _latest > transaction.ReadAt
+            && await _reads.MoveTimestampAsync(scope, transaction, _latest) is { } outdated)
+        {
+            return ForeignKeyFault.Of(parent.Key, outdated, parent.Cause);
+        }
+
         var name = (parent.Key.Parent.Table.Spec.Name, parent.Values.ToImmutableArray());
         Key[] places = [.. StoredPlacesOf(transaction, parent)];
+        var unread = Array.FindAll(places, place => !transaction.Rows.ContainsKey(place));
         var (found, error) = await _reads.ReadAsync(scope, transaction, places.ToDictionary(static place => place, _ => name));
         if (found is null)
         {
@@ -142,6 +185,11 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
         }
 
         transaction.Parents.Add(seen.Key, seen.Version, seen.Version);
+        if (transaction.Statement is { ForgetsQueries: true } statement)
+        {
+            Array.ForEach(unread, statement.NoteUnused);
+        }
+
         return null;
     }
 }

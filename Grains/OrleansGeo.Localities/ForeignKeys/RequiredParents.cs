@@ -11,9 +11,10 @@ internal sealed class RequiredParents
 
     private readonly SortedSet<Key> _keys = [];
     private readonly List<Key> _added = [];
-    private HlcTimestamp _confirmedAt;
 
     public int Count => _keys.Count;
+
+    public IEnumerable<Key> Keys => _keys;
 
     /// <summary>The estimated memory.</summary>
     public long Bytes { get; private set; }
@@ -65,7 +66,7 @@ internal sealed class RequiredParents
     public async Task<Refreshed> ConfirmAsync(GatewayServices core, RequestState scope, HlcTimestamp at)
     {
         var result = new Refreshed(Holds: true, MayHoldLater: true, Error: null);
-        if ((at >= SeenFrom && at <= SeenUntil) || at == _confirmedAt || PlantedBug.Is(BugTrustsParents))
+        if ((at >= SeenFrom && at <= SeenUntil) || PlantedBug.Is(BugTrustsParents))
         {
             return result;
         }
@@ -86,7 +87,6 @@ internal sealed class RequiredParents
             }
         }
 
-        _confirmedAt = at;
         return result;
 
         RangeOperation Ask(ImmutableArray<Key> keys) =>

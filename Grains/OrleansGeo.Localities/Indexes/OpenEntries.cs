@@ -21,13 +21,26 @@ internal static class OpenEntries
         }
 
         var toRead = new Dictionary<Key, (string Table, ImmutableArray<Datum> Key)>();
+        List<Key>? elsewhere = null;
         foreach (var entry in planner.NeededEntries())
         {
             toRead[entry.Key] = (entry.Table.Spec.Name, entry.Row);
+            if (entry.IsElsewhere && transaction.Locks is not null)
+            {
+                (elsewhere ??= []).Add(entry.Key);
+            }
+
             if (entry.MayBeAssumed)
             {
                 transaction.AssumeAbsent(entry.Key, entry.Table, entry.Row);
             }
+        }
+
+        if (elsewhere is not null
+            && await transaction.Locks!.Keys.ReserveAsync(scope, elsewhere.Distinct().ToDictionary(static key => key, key => toRead[key]))
+                is { } unreserved)
+        {
+            return new(unreserved);
         }
 
         var (found, error) = await reads.ReadAsync(scope, transaction, toRead);

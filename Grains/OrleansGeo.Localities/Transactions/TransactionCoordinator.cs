@@ -56,6 +56,8 @@ internal sealed class TransactionCoordinator(
 
     private const int ConflictsMax = 2;
 
+    private static readonly Refreshed s_holds = new(Holds: true, MayHoldLater: true, Error: null);
+
     private readonly TransactionRecovery _recovery = resolver.Recovery;
     private HlcTimestamp _priority = scope.Began;
     private WritePlan _intents = body.Plan;
@@ -87,7 +89,8 @@ internal sealed class TransactionCoordinator(
 
         for (var round = 0; !scope.IsOver; round++)
         {
-            if (await AttemptAsync() is { } ended)
+            var unlocked = await WriteTurn.AwaitChildrenAsync(core, scope, body.Plan.Writes);
+            if ((unlocked is null ? await AttemptAsync() : Fail(unlocked)) is { } ended)
             {
                 scope.Turn?.End(ended.IsOk);
                 return ended;
@@ -121,7 +124,7 @@ internal sealed class TransactionCoordinator(
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<GeoResult<TransactionResult>?> AttemptAsync()
     {
-        if (_isHeavy || !body.Spans.IsEmpty || body.Plan.Keys.IsEmpty || body.Plan.Requests is not null || body.Parents is not null
+        if (_isHeavy || !body.Spans.IsEmpty || body.Plan.Keys.IsEmpty || body.Plan.Requests is not null || body.References is not null
             || LargePlan.Of(body.Plan, core.Host.TransactionPartBytes) is not null)
         {
             return await WriteOverRangesAsync();
@@ -190,7 +193,7 @@ internal sealed class TransactionCoordinator(
         }
 
         var isLocked = (body.IsStrict || scope.Conflicts >= ConflictsMax) && CanLockReads && !PlantedBug.Is(BugNeverHolds);
-        return body.Spans.IsEmpty && ((body.ReadOnlyKeys.IsEmpty && body.Parents is null) || isLocked)
+        return body.Spans.IsEmpty && ((body.ReadOnlyKeys.IsEmpty && body.References is null) || isLocked)
             ? LockAllAsync(_intents.WithSharedLocks(body.ReadOnlyKeys), at)
             : ReadFirstAsync(at);
     }
@@ -202,8 +205,13 @@ internal sealed class TransactionCoordinator(
     // they must not commit the transaction at a later timestamp before this node has compared the two.
     private async Task<GeoResult<TransactionResult>?> LockAllAsync(WritePlan plan, HlcTimestamp at)
     {
+        if (body.References is { } references && await references.ShareAsync(core, scope) is { } error)
+        {
+            return Fail(error);
+        }
+
         var attempt = Begin(plan);
-        return await attempt.WriteIntentsAsync(at, mayMove: ExpiresAt == HlcTimestamp.Max, stages: body.Parents is null && MayStage)
+        return await attempt.WriteIntentsAsync(at, mayMove: ExpiresAt == HlcTimestamp.Max, stages: body.References is null && MayStage)
             ? await CommitAsync(attempt, null, [])
             : await EndFailedAttemptAsync(attempt);
     }
@@ -235,15 +243,21 @@ internal sealed class TransactionCoordinator(
         }
 
         // A parent may be newer than the reads. The transaction then commits later, and explicitly.
-        var hasParents = await ConfirmParentsAsync(read.At) is { Holds: true, Error: null };
-        var at = hasParents ? read.At : HlcTimestamp.Later(read.At, body.Parents!.SeenFrom);
+        var parents = body.References is { } references ? await references.PrepareAsync(core, scope, scope, read.At) : s_holds;
+        if (parents.Error is not null)
+        {
+            return EndOrRetry(parents.Error);
+        }
+
+        var hasParents = parents.Holds;
+        var at = hasParents ? read.At : HlcTimestamp.Later(read.At, body.References!.SeenFrom);
         var (hopsAfterReads, attempt) = (scope.Hops, Begin(_intents));
         if (!await attempt.WriteIntentsAsync(at, mayMove: false, stages: !body.IsStrict && hasParents && MayStage))
         {
             return await EndFailedAttemptAsync(attempt);
         }
 
-        var areBothFar = hopsAfterReads > hopsBefore && scope.Hops > hopsAfterReads && body.Parents is null && MayStage;
+        var areBothFar = hopsAfterReads > hopsBefore && scope.Hops > hopsAfterReads && body.References is null && MayStage;
         return areBothFar && body.Spans.IsEmpty && !attempt.IsStaged && CanLockReads && attempt.Latest < ExpiresAt
             && attempt.Spans is null && TransactionAttempt.ListsKeys(core, body.Plan.Keys.Length + body.ReadOnlyKeys.Length)
             ? await LockReadsAsync(attempt, read.Found)
@@ -301,15 +315,15 @@ internal sealed class TransactionCoordinator(
                 : readAt is { } from && (commitAt > from || body.IsStrict)
                 ? await transactionReads.RefreshAsync(
                     scope, new(body.ReadOnlyKeys, body.Spans, attempt.Tag.Id), from, commitAt, body.IsStrict)
-                : new(true, true, null);
+                : s_holds;
             var isRefreshed = refresh is { Holds: true, Error: null };
-            refresh = isRefreshed ? await ConfirmParentsAsync(commitAt) : refresh;
+            refresh = isRefreshed && body.References is { } references ? await references.ConfirmAsync(core, scope, commitAt) : refresh;
             if (!refresh.Holds || refresh.Error is not null)
             {
                 scope.Conflicts++;
                 _atLeast = commitAt;
                 resolver.Abandon(attempt);
-                var isParentGone = isRefreshed && refresh is { MayHoldLater: false, Error: null } && commitAt >= body.Parents!.SeenFrom;
+                var isParentGone = isRefreshed && refresh is { MayHoldLater: false, Error: null } && commitAt >= body.References!.SeenFrom;
                 return isParentGone ? await RefuseAsync(OpenBody.Changed) : EndOrRetry(refresh.Error);
             }
 
@@ -338,9 +352,6 @@ internal sealed class TransactionCoordinator(
 
         return Ok(body.Result(commitAt, before, attempt.Created));
     }
-
-    private async ValueTask<Refreshed> ConfirmParentsAsync(HlcTimestamp at) =>
-        body.Parents is { } parents ? await parents.ConfirmAsync(core, scope, at) : new(Holds: true, MayHoldLater: true, Error: null);
 
     // Ends an attempt that has not written all its intents, or whose record was not committed.
     private async Task<GeoResult<TransactionResult>?> EndFailedAttemptAsync(TransactionAttempt attempt)

@@ -166,11 +166,11 @@ internal interface ITransactionBody
     /// <summary>Spans in which every row must be unchanged since it read them.</summary>
     ImmutableArray<KeySpan> Spans { get; }
 
-    /// <summary>The <see cref="ReadOnlyKeys"/> whose row locks <see cref="RequestState.Holder"/> must not have lost.</summary>
+    /// <summary>The keys that it does not write, and whose row locks <see cref="RequestState.Holder"/> must not have lost.</summary>
     ImmutableArray<Key> LockedKeys => [];
 
-    /// <summary>The keys that must have a value at the commit; null for none.</summary>
-    RequiredParents? Parents => null;
+    /// <summary>The conditions of foreign keys; null for none.</summary>
+    ReferenceChecks? References => null;
 
     /// <summary>
     /// A failed check does not refuse the request and is not recorded, whether the request has an idempotency key or not. The caller makes

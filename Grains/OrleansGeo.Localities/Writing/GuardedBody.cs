@@ -27,7 +27,7 @@ internal sealed class GuardedBody : ITransactionBody
         (_transactionReads, Plan, _found, _foundAt, _freshMs) = (transactionReads, plan, found, foundAt, core.Host.ClosedTargetMs / 2);
         ReadOnlyKeys = [.. plan.Checks.Select(static check => check.Key).Except(plan.Keys)];
         (Spans, _scannedAt) = (enforced?.SpansToCommit() ?? [], enforced?.ReadAt ?? HlcTimestamp.Zero);
-        Parents = enforced?.Parents.Besides(plan.Keys);
+        References = ReferenceChecks.Of(enforced, plan.Keys);
     }
 
     public WritePlan Plan { get; }
@@ -40,7 +40,7 @@ internal sealed class GuardedBody : ITransactionBody
 
     public ImmutableArray<KeySpan> Spans { get; }
 
-    public RequiredParents? Parents { get; }
+    public ReferenceChecks? References { get; }
 
     public bool ChecksAreGuards => true;
 
@@ -61,7 +61,7 @@ internal sealed class GuardedBody : ITransactionBody
         if (ReadOnlyKeys.IsEmpty)
         {
             // At the timestamp at which the parents were read, they need not be checked again. A key that was read is written above that.
-            var seenAt = Parents?.SeenUntil ?? HlcTimestamp.Zero;
+            var seenAt = References?.SeenUntil ?? HlcTimestamp.Zero;
             var isUsable =
                 isFirst && Spans.IsEmpty && at.WallMillis - seenAt.WallMillis < _freshMs && (_found.Count == 0 || seenAt > _foundAt);
             return await WithSpansAsync(scope, new(isUsable ? seenAt : HlcTimestamp.Later(at, _scannedAt), [], null, null));

@@ -6,7 +6,7 @@ namespace OrleansGeo.Localities;
 /// </summary>
 internal sealed class GuardedTransaction(string database, TransactionLimits limits)
 {
-    public OpenTransaction State { get; } = new(new(NodeId.None, 0, []), database, new()) { Limits = limits };
+    public OpenTransaction State { get; } = new(new(NodeId.None, 0, []), database, new()) { Limits = limits, EndsWithRequest = true };
 
     /// <summary>The writes of the commit, in the order in which they were made.</summary>
     public IEnumerable<KeyWrite> Writes =>

@@ -73,6 +73,7 @@ internal sealed partial class PlannedRequests(
         {
             if (await AttemptAsync(scope, request, name, rehomed, round == 0) is { } ended)
             {
+                scope.Turn?.End(isDone: true);
                 return ended;
             }
 
@@ -80,6 +81,7 @@ internal sealed partial class PlannedRequests(
             await core.BackOffAsync(scope, round);
         }
 
+        scope.Turn?.End(isDone: true);
         return new(null, null, GatewayServices.Deadline(round == 0
             ? "the deadline passed before the request began; nothing was written"
             : "the request conflicted with others until its deadline; nothing was written"));
@@ -92,11 +94,13 @@ internal sealed partial class PlannedRequests(
     /// <param name="scope">The state of the request.</param>
     /// <param name="request">The writes.</param>
     /// <param name="names">The name of each write, by its anchor.</param>
-    public Task<PlannedAnswer?> TryTogetherAsync(
+    public async Task<PlannedAnswer?> TryTogetherAsync(
         RequestState scope, PlannedRequest request, IReadOnlyDictionary<Key, RequestName> names)
     {
         RelyOnSchema(scope, request);
-        return AttemptAsync(scope, request, null, null, isFirst: true, names);
+        var answer = await AttemptAsync(scope, request, null, null, isFirst: true, names);
+        scope.Turn?.End(isDone: true);
+        return answer;
     }
 
     private static void RelyOnSchema(RequestState scope, PlannedRequest request)

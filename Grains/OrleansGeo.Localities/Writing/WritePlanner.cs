@@ -5,7 +5,11 @@ namespace OrleansGeo.Localities;
 /// <param name="Table">Its table.</param>
 /// <param name="Row">The key of the row that needs it.</param>
 /// <param name="MayBeAssumed">It must be absent, and it is written. So the commit can find out instead of a read.</param>
-internal readonly record struct NeededEntry(Key Key, TableInfo Table, ImmutableArray<Datum> Row, bool MayBeAssumed);
+internal readonly record struct NeededEntry(Key Key, TableInfo Table, ImmutableArray<Datum> Row, bool MayBeAssumed)
+{
+    /// <summary>True if it is the place of a new unique value in another region, and so must stay absent.</summary>
+    public bool IsElsewhere { get; init; }
+}
 
 /// <summary>
 /// Turns the writes of one step into the stored rows and index entries of a transaction. Every rule that needs the stored row is here, for
@@ -43,7 +47,7 @@ internal sealed class WritePlanner(OpenTransaction transaction, StepWrite[] writ
 
         foreach (var check in _entries.UniquenessChecks().Where(check => !IsRandom(check) && !transaction.Writes.ContainsKey(check.Entry)))
         {
-            yield return new(check.Entry, check.Table, check.Row, check.IsWritten);
+            yield return new(check.Entry, check.Table, check.Row, check.IsWritten) { IsElsewhere = !check.IsWritten };
         }
 
         foreach (var (entry, left) in _entries.Writes.Where(one => transaction.Spans.Contains(one.Key)))

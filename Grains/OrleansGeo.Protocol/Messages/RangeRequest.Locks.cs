@@ -17,14 +17,18 @@ internal sealed record RowLock(Key Key, LockOwner Owner)
     /// <summary>In <see cref="RangeOperation.AdoptLocks"/>, the grant since which the owner has had the lock; null if unknown.</summary>
     [Since(3)]
     internal LockGrant? Grant { get; init; }
+
+    [Since(3)]
+    internal LockStrength Strength { get; init => field = value.OrStrongest(); } = LockStrength.Update;
 }
 
 /// <summary>The moment at which a leaseholder has granted locks. With it, a leaseholder can tell whether another took them since.</summary>
 /// <param name="Range">The range.</param>
 /// <param name="Index">The last entry that the leaseholder had applied.</param>
 /// <param name="Number">Counts the grants of the leaseholder's node.</param>
+/// <param name="Strength">The strength of the locks.</param>
 [Encoded]
-internal sealed record LockGrant(RangeId Range, LogIndex Index, long Number)
+internal sealed record LockGrant(RangeId Range, LogIndex Index, long Number, LockStrength Strength = LockStrength.Update)
 {
     public bool IsAtOrBefore(LockGrant other) =>
         Range == other.Range && (Index < other.Index || (Index == other.Index && Number <= other.Number));
@@ -42,7 +46,12 @@ internal readonly record struct HeldLock(int Position, LockGrant Grant);
 /// <param name="IsRepeatable">The store can repeat it without its client.</param>
 /// <param name="WaitsFor">The lock for which it waits; null for none.</param>
 [Encoded]
-internal sealed record LockOwnerState(TransactionId Id, HlcTimestamp Began, bool IsRepeatable, RowLock? WaitsFor);
+internal sealed record LockOwnerState(TransactionId Id, HlcTimestamp Began, bool IsRepeatable, RowLock? WaitsFor)
+{
+    /// <summary>The strength with which it waits.</summary>
+    [Since(3)]
+    internal LockStrength Wants { get; init => field = value.OrStrongest(); } = LockStrength.Update;
+}
 
 /// <summary>The versions of a table that are about to be refused.</summary>
 /// <param name="Table">The id of the table.</param>
@@ -61,7 +70,8 @@ internal abstract partial record RangeOperation
 {
     /// <summary>
     /// Locks keys of the range in the memory of the leaseholder's node. Until all are locked, the answer is
-    /// <see cref="RangeOutcome.RowsLocked"/>. The owner then keeps its position in the queue, and asks again.
+    /// <see cref="RangeOutcome.RowsLocked"/>. The owner then keeps its position in the queue, and asks again. After a wait, that answer
+    /// has the locks that are in the way on one key, the oldest first.
     /// </summary>
     /// <param name="Owner">The transaction.</param>
     /// <param name="Keys">The keys, in the order in which they are locked.</param>
@@ -76,6 +86,13 @@ internal abstract partial record RangeOperation
         /// <summary>Counts the requests of the owner.</summary>
         [Since(3)]
         internal long Serial { get; init; }
+
+        [Since(3)]
+        internal LockStrength Strength { get; init => field = value.OrStrongest(); } = LockStrength.Update;
+
+        /// <summary>The receiving node locks the keys, whether it leads their range or not. It reads nothing, and names no grant.</summary>
+        [Since(3)]
+        internal bool IsForNode { get; init; }
     }
 
     /// <summary>Releases some locks of a transaction on the receiving node, or all of them if no key is given.</summary>
@@ -85,6 +102,10 @@ internal abstract partial record RangeOperation
         /// <summary>Given keys stay locked if the owner has asked for them again, with a higher <see cref="LockRows.Serial"/>.</summary>
         [Since(3)]
         internal long Serial { get; init; }
+
+        /// <summary>Given keys keep their locks of other strengths.</summary>
+        [Since(3)]
+        internal LockStrength Strength { get; init => field = value.OrStrongest(); } = LockStrength.Update;
     }
 
     /// <summary>A write of a transaction with row locks. Only the locks of other transactions stop it.</summary>
@@ -101,7 +122,12 @@ internal abstract partial record RangeOperation
 
     /// <summary>Asks the gateway of the receiving node which of some transactions still need their locks, or the lock on one key.</summary>
     [Encoded(163)]
-    public sealed record FindLockOwners(ImmutableArray<TransactionId> Owners, Key? Key) : RangeOperation;
+    public sealed record FindLockOwners(ImmutableArray<TransactionId> Owners, Key? Key) : RangeOperation
+    {
+        /// <summary>The strength of the lock on the key.</summary>
+        [Since(3)]
+        internal LockStrength Strength { get; init => field = value.OrStrongest(); } = LockStrength.Update;
+    }
 
     /// <summary>Gives the receiving node the locks of a range whose lease it is about to get.</summary>
     [Encoded(164)]

@@ -100,6 +100,14 @@ internal abstract partial record RangeOperation
         /// <summary>The keys need only have a value at the later timestamp, whichever that is. There are no spans then.</summary>
         [Since(2)]
         internal bool IsOfExistence { get; init; }
+
+        /// <summary>
+        /// The caller decides which changes matter. There is one span and no key. The answer is a page of
+        /// <see cref="RangeOutcome.TransactionalRows"/>: the changed rows that exist at the later timestamp, and with the version zero the
+        /// values of the intents up to it.
+        /// </summary>
+        [Since(3)]
+        internal bool ListsChanges { get; init; }
     }
 
     /// <summary>

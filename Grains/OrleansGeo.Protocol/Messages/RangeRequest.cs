@@ -198,6 +198,10 @@ internal sealed record KeyWrite(
     /// <summary>True when the row is only locked; see <see cref="Transactions.Intent.IsSharedLock"/>. Only transactions do this.</summary>
     public bool IsSharedLock => Kind == SharedLockKind;
 
+    /// <summary>The row lock that the write needs. Only one that leaves no value conflicts with all others.</summary>
+    internal LockStrength LockStrength =>
+        Kind == WriteKind.Delete || (Kind == WriteKind.Put && Value.IsEmpty) ? LockStrength.Update : LockStrength.NoKeyUpdate;
+
     /// <summary>The length of the key and the value.</summary>
     public int Bytes => Key.Length + Value.Length;
 

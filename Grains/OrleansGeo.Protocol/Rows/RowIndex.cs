@@ -81,6 +81,9 @@ internal sealed class RowIndex
     /// <summary>The position of the column of each value that the key of every entry has; -1 for a folded text.</summary>
     public int[] KeyPositions => [.. _columns.Select((position, i) => _isFolded[i] ? -1 : position), .. Spec.Unique ? [] : _restOfKey];
 
+    /// <summary>True when the index is defined on the column at a position.</summary>
+    public bool HasColumn(int position) => Array.IndexOf(_columns, position) >= 0;
+
     /// <summary>True when an entry contains the column at a position.</summary>
     public bool Holds(int position) => _contains[position] || position == _layout.Regions?.Position;
 

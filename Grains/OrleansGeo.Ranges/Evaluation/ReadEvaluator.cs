@@ -132,6 +132,8 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
                     SettledAround(scan.Span.Intersect(view.Descriptor.Span).Start), clock.Now());
             case RangeOperation.TransactionalScan scan:
                 return ReadForTransaction(scan, at);
+            case RangeOperation.Refresh { ListsChanges: true } refresh:
+                return LongChangeListing.Begin(view.Descriptor.Id, data, refresh);
             case RangeOperation.Refresh refresh:
                 return refresh.IsOfExistence ? ExistAt(refresh) : HoldsAt(refresh);
             case RangeOperation.LatestTimestamp:

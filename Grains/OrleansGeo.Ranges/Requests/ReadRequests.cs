@@ -101,7 +101,7 @@ internal sealed class ReadRequests(Node node, RangeReplica replica)
         }
         else if (!replica.Locks.MustLogDrops(caller, request) && node.IncomingRequests.RowLocks.TryLock(replica.Id, caller, request))
         {
-            var grant = replica.Locks.Grant(request.Keys);
+            var grant = replica.Locks.Grant(request);
             if (request.ReadAt is null)
             {
                 node.Reply(caller, new RangeOutcome.ConditionChecked(true));

@@ -5,7 +5,7 @@ namespace OrleansGeo.Ranges;
 /// <summary>Shows that the holder of a lock has had it without a break.</summary>
 /// <param name="Since">The grant of the lock.</param>
 /// <param name="Entered">The moment at which the lock came into the table of this node: its grant, or its handover.</param>
-/// <param name="EarlierGrant">After a handover, the number of this node's latest grant of the key until then.</param>
+/// <param name="EarlierGrant">After a handover, the number of this node's latest conflicting grant until then.</param>
 internal sealed record LockProof(LockGrant Since, LockGrant Entered, long EarlierGrant = 0);
 
 /// <summary>
@@ -17,7 +17,8 @@ internal sealed class LockGrants(RowLockTable table)
 {
     private const int Slots = 1 << 16;
 
-    private long[]? _latestByHash;
+    // For each strength.
+    private readonly long[]?[] _latestByHash = new long[LockStrengths.Slots][];
 
     /// <summary>The number of the latest grant.</summary>
     public long Number { get; private set; }
@@ -26,16 +27,17 @@ internal sealed class LockGrants(RowLockTable table)
     public LockGrant Now(RangeId range, LogIndex applied) => new(range, applied, Number);
 
     /// <summary>Grants keys that one transaction has in the table.</summary>
-    public LockGrant Grant(ImmutableArray<Key> keys, LockHistory history, RangeId range, LogIndex applied)
+    public LockGrant Grant(RangeOperation.LockRows request, LockHistory history, RangeId range, LogIndex applied)
     {
-        var grant = new LockGrant(range, applied, ++Number);
+        var grant = new LockGrant(range, applied, ++Number, request.Strength);
         var proof = new LockProof(grant, grant);
-        foreach (var key in keys)
+        foreach (var key in request.Keys)
         {
-            if (UnbrokenSince(key, history)?.Range != range)
+            var entry = table.EntryOf(key, request.Owner.Id, request.Strength)!;
+            if (UnbrokenSince(key, entry, history)?.Range != range)
             {
-                table.EntryOf(key)!.Proof = proof;
-                (_latestByHash ??= new long[Slots])[SlotOf(key)] = Number;
+                entry.Proof = proof;
+                (_latestByHash[(int)request.Strength] ??= new long[Slots])[SlotOf(key)] = Number;
             }
         }
 
@@ -43,32 +45,43 @@ internal sealed class LockGrants(RowLockTable table)
     }
 
     /// <summary>Notes that the previous leaseholder answers for a lock in the table, from its grant until a moment.</summary>
-    public void Adopt(Key key, LockGrant since, LockGrant until) => table.EntryOf(key)!.Proof = new(since, until, LatestOf(key));
+    public void Adopt(RowLock adopted, LockGrant since, LockGrant until) =>
+        table.EntryOf(adopted.Key, adopted.Owner.Id, adopted.Strength)!.Proof =
+            new(since, until, LatestAgainst(adopted.Key, adopted.Strength));
 
-    /// <summary>Returns the grant since which the holder of a key has had it without a break; null if none is known.</summary>
-    public LockGrant? UnbrokenSince(Key key, LockHistory history) =>
-        table.EntryOf(key)?.Proof is { } proof && history.Find(proof.Entered, key) is { } period
+    /// <summary>Returns the grant since which a lock has been held without a break; null if none is known.</summary>
+    public static LockGrant? UnbrokenSince(Key key, RowLockTable.Entry? entry, LockHistory history) =>
+        entry?.Proof is { } proof && history.Find(proof.Entered, key) is { } period
         && proof.EarlierGrant <= (period.TakenOverAt ?? long.MaxValue)
             ? proof.Since
             : null;
 
-    /// <summary>True if another transaction may have got a key since its grant to an owner.</summary>
+    /// <summary>True if another transaction may have got a conflicting lock on a key since its grant to an owner.</summary>
     public bool IsLost(TransactionId owner, Key key, LockGrant grant, LockHistory history)
     {
-        if (table.EntryOf(key) is { } entry && entry.Holder.Owner.Id != owner)
+        if (table.Against(key, owner, grant.Strength) is not null)
         {
             return true;
         }
 
-        if (UnbrokenSince(key, history)?.IsAtOrBefore(grant) == true)
+        if (UnbrokenSince(key, table.EntryOf(key, owner, grant.Strength), history)?.IsAtOrBefore(grant) == true)
         {
             return false;
         }
 
-        return history.Find(grant, key) is not { } period || LatestOf(key) > (period.TakenOverAt ?? grant.Number);
+        return history.Find(grant, key) is not { } period || LatestAgainst(key, grant.Strength) > (period.TakenOverAt ?? grant.Number);
     }
 
     private static int SlotOf(Key key) => (int)(Crc32C.Append(0, key.Span) % Slots);
 
-    private long LatestOf(Key key) => _latestByHash?[SlotOf(key)] ?? 0;
+    private long LatestAgainst(Key key, LockStrength strength)
+    {
+        var (slot, latest) = (SlotOf(key), 0L);
+        for (var other = LockStrength.Update; other <= LockStrength.KeyShare; other++)
+        {
+            latest = Math.Max(latest, strength.ConflictsWith(other) ? _latestByHash[(int)other]?[slot] ?? 0 : 0);
+        }
+
+        return latest;
+    }
 }

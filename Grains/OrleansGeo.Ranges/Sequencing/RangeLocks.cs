@@ -81,9 +81,9 @@ internal sealed class RangeLocks(Node node, RangeReplica replica)
     }
 
     /// <summary>Grants keys that their owner has just locked. Returns null while some nodes cannot check a grant.</summary>
-    public LockGrant? Grant(ImmutableArray<Key> keys)
+    public LockGrant? Grant(RangeOperation.LockRows request)
     {
-        var grant = Locks.Grants.Grant(keys, _history, replica.Id, replica.Applied);
+        var grant = Locks.Grants.Grant(request, _history, replica.Id, replica.Applied);
         return node.Version.Current >= ClusterVersion.Third ? grant : null;
     }
 

@@ -4,7 +4,8 @@ namespace OrleansGeo.Ranges;
 
 /// <summary>
 /// The row locks of a node, and the transactions that wait for them in the order of their arrival. A transaction waits for one key at a
-/// time. A released lock goes directly to the first waiter, so no other request can take it in between. Pure.
+/// time. A released lock goes directly to the first waiters that can have it, so no other request can take it in between. As in
+/// PostgreSQL, a request waits only for holders, and not for other waiters. Each strength on a key is a lock of its own. Pure.
 /// </summary>
 internal sealed class RowLockTable
 {
@@ -16,9 +17,12 @@ internal sealed class RowLockTable
 
     private const int EntryBytes = 200;
 
+    // The first lock of each key. The others follow it in the order of their grants.
     private readonly Dictionary<Key, Entry> _locks = [];
+    private readonly Dictionary<Key, List<Holder>> _queues = [];
     private readonly SortedDictionary<TransactionId, Holder> _holders = [];
 
+    /// <summary>The number of locked keys.</summary>
     public int Count => _locks.Count;
 
     /// <summary>The estimated memory.</summary>
@@ -29,20 +33,44 @@ internal sealed class RowLockTable
 
     public Holder? Find(TransactionId id) => _holders.GetValueOrDefault(id);
 
-    public Entry? EntryOf(Key key) => _locks.GetValueOrDefault(key);
+    public bool IsLocked(Key key) => _locks.ContainsKey(key);
 
-    /// <summary>Returns the locks that other transactions have on some keys.</summary>
-    public ImmutableArray<RowLock> Against(IEnumerable<Key> keys, TransactionId self) =>
-        [.. keys.Select(key => Against(key, self)).OfType<RowLock>()];
+    /// <summary>Returns a lock of a transaction; null if it does not have it.</summary>
+    public Entry? EntryOf(Key key, TransactionId owner, LockStrength strength)
+    {
+        var entry = _locks.GetValueOrDefault(key);
+        while (entry is not null && (entry.Holder.Owner.Id != owner || entry.Strength != strength))
+        {
+            entry = entry.Next;
+        }
 
-    /// <summary>Returns the lock that another transaction has on a key; null if there is none.</summary>
-    public RowLock? Against(Key key, TransactionId self) => _locks.TryGetValue(key, out var entry) && entry.Holder.Owner.Id != self
-        ? new RowLock(key, entry.Holder.Owner) { Serial = entry.Serial }
-        : null;
+        return entry;
+    }
 
-    /// <summary>Locks keys in their order. It stops at the first that another transaction has locked, and joins its queue.</summary>
+    /// <summary>Returns all locks on a key, the oldest first.</summary>
+    public IEnumerable<Entry> EntriesOf(Key key)
+    {
+        for (var entry = _locks.GetValueOrDefault(key); entry is not null; entry = entry.Next)
+        {
+            yield return entry;
+        }
+    }
+
+    /// <summary>Returns the oldest lock of another transaction that conflicts with a strength; null if there is none.</summary>
+    public Entry? Against(Key key, TransactionId self, LockStrength strength)
+    {
+        var entry = _locks.GetValueOrDefault(key);
+        while (entry is not null && !entry.Stops(self, strength))
+        {
+            entry = entry.Next;
+        }
+
+        return entry;
+    }
+
+    /// <summary>Locks keys in their order. It stops at the first for which it must wait, and joins its queue.</summary>
     /// <returns>The transaction. It has all keys unless it <see cref="Holder.WaitsFor"/> one.</returns>
-    public Holder Lock(LockOwner owner, ImmutableArray<Key> keys, long serial)
+    public Holder Lock(LockOwner owner, ImmutableArray<Key> keys, LockStrength strength, long serial)
     {
         if (!_holders.TryGetValue(owner.Id, out var holder))
         {
@@ -51,25 +79,17 @@ internal sealed class RowLockTable
 
         foreach (var key in keys)
         {
-            if (!_locks.TryGetValue(key, out var entry))
+            if (EntryOf(key, owner.Id, strength) is { } own)
             {
-                _locks.Add(key, new() { Holder = holder, Serial = serial });
-                holder.Keys.Add(key);
-                Bytes += EntryBytes + key.Length;
+                own.Serial = Math.Max(own.Serial, serial);
             }
-            else if (entry.Holder == holder)
+            else if (Against(key, owner.Id, strength) is null)
             {
-                entry.Serial = Math.Max(entry.Serial, serial);
+                Add(key, new(holder, strength) { Serial = serial });
             }
             else
             {
-                if (holder.WaitsFor != key)
-                {
-                    StopWaiting(holder);
-                    (entry.Waiters ??= []).Add(holder);
-                    holder.WaitsFor = key;
-                }
-
+                Enqueue(holder, key, strength);
                 break;
             }
         }
@@ -77,11 +97,15 @@ internal sealed class RowLockTable
         return holder;
     }
 
-    /// <summary>Releases keys of a transaction, unless it has asked for them after a serial. It also leaves their queues.</summary>
+    /// <summary>Releases locks of a transaction, unless it has asked for them after a serial. It also leaves their queues.</summary>
+    /// <param name="holder">The transaction.</param>
+    /// <param name="keys">The keys.</param>
+    /// <param name="strength">The strength of the locks; null for all.</param>
+    /// <param name="serial">The serial.</param>
     /// <returns>The waiters that have got a lock.</returns>
-    public List<Holder> Unlock(Holder holder, ImmutableArray<Key> keys, long serial)
+    public List<Holder> Unlock(Holder holder, ImmutableArray<Key> keys, LockStrength? strength, long serial)
     {
-        if (holder.WaitsFor is { } awaited && keys.Contains(awaited))
+        if (holder.WaitsFor is { } awaited && (strength ?? holder.Wants) == holder.Wants && keys.Contains(awaited))
         {
             StopWaiting(holder);
         }
@@ -89,10 +113,9 @@ internal sealed class RowLockTable
         var granted = new List<Holder>();
         foreach (var key in keys)
         {
-            var isNeeded = EntryOf(key)?.Serial > serial && !PlantedBug.Is(BugReleasesLate);
-            if (!isNeeded && holder.Keys.Remove(key) && PassOn(key) is { } next)
+            if (Remove(key, holder, strength, PlantedBug.Is(BugReleasesLate) ? long.MaxValue : serial))
             {
-                granted.Add(next);
+                PassOn(key, granted);
             }
         }
 
@@ -104,30 +127,117 @@ internal sealed class RowLockTable
         return granted;
     }
 
-    private Holder? PassOn(Key key)
+    private void Add(Key key, Entry entry)
     {
-        var entry = _locks[key];
-        if (entry.Waiters is not { Count: > 0 } waiters)
+        if (_locks.TryGetValue(key, out var last))
         {
-            _locks.Remove(key);
-            Bytes -= EntryBytes + key.Length;
-            return null;
+            while (last.Next is not null)
+            {
+                last = last.Next;
+            }
+
+            last.Next = entry;
+        }
+        else
+        {
+            _locks.Add(key, entry);
         }
 
-        entry.Holder = PlantedBug.Is(BugServesLast) ? waiters[^1] : waiters[0];
-        (entry.Serial, entry.Proof) = (0, null);
-        StopWaiting(entry.Holder);
         entry.Holder.Keys.Add(key);
-        return entry.Holder;
+        Bytes += EntryBytes + key.Length;
+    }
+
+    // Returns true if it has removed a lock.
+    private bool Remove(Key key, Holder holder, LockStrength? strength, long serial)
+    {
+        var (hasRemoved, keepsKey, previous) = (false, false, default(Entry));
+        for (var entry = _locks.GetValueOrDefault(key); entry is not null; entry = entry.Next)
+        {
+            if (entry.Holder == holder && (strength ?? entry.Strength) == entry.Strength && entry.Serial <= serial)
+            {
+                Unlink(key, previous, entry);
+                hasRemoved = true;
+            }
+            else
+            {
+                keepsKey |= entry.Holder == holder;
+                previous = entry;
+            }
+        }
+
+        if (!keepsKey)
+        {
+            holder.Keys.Remove(key);
+        }
+
+        return hasRemoved;
+    }
+
+    private void Unlink(Key key, Entry? previous, Entry entry)
+    {
+        Bytes -= EntryBytes + key.Length;
+        if (previous is not null)
+        {
+            previous.Next = entry.Next;
+        }
+        else if (entry.Next is { } next)
+        {
+            _locks[key] = next;
+        }
+        else
+        {
+            _locks.Remove(key);
+        }
+    }
+
+    private void PassOn(Key key, List<Holder> granted)
+    {
+        if (!_queues.TryGetValue(key, out var queue))
+        {
+            return;
+        }
+
+        var first = granted.Count;
+        foreach (var waiter in PlantedBug.Is(BugServesLast) ? Enumerable.Reverse(queue) : queue)
+        {
+            if (Against(key, waiter.Owner.Id, waiter.Wants) is null)
+            {
+                Add(key, new(waiter, waiter.Wants));
+                granted.Add(waiter);
+            }
+        }
+
+        for (var i = first; i < granted.Count; i++)
+        {
+            StopWaiting(granted[i]);
+        }
+    }
+
+    private void Enqueue(Holder holder, Key key, LockStrength strength)
+    {
+        if (holder.WaitsFor == key && holder.Wants == strength)
+        {
+            return;
+        }
+
+        StopWaiting(holder);
+        if (!_queues.TryGetValue(key, out var queue))
+        {
+            _queues.Add(key, queue = []);
+        }
+
+        queue.Add(holder);
+        (holder.WaitsFor, holder.Wants) = (key, strength);
     }
 
     private void StopWaiting(Holder holder)
     {
-        if (holder.WaitsFor is { } key)
+        if (holder.WaitsFor is { } key && _queues[key].Remove(holder) && _queues[key].Count == 0)
         {
-            _locks[key].Waiters!.Remove(holder);
-            holder.WaitsFor = null;
+            _queues.Remove(key);
         }
+
+        holder.WaitsFor = null;
     }
 
     /// <summary>A transaction with its locks on this node.</summary>
@@ -139,6 +249,9 @@ internal sealed class RowLockTable
 
         public Key? WaitsFor { get; set; }
 
+        /// <summary>The strength with which it waits.</summary>
+        public LockStrength Wants { get; set; }
+
         /// <summary>The nodes that have got some of its locks with a lease. Its own node may not know them.</summary>
         public ImmutableSortedSet<NodeId> Heirs { get; set; } = [];
 
@@ -149,10 +262,12 @@ internal sealed class RowLockTable
         public int SilentChecks { get; set; }
     }
 
-    /// <summary>The lock of one key.</summary>
-    internal sealed class Entry
+    /// <summary>One lock of a transaction on a key.</summary>
+    internal sealed class Entry(Holder holder, LockStrength strength)
     {
-        public required Holder Holder { get; set; }
+        public Holder Holder => holder;
+
+        public LockStrength Strength => strength;
 
         /// <inheritdoc cref="RowLock.Serial"/>
         public long Serial { get; set; }
@@ -160,6 +275,12 @@ internal sealed class RowLockTable
         /// <summary>Null until the lock is granted.</summary>
         public LockProof? Proof { get; set; }
 
-        public List<Holder>? Waiters { get; set; }
+        /// <summary>The next lock on the same key.</summary>
+        public Entry? Next { get; set; }
+
+        /// <summary>True if it keeps a transaction from a lock on its key.</summary>
+        public bool Stops(TransactionId other, LockStrength wanted) => holder.Owner.Id != other && strength.ConflictsWith(wanted);
+
+        public RowLock ToLock(Key key) => new(key, holder.Owner) { Serial = Serial, Strength = strength };
     }
 }

@@ -31,6 +31,7 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
     private const long LargeBytesMax = BytesMax / 4 * 3;
     private const int HoldersMax = 20_000;
     private const int ReportedMax = 1_000;
+    private const int HoldersReportedMax = 64;
     private const int KeysPerStep = 2_000;
     private const long CheckMs = 500;
     private const int ChecksBeforeAsking = 2;
@@ -59,9 +60,10 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
         List<RowLock>? locks = null;
         foreach (var write in writes)
         {
-            if (!write.IsSharedLock && locks?.Count is not ReportedMax && _table.Against(write.Key, caller.LockOwner) is { } other)
+            if (!write.IsSharedLock && locks?.Count is not ReportedMax
+                && _table.Against(write.Key, caller.LockOwner, write.LockStrength) is { } other)
             {
-                (locks ??= []).Add(other);
+                (locks ??= []).Add(other.ToLock(write.Key));
             }
         }
 
@@ -71,7 +73,7 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
     /// <summary>True if the owner now has all keys. Otherwise the request is answered, or enters its range again later.</summary>
     public bool TryLock(RangeId range, Caller caller, RangeOperation.LockRows request)
     {
-        if (request.WaitMs == 0 && _table.Against(request.Keys, request.Owner.Id) is { IsEmpty: false } locks)
+        if (request.WaitMs == 0 && LocksAgainst(request) is { IsEmpty: false } locks)
         {
             node.Reply(caller, new RangeOutcome.RowsLocked(locks));
             return false;
@@ -83,16 +85,25 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
             return false;
         }
 
-        var holder = _table.Lock(request.Owner, request.Keys, request.Serial);
+        var holder = _table.Lock(request.Owner, request.Keys, request.Strength, request.Serial);
         holder.SilentChecks = 0;
         ScheduleCheck();
-        if (holder.WaitsFor is not { } awaited || !request.Keys.Contains(awaited))
+        if (holder.WaitsFor is not { } awaited || holder.Wants != request.Strength || !request.Keys.Contains(awaited))
         {
             return true;
         }
 
         BeginWait(holder, new(caller.From, range, caller, request), request.WaitMs);
         return false;
+    }
+
+    /// <inheritdoc cref="RangeOperation.LockRows.IsForNode"/>
+    public void LockForNode(RangeId range, Caller caller, RangeOperation.LockRows request)
+    {
+        if (TryLock(range, caller, request))
+        {
+            node.Reply(caller, new RangeOutcome.ConditionChecked(true));
+        }
     }
 
     /// <summary>Sends the locks in a span to the next leaseholder. They also stay here, because the transfer may fail.</summary>
@@ -104,8 +115,8 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
             for (var from = span.Start; KeysOf(holder, new(from, span.End)) is [.., var last] keys; from = last.Successor)
             {
                 holder.Heirs = holder.Heirs.Add(heir);
-                locks.AddRange(keys.Select(key =>
-                    new RowLock(key, holder.Owner) { Serial = _table.EntryOf(key)!.Serial, Grant = Grants.UnbrokenSince(key, history) }));
+                locks.AddRange(keys.SelectMany(key => _table.EntriesOf(key).Where(entry => entry.Holder == holder)
+                    .Select(entry => entry.ToLock(key) with { Grant = LockGrants.UnbrokenSince(key, entry, history) })));
                 if (locks.Count >= KeysPerStep && !await SendAsync())
                 {
                     return;
@@ -134,7 +145,7 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
         }
         else if (operation is RangeOperation.UnlockRows unlock && _table.Find(unlock.Owner) is { } holder)
         {
-            var (heirs, before) = (holder.Heirs, holder.Keys.Count);
+            var (heirs, before) = (holder.Heirs, CountOf(unlock));
             if (unlock.Keys.IsEmpty)
             {
                 holder.Heirs = [];
@@ -142,11 +153,11 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
             }
             else
             {
-                Unlock(holder, unlock.Keys, unlock.Serial);
+                Unlock(holder, unlock.Keys, unlock.Strength, unlock.Serial);
             }
 
             // Two nodes may be each other's heirs, so only a message that releases something is passed on.
-            foreach (var heir in unlock.Keys.IsEmpty || holder.Keys.Count < before ? heirs : [])
+            foreach (var heir in unlock.Keys.IsEmpty || CountOf(unlock) < before ? heirs : [])
             {
                 _ = CallAsync(heir, unlock);
             }
@@ -156,22 +167,34 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
     private static ImmutableArray<Key> KeysOf(RowLockTable.Holder holder, KeySpan span) =>
         span.IsEmpty ? [] : [.. holder.Keys.GetViewBetween(span.Start, span.End).Where(span.Contains).Take(KeysPerStep)];
 
+    private int CountOf(RangeOperation.UnlockRows unlock) =>
+        unlock.Keys.IsEmpty ? 0 : unlock.Keys.Count(key => _table.EntryOf(key, unlock.Owner, unlock.Strength) is not null);
+
+    // One lock for each key.
+    private ImmutableArray<RowLock> LocksAgainst(RangeOperation.LockRows request) =>
+        [.. request.Keys.Select(key => _table.Against(key, request.Owner.Id, request.Strength)?.ToLock(key)).OfType<RowLock>()];
+
     private bool HasRoom(LockOwner owner, ImmutableArray<Key> keys)
     {
         var holder = _table.Find(owner.Id);
         var bytesMax = holder?.Keys.Count > KeysPerStep ? LargeBytesMax : BytesMax;
         return (holder is not null || _table.Holders.Count < HoldersMax)
-            && (_table.Bytes < bytesMax || keys.All(key => _table.EntryOf(key) is not null));
+            && (_table.Bytes < bytesMax || keys.All(_table.IsLocked));
     }
 
     private void Adopt(RangeOperation.AdoptLocks adopted)
     {
-        foreach (var one in adopted.Locks.Where(one => _table.Against(one.Key, one.Owner.Id) is null && HasRoom(one.Owner, [one.Key])))
+        foreach (var one in adopted.Locks)
         {
-            _table.Lock(one.Owner, [one.Key], one.Serial);
+            if (_table.Against(one.Key, one.Owner.Id, one.Strength) is not null || !HasRoom(one.Owner, [one.Key]))
+            {
+                continue;
+            }
+
+            _table.Lock(one.Owner, [one.Key], one.Strength, one.Serial);
             if (one.Grant is { } since && adopted.Until is { } until)
             {
-                Grants.Adopt(one.Key, since, until);
+                Grants.Adopt(one, since, until);
             }
         }
 
@@ -191,17 +214,17 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
 
         Drops += hasEnded ? 0 : 1;
         ImmutableArray<Key> keys = [.. holder.Keys.Take(KeysPerStep)];
-        Unlock(holder, holder.WaitsFor is { } awaited ? keys.Add(awaited) : keys, long.MaxValue);
+        Unlock(holder, holder.WaitsFor is { } awaited ? keys.Add(awaited) : keys, strength: null, long.MaxValue);
         if (holder.Keys.Count > 0)
         {
             node.Timers.At(node.Clock.Mono().AddMicros(1), () => UnlockAll(owner, hasEnded));
         }
     }
 
-    private void Unlock(RowLockTable.Holder holder, ImmutableArray<Key> keys, long serial)
+    private void Unlock(RowLockTable.Holder holder, ImmutableArray<Key> keys, LockStrength? strength, long serial)
     {
         // An answer may release the next lock at once, so a long queue would nest too deeply.
-        foreach (var next in _table.Unlock(holder, keys, serial))
+        foreach (var next in _table.Unlock(holder, keys, strength, serial))
         {
             if (next.Request is { } request)
             {
@@ -232,7 +255,11 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
     }
 
     private RangeOutcome OutcomeOfWait(RowLockTable.Holder holder) => holder.WaitsFor is { } key
-        ? new RangeOutcome.RowsLocked(_table.Against([key], holder.Owner.Id))
+        ? new RangeOutcome.RowsLocked(
+        [
+            .. _table.EntriesOf(key).Where(entry => entry.Stops(holder.Owner.Id, holder.Wants)).Take(HoldersReportedMax)
+                .Select(entry => entry.ToLock(key)),
+        ])
         : new RangeOutcome.Expired(false);
 
     private void ScheduleCheck()

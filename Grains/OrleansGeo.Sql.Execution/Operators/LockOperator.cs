@@ -16,7 +16,7 @@ internal sealed class LockOperator(Operator input, LockNode node, Calculation ha
             {
                 var rows = batch.GetRange(next, Math.Clamp(Math.Min(wanted, batch.Count - next), 1, StepRows));
                 var stored = rows.ConvertAll(row => handles.Evaluate(frame, row)[0]);
-                var isLocked = await frame.Run.Sink.LockAsync(node.Table, stored, node.Locking);
+                var isLocked = await frame.Run.Sink.LockAsync(node.Table, stored, node.Locking, node.Strength);
                 Batch locked = [.. rows.Where((_, i) => isLocked[i])];
                 next += rows.Count;
                 wanted = wanted > locked.Count ? wanted - locked.Count : goal;

@@ -51,6 +51,7 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
             LimitHint = goal == Operator.AllRows ? null : goal,
             Hints = others,
             Locking = scan.Locking,
+            Strength = scan.Strength,
         };
     }
 

@@ -1,3 +1,4 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
@@ -59,7 +60,8 @@ internal sealed class PendingChanges(long bytesMax)
         var locked = _locked?.GroupBy(static one => one.Table.Name).SelectMany(static table => table.Chunk(LockedAtOnceMax));
         foreach (var rows in locked ?? [])
         {
-            await sink.LockAsync(rows[0].Table, Array.ConvertAll(rows, static one => one.Row), RowLocking.Wait);
+            await sink.LockAsync(
+                rows[0].Table, Array.ConvertAll(rows, static one => one.Row), RowLocking.Wait, LockStrength.NoKeyUpdate);
         }
 
         if (_changes.Count > 0)

@@ -3,7 +3,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
 
-/// <summary>Binds FOR UPDATE and FOR SHARE, which take the same lock. Rows are locked after ORDER BY and before LIMIT.</summary>
+/// <summary>Binds FOR UPDATE, FOR SHARE and their weaker forms. Rows are locked after ORDER BY and before LIMIT.</summary>
 internal static class Locking
 {
     /// <summary>Passes the clauses of a query on to the subqueries in its FROM, which lock their own rows.</summary>
@@ -49,7 +49,8 @@ internal static class Locking
                     if (isNullable)
                         throw SqlException.Unsupported($"{clause.Name} on the nullable side of an outer join", clause.Offset);
                     var handle = scope.AddColumn("row", SqlType.Bytea);
-                    locked.Add(new(scan.Table, scan.Alias, scan.Output.Add(handle)) { Locking = clause.Locking });
+                    var strength = Of(scan.Alias, clauses).Min(static one => one.Strength);
+                    locked.Add(new(scan.Table, scan.Alias, scan.Output.Add(handle)) { Locking = clause.Locking, Strength = strength });
                     return locked[^1];
                 default:
                     return node;

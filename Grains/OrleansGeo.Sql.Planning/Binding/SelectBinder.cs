@@ -59,7 +59,8 @@ internal static class SelectBinder
         var items = Project(targets, values).AddRange(locked.Select(scan => Projection.Keep(scan.Output[^1])));
         ImmutableArray<PlanColumn> columns = [.. items.Select(item => item.Column)];
         plan = ordering.Apply(new ProjectNode(plan, items));
-        plan = locked.Aggregate(plan, (input, scan) => new LockNode(input, scan.Table, scan.Output[^1].Reference, scan.Locking));
+        plan = locked.Aggregate(
+            plan, (input, scan) => new LockNode(input, scan.Table, scan.Output[^1].Reference, scan.Locking, scan.Strength));
         if (limit is not { Count: null, Skip: null })
             plan = new LimitNode(plan, limit.Count, limit.Skip);
         var visible = columns[..targets.VisibleCount];

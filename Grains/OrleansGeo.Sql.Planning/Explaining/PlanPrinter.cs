@@ -1,3 +1,4 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
@@ -78,6 +79,7 @@ internal sealed class PlanPrinter
         SortNode => "Sort",
         LimitNode => "Limit",
         LockNode rows => $"Lock rows of {rows.Table.Name}"
+            + (rows.Strength == LockStrength.Update ? "" : $" {rows.Strength.Clause()}")
             + rows.Locking switch { RowLocking.NoWait => " (nowait)", RowLocking.SkipLocked => " (skip locked)", _ => "" },
         DistinctNode => "Distinct",
         JoinNode join => $"{(join.Keys.IsEmpty ? "Nested loop" : "Hash")} join ({Lower(join.Kind)})",

@@ -1,3 +1,4 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -16,6 +17,8 @@ internal sealed record ScanNode(SqlTable Table, string Alias, ImmutableArray<Pla
 
     /// <summary>How the statement locks those of the rows that it keeps or changes.</summary>
     public RowLocking Locking { get; init; }
+
+    public LockStrength Strength { get; init; }
 
     /// <summary>Whether each span is a whole primary key, and so has at most one row.</summary>
     public bool IsByKey => Access is { Index: null, Prefix.IsEmpty: false } && Access.Prefix.Length == Table.PrimaryKey.Length;

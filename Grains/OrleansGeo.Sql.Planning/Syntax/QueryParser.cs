@@ -1,3 +1,5 @@
+using OrleansGeo.Primitives;
+
 namespace OrleansGeo.Sql.Planning.Syntax;
 
 /// <summary>Parses what all kinds of query share: WITH, set operations, ORDER BY and limits.</summary>
@@ -175,15 +177,15 @@ internal static class QueryParser
         while (tokens.At("for"))
         {
             var offset = tokens.Take().Offset;
-            var strength = tokens.Accept("update") ? "UPDATE"
-                : tokens.Accept("no", "key", "update") ? "NO KEY UPDATE"
-                : tokens.Accept("share") ? "SHARE"
-                : tokens.Accept("key", "share") ? "KEY SHARE"
+            var strength = tokens.Accept("update") ? LockStrength.Update
+                : tokens.Accept("no", "key", "update") ? LockStrength.NoKeyUpdate
+                : tokens.Accept("share") ? LockStrength.Share
+                : tokens.Accept("key", "share") ? LockStrength.KeyShare
                 : throw tokens.Unexpected();
             var tables = tokens.Accept("of") ? tokens.TakeList(static t => t.TakeName()) : [];
             var locking = tokens.Accept("nowait") ? RowLocking.NoWait
                 : tokens.Accept("skip", "locked") ? RowLocking.SkipLocked : RowLocking.Wait;
-            locks.Add(new($"FOR {strength}", tables, locking, offset));
+            locks.Add(new(strength, tables, locking, offset));
         }
 
         return locks.DrainToImmutable();

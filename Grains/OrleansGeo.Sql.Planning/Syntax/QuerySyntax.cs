@@ -1,3 +1,5 @@
+using OrleansGeo.Primitives;
+
 namespace OrleansGeo.Sql.Planning.Syntax;
 
 /// <summary>A query as it was written. As in PostgreSQL, the clauses after a query in parentheses belong to that query.</summary>
@@ -16,7 +18,10 @@ internal abstract record QuerySyntax(int Offset)
 }
 
 /// <summary>FOR UPDATE, FOR SHARE or one of their weaker forms, with the tables after OF.</summary>
-internal sealed record LockSyntax(string Name, ImmutableArray<Identifier> Tables, RowLocking Locking, int Offset);
+internal sealed record LockSyntax(LockStrength Strength, ImmutableArray<Identifier> Tables, RowLocking Locking, int Offset)
+{
+    public string Name => Strength.Clause();
+}
 
 /// <summary>Whether rows are locked, and the reaction to the lock of another transaction. The highest value applies.</summary>
 internal enum RowLocking

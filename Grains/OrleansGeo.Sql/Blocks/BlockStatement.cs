@@ -131,7 +131,8 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
 
             await (GatewayServices.IsOutdated(error) ? new BlockTables(sql, block, scope).AwaitOpenAsync() : Task.CompletedTask);
 
-            if (SqlTransaction.IsConflict(error) ? !scope.IsOver
+            var isRepeatable = SqlTransaction.IsConflict(error) || (LockErrors.IsDeadlock(error) && block.Locks.Transaction.TryYield());
+            if (isRepeatable ? !scope.IsOver
                 : await sql.Core.FollowSchemaAsync(scope, error) && block.State.Tables.All.Take(tables).All(IsCurrent))
             {
                 block.State.Tables.KeepFirst(tables);

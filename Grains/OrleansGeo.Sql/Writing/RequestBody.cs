@@ -14,7 +14,7 @@ internal sealed class RequestBody(OpenBody open) : ITransactionBody
 
     public ImmutableArray<KeySpan> Spans => open.Spans;
 
-    public RequiredParents? Parents => open.Parents;
+    public ReferenceChecks? References => open.References;
 
     public ImmutableArray<Key> LockedKeys => open.LockedKeys;
 

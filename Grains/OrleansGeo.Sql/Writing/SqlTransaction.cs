@@ -92,10 +92,10 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
 
     /// <summary>Returns the calls for one read of a plan.</summary>
     public IStoreReads ReadsOf(TableRead read) =>
-        Locks is null ? this : new LockingReads(this, Locks, read.Locking, read.Spans.Count == 1);
+        Locks is null ? this : new LockingReads(this, Locks, read.Locking, read.Spans.Count == 1 ? read.Strength : null);
 
     /// <summary>Locks rows that the statement has seen, if it takes locks. Returns for each whether it was not skipped.</summary>
-    public async Task<bool[]> LockAsync(TableInfo table, ImmutableArray<Datum>[] keys, RowLocking locking)
+    public async Task<bool[]> LockAsync(TableInfo table, ImmutableArray<Datum>[] keys, RowLocking locking, LockStrength strength)
     {
         var rows = LocationsOf(table, keys);
         if (Locks is null && LockedRows is { } locked)
@@ -103,7 +103,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
             return [.. rows.Select(static row => row!.Name).Select(locked.Contains)];
         }
 
-        var isTaken = await LockAsync(rows, locking);
+        var isTaken = await LockAsync(rows, locking, strength);
         LockedRows?.UnionWith(rows.Zip(isTaken).Where(static one => one.Second).Select(static one => one.First!.Name));
         return isTaken;
     }
@@ -112,7 +112,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     public async ValueTask<FoundValue?[]> FindToUpdateAsync(TableInfo table, ImmutableArray<Datum>[] keys)
     {
         var rows = LocationsOf(table, keys);
-        await LockAsync(rows, RowLocking.Wait);
+        await LockAsync(rows, RowLocking.Wait, LockStrength.NoKeyUpdate);
         return await FindAsync(table, rows);
     }
 
@@ -265,14 +265,14 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
         return rows;
     }
 
-    private async ValueTask<bool[]> LockAsync(RowLocations?[] rows, RowLocking locking)
+    private async ValueTask<bool[]> LockAsync(RowLocations?[] rows, RowLocking locking, LockStrength strength)
     {
         if (Locks is null)
         {
             return Array.ConvertAll(rows, static _ => true);
         }
 
-        var (isTaken, error) = await Locks.LockAsync(_scope, rows!, locking);
+        var (isTaken, error) = await Locks.SelectAsync(_scope, rows!, locking, strength);
         Check(error);
         return isTaken;
     }

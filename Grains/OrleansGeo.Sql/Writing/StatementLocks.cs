@@ -10,17 +10,20 @@ namespace OrleansGeo.Sql;
 internal sealed class StatementLocks(GatewayServices core, RowServices services, OpenTransaction state, LockHolder holder)
 {
     private readonly TransactionRowLocator _locator = new(core, new(core, services.TransactionReads));
+    private LockStrength? _candidates;
 
     public LockingTransaction Transaction { get; } = new(core, new(core, services.TransactionReads), state, holder);
 
     /// <summary>True while a read runs that locks the rows which it finds by a unique key, because the statement will need them.</summary>
-    public bool LocksWhileReading { get; private set; }
+    public bool LocksWhileReading => _candidates is not null;
 
     /// <summary>Begins a read of a plan, until the result is disposed. Its purpose decides whether the commit checks it.</summary>
-    public ReadScope BeginRead(RowLocking locking, bool isOneSpan)
+    /// <param name="locking">The way in which the statement locks the rows.</param>
+    /// <param name="strength">The strength of these locks if the read has one span; else null.</param>
+    public ReadScope BeginRead(RowLocking locking, LockStrength? strength)
     {
         state.Statement!.Purpose = locking == RowLocking.SkipLocked ? ReadPurpose.Queue : ReadPurpose.Query;
-        LocksWhileReading = locking == RowLocking.Wait && isOneSpan;
+        _candidates = locking == RowLocking.Wait && strength != LockStrength.KeyShare ? strength : null;
         return new(this, state.Statement);
     }
 
@@ -28,7 +31,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<GeoError?> LockCandidatesAsync(
         RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows) =>
-        (await Transaction.LockAsync(scope, rows, LockWaiting.Wait, isNeeded: false)).Error;
+        (await Transaction.LockAsync(scope, rows, new(_candidates!.Value), isNeeded: false)).Error;
 
     /// <summary>Does the same for rows. It leaves out those with several places, whose absent keys would cause deadlocks.</summary>
     public ValueTask<GeoError?> LockCandidatesAsync(RequestState scope, RowLocations[] rows)
@@ -46,25 +49,28 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
     }
 
     /// <summary>Locks rows that the statement has seen. Returns for each whether it was not skipped.</summary>
-    public ValueTask<(bool[] IsTaken, GeoError? Error)> LockAsync(RequestState scope, RowLocations[] rows, RowLocking locking) =>
-        locking == RowLocking.Wait && rows is [{ Places: [var place] }] && Transaction.TryNeed(place)
+    public ValueTask<(bool[] IsTaken, GeoError? Error)> SelectAsync(
+        RequestState scope, RowLocations[] rows, RowLocking locking, LockStrength strength) =>
+        locking == RowLocking.Wait && rows is [{ Places: [var place] }] && !ConcernsKeys(rows[0].Table, strength)
+        && Transaction.TryNeed(place, strength)
             ? new(([true], null))
-            : FindAndLockAsync(scope, rows, locking);
+            : FindAndLockAsync(scope, rows, locking, strength);
 
     /// <summary>Locks the rows of writes before these are applied. A random key is taken as free instead.</summary>
     public async ValueTask<GeoError?> LockRowsAsync(RequestState scope, StepWrite[] writes, string caller)
     {
-        if (writes is [{ Write.Kind: not WriteKind.Insert, Row.Places: [var place] }] && Transaction.TryNeed(place))
+        if (writes is [{ Write.Kind: not WriteKind.Insert, Row.Places: [var place] } only]
+            && Transaction.TryNeed(place, StrengthOf(only)))
         {
             return null;
         }
 
-        var (changed, inserts) = (new List<RowLocations>(writes.Length), new List<(RowLocations Row, Key Place)>());
+        var (changed, inserts) = (new List<StepWrite>(writes.Length), new List<(RowLocations Row, Key Place)>());
         foreach (var write in writes)
         {
             if (write.Write.Kind != WriteKind.Insert)
             {
-                changed.Add(write.Row);
+                changed.Add(write);
             }
             else if (!write.HasRandomKey && !write.IsNewEverywhere)
             {
@@ -76,12 +82,15 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
             }
         }
 
-        if (changed.Count > 0 && (await LockAsync(scope, [.. changed], RowLocking.Wait)).Error is { } error)
+        foreach (var rows in changed.Count == 0 ? [] : changed.GroupBy(StrengthOf, static write => write.Row))
         {
-            return error;
+            if ((await FindAndLockAsync(scope, [.. rows], RowLocking.Wait, rows.Key, isWrite: true)).Error is { } error)
+            {
+                return error;
+            }
         }
 
-        return inserts.Count == 0 ? null : (await Transaction.LockAsync(scope, Named(inserts), LockWaiting.Wait, isNeeded: true)).Error;
+        return inserts.Count == 0 ? null : await LockNewRowsAsync(scope, inserts);
     }
 
     /// <summary>Locks the other keys that the applied writes have read and changed: new unique values, and cascaded rows.</summary>
@@ -93,7 +102,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
             return null;
         }
 
-        foreach (var (step, written) in all.Chunk(LockHolder.KeysPerCall).Index())
+        foreach (var (step, written) in all.Chunk(LockCalls.KeysPerCall).Index())
         {
             // A replica of this node answers at once. Without a pause, all steps would be one piece of work.
             if (step > 0)
@@ -101,11 +110,13 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
                 await Task.Yield();
             }
 
-            var keys = written.Where(NeedsLock).Distinct()
-                .ToDictionary(static key => key, key => (state.Rows[key].Table, state.Rows[key].Key));
-            if (keys.Count > 0 && (await Transaction.LockAsync(scope, keys, LockWaiting.Wait, isNeeded: true)).Error is { } error)
+            foreach (var keys in written.Where(NeedsLock).Distinct().GroupBy(StrengthOf))
             {
-                return error;
+                var rows = keys.ToDictionary(static key => key, key => (state.Rows[key].Table, state.Rows[key].Key));
+                if ((await Transaction.LockAsync(scope, rows, new(keys.Key), isNeeded: true)).Error is { } error)
+                {
+                    return error;
+                }
             }
         }
 
@@ -116,10 +127,34 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
         rows.DistinctBy(static one => one.Place)
             .ToDictionary(static one => one.Place, static one => (one.Row.Table.Spec.Name, one.Row.Key));
 
-    private bool NeedsLock(Key written) =>
-        !holder.Has(written) && state.Rows.GetValueOrDefault(written) is { IsAssumed: false } && state.Writes.ContainsKey(written);
+    private static LockStrength StrengthOf(StepWrite write) =>
+        write.Write.Kind == WriteKind.Delete || write.ChangesUniqueValue ? LockStrength.Update : LockStrength.NoKeyUpdate;
 
-    private async ValueTask<(bool[] IsTaken, GeoError? Error)> FindAndLockAsync(RequestState scope, RowLocations[] rows, RowLocking locking)
+    private LockStrength StrengthOf(Key written) =>
+        state.Writes.Find(written) is { IsEntry: false, Value: null } ? LockStrength.Update : LockStrength.NoKeyUpdate;
+
+    private bool NeedsLock(Key written) => holder.Locks.FindGranted(written, StrengthOf(written)) is null
+        && state.Rows.GetValueOrDefault(written) is { IsAssumed: false } && state.Writes.ContainsKey(written);
+
+    // An optimistic transaction, and one in a cluster that is being upgraded, locks only the rows.
+    private bool ConcernsKeys(TableInfo table, LockStrength strength) => state.Locks is not null
+        && (strength == LockStrength.KeyShare || (strength == LockStrength.Update && !table.Referrers.IsEmpty));
+
+    private async ValueTask<GeoError?> LockNewRowsAsync(RequestState scope, List<(RowLocations Row, Key Place)> rows)
+    {
+        var (_, error) = await Transaction.LockAsync(scope, Named(rows), new(LockStrength.NoKeyUpdate), isNeeded: true);
+        if (error is not null || state.Locks is null || !rows[0].Row.HasSeveralPlaces)
+        {
+            return error;
+        }
+
+        // A key that is taken here needs no other region to fail.
+        return await Transaction.Keys.ReserveAsync(scope, Named(rows.Where(one => state.Kept(one.Place)?.Value is null)
+            .SelectMany(static one => one.Row.Places, static (one, place) => (one.Row, place))));
+    }
+
+    private async ValueTask<(bool[] IsTaken, GeoError? Error)> FindAndLockAsync(
+        RequestState scope, RowLocations[] rows, RowLocking locking, LockStrength strength, bool isWrite = false)
     {
         var (found, unread) = await FindPlacesAsync(scope, Array.FindAll(rows, static row => row.HasSeveralPlaces));
         if (found is null)
@@ -130,27 +165,32 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
         var places = Array.ConvertAll(rows, row => row.Places is [var only] ? only : TransactionRowLocator.Seen(state, row, found)?.Key);
         var waiting = locking == RowLocking.NoWait ? LockWaiting.Fail
             : locking == RowLocking.SkipLocked ? LockWaiting.Skip : LockWaiting.Wait;
-        var (skipped, error) = await Transaction.LockAsync(
-            scope, Named(rows.Zip(places).Where(static one => one.Second is not null).Select(static one => (one.First, one.Second!.Value))),
-            waiting, isNeeded: true);
+        var named = Named(rows.Zip(places).Where(static one => one.Second is not null).Select(static one => (one.First, one.Second!.Value)));
+
+        // The foreign keys of a write lock what it gives up.
+        var (skipped, error) = await (isWrite || named.Count == 0 || !ConcernsKeys(rows[0].Table, strength)
+            ? Transaction.LockAsync(scope, named, new(strength, waiting), isNeeded: true)
+            : new(strength == LockStrength.KeyShare
+                ? Transaction.Keys.ShareRowsAsync(scope, rows[0].Table, named.Keys, waiting)
+                : Transaction.Keys.LockParentsAsync(scope, rows[0].Table, named, waiting)));
         return (Array.ConvertAll(places, place => place is not { } key || !skipped.Contains(key)), error);
     }
 
     private async ValueTask<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> FindPlacesAsync(RequestState scope, RowLocations[] rows)
     {
-        using var read = BeginRead(RowLocking.SkipLocked, isOneSpan: false);
+        using var read = BeginRead(RowLocking.SkipLocked, strength: null);
         return rows.Length == 0 ? ([], null) : await _locator.FindAsync(scope, state, rows);
     }
 
     /// <summary>A running read of a plan.</summary>
     internal readonly struct ReadScope(StatementLocks locks, StatementReads statement) : IDisposable
     {
-        public void Dispose() => (statement.Purpose, locks.LocksWhileReading) = (ReadPurpose.Write, false);
+        public void Dispose() => (statement.Purpose, locks._candidates) = (ReadPurpose.Write, null);
     }
 }
 
 /// <summary>The calls of one read of a plan, in a transaction that takes locks.</summary>
-internal sealed class LockingReads(SqlTransaction reads, StatementLocks locks, RowLocking locking, bool isOneSpan)
+internal sealed class LockingReads(SqlTransaction reads, StatementLocks locks, RowLocking locking, LockStrength? strength)
     : IStoreReads, IFragmentReads
 {
     public bool FindsStoredRows(TableInfo table, bool isOnlyCall) => reads.FindsStoredRows(table, isOnlyCall);
@@ -158,31 +198,31 @@ internal sealed class LockingReads(SqlTransaction reads, StatementLocks locks, R
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<FoundValue?> FindAsync(RowSearch search)
     {
-        using var read = locks.BeginRead(locking, isOneSpan);
+        using var read = locks.BeginRead(locking, strength);
         return await reads.FindAsync(search);
     }
 
     public async Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
     {
-        using var read = locks.BeginRead(locking, isOneSpan);
+        using var read = locks.BeginRead(locking, strength);
         return await reads.ReadAsync(table, keys, isOnlyCall);
     }
 
     public async Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall)
     {
-        using var read = locks.BeginRead(locking, isOneSpan);
+        using var read = locks.BeginRead(locking, strength);
         return await reads.ScanAsync(table, scans, isOnlyCall);
     }
 
     public async Task<bool> TryBeginAsync(FragmentScan scan, ScanRequest first, bool isOnlyCall)
     {
-        using var read = locks.BeginRead(locking, isOneSpan);
+        using var read = locks.BeginRead(locking, strength);
         return await reads.TryBeginAsync(scan, first, isOnlyCall);
     }
 
     public async Task ContinueAsync(FragmentScan scan)
     {
-        using var read = locks.BeginRead(locking, isOneSpan);
+        using var read = locks.BeginRead(locking, strength);
         await reads.ContinueAsync(scan);
     }
 }

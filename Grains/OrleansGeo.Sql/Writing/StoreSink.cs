@@ -44,10 +44,10 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         }
     }
 
-    public async ValueTask<bool[]> LockAsync(SqlTable table, IReadOnlyList<SqlValue> rows, RowLocking locking)
+    public async ValueTask<bool[]> LockAsync(SqlTable table, IReadOnlyList<SqlValue> rows, RowLocking locking, LockStrength strength)
     {
         ImmutableArray<Datum>[] keys = [.. rows.Select(RowHandles.KeyOf)];
-        return await OnNodeAsync(() => transaction!.LockAsync(StoreCatalog.InfoOf(table), keys, locking));
+        return await OnNodeAsync(() => transaction!.LockAsync(StoreCatalog.InfoOf(table), keys, locking, strength));
     }
 
     public void Check(SqlTable table, SqlValue[] row) =>

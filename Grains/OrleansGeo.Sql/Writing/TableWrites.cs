@@ -86,23 +86,34 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
         {
             var (position, after) = (update.Columns[i], Stored(update.Columns[i], update.Values[i]));
             changesKey |= _layout.KeyPositions.Contains(position);
-            changesUnique |= isDivided && after != row[position] && IsUnique(position);
+            changesUnique |= after != row[position] && IsUnique(position);
             row[position] = after;
         }
 
-        if (changesUnique || (changesKey && RowHandles.Of(_layout.KeyOf(row)) != update.Row))
+        if ((changesUnique && isDivided) || (changesKey && RowHandles.Of(_layout.KeyOf(row)) != update.Row))
         {
             Remove(key);
             _rows.Add(Map(WriteKind.Insert, row, namesRegion: true) with { Replaces = _removals![^1].Row.Name });
         }
         else
         {
-            _rows.Add(Map(WriteKind.Put, row, namesRegion: _layout.Regions is { } regions && update.Columns.Contains(regions.Position)));
+            var put = Map(WriteKind.Put, row, namesRegion: _layout.Regions is { } regions && update.Columns.Contains(regions.Position));
+            _rows.Add(changesUnique ? put with { ChangesUniqueValue = true } : put);
         }
     }
 
-    private bool IsUnique(int position) =>
-        Table.Spec.Indexes.Any(index => index.Unique && index.ColumnNames().Contains(_layout.Column(position).Name));
+    private bool IsUnique(int position)
+    {
+        foreach (var index in _layout.Indexes)
+        {
+            if (index.Spec.Unique && index.HasColumn(position))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     private void Remove(ImmutableArray<Datum> key) => (_removals ??= []).Add(Map(new(WriteKind.Delete, key, [], Precondition.None)));
 

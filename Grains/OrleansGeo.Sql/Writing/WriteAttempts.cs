@@ -5,7 +5,7 @@ namespace OrleansGeo.Sql;
 /// <summary>
 /// Executes statements that write or lock, again and again until they commit without a conflict, fail, or the deadline passes. The attempts
 /// keep the age of the request, so the oldest of several writers of a row goes first. An attempt locks its rows if its plan asks for that,
-/// if a commit has met the locks of others, or if two attempts have lost. The locks then stay from one attempt to the next.
+/// if an earlier one has taken locks or has found a child in its way, or if two have lost. The locks then stay from one attempt to the next.
 /// <para>
 /// <b>Exactly once.</b> The commit of a named request also records its results, beside a key that follows from the name and the text
 /// (<see cref="RequestRecords"/>). A repetition runs the statements again, but its commit finds that record instead of writing. It may
@@ -32,6 +32,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
 
     // Only a commit shows that an assumption was right.
     private bool _mayAssume = !run.Request.Part.IsRolledBack;
+    private bool _needsLocks;
 
     /// <summary>Returns the results, or the error that the statements have caused.</summary>
     /// <exception cref="StoreFailedException">The store could not execute the statements in time.</exception>
@@ -81,7 +82,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         }
 
         var takesLocks = run.Prepared.Plan is { LocksRows: true } or { LocksFirst: true }
-            || round >= RoundsWithoutLocks || _holder.Count > 0;
+            || round >= RoundsWithoutLocks || _holder.Count > 0 || _needsLocks;
         if (await AttemptAsync(takesLocks) is { } ended)
         {
             return ended;
@@ -95,6 +96,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     private async Task<GeoResult<SqlResults>?> AttemptAsync(bool takesLocks)
     {
         var state = SqlTransaction.Begin(run.Core, run.Request.Whole.Database, _mayAssume);
+        state.EndsWithRequest = true;
         var transaction = new SqlTransaction(run, state) { Locks = takesLocks ? new(run.Core, run.Rows, state, _holder) : null };
         var locking = transaction.Locks?.Transaction;
         locking?.BeginStatement(isReadCommitted: false);
@@ -117,7 +119,10 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         }
         catch (Exception failure) when (run.Request.ErrorOf(failure) is { Code: SqlErrors.Code } error)
         {
-            return await FailAsync(transaction, error);
+            // An open transaction may be about to delete the child. Only an attempt with locks waits for it.
+            _needsLocks = !takesLocks && SqlErrors.State(error) == SqlStates.ForeignKeyViolation && ParentLocks.AreTaken(run.Core)
+                && run.Prepared.Plan.Queries.Any(static query => query.Command != "INSERT");
+            return _needsLocks ? null : await FailAsync(transaction, error);
         }
 
         return run.Request.Part.IsRolledBack ? transaction.Ok(results)

@@ -17,16 +17,16 @@ public sealed class ForeignKeyLockTests
     [Theory]
     [InlineData(LockStory.ReadCommitted)]
     [InlineData(LockStory.Serializable)]
-    public void The_later_of_a_child_and_a_deletion_of_its_parent_fails(string level)
+    public void The_later_of_a_child_and_a_deletion_of_its_parent_waits(string level)
     {
         var deleter = _story.Begin(1, level, "DELETE FROM items WHERE id = 2; SELECT 1 FROM items WHERE id = 4");
-        Ok(_story.Host.Query(2, "INSERT INTO parts VALUES (2, 2, 0)"));
-        Assert.Equal("40001", _story.Send(deleter, "COMMIT"));
+        var insert = _story.StartWaiting(_story.Connect(2), "INSERT INTO parts VALUES (2, 2, 0)");
+        Assert.Equal(("", "23503"), (_story.Send(deleter, "COMMIT"), _story.Finish(insert).Text));
 
         var inserter = _story.Begin(1, level, "INSERT INTO parts VALUES (3, 3, 0); SELECT 1 FROM items WHERE id = 4");
-        Ok(_story.Host.Query(2, "DELETE FROM items WHERE id = 3"));
-        Assert.Equal("40001", _story.Send(inserter, "COMMIT"));
-        Assert.Equal("1; 2", _story.Host.Query(1, "SELECT id FROM parts ORDER BY id").Text());
+        var deletion = _story.StartWaiting(_story.Connect(2), "DELETE FROM items WHERE id = 3");
+        Assert.Equal(("", ""), (_story.Send(inserter, "COMMIT"), _story.Finish(deletion).Text));
+        Assert.Equal("1", _story.Host.Query(1, "SELECT id FROM parts ORDER BY id").Text());
     }
 
     [Fact]

@@ -69,8 +69,30 @@ public sealed class IsolationTests
         Assert.Equal(("", "9"), (story.Send(undone, "ROLLBACK"), story.Finish(next).Text));
     }
 
+    [Theory]
+    [InlineData("(5, 6)", "", "23505")]
+    [InlineData("(6, 5)", "", "23505")]
+    [InlineData("(5, 6)", "ON CONFLICT (id) DO UPDATE SET n = 2 RETURNING u, n", "5 2")]
+    [InlineData("(6, 5)", "ON CONFLICT DO NOTHING RETURNING id", "")]
+    [ShowsPlantedBug(KeyLocks.BugReservesNothing, "did not wait", "(6, 5)", "", "23505")]
+    public void Inserts_of_one_key_into_two_regions_wait_for_each_other(string values, string clause, string answer)
+    {
+        var story = new LockStory("by row");
+        var (first, second) = ("INSERT INTO items (id, u) VALUES (5, 5)", $"INSERT INTO items (id, u) VALUES {values} {clause}; COMMIT");
+        var holder = story.Begin(1, ReadCommitted, first);
+        var waiter = story.StartWaiting(story.Begin(Europe, ReadCommitted), second);
+        Assert.Equal(("", answer), (story.Send(holder, "COMMIT"), story.Finish(waiter).Text));
+
+        // Each has locked its own region when it asks the other.
+        Ok(story.Host.Query(1, "DELETE FROM items WHERE id > 4"));
+        var (here, there) = (story.Begin(1, ReadCommitted), story.Begin(Europe, ReadCommitted));
+        var (one, other) = (story.Start(here, $"{first}; COMMIT"), story.Start(there, second));
+        Assert.All([story.Finish(one).State, story.Finish(other).State], static state => Assert.True(state is null or "23505", state));
+        Assert.Equal("1", story.Host.Query(1, "SELECT count(*) FROM items WHERE id > 4").Text());
+    }
+
     [Fact]
-    public void Read_committed_keeps_the_reads_of_foreign_keys_and_locks_cascaded_rows()
+    public void Read_committed_locks_cascaded_rows()
     {
         var story = new LockStory();
         Ok(story.Host.Define("CREATE TABLE parts (id int PRIMARY KEY, item bigint REFERENCES items ON DELETE CASCADE, n int)"));
@@ -78,10 +100,7 @@ public sealed class IsolationTests
         Ok(story.Host.Query(1, "INSERT INTO parts VALUES (1, 1, 0)"));
         var remover = story.Begin(1, ReadCommitted, "DELETE FROM items WHERE id = 1; SELECT FROM items");
         Assert.Equal("55P03", story.Send(story.Connect(2), "SELECT FROM parts FOR UPDATE NOWAIT"));
-
-        // A child does not wait for the lock on its parent.
-        Ok(story.Host.Query(2, "INSERT INTO parts VALUES (2, 1, 0)"));
-        Assert.Equal(("40001", "0; 0; 0; 0"), (story.Send(remover, "COMMIT"), story.Values()));
+        Assert.Equal(("", "0; 0; 0"), (story.Send(remover, "COMMIT"), story.Values()));
     }
 
     [Theory]

@@ -1,3 +1,4 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Catalog;
@@ -26,7 +27,7 @@ internal sealed class MemorySink(MemoryTables tables) : IRowSink
         _checks.Add((table.Name, ExpressionCompiler.Compile(condition, position => position)));
     }
 
-    public ValueTask<bool[]> LockAsync(SqlTable table, IReadOnlyList<SqlValue> rows, RowLocking locking) =>
+    public ValueTask<bool[]> LockAsync(SqlTable table, IReadOnlyList<SqlValue> rows, RowLocking locking, LockStrength strength) =>
         new([.. rows.Select(static row => !row.IsNull)]);
 
     public void SetLastValue(SqlTable table, int column, long value) => _lastValues[(table.Name, column)] = value;

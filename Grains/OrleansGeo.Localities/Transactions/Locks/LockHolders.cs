@@ -44,7 +44,7 @@ internal sealed class LockHolders(GatewayServices core)
         var found = ImmutableArray.CreateBuilder<LockOwnerState>(find.Owners.Length);
         foreach (var id in find.Owners)
         {
-            if (_holders.TryGetValue(id, out var holder) && (find.Key is not { } key || Needs(holder, key)))
+            if (_holders.TryGetValue(id, out var holder) && (find.Key is not { } key || Needs(holder, key, find.Strength)))
             {
                 found.Add(holder.State);
             }
@@ -68,19 +68,19 @@ internal sealed class LockHolders(GatewayServices core)
         while (next.Owner.Id != self.Id)
         {
             if (seen.Count == ChainMax || !seen.Add(next.Owner.Id)
-                || (await CallAsync(next.Owner.Node, new RangeOperation.FindLockOwners([next.Owner.Id], next.Key))).Outcome
-                    is not RangeOutcome.LockOwnersFound found)
+                || await FindAsync(next) is not { } found)
             {
                 return false;
             }
 
             if (found.Owners.IsEmpty && next == awaited)
             {
-                await CallAsync(grantor, new RangeOperation.UnlockRows(next.Owner.Id, [next.Key]) { Serial = next.Serial });
+                await CallAsync(
+                    grantor, new RangeOperation.UnlockRows(next.Owner.Id, [next.Key]) { Serial = next.Serial, Strength = next.Strength });
             }
 
             // A transaction that seems to wait for its own lock has just got it.
-            if (found.Owners is not [{ WaitsFor: { } further } member] || further.Key == next.Key)
+            if (found.Owners is not [{ WaitsFor: { } further } member] || IsAwaited(next, member))
             {
                 return false;
             }
@@ -89,12 +89,20 @@ internal sealed class LockHolders(GatewayServices core)
             next = further;
         }
 
-        return isVictim && Needs(waiter, next.Key) && next.Key != awaited.Key && !PlantedBug.Is(BugFindsNoDeadlock);
+        return isVictim && Needs(waiter, next.Key, next.Strength)
+            && !IsAwaited(next, self with { WaitsFor = awaited }) && !PlantedBug.Is(BugFindsNoDeadlock);
     }
 
-    private static bool Needs(LockHolder holder, Key key) => holder.Needs(key) || holder.NeedsTable(key);
+    private static bool Needs(LockHolder holder, Key key, LockStrength strength) =>
+        holder.Locks.Contains(new(key, strength)) || holder.NeedsTable(key);
+
+    private static bool IsAwaited(RowLock one, LockOwnerState by) => by.WaitsFor?.Key == one.Key && by.Wants == one.Strength;
 
     private static (bool, HlcTimestamp, TransactionId) RankOf(LockOwnerState member) => (member.IsRepeatable, member.Began, member.Id);
+
+    private async Task<RangeOutcome.LockOwnersFound?> FindAsync(RowLock one) =>
+        (await CallAsync(one.Owner.Node, new RangeOperation.FindLockOwners([one.Owner.Id], one.Key) { Strength = one.Strength })).Outcome
+            as RangeOutcome.LockOwnersFound;
 
     private Task<CallResult> CallAsync(NodeId node, RangeOperation operation) =>
         core.Host.CallAsync(node, SystemKeys.RangeId, operation, s_timeout, CancellationToken.None);

@@ -25,29 +25,31 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     /// <summary>Test builds only: an optimistic transaction commits while another has a row that it has selected FOR UPDATE.</summary>
     public const string BugTakesNoLateLocks = "optimistic.takes-no-locks";
 
-    // The keys that the statement has asked for in any of its runs, and those that this run needs.
-    private readonly HashSet<Key> _asked = [];
-    private readonly HashSet<Key> _needed = [];
+    // A deadlock that returns so often has another cause.
+    private const int YieldsMax = 4;
 
-    // A run skips a row always or never, so a subquery that is evaluated twice has the same rows.
-    private readonly HashSet<Key> _skipped = [];
+    private readonly StatementLockSet _locks = new();
 
     // In the order of the statements. READ COMMITTED may forget a row again that it had not read before it locked it.
-    private readonly List<(Key Key, bool MayForget)> _kept = [];
+    private readonly List<(KeyLock Lock, bool MayForget)> _kept = [];
     private readonly StatementReads _statement = new(transaction);
     private GeoError? _lost;
     private WriteMark _before;
     private bool _isReadCommitted;
+    private int _yields;
 
     /// <summary>The number of locks that its statements have kept. A savepoint can return to it.</summary>
     public int Count => _kept.Count;
+
+    public KeyLocks Keys => field ??= new(core, reads, transaction, holder, this, _locks);
 
     /// <summary>Begins a statement.</summary>
     /// <param name="isReadCommitted">It sees all that is committed now, and its plain reads are forgotten afterwards.</param>
     public void BeginStatement(bool isReadCommitted)
     {
-        (_isReadCommitted, _before, _lost) = (isReadCommitted, transaction.Mark, null);
+        (_isReadCommitted, _before, _lost, _yields) = (isReadCommitted, transaction.Mark, null, 0);
         _statement.Begin(isReadCommitted);
+        transaction.Locks = transaction.Nearby is null && ParentLocks.AreTaken(core) ? this : null;
         if (isReadCommitted && !PlantedBug.Is(BugKeepsSnapshot))
         {
             transaction.ForgetFirstReads();
@@ -62,16 +64,18 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     /// <summary>Locks rows and adds their newest versions to the reads.</summary>
     /// <param name="scope">The request.</param>
     /// <param name="rows">The stored keys.</param>
-    /// <param name="waiting">The reaction to a locked row.</param>
+    /// <param name="request">The strength, which keeps the rows unchanged, and the reaction to a locked row.</param>
     /// <param name="isNeeded">False for rows that may not match. They stay locked only if a later call needs them.</param>
     /// <returns>The keys that were skipped; or an error, which is a conflict if the statement has seen an older version.</returns>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<(IReadOnlySet<Key> Skipped, GeoError? Error)> LockAsync(
-        RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows, LockWaiting waiting, bool isNeeded)
+        RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows, LockRequest request, bool isNeeded)
     {
-        transaction.Nearby?.Locks.UnionWith(isNeeded ? rows.Keys : []);
-        IReadOnlySet<Key> skipped = waiting == LockWaiting.Skip ? _skipped : FrozenSet<Key>.Empty;
-        if (KeysToAskFor(rows, skipped) is [_, ..] keys && await AskAsync(scope, rows, keys, waiting) is { } failed)
+        // Older nodes know only the strongest lock.
+        request = core.View.Version >= ClusterVersion.Third ? request : request with { Strength = LockStrength.Update };
+        transaction.Nearby?.Locks.UnionWith(isNeeded ? LocksOn(rows.Keys, request.Strength) : []);
+        var skipped = SkippedBy(request.Waiting);
+        if (KeysToAskFor(rows, request.Strength, skipped) is [_, ..] keys && await AskAsync(scope, rows, keys, request) is { } failed)
         {
             return (skipped, failed);
         }
@@ -80,10 +84,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         foreach (var (key, _) in taken)
         {
             areKept &= transaction.TryUseKept(key) is not null;
-            if (isNeeded && _asked.Contains(key))
-            {
-                _needed.Add(key);
-            }
+            _locks.Need(isNeeded ? holder.Locks.FindGranted(key, request.Strength) : null);
         }
 
         if (areKept)
@@ -99,16 +100,15 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     }
 
     /// <summary>Marks a row as needed if it is already locked and read. Returns false if the caller must lock it.</summary>
-    public bool TryNeed(Key key)
+    public bool TryNeed(Key key, LockStrength strength)
     {
-        var isLocked = transaction.Nearby is null && !MustAskFor(key) && transaction.TryUseKept(key) is not null;
-        if (isLocked && _asked.Contains(key))
-        {
-            _needed.Add(key);
-        }
-
+        var isLocked = transaction.Nearby is null && !MustAskFor(key, strength) && transaction.TryUseKept(key) is not null;
+        _locks.Need(isLocked ? holder.Locks.FindGranted(key, strength) : null);
         return isLocked;
     }
+
+    /// <summary>Returns the keys that this run of the statement has skipped, if it skips locked rows.</summary>
+    public IReadOnlySet<Key> SkippedBy(LockWaiting waiting) => waiting == LockWaiting.Skip ? _locks.Skipped : FrozenSet<Key>.Empty;
 
     /// <summary>Takes back the reads and writes of a statement after a conflict. Returns null if it can run again.</summary>
     public async Task<GeoError?> RestartStatementAsync(RequestState scope)
@@ -116,12 +116,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         transaction.Statement!.ForgetAll();
         transaction.ReturnTo(_before);
         _statement.Begin(_isReadCommitted);
-        _needed.Clear();
-        _skipped.Clear();
-        foreach (var key in _asked)
-        {
-            holder.Doubt(key);
-        }
+        _locks.Restart(holder.Locks);
 
         // The clock is above all that the statement has met.
         var now = HlcTimestamp.Later(core.Host.Clock, transaction.ReadAt ?? HlcTimestamp.Zero);
@@ -129,13 +124,28 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         return _lost ?? await reads.MoveTimestampAsync(scope, transaction, now);
     }
 
+    /// <summary>
+    /// Releases the locks of the statement after a deadlock that its reservations may have caused: two regions have each taken a part of
+    /// one key. Returns true if the statement should run again.
+    /// </summary>
+    public bool TryYield()
+    {
+        if (!_locks.HasReservations || ++_yields > YieldsMax)
+        {
+            return false;
+        }
+
+        holder.Release([.. _locks.InOrder()]);
+        _locks.Clear();
+        return true;
+    }
+
     /// <summary>Ends a statement. One that has failed leaves no writes and no locks.</summary>
     public async ValueTask EndStatementAsync(bool hasFailed)
     {
         holder.Release(await KeepNeededAsync(hasFailed));
-        _asked.Clear();
-        _needed.Clear();
-        _skipped.Clear();
+        _locks.Clear();
+        transaction.Locks = null;
     }
 
     /// <summary>Releases the locks after the first so many. The writes of their statements must be undone.</summary>
@@ -143,9 +153,9 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     {
         var released = _kept[Math.Min(count, _kept.Count)..];
         _kept.RemoveRange(_kept.Count - released.Count, released.Count);
-        released.FindAll(static one => one.MayForget).ForEach(one => transaction.ForgetRow(one.Key));
-        released.ForEach(one => transaction.NoteReleased(one.Key));
-        holder.Release([.. released.Select(static one => one.Key)]);
+        released.FindAll(static one => one.MayForget).ForEach(one => transaction.ForgetRow(one.Lock.Key));
+        released.ForEach(one => transaction.NoteReleased(one.Lock.Key));
+        holder.Release([.. released.Select(static one => one.Lock)]);
     }
 
     /// <summary>
@@ -167,10 +177,10 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         }
 
         var unwritten = await core.RunAsync(
-            transaction.LockedRows.Count > LockHolder.KeysPerCall,
+            transaction.LockedRows.Count > LockCalls.KeysPerCall,
             () => transaction.LockedRows.Where(key => !transaction.IsCheckedByWrite(key)).Order().ToArray());
         var granted = ImmutableArray.CreateBuilder<Key>();
-        foreach (var keys in unwritten.Chunk(LockHolder.KeysPerCall))
+        foreach (var keys in unwritten.Chunk(LockCalls.KeysPerCall))
         {
             var (found, error) = await reads.ReadStoredAsync(scope, transaction, keys);
             if (found is null)
@@ -188,7 +198,12 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
                 transaction.SetLocked(key, false);
             }
 
-            granted.AddRange(keys.Where(key => holder.GrantOf(key) is not null));
+            granted.AddRange(keys.Where(key => holder.Locks.HasGrant(key)));
+        }
+
+        if (holder.Locks.CountOf(LockStrength.KeyShare) > 0)
+        {
+            granted.AddRange(_kept.Select(static one => one.Lock).Where(IsUncheckedShare).Select(static one => one.Key).Except(unwritten));
         }
 
         return (granted.DrainToImmutable(), null);
@@ -204,22 +219,39 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     /// <summary>Counts the locks of an earlier attempt as those of the first statement, which releases them unless it needs them.</summary>
     public void AdoptLocks()
     {
-        _asked.UnionWith(holder.Keys);
-        foreach (var key in _asked)
+        foreach (var one in holder.Locks.All)
         {
-            holder.Doubt(key);
+            _locks.Ask(one);
         }
+
+        _locks.Restart(holder.Locks);
     }
+
+    /// <summary>Returns null unless the transaction would have too many locks. Each strength and the index entries count apart.</summary>
+    public ValueTask<GeoError?> RefusalOfAsync(RequestState scope, IReadOnlyList<Key> keys, LockStrength strength)
+    {
+        holder.MostEntries = Math.Max(holder.MostEntries, transaction.Writes.Count - transaction.Writes.Rows);
+        var (rowsMax, held) = (transaction.Limits.RowsMax, holder.Locks.CountOf(strength) - holder.MostEntries);
+        return held + keys.Count > rowsMax && held + keys.Count - LocksOn(keys, strength).Count(holder.Locks.Contains) > rowsMax
+            ? new(OpenTransactionErrors.TooMany("writes", "the transaction locks or writes too many rows", rowsMax))
+            : core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, "a statement of SQL locks rows", "sql");
+    }
+
+    private static IEnumerable<KeyLock> LocksOn(IEnumerable<Key> keys, LockStrength strength) =>
+        keys.Select(key => new KeyLock(key, strength));
 
     private static Dictionary<Key, T> Without<T>(Dictionary<Key, T> rows, IReadOnlySet<Key> keys) =>
         rows.Where(row => !keys.Contains(row.Key)).ToDictionary();
 
-    private List<Key> KeysToAskFor<T>(Dictionary<Key, T> rows, IReadOnlySet<Key> skipped)
+    private bool IsUncheckedShare(KeyLock one) =>
+        one.Strength == LockStrength.KeyShare && holder.Locks.GrantOf(one) is not null && !transaction.IsCheckedByWrite(one.Key);
+
+    private List<Key> KeysToAskFor<T>(Dictionary<Key, T> rows, LockStrength strength, IReadOnlySet<Key> skipped)
     {
         var keys = new List<Key>(rows.Count);
         foreach (var (key, _) in rows)
         {
-            if (!skipped.Contains(key) && MustAskFor(key))
+            if (!skipped.Contains(key) && MustAskFor(key, strength))
             {
                 keys.Add(key);
             }
@@ -231,64 +263,57 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<GeoError?> AskAsync(
-        RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows, List<Key> keys, LockWaiting waiting)
+        RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows, List<Key> keys, LockRequest request)
     {
-        if (await RefusalOfAsync(scope, keys) is { } refusal)
+        if (await RefusalOfAsync(scope, keys, request.Strength) is { } refusal)
         {
             return refusal;
         }
 
         foreach (var key in keys)
         {
-            _asked.Add(key);
+            _locks.Ask(new(key, request.Strength));
         }
 
         var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Session);
-        var (answers, locked, error) = await holder.LockAsync(scope, keys, at, waiting);
-        if (locked is not null)
+        var (answers, locked, error) = await new LockCalls(core, holder, request with { ReadAt = at }).LockAsync(scope, keys);
+        foreach (var key in locked ?? Enumerable.Empty<Key>())
         {
-            _asked.ExceptWith(locked);
-            _skipped.UnionWith(locked);
+            _locks.Skip(new(key, request.Strength));
         }
 
         return error ?? await AddAsync(scope, rows, answers);
     }
 
     // A key that is taken as free is random, or belongs to an attempt that its commit checks.
-    private bool MustAskFor(Key key) => transaction.Nearby is null && transaction.Rows.GetValueOrDefault(key) is var read
-        && read is not { IsAssumed: true } && (read is null || !holder.Has(key));
+    private bool MustAskFor(Key key, LockStrength strength) =>
+        transaction.Nearby is null && transaction.Rows.GetValueOrDefault(key) is var read
+        && read is not { IsAssumed: true } && (read is null || holder.Locks.FindGranted(key, strength) is null);
 
     // A written row needs no lock: its write waits for the holder, and gets a timestamp above the commit of that holder.
-    private async Task<(ImmutableArray<Key> Unwritten, GeoError? Error)> LockLateAsync(RequestState scope, HashSet<Key> wanted)
+    private async Task<(ImmutableArray<Key> Unwritten, GeoError? Error)> LockLateAsync(RequestState scope, HashSet<KeyLock> wanted)
     {
-        var keys = await core.RunAsync(wanted.Count > LockHolder.KeysPerCall, () => wanted
-            .Where(key => transaction.Rows.GetValueOrDefault(key) is { IsAssumed: false } && !transaction.IsCheckedByWrite(key))
-            .Order().ToArray());
-        if (keys.Length == 0 || PlantedBug.Is(BugTakesNoLateLocks))
+        var locks = await core.RunAsync(wanted.Count > LockCalls.KeysPerCall, () => wanted
+            .Where(one => transaction.Rows.GetValueOrDefault(one.Key) is { IsAssumed: false } && !transaction.IsCheckedByWrite(one.Key))
+            .Order().DistinctBy(static one => one.Key).ToArray());
+        foreach (var keys in PlantedBug.Is(BugTakesNoLateLocks) ? [] : locks.GroupBy(static one => one.Strength, static one => one.Key))
         {
-            return ([], null);
+            var calls = new LockCalls(core, holder, new(keys.Key) { ReadAt = transaction.ReadAt });
+            if ((await RefusalOfAsync(scope, [.. keys], keys.Key) ?? (await calls.LockAsync(scope, keys)).Error) is { } error)
+            {
+                return ([], error);
+            }
         }
 
-        var error = await RefusalOfAsync(scope, keys) ?? (await holder.LockAsync(scope, keys, transaction.ReadAt, LockWaiting.Wait)).Error;
-        return ([.. keys.Where(key => holder.GrantOf(key) is not null)], error);
-    }
-
-    // The index entries that the transaction writes have a limit of their own.
-    private ValueTask<GeoError?> RefusalOfAsync(RequestState scope, IReadOnlyList<Key> keys)
-    {
-        holder.MostEntries = Math.Max(holder.MostEntries, transaction.Writes.Count - transaction.Writes.Rows);
-        var (rowsMax, held) = (transaction.Limits.RowsMax, holder.Count - holder.MostEntries);
-        return held + keys.Count > rowsMax && held + keys.Count - keys.Count(holder.Needs) > rowsMax
-            ? new(OpenTransactionErrors.TooMany("writes", "the transaction locks or writes too many rows", rowsMax))
-            : core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, "a statement of SQL locks rows", "sql");
+        return ([.. locks.Select(static one => one.Key).Where(key => holder.Locks.HasGrant(key))], null);
     }
 
     // A transaction runs one step at a time, so another thread may work on it while the step waits.
-    private ValueTask<ImmutableArray<Key>> KeepNeededAsync(bool hasFailed) =>
-        core.RunAsync(_asked.Count > LockHolder.KeysPerCall, (Self: this, hasFailed), static call => call.Self.KeepNeeded(call.hasFailed));
+    private ValueTask<ImmutableArray<KeyLock>> KeepNeededAsync(bool hasFailed) =>
+        core.RunAsync(_locks.Count > LockCalls.KeysPerCall, (Self: this, hasFailed), static call => call.Self.KeepNeeded(call.hasFailed));
 
-    // Returns the keys to release.
-    private ImmutableArray<Key> KeepNeeded(bool hasFailed)
+    // Returns the locks to release.
+    private ImmutableArray<KeyLock> KeepNeeded(bool hasFailed)
     {
         var statement = transaction.Statement!;
         if (hasFailed && _isReadCommitted)
@@ -302,25 +327,32 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
 
         transaction.ReturnTo(hasFailed ? _before : transaction.Mark);
         transaction.Statement = null;
-        var (asked, released) = (_asked.ToArray(), default(List<Key>));
-        Array.Sort(asked);
-        foreach (var key in asked)
+        List<KeyLock>? released = null;
+        foreach (var one in _locks.InOrder())
         {
-            if (hasFailed || !_needed.Contains(key))
+            if (hasFailed || !_locks.IsNeeded(one))
             {
-                (released ??= []).Add(key);
-                continue;
+                (released ??= []).Add(one);
             }
-
-            transaction.SetLocked(key, true);
-            _kept.Add((key, _isReadCommitted && statement.HasAdded(key)));
+            else if (one.Strength == LockStrength.KeyShare || (one.Strength == LockStrength.Share && holder.Locks.GrantOf(one) is null))
+            {
+                _kept.Add((one, MayForget: false));
+            }
+            else
+            {
+                transaction.SetLocked(one.Key, true);
+                _kept.Add((one, _isReadCommitted && statement.HasAdded(one.Key)));
+            }
         }
 
         return released is null ? [] : [.. released];
     }
 
-    // A row that was answered at an earlier timestamp than another, or that may have expired, is left to a plain read.
-    private async ValueTask<GeoError?> AddAsync(
+    /// <summary>
+    /// Adds locked rows to the reads. One that was answered at an earlier timestamp than another, or that may have expired, is left to a
+    /// plain read. Returns null, or an error, which is a conflict if the statement has seen an older version.
+    /// </summary>
+    public async ValueTask<GeoError?> AddAsync(
         RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows, List<RangeOutcome.TransactionalRows> answers)
     {
         if (answers.Count == 0)

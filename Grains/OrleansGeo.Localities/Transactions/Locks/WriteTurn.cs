@@ -2,7 +2,8 @@ namespace OrleansGeo.Localities;
 
 /// <summary>
 /// The turn of a request whose write has met row locks. The request takes the locks itself, and sends the write again. So it waits in the
-/// same queues as the transactions of SQL, holds no intents meanwhile, and takes part in the search for deadlocks.
+/// same queues as the transactions of SQL, holds no intents meanwhile, and takes part in the search for deadlocks. The turn also has
+/// the request's <see cref="ParentLocks"/>.
 /// <para>
 /// The former holder has probably changed the rows, so a write that depends on earlier reads is refused. The request then keeps the locks
 /// for a moment, while it reads again.
@@ -19,9 +20,8 @@ internal sealed class WriteTurn(GatewayServices core, HlcTimestamp began)
     private readonly LockHolder _holder = new(core, began) { IsRepeatable = true };
     private int _uses;
 
-    /// <summary>Locks the keys of some writes for a request. Returns null, or the error that prevents it.</summary>
-    public static async Task<GeoError?> AwaitAsync(
-        GatewayServices core, RequestState scope, ImmutableArray<KeyWrite> writes, RangeOutcome.RowsLocked locked)
+    /// <summary>Returns the locks of a request. It begins a turn if the request has none, and else continues it.</summary>
+    public static LockHolder HolderOf(GatewayServices core, RequestState scope)
     {
         if (scope.Holder is null)
         {
@@ -29,17 +29,56 @@ internal sealed class WriteTurn(GatewayServices core, HlcTimestamp began)
             scope.Holder = scope.Turn._holder;
         }
 
-        var holder = scope.Holder;
-        var needed = writes.Length > LockHolder.KeysPerCall ? []
-            : writes.Where(write => !write.IsSharedLock && holder.GrantOf(write.Key) is null).Select(static write => write.Key);
-        Key[] keys = [.. needed.Union(locked.Locks.Select(static one => one.Key))];
         scope.Turn?._uses += 1;
+        return scope.Holder;
+    }
+
+    /// <summary>Locks the keys of some writes for a request. Returns null, or the error that prevents it.</summary>
+    public static async Task<GeoError?> AwaitAsync(
+        GatewayServices core, RequestState scope, ImmutableArray<KeyWrite> writes, RangeOutcome.RowsLocked locked)
+    {
+        var (holder, refused) = (HolderOf(core, scope), locked.Locks.Select(static one => one.Key).ToHashSet());
+        var (isSmall, hasStrengths) = (writes.Length <= LockCalls.KeysPerCall, core.View.Version >= ClusterVersion.Third);
+        var needed = await core.RunAsync(!isSmall, () => writes
+            .Where(write => refused.Contains(write.Key)
+                || (isSmall && !write.IsSharedLock && !holder.Locks.HasGrant(write.Key, write.LockStrength)))
+            .ToLookup(write => hasStrengths ? write.LockStrength : LockStrength.Update, static write => write.Key));
+        return (await RepeatAsync(core, holder, scope, async () =>
+        {
+            var removed = await new LockCalls(core, holder, new(LockStrength.Update)).LockAsync(scope, needed[LockStrength.Update]);
+            return removed.Error is not null
+                ? removed
+                : await new LockCalls(core, holder, new(LockStrength.NoKeyUpdate)).LockAsync(scope, needed[LockStrength.NoKeyUpdate]);
+        })).Error;
+    }
+
+    /// <summary>Waits for the children of the global parents that some writes remove. No range knows their locks.</summary>
+    public static async ValueTask<GeoError?> AwaitChildrenAsync(GatewayServices core, RequestState scope, ImmutableArray<KeyWrite> writes)
+    {
+        if (scope.Tables?.All.Any(ParentLocks.IsGlobal) != true || !ParentLocks.AreTaken(core))
+        {
+            return null;
+        }
+
+        var view = core.View;
+        var keys = await core.RunAsync(writes.Length > LockCalls.KeysPerCall, () => writes
+            .Where(write => write.LockStrength == LockStrength.Update && ParentLocks.IsReferenced(view, write.Key))
+            .Select(static write => write.Key).ToArray());
+        var holder = keys.Length == 0 ? null : HolderOf(core, scope);
+        return holder is null ? null : (await RepeatAsync(
+            core, holder, scope, () => new ParentLocks(core, holder).ExcludeChildrenAsync(scope, keys, LockWaiting.Wait))).Error;
+    }
+
+    /// <summary>Takes locks. After a deadlock, a request that relies on none of its locks releases them all, and tries again.</summary>
+    public static async Task<LockResult> RepeatAsync(
+        GatewayServices core, LockHolder holder, RequestState scope, Func<Task<LockResult>> take)
+    {
         while (true)
         {
-            var error = (await holder.LockAsync(scope, keys, readAt: null, LockWaiting.Wait)).Error;
-            if (!holder.IsRepeatable || !LockErrors.IsDeadlock(error) || holder.HasGrants)
+            var result = await take();
+            if (!holder.IsRepeatable || !LockErrors.IsDeadlock(result.Error) || holder.Locks.HasGrants)
             {
-                return error;
+                return result;
             }
 
             holder.ReleaseAll();

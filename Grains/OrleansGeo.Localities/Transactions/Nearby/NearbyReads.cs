@@ -22,8 +22,8 @@ internal sealed class NearbyReads(GatewayServices core, RowServices rows, KeptWr
     /// <summary>True once the transaction must see the newest rows. Its further reads go the usual way.</summary>
     public bool HasEnded { get; set; }
 
-    /// <summary>The keys that its statements would have locked. The commit locks those that it does not write.</summary>
-    public HashSet<Key> Locks { get; } = [];
+    /// <summary>The locks that its statements would have taken. The commit takes those of rows that it does not write.</summary>
+    public HashSet<KeyLock> Locks { get; } = [];
 
     /// <summary>Does the work of <see cref="TransactionReads.ReadRangesAsync"/>.</summary>
     public async Task<RangeReads> ReadAsync(RequestState scope, Key[] keys, HlcTimestamp atLeast)

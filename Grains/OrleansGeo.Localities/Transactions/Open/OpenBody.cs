@@ -21,7 +21,7 @@ internal sealed class OpenBody : ITransactionBody
         (_core, _reads, _transaction) = (core, reads, transaction);
         Invariant.Holds(transaction.Writes.Unchecked.IsEmpty);
         Plan = transaction.Plan(anchor);
-        Parents = transaction.Parents.Besides(Plan.Keys);
+        References = ReferenceChecks.Of(transaction, Plan.Keys);
         ReadOnlyKeys = Plan.KeyCount == Plan.Keys.Length ? [] : [.. Plan.Checks.Select(static check => check.Key).Except(Plan.Keys)];
         Spans = transaction.SpansToCommit();
         _writesReadRow = Plan.Keys.Any(key => transaction.Rows.GetValueOrDefault(key) is { IsAssumed: false });
@@ -37,7 +37,7 @@ internal sealed class OpenBody : ITransactionBody
 
     public ImmutableArray<KeySpan> Spans { get; }
 
-    public RequiredParents? Parents { get; }
+    public ReferenceChecks? References { get; }
 
     public ImmutableArray<Key> LockedKeys { get; init; } = [];
 
@@ -118,11 +118,11 @@ internal sealed class OpenBody : ITransactionBody
     private async Task<GeoError?> ValidateAsync(RequestState scope, HlcTimestamp at)
     {
         RequestState[] parts = [scope.Fork(), scope.Fork()];
-        var parents = Parents is null ? Task.CompletedTask : parts[0].FinishAsync(Parents.ConfirmAsync(_core, parts[0], at));
+        var parents = References is null ? null : parts[0].FinishAsync(References.PrepareAsync(_core, scope, parts[0], at));
         var error = await parts[1].FinishAsync(RefreshNearbyReadsAsync(parts[1], at));
-        await parents;
+        var unshared = parents is null ? null : (await parents).Error;
         scope.Join(parts);
-        return error;
+        return error ?? unshared;
     }
 
     private async Task<GeoError?> ConfirmAtAsync(RequestState scope, HlcTimestamp at) =>

@@ -21,7 +21,11 @@ internal sealed record ReadRow(string Table, ImmutableArray<Datum> Key, HlcTimes
 
 /// <summary>The writes of an open transaction at one moment, the number of parents that they require, and its changed objects.</summary>
 internal readonly record struct WriteMark(
-    WriteBuffer Writes, int Parents, ImmutableSortedDictionary<long, TableInfo> Definitions, ImmutableArray<SchemaChange> Schemas);
+    WriteBuffer Writes, int Parents, ImmutableSortedDictionary<long, TableInfo> Definitions, ImmutableArray<SchemaChange> Schemas)
+{
+    /// <summary>The searches for children on which the writes rely.</summary>
+    public ImmutableList<AbsentChildren> ChildSearches { get; init; } = [];
+}
 
 /// <summary>
 /// The reads and the pending writes of an open transaction. Its reads are checked again at the commit. No other request has to wait for it
@@ -127,6 +131,15 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>The parents of the rows that it writes.</summary>
     public RequiredParents Parents { get; private set; } = new();
 
+    /// <summary>The searches for children that are not among its <see cref="Spans"/>.</summary>
+    public ImmutableList<AbsentChildren> ChildSearches { get; set; } = [];
+
+    /// <summary>Null unless a statement runs whose foreign keys take locks.</summary>
+    public LockingTransaction? Locks { get; set; }
+
+    /// <summary>True if one request runs and commits it. The locks of that request then hold its parents.</summary>
+    public bool EndsWithRequest { get; set; }
+
     /// <summary>The <see cref="RowStamp"/> of all rows that it writes; null until a statement has shown it.</summary>
     public uint? Stamp { get; set; }
 
@@ -147,12 +160,12 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     public List<(string Name, WriteMark Mark, int Locks)> Savepoints { get; } = [];
 
     /// <summary>The moment to which <see cref="ReturnTo"/> can return.</summary>
-    public WriteMark Mark => new(Writes, Parents.Count, Definitions, Schemas);
+    public WriteMark Mark => new(Writes, Parents.Count, Definitions, Schemas) { ChildSearches = ChildSearches };
 
     /// <summary>Undoes the writes since a moment. The reads stay.</summary>
     public void ReturnTo(WriteMark mark)
     {
-        (Writes, Definitions, Schemas) = (mark.Writes, mark.Definitions, mark.Schemas);
+        (Writes, Definitions, Schemas, ChildSearches) = (mark.Writes, mark.Definitions, mark.Schemas, mark.ChildSearches);
         Parents.KeepFirst(mark.Parents);
     }
 
@@ -411,7 +424,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         _spansRead.TrimExcess();
         _keysRead.Clear();
         _keysRead.TrimExcess();
-        (Spans, Writes, Parents, RandomKeys) = (new(), WriteBuffer.Empty, new(), null);
+        (Spans, Writes, Parents, ChildSearches, RandomKeys) = (new(), WriteBuffer.Empty, new(), [], null);
         Savepoints.Clear();
         _locked.Clear();
         _released.Clear();

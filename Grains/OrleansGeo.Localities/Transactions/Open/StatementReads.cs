@@ -33,6 +33,9 @@ internal sealed class StatementReads(OpenTransaction transaction)
 
     public ReadPurpose Purpose { get; set; }
 
+    /// <summary>True for READ COMMITTED.</summary>
+    public bool ForgetsQueries => _forgetsQueries;
+
     private bool Stays => !(_forgetsQueries && PlantedBug.Is(BugForgetsAll))
         && (Purpose == ReadPurpose.Write || (!_forgetsQueries && (Purpose == ReadPurpose.Query || PlantedBug.Is(BugChecksQueue))));
 
@@ -58,6 +61,9 @@ internal sealed class StatementReads(OpenTransaction transaction)
             _staysByRow[key] = true;
         }
     }
+
+    /// <summary>Lets the statement forget a row that it has added, because nothing depends on its version.</summary>
+    public void NoteUnused(Key key) => _staysByRow[key] = false;
 
     /// <summary>Notes a span before it is added to the transaction.</summary>
     public void NoteAdding(KeySpan span)

@@ -18,6 +18,9 @@ internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite
     /// <summary>For a write of SQL, the position of its change among those of the statement; else null.</summary>
     public int? Position { get; init; }
 
+    /// <summary>For an update of SQL, true if it changes a column of a unique index.</summary>
+    public bool ChangesUniqueValue { get; init; }
+
     /// <summary>True if the table is regional by row, and the key is known to be in no partition.</summary>
     public bool IsNewEverywhere =>
         Regional is not null && (HasRandomKey || (Regional.HasGeneratedKey && PlantedBug.Is(RandomKeys.BugTrustsShown)));

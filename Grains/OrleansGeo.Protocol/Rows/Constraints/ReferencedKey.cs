@@ -15,6 +15,9 @@ internal sealed class ReferencedKey
 
     public TableInfo Table => _layout.Table;
 
+    /// <summary>Null for the primary key.</summary>
+    public RowIndex? Index => _index;
+
     /// <summary>The oldest timestamp at which the key is complete.</summary>
     public HlcTimestamp ReadableFrom => _index?.State.ReadableFrom ?? HlcTimestamp.Zero;
 

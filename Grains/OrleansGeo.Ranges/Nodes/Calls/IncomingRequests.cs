@@ -70,6 +70,10 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         {
             _ = NodeTimestamps.AnswerAsync(node, caller, latest.Parts);
         }
+        else if (operation is RangeOperation.LockRows { IsForNode: true } rows)
+        {
+            RowLocks.LockForNode(range, caller, rows);
+        }
         else if (operation is RangeOperation.UnlockRows or RangeOperation.AdoptLocks)
         {
             RowLocks.Receive(operation);

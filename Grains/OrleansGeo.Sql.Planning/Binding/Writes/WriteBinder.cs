@@ -29,7 +29,7 @@ internal static class WriteBinder
 
     private static BoundFrom BindUpdate(UpdateSyntax syntax, WriteTarget target)
     {
-        var (stored, rows) = BindRows(target, syntax.From, syntax.Where);
+        var (stored, rows) = BindRows(target, syntax.From, syntax.Where, LockStrength.NoKeyUpdate);
 
         // The plan needs SET first, but a parameter gets its type from RETURNING.
         foreach (var item in target.Scope.Statement.DeducesTypes ? syntax.Returning : [])
@@ -45,14 +45,15 @@ internal static class WriteBinder
 
     private static BoundFrom BindDelete(DeleteSyntax syntax, WriteTarget target)
     {
-        var (stored, rows) = BindRows(target, syntax.Using, syntax.Where);
+        var (stored, rows) = BindRows(target, syntax.Using, syntax.Where, LockStrength.Update);
         return rows with { Plan = new DeleteNode(rows.Plan, target.Table, stored.Handle) };
     }
 
     // The first relation is the written table.
-    private static (StoredRow Stored, BoundFrom Rows) BindRows(WriteTarget target, FromSyntax? from, ExpressionSyntax? where)
+    private static (StoredRow Stored, BoundFrom Rows) BindRows(
+        WriteTarget target, FromSyntax? from, ExpressionSyntax? where, LockStrength strength)
     {
-        var (stored, scope) = (target.Read(), target.Scope);
+        var (stored, scope) = (target.Read(strength), target.Scope);
         var rows = new BoundFrom(stored.Scan, [target.Expose(stored)]);
         if (from is not null)
         {
@@ -72,7 +73,7 @@ internal static class WriteBinder
         var deletes = new List<PlanNode>();
         foreach (var target in TruncatedTables(syntax, scope))
         {
-            var (stored, table) = (target.Read(), target.Table);
+            var (stored, table) = (target.Read(LockStrength.Update), target.Table);
             if (syntax.RestartsIdentity && table.Columns.Any(column => column.OwnedSequence is not null))
                 throw SqlException.Unsupported("RESTART IDENTITY for a table that owns a sequence of CREATE SEQUENCE", syntax.Offset);
             var restarts = syntax.RestartsIdentity && table.Columns.Any(column => column.Default is ColumnDefault.Sequence);

@@ -1,3 +1,4 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
@@ -40,13 +41,14 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
     }
 
     /// <summary>Returns a new read of the table, and its row.</summary>
-    public StoredRow Read()
+    /// <param name="strength">The lock of the rows that the statement changes.</param>
+    public StoredRow Read(LockStrength strength = LockStrength.NoKeyUpdate)
     {
         scope.Budget.Spend(Table.Columns.Length, syntax.Offset);
         ImmutableArray<PlanColumn> columns = [.. Table.Columns.Select(column => scope.AddColumn(column.Name, column.Type))];
         var (version, handle) = (scope.AddColumn(RowVersion.ColumnName, SqlType.Xid), scope.AddColumn("row", SqlType.Bytea));
         var alias = syntax.Alias?.Name.Text ?? Table.LocalName;
-        var scan = new ScanNode(Table, alias, [.. columns, version, handle]) { Locking = RowLocking.Wait };
+        var scan = new ScanNode(Table, alias, [.. columns, version, handle]) { Locking = RowLocking.Wait, Strength = strength };
         return new(scan, [.. columns.Select(column => column.Reference)], version.Reference, handle.Reference);
     }
 
