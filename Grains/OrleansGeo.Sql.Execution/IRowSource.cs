@@ -55,6 +55,9 @@ internal sealed record TableRead(SqlTable Table, SqlIndex? Index, IReadOnlyList<
     public RowLocking Locking { get; init; }
 
     public LockStrength Strength { get; init; }
+
+    /// <inheritdoc cref="ScanNode.IsArbiter"/>
+    public bool IsArbiter { get; init; }
 }
 
 /// <summary>

@@ -24,7 +24,7 @@ internal sealed class SqlServices
         (_definitions, Discards, Streams) = (new(this), new(core), new(this));
         (Transactions, Blocks, TableLocks) = (new(this, core, rows, Preparer), new(this), new(core, rows.Catalog));
         (Connections, Batches, Truncations) = (new(core), new(core), new(core, log));
-        (RecentCommits, Drafts, Descriptions) = (new(core), new(core, rows), new(this));
+        (RecentCommits, Drafts, Descriptions, Snapshots) = (new(core), new(core, rows), new(this), new(core));
         core.DatabaseUse.AddHolder(Connections.AreAnyIn);
     }
 
@@ -45,6 +45,8 @@ internal sealed class SqlServices
     public OpenBlocks Blocks { get; }
 
     public RecentCommits RecentCommits { get; }
+
+    public SnapshotTimestamps Snapshots { get; }
 
     public BusyConnections Connections { get; }
 

@@ -21,6 +21,12 @@ internal static class SqlFacts
     /// <summary>The sentence that PostgreSQL's protocol has in the field of this name. It shows values of a row.</summary>
     public const string Detail = "detail";
 
+    /// <summary>Advice for people, which PostgreSQL's protocol has in the field of this name.</summary>
+    public const string Hint = "hint";
+
+    /// <summary>The timestamp of the commit that has caused a conflict.</summary>
+    public const string Writer = "writer";
+
     /// <summary>The number of statements from the beginning of the text whose changes stay, if there are any.</summary>
     public const string Completed = "completed";
 

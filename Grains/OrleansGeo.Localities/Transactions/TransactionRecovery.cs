@@ -17,6 +17,9 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
     /// <summary>Test builds only: one intent in a counted span stands for all of them.</summary>
     public const string BugTrustsAnyIntent = "transactions.trusts-any-intent";
 
+    /// <summary>Test builds only: a transaction counts as pushed although it has committed during the search for its intents.</summary>
+    public const string BugPushesResolved = "scans.push-resolved-transaction";
+
     /// <summary>
     /// Returns the record of a transaction. With <paramref name="mustEnd"/> the transaction is decided first, if all its ranges can be
     /// reached. It is aborted if it is not staged. If it is staged, it is committed when all its intents exist, and aborted otherwise. Null
@@ -42,24 +45,32 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
     public async Task<TransactionRecord?> DecideAsync(RequestState scope, TransactionTag tag, bool mustEnd) =>
         await DecideAsync(scope, tag, mustEnd, await AskAsync(scope, tag, mustEnd));
 
-    public async Task<TransactionRecord?> AbortIfBlockedAsync(TransactionTag tag, TimeSpan timeout)
+    public async Task<(TransactionRecord? Record, HlcTimestamp? Above)> PushAsync(TransactionTag tag, TimeSpan timeout)
     {
         var scope = core.Host.NewRequest(timeout);
-        if ((await AskAsync(scope, tag, mustEnd: false)).Outcome is not RangeOutcome.CurrentRecord current)
+        if ((await AskAsync(scope, tag, mustEnd: false)).Outcome is not RangeOutcome.CurrentRecord { Record: var record })
         {
-            return null;
+            return default;
         }
 
-        // An intent that is missing at this timestamp is missing at that of the staging too. One that was only moved up is found.
-        var at = HlcTimestamp.Later(core.Host.Clock, current.Record?.Timestamp ?? HlcTimestamp.Zero);
-        if (current.Record is not (null or { Status: TransactionStatus.Staging })
-            || await IsCompleteAsync(scope, tag, current.Record?.Keys ?? [tag.Anchor], at) is not false)
+        // The search counts as a read, so an intent that is missing gets a later timestamp. The commit is at or above each intent.
+        var at = HlcTimestamp.Later(core.Host.Clock, record?.Timestamp ?? HlcTimestamp.Zero);
+        if (IsDecided(record) || await IsCompleteAsync(scope, tag, record?.Keys ?? [tag.Anchor], at) is not false)
         {
-            return current.Record;
+            return (record, null);
         }
 
-        var verdict = current.Record is null ? TransactionVerdict.AbortAbsent : TransactionVerdict.RefuteStaged;
-        return await UpdateRecordAsync(scope, new(tag, verdict, current.Record?.Timestamp ?? HlcTimestamp.Zero, [], RequestName.None));
+        if (PlantedBug.Is(BugPushesResolved))
+        {
+            return (record, at);
+        }
+
+        // An intent is also missing after it was resolved.
+        return (await AskAsync(scope, tag, mustEnd: false)).Outcome is RangeOutcome.CurrentRecord { Record: var now }
+            ? (now, IsDecided(now) ? null : at)
+            : default;
+
+        static bool IsDecided(TransactionRecord? record) => record is not (null or { Status: TransactionStatus.Staging });
     }
 
     public async Task<bool> MayBeWritingAsync(TransactionTag tag, TimeSpan timeout) => core.Host.KnownVersion >= ClusterVersion.TaggedFields

@@ -13,10 +13,10 @@ internal interface ITransactionRecovery
     Task<TransactionRecord?> DecideAsync(TransactionTag tag, bool mustEnd, TimeSpan timeout);
 
     /// <summary>
-    /// Aborts a transaction if one of its intents has not been written, as when it waits for a lock. Returns its record; null if that
-    /// cannot be reached or does not exist.
+    /// Makes a transaction commit after the present if one of its intents has not been written, as when it waits for a lock. Returns its
+    /// record, if that could be read, and the timestamp above which it commits, if it was pushed.
     /// </summary>
-    Task<TransactionRecord?> AbortIfBlockedAsync(TransactionTag tag, TimeSpan timeout);
+    Task<(TransactionRecord? Record, HlcTimestamp? Above)> PushAsync(TransactionTag tag, TimeSpan timeout);
 
     /// <summary>Returns false if the anchor of a transaction has no recent report that its coordinator is writing intents.</summary>
     Task<bool> MayBeWritingAsync(TransactionTag tag, TimeSpan timeout);

@@ -21,6 +21,13 @@ internal abstract partial record RangeOperation
     /// </summary>
     [Encoded(100)]
     public sealed record LatestTimestamps(ImmutableArray<RangePart> Parts) : RangeOperation;
+
+    /// <summary>
+    /// Asks a node for its clock, and for the parts whose lease it lacks. It waits for nothing, and is no request of these ranges. Answered
+    /// like <see cref="LatestTimestamps"/>. From <see cref="ClusterVersion.Third"/>.
+    /// </summary>
+    [Encoded(214)]
+    public sealed record ConfirmLeases(ImmutableArray<RangePart> Parts) : RangeOperation;
 }
 
 internal abstract partial record RangeOutcome

@@ -94,6 +94,7 @@ internal static class NodeTraces
         RangeOperation.CheckLocks => "check-locks",
         RangeOperation.UnlockRows => "unlock-rows",
         RangeOperation.AdoptLocks => "adopt-locks",
+        RangeOperation.ConfirmLeases => "confirm-leases",
         RangeOperation.FindLockOwners => "find-lock-owners",
         RangeOperation.FindTableUsers => "find-table-users",
         RangeOperation.TakeSequenceValues => "take-sequence-values",

@@ -132,6 +132,7 @@ internal sealed class EntryApplier(Node node, RangeReplica replica)
     private void ApplyFence(int schemaVersion, GroupCommitBatch turn)
     {
         var descriptor = replica.Descriptor!;
+        replica.Data.Intents.NoteFence();
         if (schemaVersion > descriptor.MinSchemaVersion)
         {
             replica.Content.SetDescriptor(

@@ -113,7 +113,7 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
 
     private void PutIntent(Intent intent, MonoTime now, GroupCommitBatch turn)
     {
-        replica.Data.Intents.Put(intent, now);
+        replica.Data.Intents.Put(intent, now, isNew: true);
         IntentKey.Encode(turn.Key, intent);
         turn.Buffer.Clear();
         intent.Write(turn.Buffer);
@@ -129,6 +129,7 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
 
     private void ApplyResolution(Resolution resolution, GroupCommitBatch turn)
     {
+        Invariant.Holds(resolution.Commit is null || resolution.Commit > replica.Data.Intents.CommitsAbove(resolution.Id));
         if (!replica.Data.Intents.TryRemove(resolution.Key, resolution.Id, out var intent))
         {
             return;

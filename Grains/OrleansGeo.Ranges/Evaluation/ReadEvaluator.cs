@@ -83,7 +83,8 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
 
         var latest = PlantedBug.Is(BugReadsAwaitAll) ? clock.Now() : pending.Start?.Latest ?? clock.Now();
         var highest = ReadOperations.HighestOf(operation, latest);
-        if (data.Intents.Count > 0 && data.FirstLock(operation, highest) is { } intent)
+        var awaited = pending.Start is { } began && !PlantedBug.Is(BugReadsAwaitAll) ? ReadOperations.AwaitedBy(operation, began) : highest;
+        if (data.Intents.Count > 0 && data.FirstLock(operation, awaited) is { } intent)
         {
             pending.Start ??= StartOf(operation, latest);
             return new NextStep.AwaitIntent(intent);

@@ -25,6 +25,10 @@ internal static class ReadOperations
         ? [scan.Span]
         : [.. KeysOf(operation).Select(KeySpan.Of), .. SpansOf(operation)];
 
+    // The timestamp up to which a read waits for intents. A question for the time reads no rows, so it waits only for those that it found.
+    public static HlcTimestamp AwaitedBy(RangeOperation operation, ReadStart start) =>
+        operation is RangeOperation.LatestTimestamp ? start.At : HighestOf(operation, start.Latest);
+
     // The highest timestamp at which a read may be answered. Intents above it do not matter.
     public static HlcTimestamp HighestOf(RangeOperation operation, HlcTimestamp latest) => operation switch
     {

@@ -214,7 +214,7 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
         replica.Transactions.Watch(transaction, mustEnd);
     }
 
-    void IRequestRunner.AbortIfBlocked(TransactionTag transaction) => replica.Transactions.AbortIfBlocked(transaction);
+    void IRequestRunner.Push(TransactionTag transaction) => replica.Transactions.Push(transaction);
 
     private void Perform(LatchedRequest request, NextStep step)
     {

@@ -17,6 +17,6 @@ internal interface IRequestRunner
     /// <summary>Watches a transaction that a request waits for. It must end if it has to give way to that request.</summary>
     void Watch(TransactionTag transaction, bool mustEnd);
 
-    /// <summary>Aborts a transaction that a scan waits for, if that waits for a lock itself.</summary>
-    void AbortIfBlocked(TransactionTag transaction);
+    /// <summary>Lets scans pass a transaction that waits for a lock itself, by making it commit after them.</summary>
+    void Push(TransactionTag transaction);
 }

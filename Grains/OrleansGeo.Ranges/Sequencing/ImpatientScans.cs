@@ -3,24 +3,17 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// Aborts the transactions that keep a scan waiting for long while they wait for a lock in another range. Otherwise a scan would wait for
-/// the slowest of all that it meets. They start again, above the scan. One that has written all its intents is left to finish.
-/// <para>
-/// An attempt may hold its intents for as long as its transaction had run before it. So the time doubles, and scans cannot keep a slow
-/// transaction from ending. Wall clocks choose only that time.
-/// </para>
+/// Pushes the transactions that keep a scan waiting while they wait for a lock in another range. Otherwise a scan would wait for the slowest
+/// of all that it meets. They continue, and commit above the scan. One that has written all its intents is left to finish.
 /// </summary>
 internal sealed class ImpatientScans(IReplicaHost host, RangeData data, WaitingReads reads, IRequestRunner runner)
 {
     /// <summary>Test builds only: a scan waits for a transaction for as long as it takes.</summary>
     public const string BugWaitsForBlocked = "scans.wait-for-blocked-transactions";
 
-    /// <summary>Test builds only: every attempt of a transaction has the same short time.</summary>
-    public const string BugEndsEveryAttempt = "scans.end-every-attempt";
-
     // Longer than an intent takes to reach another continent.
-    private const long HeldMsMin = 300;
-    private const long CheckMs = 100;
+    private const long HeldMsMin = 150;
+    private const long CheckMs = 50;
 
     // The work of one check is limited. Transactions that it misses are found when these have ended.
     private const int IntentsMax = 1_000;
@@ -46,11 +39,11 @@ internal sealed class ImpatientScans(IReplicaHost host, RangeData data, WaitingR
         _isScheduled = false;
         var scans = reads.All.Where(IsScan).Take(IntentsMax).ToArray();
         var overdue = scans.SelectMany(read => data.Intents.In(read.Start!.Spans[0]).Select(intent => (read, intent))).Take(IntentsMax)
-            .Where(static one => one.intent.Timestamp <= ReadOperations.HighestOf(one.read.Operation, one.read.Start!.Latest))
+            .Where(one => IsInTheWay(one.intent, ReadOperations.AwaitedBy(one.read.Operation, one.read.Start!)))
             .Select(static one => one.intent).DistinctBy(static intent => intent.By.Id).Where(IsOverdue).ToArray();
         foreach (var intent in overdue)
         {
-            runner.AbortIfBlocked(intent.By);
+            runner.Push(intent.By);
         }
 
         if (scans.Length > 0)
@@ -59,10 +52,11 @@ internal sealed class ImpatientScans(IReplicaHost host, RangeData data, WaitingR
         }
     }
 
+    private bool IsInTheWay(Intent intent, HlcTimestamp at) => intent.Timestamp <= at && data.Intents.CommitsAbove(intent.By.Id) < at;
+
     private bool IsOverdue(Intent intent)
     {
         var now = host.Clock.Mono();
-        var earlierMs = PlantedBug.Is(BugEndsEveryAttempt) ? 0 : intent.Timestamp.WallMillis - intent.By.Priority.WallMillis;
-        return now.MicrosSince(data.Intents.Since(intent.By.Id, now)) / 1_000 > Math.Max(HeldMsMin, earlierMs);
+        return data.Intents.MayBePushed(intent.By.Id) && now.MicrosSince(data.Intents.Since(intent.By.Id, now)) / 1_000 > HeldMsMin;
     }
 }

@@ -219,6 +219,14 @@ internal sealed class RequestSequencer
         _unlocked.Enqueue(intent.Key);
     }
 
+    /// <summary>Continues the scans that need not wait for a transaction, because it commits above a timestamp.</summary>
+    public void NotePushed(TransactionId id, HlcTimestamp above)
+    {
+        _data.Intents.NotePushed(id, above);
+        Array.ForEach(_waitingReads.Keys(), _unlocked.Enqueue);
+        WakeNext();
+    }
+
     /// <summary>Notes that the range was split. All waiting requests continue at <see cref="WakeUnlocked"/>.</summary>
     public void NoteSplit() => _wakesAllWaiters = true;
 
@@ -432,7 +440,7 @@ internal sealed class RequestSequencer
                 continue;
             }
 
-            if (_data.FirstLock(read.Operation, ReadOperations.HighestOf(read.Operation, read.Start!.Latest)) is { } next)
+            if (_data.FirstLock(read.Operation, ReadOperations.AwaitedBy(read.Operation, read.Start!)) is { } next)
             {
                 AwaitIntent(read, next);
             }

@@ -34,8 +34,8 @@ internal sealed class TransactionWatcher(Node node, RangeReplica replica)
         }
     }
 
-    /// <inheritdoc cref="IRequestRunner.AbortIfBlocked"/>
-    public void AbortIfBlocked(TransactionTag tag) => _ = node.Supervisor.WatchAsync(replica, AbortIfBlockedAsync(tag));
+    /// <inheritdoc cref="IRequestRunner.Push"/>
+    public void Push(TransactionTag tag) => _ = node.Supervisor.WatchAsync(replica, PushAsync(tag));
 
     // Watches intents that hold back the timestamps that followers may serve, although no request waits for them.
     public void WatchAbandoned()
@@ -101,13 +101,18 @@ internal sealed class TransactionWatcher(Node node, RangeReplica replica)
         }
     }
 
-    private async Task AbortIfBlockedAsync(TransactionTag tag)
+    private async Task PushAsync(TransactionTag tag)
     {
         if (_checked.Add(tag.Id))
         {
             try
             {
-                ResolveHere(await node.Recovery.AbortIfBlockedAsync(tag, TimeSpan.FromMilliseconds(WatchTimeoutMs)));
+                var (record, above) = await node.Recovery.PushAsync(tag, TimeSpan.FromMilliseconds(WatchTimeoutMs));
+                ResolveHere(record);
+                if (above is { } at && !replica.Stopped)
+                {
+                    node.Enter(replica, (tag.Id, at), static (replica, pushed) => replica.Sequencer.NotePushed(pushed.Id, pushed.at));
+                }
             }
             finally
             {

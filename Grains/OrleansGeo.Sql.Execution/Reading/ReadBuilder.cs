@@ -52,6 +52,7 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
             Hints = others,
             Locking = scan.Locking,
             Strength = scan.Strength,
+            IsArbiter = scan.IsArbiter,
         };
     }
 

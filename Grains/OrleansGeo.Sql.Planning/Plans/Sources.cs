@@ -20,6 +20,9 @@ internal sealed record ScanNode(SqlTable Table, string Alias, ImmutableArray<Pla
 
     public LockStrength Strength { get; init; }
 
+    /// <summary>True if it finds the rows with which those of an INSERT conflict.</summary>
+    public bool IsArbiter { get; init; }
+
     /// <summary>Whether each span is a whole primary key, and so has at most one row.</summary>
     public bool IsByKey => Access is { Index: null, Prefix.IsEmpty: false } && Access.Prefix.Length == Table.PrimaryKey.Length;
 

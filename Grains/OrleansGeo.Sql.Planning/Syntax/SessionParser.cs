@@ -43,7 +43,12 @@ internal static class SessionParser
     {
         tokens.Expect("set");
         if (tokens.Accept("session", "characteristics", "as", "transaction"))
-            return new SetModes(TransactionParser.ParseModes(tokens), IsDefault: true);
+        {
+            var defaults = TransactionParser.ParseModes(tokens);
+            return defaults.AsOfSystemTime is { } time
+                ? throw SqlException.Unsupported("AS OF SYSTEM TIME for all transactions of a session", time.Offset)
+                : new SetModes(defaults, IsDefault: true);
+        }
 
         var isLocal = tokens.Accept("local");
         _ = isLocal || tokens.At("session", "authorization") || tokens.Accept("session");

@@ -9,7 +9,11 @@ internal enum TransactionCommand
 
 /// <summary>The modes that a statement gives to a transaction. The others are null.</summary>
 /// <param name="Isolation">The name of the level in lower case.</param>
-internal readonly record struct TransactionModes(string? Isolation, bool? IsReadOnly);
+internal readonly record struct TransactionModes(string? Isolation, bool? IsReadOnly)
+{
+    /// <summary>The time at which the whole transaction reads. It is then read-only.</summary>
+    public ExpressionSyntax? AsOfSystemTime { get; init; }
+}
 
 /// <summary>A statement that begins or ends a transaction.</summary>
 /// <param name="Tag">The name of the command in its answer.</param>
@@ -50,8 +54,11 @@ internal static class TransactionParser
         for (var isFirst = true; tokens.Current.Kind != TokenKind.End && !tokens.At(";"); isFirst = false)
         {
             _ = isFirst || tokens.Accept(",");
-            tokens.Refuse("AS OF SYSTEM TIME for a transaction", "as", "of");
-            if (tokens.Accept("isolation", "level"))
+            if (modes.AsOfSystemTime is null && tokens.Accept("as", "of", "system", "time"))
+            {
+                modes = modes with { AsOfSystemTime = ExpressionParser.Parse(tokens) };
+            }
+            else if (tokens.Accept("isolation", "level"))
             {
                 modes = modes with { Isolation = ParseLevel(tokens) };
             }
@@ -68,7 +75,10 @@ internal static class TransactionParser
             }
         }
 
-        return modes;
+        if (modes is { AsOfSystemTime: { } time, IsReadOnly: false })
+            throw new SqlException(SqlStates.SyntaxError, "a transaction with AS OF SYSTEM TIME cannot be READ WRITE", time.Offset);
+
+        return modes.AsOfSystemTime is null ? modes : modes with { IsReadOnly = true };
     }
 
     private static string ParseLevel(TokenCursor tokens)

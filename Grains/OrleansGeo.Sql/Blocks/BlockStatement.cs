@@ -85,6 +85,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         }
         finally
         {
+            block.Snapshot.EndStatement();
             await block.Locks.Transaction.EndStatementAsync(hasFailed: result is null);
         }
     }
@@ -140,6 +141,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
                 await (round < RoundsWithoutPause ? Task.CompletedTask : sql.Core.BackOffAsync(scope, round - RoundsWithoutPause));
                 scope.UseTablesOf(block.State);
                 error = await block.Locks.Transaction.RestartStatementAsync(scope);
+                error = error is not null && SqlTransaction.IsConflict(error) && block.Snapshot.TryStay() ? null : error;
             }
 
             if (error is not null)
@@ -186,6 +188,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             return await AttemptAsync(request);
         }
 
+        await block.Snapshot.BeginRunAsync(scope, plan, request.Part.IsReadOnly);
         await (plan.FilledAt > block.State.ReadAt ? new BlockTables(sql, block, scope).ReachAsync(plan) : Task.CompletedTask);
         if (LargeTruncation.MayApply(sql.Core, request.Part)
             && await new LargeTruncation(sql, request, plan).TryInBlockAsync(block) is { } done)
@@ -209,7 +212,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResult> ExecuteAsync(PartRun run)
     {
-        var statement = new RequestRun(run, new SqlTransaction(run, block.State) { Locks = block.Locks });
+        var statement = new RequestRun(run, block.Continue(run, lockedRows: null));
         SqlResult result;
         try
         {
@@ -222,6 +225,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         }
 
         ResultBytes = statement.ResultBytes;
+        await block.Snapshot.EndRunAsync(scope);
         await RemoveExpiredAsync();
         return result;
     }

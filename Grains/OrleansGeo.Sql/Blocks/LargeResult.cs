@@ -38,7 +38,7 @@ internal static class LargeResult
         if (!PlantedBug.Is(BugSkipsReads))
         {
             var dry = run with { MayLeave = false, Emit = static _ => Task.FromResult<GeoError?>(null) };
-            await new RequestRun(dry, new SqlTransaction(dry, state) { Locks = block.Locks, LockedRows = locked }).RunAsync();
+            await new RequestRun(dry, block.Continue(dry, locked)).RunAsync();
         }
 
         // The workers of a queue must not conflict, and their results show only locked rows.
@@ -52,7 +52,8 @@ internal static class LargeResult
         }
 
         var copy = SqlTransaction.Begin(sql.Core, block.Database, mayAssume: false);
-        (copy.ReadAt, copy.Writes, copy.Stamp, copy.Draft) = (state.ReadAt, state.Writes, state.Stamp, state.Draft);
+        var readAt = (block.Snapshot.Queries ?? state).ReadAt;
+        (copy.ReadAt, copy.Writes, copy.Stamp, copy.Draft) = (readAt, state.Writes, state.Stamp, state.Draft);
         copy.Nearby = new(sql.Core, sql.Rows, state.Nearby?.Kept ?? KeptWrites.None) { IsRepetition = true };
         var timeout = SessionSettings.DurationOf(run.Request.Whole.Sql.Connection!.Settings, SessionSettings.StatementTimeout);
         var first = await sql.Streams.BeginAsync(run.Request, run.Prepared, timeout, new(copy, block.OnUsed, locked));

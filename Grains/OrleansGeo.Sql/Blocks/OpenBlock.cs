@@ -62,7 +62,10 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <summary>True while no statement has used a table.</summary>
     public bool IsEmpty => State.Tables.All.Count == 0 && Draft is null;
 
-    public bool IsReadCommitted => SessionSettings.IsReadCommitted(_settings);
+    /// <summary>True also under snapshot isolation, which locks and writes in the same way.</summary>
+    public bool IsReadCommitted => Snapshot.Queries is not null || SessionSettings.IsReadCommitted(_settings);
+
+    public BlockSnapshot Snapshot => field ??= new(sql, this);
 
     public TimeSpan IdleTimeout => IdleTimeoutOf(_settings);
 
@@ -94,6 +97,11 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         for (var i = 0; i < request.Statements.Length && error is null && !isPaused; i++)
         {
             _settings = request.Statements[i].Connection?.Settings ?? _settings;
+            if (IsEmpty && SessionSettings.IsSnapshotIsolation(_settings))
+            {
+                Snapshot.Isolate();
+            }
+
             Holder.Timeout = SessionSettings.DurationOf(_settings, SessionSettings.LockTimeout) ?? WaitMax;
             var mayLeave = step.MayLeave && State.Tables.All.All(static table => table.Spec.Locality is TableLocality.Global);
             var statement = new BlockStatement(sql, this, scope, request.Statements[i])
@@ -131,11 +139,11 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
         if (error is not null || isPaused || request.Step.End == SqlStepEnd.None)
         {
-            return AnswerOf(request.Step, results.DrainToImmutable(), error, changes);
+            return AnswerOf(request.Step, results.DrainToImmutable(), await ExplainAsync(scope, error), changes);
         }
 
         // A commit with an unknown outcome may still be on its way, so its random keys must stay secret.
-        error = request.Step.End == SqlStepEnd.Discard ? null : await CommitAsync(scope);
+        error = request.Step.End == SqlStepEnd.Discard ? null : await ExplainAsync(scope, await CommitAsync(scope));
         var isSecret = error is { Kind: GeoErrorKind.OutcomeUnknown } && random.HasSecrets;
         return new(isSecret ? [] : results.DrainToImmutable(), error, IsOpen: false)
         {
@@ -144,6 +152,16 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             Changes = changes,
         };
     }
+
+    /// <summary>Returns the access of one run of a statement to its transaction. TRUNCATE also removes rows after the snapshot.</summary>
+    /// <param name="run">The statement.</param>
+    /// <param name="lockedRows">See <see cref="SqlTransaction.LockedRows"/>.</param>
+    public SqlTransaction Continue(PartRun run, HashSet<Key>? lockedRows) => new(run, State)
+    {
+        Locks = Locks,
+        LockedRows = lockedRows,
+        Snapshot = Snapshot.Queries is null || !run.Prepared.Plan.Truncated.IsEmpty ? null : new(run, Snapshot, State),
+    };
 
     /// <summary>Returns its draft, and begins one if it has none.</summary>
     /// <exception cref="StoreFailedException">The catalog could not be read, or lacks the database.</exception>
@@ -183,6 +201,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         Holder.ReleaseAll();
         sql.RecentCommits.End(State.Nearby?.Kept ?? KeptWrites.None);
         State.Clear();
+        Snapshot.Queries?.Clear();
         DraftEnded = Draft is null ? DraftEnded : sql.Drafts.Recovery.EndAsync(Draft.Record.Id);
     }
 
@@ -194,6 +213,10 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             (State.ReadAt, State.Nearby) = (at, new(sql.Core, sql.Rows, kept));
         }
     }
+
+    // The client sees no conflict of a transaction that its node repeats.
+    private ValueTask<GeoError?> ExplainAsync(RequestState scope, GeoError? error) =>
+        error is null || Holder.IsRepeatable ? new(error) : new(ConflictHints.FindWriterAsync(sql.Core, scope, State, error)!);
 
     private SqlStepAnswer AnswerOf(SqlStep step, ImmutableArray<SqlResult> results, GeoError? error, ImmutableArray<AuditName> changes) =>
         new(results, Draft is null ? error : BlockErrors.InDraft(error), IsOpen: step.Number > 0 || !IsEmpty)

@@ -219,7 +219,7 @@ internal sealed class OpenBlocks(SqlServices sql)
 
         public bool HasEnded { get; private set; }
 
-        public override (int Open, long Bytes) Needed => (1, block.State.Bytes);
+        public override (int Open, long Bytes) Needed => (1, block.State.Bytes + block.Snapshot.Bytes);
 
         private TimeSpan IdleMax => block.IdleTimeout * (first.From == host.Self.Id.Value ? 1 : 1 + GlobalReads.SilentShare);
 

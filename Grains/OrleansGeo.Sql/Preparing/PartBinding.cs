@@ -1,6 +1,7 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
@@ -50,11 +51,16 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     /// <exception cref="PastDefinitionNeededException">They read a table at a time when it may have had other names.</exception>
     public PreparedPart Bind() => Bind(past: null);
 
+    /// <summary>Evaluates the AS OF SYSTEM TIME of one of its statements.</summary>
+    /// <exception cref="SqlException">The clause is invalid.</exception>
+    public ReadBound BoundOf(SqlStatement statement) =>
+        SystemTimeClause.BoundOf([statement], ReadBound.Strong, ParameterTypes, CreateContext(deducedTypes: []));
+
     /// <summary>Does the same at the timestamp of the earlier definitions that were needed so far.</summary>
     public PreparedPart Bind(PastDefinitions? past)
     {
         var context = CreateContext(FindSharedTypes());
-        var bound = SystemTimeClause.BoundOf(part.Queries, request.Bound, ParameterTypes, context);
+        var bound = SystemTimeClause.BoundOf(part.Statements, request.Bound, ParameterTypes, context);
         bound = past?.Bound ?? bound;
         past ??= OldestOf(bound) is { } oldest ? new(bound, oldest) : null;
         var plan = new PartPlan(part, CatalogAt(bound, past), ParameterTypes, context, node.View.Version, node.Block);

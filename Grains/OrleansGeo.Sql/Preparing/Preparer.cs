@@ -27,6 +27,18 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
     public ValueTask<SqlDescription> DescribeAsync(PartRequest request) => WithCatalogAsync(
         request, (preparer, part) => new ValueTask<SqlDescription>(core.Host.ScanBesideAsync(preparer.BindingOf(part).Describe)));
 
+    /// <summary>Returns the timestamp that a statement gives to its whole block. It fails like <see cref="PrepareAsync"/>.</summary>
+    public async Task<HlcTimestamp> FindSystemTimeAsync(PartRequest request, SqlStatement statement)
+    {
+        var binding = BindingOf(request);
+        var bound = await core.Host.ScanBesideAsync(() => binding.BoundOf(statement));
+
+        // It depends on the ranges that are read, and those of later statements are not known.
+        return bound is ReadBound.Bounded
+            ? throw SqlException.Unsupported("with_max_staleness for a block", SystemTimeClause.Of(statement)!.Offset)
+            : ((ReadBound.At)Pin(request.Scope, bound).Bound).Timestamp;
+    }
+
     /// <summary>Returns no error if statements can be executed in a database. The default one needs no record.</summary>
     public ValueTask<(DatabaseRecord? Database, GeoError? Error)> FindDatabaseAsync(RequestState scope, string database) =>
         database == CatalogSnapshot.DefaultDatabase
@@ -76,7 +88,8 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
     {
         Bound: ReadBound.StrongRead or ReadBound.Bounded,
         Sql: { Text.Length: <= KeptScripts.CharsMax, Parameters.Length: <= KeptParametersMax },
-    } && request.Scope.Draft is null && request.Part.Queries.All(static statement => statement is QueryStatement { AsOfSystemTime: null });
+    } && request.Scope.Draft is null
+        && request.Part.Statements.All(static one => one is not ExplainStatement && SystemTimeClause.Of(one) is null);
 
     // No range checks the schema version for a system table, so the node must first learn of all changes that have returned.
     private async ValueTask<PreparedPart> BindWithDefinitionsAsync(PartRequest request)

@@ -17,7 +17,7 @@ internal sealed class SystemTimeClause(IReadOnlyList<SqlType> parameterTypes, Ev
         var bound = requested;
         foreach (var statement in statements)
         {
-            var time = ((statement as ExplainStatement)?.Statement ?? statement as QueryStatement)?.AsOfSystemTime;
+            var time = Of(statement);
             var next = time is null ? bound : new SystemTimeClause(parameterTypes, context).Read(time);
             bound = bound is ReadBound.StrongRead || bound == next ? next : throw new SqlException(
                 SqlStates.InvalidParameterValue, "all statements of a request read at one time, which is set already", time!.Offset);
@@ -25,6 +25,16 @@ internal sealed class SystemTimeClause(IReadOnlyList<SqlType> parameterTypes, Ev
 
         return bound;
     }
+
+    /// <summary>Returns the time that a statement names for itself or for its transaction, or null.</summary>
+    public static ExpressionSyntax? Of(SqlStatement statement) => statement switch
+    {
+        QueryStatement query => query.AsOfSystemTime,
+        ExplainStatement explain => explain.Statement.AsOfSystemTime,
+        TransactionStatement control => control.Modes.AsOfSystemTime,
+        SessionStatement.SetModes set => set.Modes.AsOfSystemTime,
+        _ => null,
+    };
 
     private static SqlException Invalid(ExpressionSyntax time) => new(
         SqlStates.InvalidParameterValue,

@@ -31,6 +31,14 @@ internal static class SqlErrors
     public static SqlException SeveralStatements() =>
         new(SqlStates.SyntaxError, "cannot insert multiple commands into a prepared statement");
 
+    /// <summary>Returns a 40001 after which the statement does not run again.</summary>
+    public static GeoError SerializationFailure(string message, ImmutableSortedDictionary<string, string>? facts) =>
+        WithState(new(GeoErrorKind.Conflict, Code, message, Facts: facts), SqlStates.SerializationFailure);
+
+    /// <summary>Sets a fact of an error.</summary>
+    public static GeoError With(GeoError error, string fact, string value) =>
+        error with { Facts = (error.Facts ?? ImmutableSortedDictionary<string, string>.Empty).SetItem(fact, value) };
+
     /// <summary>Returns the SQLSTATE of any error.</summary>
     public static string State(GeoError error) => WithState(error).Facts![SqlFacts.State];
 
@@ -139,9 +147,6 @@ internal static class SqlErrors
     }
 
     private static GeoError With(GeoError error, string fact, int value) => With(error, fact, value.ToString(CultureInfo.InvariantCulture));
-
-    private static GeoError With(GeoError error, string fact, string value) =>
-        error with { Facts = (error.Facts ?? ImmutableSortedDictionary<string, string>.Empty).SetItem(fact, value) };
 
     private static string StateOf(GeoError error) => error.Kind switch
     {

@@ -111,6 +111,13 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         }
     }
 
+    /// <summary>Takes the timestamp that BEGIN or SET TRANSACTION names, and executes that statement.</summary>
+    public void FoundSystemTime(HlcTimestamp at)
+    {
+        State.SetSystemTime(at);
+        Completed(_at.Statement is TransactionStatement begin ? State.Begin(begin) : State.Execute((SessionStatement)_at.Statement));
+    }
+
     /// <summary>Ends the batch at a COPY, which continues with the batch that has its data.</summary>
     public void AskForData(SqlCopyRequest form) => _results.Copy = form;
 
@@ -160,7 +167,14 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         State.Enter(_at.Statement, nowUnixMs);
         return _at.Statement switch
         {
+            // A block in the past has no open transaction, so each of its queries runs alone.
+            QueryStatement or ExplainStatement when _queued.Count > 0 && State.SystemTime is not null => Run(CommitCause.None),
             QueryStatement or ExplainStatement => _at.Alone is { } part ? Queue(part) : new SessionAction.Parse(_at.Text),
+            var timed when SystemTimeClause.Of(timed) is not null => _queued.Count > 0
+                ? Run(CommitCause.None)
+                : new SessionAction.FindSystemTime(TextOf(_at.Command.Text), _at.Parsed, timed),
+            DefinitionStatement { Changes: false } or SessionStatement.LockTable when State.SystemTime is not null =>
+                throw SqlException.Unsupported("this statement in a transaction with AS OF SYSTEM TIME", _at.Statement.Offset),
             TransactionStatement control => Control(control),
             DefinitionStatement definition => Define(definition),
             _ when _queued.Count > 0 => Run(CommitCause.None),
@@ -375,7 +389,8 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         return null;
     }
 
-    private GeoError Reported(GeoError error) => State.Session.Block?.Report(error, SqlErrors.State(SqlErrors.WithState(error))!) ?? error;
+    private GeoError Reported(GeoError error) =>
+        ConflictHints.AddTo(State.Session.Block?.Report(error, SqlErrors.State(error)) ?? error, State.Changed);
 
     private SqlText TextOf(string text) => new(text, _at.Command.Parameters)
     {

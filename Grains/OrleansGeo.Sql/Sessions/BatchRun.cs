@@ -66,6 +66,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         SessionAction.Run run => RunAsync(run),
         SessionAction.AdmitWrite write => AdmitAsync(RefusalOf(write.Query)),
         SessionAction.AdmitDefinition admit => AdmitAsync(admit.Definition),
+        SessionAction.FindSystemTime find => FindSystemTimeAsync(find),
         SessionAction.DescribeCopy copy => DescribeAsync(copy.Query),
         SessionAction.Define define => DefineAsync(define),
         SessionAction.LockTables locking => LockTablesAsync(locking),
@@ -79,8 +80,8 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     private async ValueTask RunAsync(SessionAction.Run run)
     {
-        var early = sql.Core.View.Version < ClusterVersion.Third && run.Queries.Any(LacksPublic)
-            ? await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, "search_path does not have the schema public", "sql") : null;
+        var early = sql.Core.View.Version < ClusterVersion.Third && NewSettingOf(run.Queries) is { } setting
+            ? await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, setting, "sql") : null;
         var outcomes = early is null ? await Transaction.RunAsync(run) : new([], SqlErrors.WithState(early, SqlStates.WrongObjectState));
         for (var i = 0; i < (outcomes.IsPaused ? outcomes.Results.Length : run.Queries.Length); i++)
         {
@@ -92,9 +93,31 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         _machine.Ran(run, outcomes);
     }
 
-    // An older node may execute the statement, and would find the tables of public.
+    // An older node may execute the statements. It would find the tables of public, and ignore the levels.
+    private static string? NewSettingOf(SessionQuery[] queries)
+    {
+        if (Array.Exists(queries, LacksPublic))
+        {
+            return "search_path does not have the schema public";
+        }
+
+        var hasLevels = Array.Exists(queries, static query => SessionSettings.HasPostgresLevels(query.Sql.Connection!.Settings));
+        return hasLevels ? $"{SessionSettings.Levels} is postgresql" : null;
+    }
+
     private static bool LacksPublic(SessionQuery query) =>
         !SessionSettings.PathOf(query.Sql.Connection, DatabaseSpec.FirstSchemas).Listed.Contains(QualifiedNames.Public);
+
+    // A SQL port without a node may send the next batch to an older node, which would read the present.
+    private async ValueTask FindSystemTimeAsync(SessionAction.FindSystemTime find)
+    {
+        if (await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, "a block has AS OF SYSTEM TIME", "sql") is { } early)
+        {
+            throw new StoreFailedException(SqlErrors.WithState(early, SqlStates.WrongObjectState));
+        }
+
+        _machine.FoundSystemTime(await sql.Preparer.FindSystemTimeAsync(PartOf(find.Sql, find.Part), find.Statement));
+    }
 
     private GeoError? RefusalOf(SessionQuery write)
     {

@@ -41,6 +41,9 @@ internal abstract record SessionAction
     /// result.</param>
     public sealed record Run(SessionQuery[] Queries, CommitCause Commit, bool MayStream) : SessionAction;
 
+    /// <summary>Evaluate the AS OF SYSTEM TIME of a block; see <see cref="BatchMachine.FoundSystemTime"/>.</summary>
+    public sealed record FindSystemTime(SqlText Sql, ScriptPart Part, SqlStatement Statement) : SessionAction;
+
     /// <summary>Find the form of the data that a COPY needs; see <see cref="BatchMachine.AskForData"/>.</summary>
     public sealed record DescribeCopy(SessionQuery Query) : SessionAction;
 

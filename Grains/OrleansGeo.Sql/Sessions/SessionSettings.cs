@@ -21,6 +21,8 @@ internal static class SessionSettings
     public const string User = "session_authorization";
     public const string Optimistic = "geo.optimistic_transactions";
     public const string RoundTrips = "geo.round_trips";
+    public const string Levels = "geo.isolation_levels";
+    public const string SystemTime = "geo.system_time";
 
     /// <summary>The maximum number of settings that a connection changes.</summary>
     public const int CountMax = 100;
@@ -44,8 +46,10 @@ internal static class SessionSettings
         OneOf(DefaultIsolation, s_levels),
         Flag(DefaultReadOnly, "off") with { IsReported = true },
         OneOf("extra_float_digits", "1", "2", "3") with { IsValidInPostgres = static value => NumberOf(value) is >= -15 and <= 3 },
+        OneOf(Levels, "serializable", "postgresql"),
         Flag(Optimistic, "off"),
         new(RoundTrips, "0") { IsReported = true },
+        new(SystemTime, ""),
         Duration(IdleTimeout, "5min"),
         new("in_hot_standby", "off") { IsReported = true },
         new("integer_datetimes", "on") { IsReported = true },
@@ -88,6 +92,7 @@ internal static class SessionSettings
         changed.GetValueOrDefault(name) ?? name switch
         {
             Isolation => ValueOf(changed, DefaultIsolation),
+            DefaultIsolation when HasPostgresLevels(changed) => "read committed",
             ReadOnly => ValueOf(changed, DefaultReadOnly),
             _ => ByName.GetValueOrDefault(name)?.Default,
         };
@@ -151,6 +156,12 @@ internal static class SessionSettings
 
     public static bool IsReadCommitted(ImmutableSortedDictionary<string, string> changed) =>
         ValueOf(changed, Isolation) is "read committed" or "read uncommitted";
+
+    public static bool HasPostgresLevels(ImmutableSortedDictionary<string, string> changed) =>
+        changed.GetValueOrDefault(Levels) == "postgresql";
+
+    public static bool IsSnapshotIsolation(ImmutableSortedDictionary<string, string> changed) =>
+        HasPostgresLevels(changed) && ValueOf(changed, Isolation) == "repeatable read";
 
     /// <summary>Returns the error of a feature that needs locks or the newest rows.</summary>
     public static SqlException NotOptimistic(string feature) => new(

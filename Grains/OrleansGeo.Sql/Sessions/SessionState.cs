@@ -43,7 +43,12 @@ internal sealed class SessionState(SqlSession session)
     public bool IsReadOnly => this[SessionSettings.ReadOnly] == "on";
 
     /// <summary>True after BEGIN, if the session asks for optimistic transactions.</summary>
-    public bool WantsOptimistic => Block.IsExplicit && Changed.GetValueOrDefault(SessionSettings.Optimistic) == "on";
+    public bool WantsOptimistic =>
+        Block.IsExplicit && Changed.GetValueOrDefault(SessionSettings.Optimistic) == "on" && SystemTime is null;
+
+    /// <summary>The timestamp at which all queries of the block read; null if they read the present.</summary>
+    public HlcTimestamp? SystemTime =>
+        Block.LocalSettings.TryGetValue(SessionSettings.SystemTime, out var text) && HlcTimestamp.TryParse(text, out var at) ? at : null;
 
     /// <summary>Returns the value of a setting; null if there is no such setting.</summary>
     public string? this[string name] => name switch
@@ -99,6 +104,14 @@ internal sealed class SessionState(SqlSession session)
         var readOnly = FlagOf(begin.Modes.IsReadOnly) ?? this[SessionSettings.ReadOnly];
         SetModes(begin.Modes.Isolation ?? this[SessionSettings.Isolation], readOnly);
         return Done(begin.Tag, wasExplicit ? "there is already a transaction in progress" : null);
+    }
+
+    /// <summary>Sets <see cref="SystemTime"/>.</summary>
+    /// <exception cref="SqlException">The block has read already.</exception>
+    public void SetSystemTime(HlcTimestamp at)
+    {
+        CheckModeMayChange(SessionSettings.SystemTime, at.ToString());
+        SetLocal(SessionSettings.SystemTime, at.ToString());
     }
 
     /// <summary>Returns the result of the statement that ends the block.</summary>
@@ -167,6 +180,11 @@ internal sealed class SessionState(SqlSession session)
         if (WantsOptimistic && (!Session.IsInProcess || SessionSettings.IsReadCommitted(Changed)))
         {
             throw SessionSettings.NotOptimistic(Session.IsInProcess ? "READ COMMITTED" : "a SQL port in a process without a node");
+        }
+
+        if (WantsOptimistic && SessionSettings.IsSnapshotIsolation(Changed))
+        {
+            throw SessionSettings.NotOptimistic($"REPEATABLE READ with {SessionSettings.Levels} = postgresql");
         }
 
         if (WantsOptimistic && Block.TableLocks is not null)
@@ -304,7 +322,7 @@ internal sealed class SessionState(SqlSession session)
 
     private static string? FlagOf(bool? flag) => flag switch { true => "on", false => "off", null => null };
 
-    private static bool IsMode(string name) => name is SessionSettings.Isolation or SessionSettings.ReadOnly;
+    private static bool IsMode(string name) => name is SessionSettings.Isolation or SessionSettings.ReadOnly or SessionSettings.SystemTime;
 
     private static Settings With(Settings settings, string name, string? value) => value is null ? settings.Remove(name)
         : settings.SetItem(name, value) is { Count: <= SessionSettings.CountMax } more ? more
@@ -322,7 +340,7 @@ internal sealed class SessionState(SqlSession session)
         foreach (var (name, given) in changes)
         {
             var value = SessionSettings.Read(name, given);
-            if (name == SessionSettings.Optimistic && Block.IsExplicit)
+            if (name is SessionSettings.Optimistic or SessionSettings.Levels && Block.IsExplicit)
             {
                 CheckModeMayChange(name, value);
             }
@@ -358,6 +376,11 @@ internal sealed class SessionState(SqlSession session)
 
     private void SetLocal(string name, string? value)
     {
+        if ((name, value) is (SessionSettings.ReadOnly, "off") && SystemTime is not null)
+        {
+            throw new SqlException(SqlStates.ActiveTransaction, "a transaction with AS OF SYSTEM TIME cannot be READ WRITE");
+        }
+
         if (name == SessionSettings.Isolation || (name, value) is (SessionSettings.ReadOnly, "off"))
         {
             CheckModeMayChange(name, value);

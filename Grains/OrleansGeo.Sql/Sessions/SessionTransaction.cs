@@ -65,7 +65,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         }
 
         var (wasOptimistic, hadDraft, commitsWrites) = (state.Block.IsOptimistic, state.Block.HasDraft, commits && Writes(queries));
-        var isAlone = commits && state.Block.Transaction is null && queries is [var only] && !LocksTables(only);
+        var isAlone = (commits || state.SystemTime is not null) && state.Block.Transaction is null && queries is [var only]
+            && !LocksTables(only);
         var part = isLast && StatementTimeout is null ? scope : BeginPart();
         QueryOutcomes outcomes;
         if (isAlone && await TryAloneAsync(part, queries[0]) is { } alone)
@@ -181,7 +182,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     // Returns null if the query needs a block, which keeps its locks until the client has all rows.
     private async ValueTask<QueryOutcomes?> TryAloneAsync(RequestState part, SessionQuery query)
     {
-        var alone = new PartRequest(part, new(request.Database, query.Sql, ReadBound.Strong), query.Part, RequestName.None);
+        var bound = state.SystemTime is { } at ? new ReadBound.At(at) : ReadBound.Strong;
+        var alone = new PartRequest(part, new(request.Database, query.Sql, bound), query.Part, RequestName.None);
         var done = await sql.Transactions.RunAsync(alone);
         if (done.IsOk)
         {
@@ -304,7 +306,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     private bool Truncates(SessionQuery query) => LargeTruncation.MayApply(_core, query.Part);
 
     private bool LocksTables(SessionQuery query) =>
-        state.Block.IsExplicit && Truncates(query) && SessionSettings.IsReadCommitted(query.Sql.Connection!.Settings);
+        state.Block.IsExplicit && Truncates(query) && query.Sql.Connection!.Settings is var settings
+        && (SessionSettings.IsReadCommitted(settings) || SessionSettings.IsSnapshotIsolation(settings));
 
     private static ScriptPart[] PartsOf(SessionQuery[] queries) => Array.ConvertAll(queries, static query => query.Part);
 

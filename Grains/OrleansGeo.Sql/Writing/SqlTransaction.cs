@@ -59,6 +59,9 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     /// </summary>
     public HashSet<Key>? LockedRows { get; init; }
 
+    /// <summary>Null unless its block has snapshot isolation.</summary>
+    public SnapshotReads? Snapshot { get; init; }
+
     /// <summary>True if it executes a <see cref="BlindUpdate"/>, and so reads nothing.</summary>
     public bool IsBlind { get; }
 
@@ -91,8 +94,12 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     public static StoreFailedException WrongAssumption() => new(OpenTransactionErrors.Conflict("a key that seemed free has a row"));
 
     /// <summary>Returns the calls for one read of a plan.</summary>
-    public IStoreReads ReadsOf(TableRead read) =>
-        Locks is null ? this : new LockingReads(this, Locks, read.Locking, read.Spans.Count == 1 ? read.Strength : null);
+    public IStoreReads ReadsOf(TableRead read)
+    {
+        var strengthOfSpan = read.Spans.Count == 1 ? read.Strength : (LockStrength?)null;
+        IStoreReads newest = Locks is null ? this : new LockingReads(this, Locks, read.Locking, strengthOfSpan);
+        return Snapshot?.ReadsOf(read, newest) ?? newest;
+    }
 
     /// <summary>Locks rows that the statement has seen, if it takes locks. Returns for each whether it was not skipped.</summary>
     public async Task<bool[]> LockAsync(TableInfo table, ImmutableArray<Datum>[] keys, RowLocking locking, LockStrength strength)
@@ -104,6 +111,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
         }
 
         var isTaken = await LockAsync(rows, locking, strength);
+        await (Snapshot is null ? Task.CompletedTask : RequireUnchangedAsync(table, rows.Where((_, i) => isTaken[i])));
         LockedRows?.UnionWith(rows.Zip(isTaken).Where(static one => one.Second).Select(static one => one.First!.Name));
         return isTaken;
     }
@@ -113,6 +121,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     {
         var rows = LocationsOf(table, keys);
         await LockAsync(rows, RowLocking.Wait, LockStrength.NoKeyUpdate);
+        await (Snapshot is null ? Task.CompletedTask : RequireUnchangedAsync(table, rows));
         return await FindAsync(table, rows);
     }
 
@@ -199,6 +208,12 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
         }
 
         var error = Locks is null ? null : await Locks.LockRowsAsync(_scope, writes, _caller);
+        if (error is null && Snapshot is not null)
+        {
+            var deleted = writes.Where(static one => one.Write.Kind == WriteKind.Delete);
+            await RequireUnchangedAsync(writes[0].Row.Table, deleted.Select(static one => one.Row));
+        }
+
         var fault = error is null ? await new OpenWriter(_core, _reads, _rows.Reads).WriteAsync(_scope, _state, writes, _caller) : null;
         error ??= fault?.Error ?? _state.Limits.Check(_state.Writes) ?? (Locks is null ? null : await Locks.LockEntriesAsync(_scope));
         return error is null ? true : throw RefusalOf(error, fault?.WriteIn(writes));
@@ -214,9 +229,11 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
             throw new RowsElsewhereException(home);
         }
 
+        var firstCascaded = _state.Writes.NextOrder;
         var fault = await new ForeignKeyEnforcer(_core, _rows.TransactionReads, _rows.Reads)
             .EnforceAsync(_scope, _state, _caller, isStatement: true);
         var error = fault?.Whole ?? (Locks is null ? null : await Locks.LockEntriesAsync(_scope));
+        (error is null ? Snapshot : null)?.RequireCascadesSeen(firstCascaded);
         return error is null ? true : throw new StoreFailedException(SqlErrors.OfRefusal(error));
     }
 
@@ -296,6 +313,15 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
         var (seen, error) = await new TransactionRowLocator(_core, _reads).SeeAsync(_scope, _state, rows);
         Check(error);
         return seen;
+    }
+
+    private async Task RequireUnchangedAsync(TableInfo table, IEnumerable<RowLocations?> locked)
+    {
+        var rows = locked.ToArray();
+        foreach (var (row, newest) in rows.Zip(await FindAsync(table, rows)))
+        {
+            Snapshot!.RequireUnchanged(row!, newest);
+        }
     }
 
     private StoreFailedException RefusalOf(GeoError error, StepWrite? write) => error.Kind == GeoErrorKind.NotFound && HasAssumed

@@ -33,6 +33,13 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     // Only a commit shows that an assumption was right.
     private bool _mayAssume = !run.Request.Part.IsRolledBack;
     private bool _needsLocks;
+    private GeoError? _conflict;
+
+    private ImmutableSortedDictionary<string, string> Settings => run.Request.Whole.Sql.Connection?.Settings ?? SqlSession.NoSettings;
+
+    // A single statement that runs again after a conflict has snapshot isolation already at READ COMMITTED.
+    private bool ForgetsQueries =>
+        SessionSettings.HasPostgresLevels(Settings) && SessionSettings.ValueOf(Settings, SessionSettings.Isolation) != "serializable";
 
     /// <summary>Returns the results, or the error that the statements have caused.</summary>
     /// <exception cref="StoreFailedException">The store could not execute the statements in time.</exception>
@@ -78,7 +85,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         if (run.Scope.IsOver)
         {
             // Planning may have taken all the time. Then nothing has conflicted.
-            return run.Scope.Fail<SqlResults>(round == 0 ? SqlErrors.OutOfTime : SqlErrors.ConflictsUntilDeadline);
+            return run.Scope.Fail<SqlResults>(round == 0 ? SqlErrors.OutOfTime : ConflictsUntilDeadline());
         }
 
         var takesLocks = run.Prepared.Plan is { LocksRows: true } or { LocksFirst: true }
@@ -92,6 +99,12 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         return await run.Rows.Removal.RemoveFoundAsync(run.Scope) is { } unremoved ? run.Scope.Fail<SqlResults>(unremoved) : null;
     }
 
+    private GeoError ConflictsUntilDeadline() => ConflictHints.AddTo(
+        _conflict?.Facts?.GetValueOrDefault(SqlFacts.Table) is { } table
+            ? SqlErrors.With(SqlErrors.ConflictsUntilDeadline, SqlFacts.Table, table)
+            : SqlErrors.ConflictsUntilDeadline,
+        Settings);
+
     // Null if another attempt is needed.
     private async Task<GeoResult<SqlResults>?> AttemptAsync(bool takesLocks)
     {
@@ -99,7 +112,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         state.EndsWithRequest = true;
         var transaction = new SqlTransaction(run, state) { Locks = takesLocks ? new(run.Core, run.Rows, state, _holder) : null };
         var locking = transaction.Locks?.Transaction;
-        locking?.BeginStatement(isReadCommitted: false);
+        locking?.BeginStatement(ForgetsQueries);
         locking?.AdoptLocks();
         var statements = new RequestRun(run, transaction);
         SqlResults results;
@@ -115,6 +128,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         }
         catch (StoreFailedException failure) when (SqlTransaction.IsConflict(failure.Error))
         {
+            _conflict = failure.Error;
             return null;
         }
         catch (Exception failure) when (run.Request.ErrorOf(failure) is { Code: SqlErrors.Code } error)
@@ -170,6 +184,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
 
         if (error is not null)
         {
+            _conflict = error;
             return SqlTransaction.IsConflict(error) ? null : run.Scope.Fail<SqlResults>(SqlErrors.OfRefusal(error));
         }
 

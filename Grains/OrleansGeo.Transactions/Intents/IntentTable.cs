@@ -15,6 +15,9 @@ internal sealed class IntentTable
     /// <summary>Test builds only: an intent counts as a version although the request that it carries has no record yet.</summary>
     public const string BugPassesCarried = "transactions.passes-carried";
 
+    /// <summary>Test builds only: a scan passes intents that were written before a schema fence.</summary>
+    public const string BugPassesOldSchema = "scans.pass-old-schema";
+
     private readonly Dictionary<Key, Intent> _byKey = [];
     private readonly SortedSet<Key> _keys = [];
     private readonly SortedDictionary<Key, List<Intent>> _sharedLocks = [];
@@ -57,7 +60,7 @@ internal sealed class IntentTable
     }
 
     /// <summary>Adds an intent, replacing the key's existing one, or a shared lock, replacing the transaction's own.</summary>
-    public void Put(Intent intent, MonoTime now)
+    public void Put(Intent intent, MonoTime now, bool isNew = false)
     {
         if (intent.IsSharedLock)
         {
@@ -75,7 +78,7 @@ internal sealed class IntentTable
         Bytes += SizeOf(intent);
         if (!_byTransaction.TryGetValue(intent.By.Id, out var keys))
         {
-            _byTransaction.Add(intent.By.Id, keys = new(now));
+            _byTransaction.Add(intent.By.Id, keys = new(now) { HasCurrentSchema = isNew });
         }
 
         keys.Add(intent.Key);
@@ -166,7 +169,7 @@ internal sealed class IntentTable
     /// <summary>Since when a transaction has intents or shared locks here, on this node's clock; now if it has none.</summary>
     public MonoTime Since(TransactionId id, MonoTime now) => _byTransaction.TryGetValue(id, out var keys) ? keys.Since : now;
 
-    /// <summary>The first intent of a span that locks its key at or below a timestamp; null if there is none.</summary>
+    /// <summary>The first intent of a span that may become a version at or below a timestamp; null if there is none.</summary>
     public Intent? FirstLocked(KeySpan span, HlcTimestamp at)
     {
         if (at < Earliest || span.IsEmpty)
@@ -174,7 +177,34 @@ internal sealed class IntentTable
             return null;
         }
 
-        return In(span).FirstOrDefault(intent => intent.Timestamp <= at);
+        return In(span).FirstOrDefault(intent => intent.Timestamp <= at && CommitsAbove(intent.By.Id) < at);
+    }
+
+    /// <summary>The timestamp at or below which a transaction is known not to commit; zero if there is none.</summary>
+    public HlcTimestamp CommitsAbove(TransactionId id) => _byTransaction.GetValueOrDefault(id)?.CommitsAbove ?? HlcTimestamp.Zero;
+
+    /// <summary>
+    /// True if scans may pass the intents of a transaction that commits later. The scans of a change of the schema must not pass those
+    /// that were written before its fence.
+    /// </summary>
+    public bool MayBePushed(TransactionId id) => _byTransaction.GetValueOrDefault(id) is { HasCurrentSchema: true };
+
+    /// <summary>Notes in memory that a transaction does not commit at or below a timestamp.</summary>
+    public void NotePushed(TransactionId id, HlcTimestamp above)
+    {
+        if (MayBePushed(id))
+        {
+            _byTransaction[id].CommitsAbove = HlcTimestamp.Later(CommitsAbove(id), above);
+        }
+    }
+
+    /// <summary>Notes that the range refuses the schema versions with which the present intents may have been written.</summary>
+    public void NoteFence()
+    {
+        foreach (var keys in _byTransaction.Values)
+        {
+            keys.HasCurrentSchema = PlantedBug.Is(BugPassesOldSchema);
+        }
     }
 
     /// <summary>The part of a span, around one of its keys, in which no key has an intent; empty if that key has one.</summary>

@@ -22,6 +22,12 @@ internal sealed class TransactionKeys(MonoTime since) : IReadOnlyCollection<Key>
     /// <summary>The commit timestamp that the coordinator has announced; null if none is known.</summary>
     public HlcTimestamp? CommittedAt { get; set; }
 
+    /// <summary>It is known to commit above this timestamp, if it commits.</summary>
+    public HlcTimestamp CommitsAbove { get; set; }
+
+    /// <summary>True if its first intent was written after the last schema fence of the range. False if that is not known.</summary>
+    public bool HasCurrentSchema { get; set; }
+
     public int Count { get; private set; }
 
     public void Add(Key key)

@@ -97,6 +97,8 @@ internal static class PlantedBugs
         new(Sql.SqlTransaction.BugLeavesExpiredRows, Scenario.Swarm, 8),
         new(RangeLocks.BugFindsNoLoss, Scenario.Swarm, 19),
         new(Localities.RandomKeys.BugTrustsShown, Scenario.Swarm, 2),
+        new(Sql.SnapshotReads.BugLastUpdaterWins, Scenario.Swarm),
+        new(Sql.BlockSnapshot.BugRenews, Scenario.Swarm),
         new(Localities.MovedChildren.BugMovesTwice, Scenario.Swarm, 34),
         new(Localities.StatementReads.BugForgetsAll, Scenario.Swarm, 27),
     ];

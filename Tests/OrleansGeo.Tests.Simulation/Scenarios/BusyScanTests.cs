@@ -20,7 +20,7 @@ public sealed class BusyScanTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Most_scans_take_less_than_one_and_a_half_seconds(bool hasConditions)
+    public void Every_scan_takes_less_than_one_and_a_half_seconds(bool hasConditions)
     {
         CreateAccounts();
         for (var client = 0; client < Clients; client++)
@@ -39,7 +39,7 @@ public sealed class BusyScanTests
         var scans = Enumerable.Range(0, Scans).Select(i => _host.Measure(() => Sum(1 + (i % 9)))).OrderBy(static scan => scan.Ms).ToArray();
         TestContext.Current.TestOutputHelper?.WriteLine($"ms: {string.Join(' ', scans.Select(static scan => (int)scan.Ms))}");
         Assert.All(scans, static scan => Assert.Equal(0, scan.Value));
-        Assert.InRange(scans[Scans * 3 / 4].Ms, 0, 1_500);
+        Assert.InRange(scans[^1].Ms, 0, 1_500);
     }
 
     private static ImmutableArray<Datum> KeyOf(long key) => [Datum.FromInt64(key)];

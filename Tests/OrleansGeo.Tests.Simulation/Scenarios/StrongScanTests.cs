@@ -1,6 +1,7 @@
 using OrleansGeo.Localities;
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Sql;
 using OrleansGeo.Tests.Simulation.Seeds;
 using OrleansGeo.Transactions;
 using static OrleansGeo.Simulation.Scenarios.TransactionStory;
@@ -95,11 +96,58 @@ public sealed class StrongScanTests
         Assert.Equal([1, 0, 1], _story.Values(1).Values);
     }
 
-    // Each attempt takes about a second, because its first request to one range is lost.
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(TransactionRecovery.BugPushesResolved, "missed")]
+    public void Scan_does_not_pass_a_transaction_whose_other_intents_are_resolved()
+    {
+        var (near, isSearching) = (Host.RangeOf(Near).Id, false);
+        var farIntents = Host.NodeOf(Host.LeaseholderOf(Far)).Replicas[Host.RangeOf(Far).Id].Data.Intents;
+        _story.Lose(static passing => passing.Operation?.Unwrapped
+            is RangeOperation.Finish or RangeOperation.AnnounceCommit or RangeOperation.FindIntents);
+        Ok(_story.Transact(4, AddOne("k", Far, Near)));
+        _story.Once(static passing => passing.Operation?.Unwrapped is RangeOperation.FindIntents, () => isSearching = true);
+        GeoResult<ScanPage>? answer = null;
+        Host.Begin(async () => answer = await Host.StoreOf(new(1))!.ScanAsync(Near, s_all, ReadBound.Strong, s_patient, default));
+        Host.RunUntil(() => isSearching, 2_000, "the scan has not searched for the intents");
+
+        // The range of the scan learns nothing but that the other intent is gone.
+        _story.LoseNothing();
+        _story.Lose(passing => passing.Operation?.Unwrapped switch
+        {
+            RangeOperation.Finish => passing.Range == near,
+            RangeOperation.FindIntents => farIntents.Count > 0,
+            var other => other is RangeOperation.UpdateTransactionRecord or RangeOperation.AnnounceCommit,
+        });
+        Host.World.RunUntil(() => answer is not null, Host.World.NowMicros + 2_700_000);
+        _story.LoseNothing();
+        Host.RunUntil(() => answer is not null, 20_000, "the scan did not end");
+        Assert.True(Ok(answer!).Rows[0].Row["v"].AsInt64() == 1, "the scan has missed a commit");
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(IntentTable.BugPassesOldSchema, "violates")]
+    public void Validation_of_a_check_waits_for_a_blocked_transaction()
+    {
+        var far = Host.RangeOf(Far).Id;
+        _story.Lose(passing => passing.Range == far && passing.Operation?.Unwrapped is RangeOperation.WriteIntents);
+        var blocked = _story.Begin(1, AddOne("k", Near, Far), timeoutMs: 15_000);
+        Host.RunFor(100);
+        GeoResult<SqlResults>? added = null;
+        var check = new SqlText("ALTER TABLE near ADD CHECK (v = 0)", []);
+        Host.Begin(async () => added = await Host.StoreOf(new(2))!.ExecuteSqlAsync("geo", check, ReadBound.Strong, s_patient, default));
+        Host.RunFor(5_000);
+        _story.LoseNothing();
+        Host.RunUntil(() => blocked.Answer is not null && added is not null, 30_000, "the requests did not end");
+
+        Assert.False(blocked.Answer!.IsOk && added!.IsOk, "a row violates the new check");
+    }
+
+    // An attempt takes about a second, because its first request to one range is lost.
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [ShowsPlantedBug(ImpatientScans.BugEndsEveryAttempt, "did not commit", false)]
     public void A_slow_transaction_commits_beside_steady_scans(bool isOpen)
     {
         var (far, seen, request) = (Host.RangeOf(Far).Id, new HashSet<TransactionId>(), AddOne("k", Near, Far));
@@ -114,7 +162,7 @@ public sealed class StrongScanTests
         }
 
         Assert.True(isCommitted, "the transaction did not commit");
-        Assert.InRange(seen.Count, 2, 5);
+        Assert.Single(seen);
 
         async Task<bool> CommitOpenAsync()
         {

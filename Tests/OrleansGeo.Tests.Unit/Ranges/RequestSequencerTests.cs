@@ -199,7 +199,7 @@ public sealed class RequestSequencerTests : IRequestRunner, IDisposable
 
     RangeOutcome? IRequestRunner.RefuseOldRoute(LatchedRequest request) => null;
 
-    void IRequestRunner.AbortIfBlocked(TransactionTag transaction) => Assert.Fail("no scan waits here");
+    void IRequestRunner.Push(TransactionTag transaction) => Assert.Fail("no scan waits here");
 
     void IRequestRunner.Watch(TransactionTag transaction, bool mustEnd) =>
         _range.Note($"{(mustEnd ? "end" : "watch")} {transaction.Id.Low}");

@@ -10,7 +10,7 @@ internal static class BackendMessages
     private const int TagCharsMax = 40;
 
     private static readonly (char Field, string Fact)[] s_errorFields =
-        [('D', SqlFacts.Detail), ('P', SqlFacts.Position), ('c', SqlFacts.Column), ('n', SqlFacts.Constraint)];
+        [('D', SqlFacts.Detail), ('H', SqlFacts.Hint), ('P', SqlFacts.Position), ('c', SqlFacts.Column), ('n', SqlFacts.Constraint)];
 
     public static void AuthenticationOk(this MessageWriter writer) => writer.AddInt32(0).End('R');
 

@@ -31,6 +31,8 @@ internal sealed class OpenScanCalls(GatewayServices core, OpenReads reads, OpenT
         {
             var range = core.Router.Find(core.View, route, before: scan.Descending);
             var upTo = range is null || hasGrown ? HlcTimestamp.Max : transaction.IgnoredAbove(range.Span.Intersect(scan.Span));
+            var isPinned = transaction.IsPinnedAt(scan.Span.Start);
+            upTo = isPinned ? HlcTimestamp.Zero : upTo;
             scan = scan with { UpTo = upTo };
             var end = await reads.ScanRangeAsync(scope, transaction, scan);
             if (end.Outcome is RangeOutcome.Moved && !scope.IsOver)
@@ -44,7 +46,8 @@ internal sealed class OpenScanCalls(GatewayServices core, OpenReads reads, OpenT
             }
 
             // If the range was merged, later versions may be ignored only for the keys that it had before.
-            hasGrown = upTo != HlcTimestamp.Max && !range!.Span.Contains(Covered(scan.Span, read.Resume, scan.Descending));
+            hasGrown = !isPinned && upTo != HlcTimestamp.Max
+                && !range!.Span.Contains(Covered(scan.Span, read.Resume, scan.Descending));
             if (!hasGrown || PlantedBug.Is("merges.scan-ignores-new-keys"))
             {
                 return (read, upTo, null);

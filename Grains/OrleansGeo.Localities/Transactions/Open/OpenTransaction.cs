@@ -80,6 +80,12 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>The timestamp at which all reads are valid; null before the first read.</summary>
     public HlcTimestamp? ReadAt { get; set; }
 
+    /// <summary>The partitions in which it ignores all newer versions, or null; see <see cref="SnapshotTimestamps"/>.</summary>
+    public IReadOnlySet<long>? Pinned { get; set; }
+
+    /// <summary>The stored key that its last conflict has named.</summary>
+    public Key? ConflictKey { get; set; }
+
     /// <summary>The time at which the first of the rows that it has seen expires. Its reads are valid only below that.</summary>
     public HlcTimestamp ExpiresAt { get; set; } = HlcTimestamp.Max;
 
@@ -114,7 +120,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     public int SpansSearched => _spansRead.Count;
 
     /// <summary>The tables that it uses, each as it was when the transaction first used it.</summary>
-    public RequestSchemaVersions Tables { get; } = new();
+    public RequestSchemaVersions Tables { get; init; } = new();
 
     /// <summary>The rows that it is going to write.</summary>
     public WriteBuffer Writes { get; set; } = WriteBuffer.Empty;
@@ -306,7 +312,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// </summary>
     public HlcTimestamp IgnoredAbove(KeySpan span)
     {
-        if (PlantedBug.Is(BugTrustsClocks))
+        if (IsPinnedAt(span.Start) || PlantedBug.Is(BugTrustsClocks))
         {
             return HlcTimestamp.Zero;
         }
@@ -324,7 +330,12 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
 
     /// <summary>Returns the same for one key.</summary>
     public HlcTimestamp IgnoredAbove(Key key) =>
-        _keysRead.TryGetValue(key, out var upTo) && !PlantedBug.Is(BugTrustsClocks) ? upTo : IgnoredAbove(KeySpan.Of(key));
+        _keysRead.TryGetValue(key, out var upTo) && !IsPinnedAt(key) && !PlantedBug.Is(BugTrustsClocks)
+            ? upTo
+            : IgnoredAbove(KeySpan.Of(key));
+
+    /// <summary>True if a key is in one of the <see cref="Pinned"/> partitions.</summary>
+    public bool IsPinnedAt(Key key) => Pinned?.Contains(TableKeys.TableOf(key.Span)) == true;
 
     /// <summary>
     /// Records that a part of a range was read. Everything that was acknowledged there before is at or below a timestamp.

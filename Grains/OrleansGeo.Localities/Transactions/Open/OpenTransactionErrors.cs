@@ -51,6 +51,7 @@ internal static class OpenTransactionErrors
     // A key in a scanned span may be that of a row, or of an entry of an index, which the transaction has never seen.
     private static GeoError? ConflictAt(SystemView view, OpenTransaction transaction, Key? stored, string what)
     {
+        transaction.ConflictKey = stored;
         if (stored is not { } key || !TableKeys.TryDecodeRow(key.Span, out var partition, out var indexId, out var columns)
             || view.TableOf(partition)?.Info is not { } table)
         {

@@ -74,6 +74,10 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         {
             RowLocks.LockForNode(range, caller, rows);
         }
+        else if (operation is RangeOperation.ConfirmLeases leases)
+        {
+            Reply(caller, NodeTimestamps.Confirm(node, leases.Parts));
+        }
         else if (operation is RangeOperation.UnlockRows or RangeOperation.AdoptLocks)
         {
             RowLocks.Receive(operation);

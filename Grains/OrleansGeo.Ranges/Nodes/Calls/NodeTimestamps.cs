@@ -1,8 +1,26 @@
 namespace OrleansGeo.Ranges;
 
-/// <summary>Answers <see cref="RangeOperation.LatestTimestamps"/> by asking each replica of this node as the caller would.</summary>
+/// <summary>Answers the requests for the timestamps of several ranges of this node.</summary>
 internal static class NodeTimestamps
 {
+    /// <inheritdoc cref="RangeOperation.ConfirmLeases"/>
+    public static RangeOutcome.TimestampsFound Confirm(Node node, ImmutableArray<RangePart> parts)
+    {
+        var lacking = ImmutableArray.CreateBuilder<UnansweredPart>();
+        foreach (var (position, part) in parts.Index())
+        {
+            var replica = node.Replicas.GetValueOrDefault(part.Range);
+            if (replica is not { Stopped: false, MergeState.IsFrozen: false, Descriptor: { } range }
+                || !range.Span.Contains(part.Span) || !replica.MayServe())
+            {
+                lacking.Add(new(position, replica?.Core.Leader ?? NodeId.None));
+            }
+        }
+
+        return new(node.Clock.Now(), lacking.DrainToImmutable());
+    }
+
+    /// <summary>Answers <see cref="RangeOperation.LatestTimestamps"/> by asking each replica of this node as the caller would.</summary>
     public static async Task AnswerAsync(Node node, Caller caller, ImmutableArray<RangePart> parts)
     {
         // Answer in time, also if some ranges still wait for transactions.

@@ -74,7 +74,7 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
         var stored = target.Read();
         var equalities = key.Columns.Select(part =>
             target.Scope.Resolver.Operator("=", PartOf(stored.Values, part), PartOf(insert.Values, part)));
-        _plan.Root = new ApplyNode(JoinKind.Left, _plan.Root, stored.Scan, And.Of(equalities));
+        _plan.Root = new ApplyNode(JoinKind.Left, _plan.Root, stored.Scan with { IsArbiter = true }, And.Of(equalities));
         return stored;
     }
 
