@@ -11,7 +11,9 @@ internal static class UnfinishedTables
     /// <summary>Returns the name that a table has until its restore is complete.</summary>
     public static string Name(string operation, int position) => $"{Prefix}{operation}-{position + 1}";
 
-    public static bool IsName(string table) => table is ['_', ..] && table.StartsWith(Prefix, StringComparison.Ordinal);
+    /// <summary>True also for the <see cref="AdvisoryTable"/>, which must be hidden in the same places.</summary>
+    public static bool IsName(string table) =>
+        (table is ['_', ..] && table.StartsWith(Prefix, StringComparison.Ordinal)) || AdvisoryTable.IsName(table);
 
     /// <summary>Returns the arguments of <see cref="Name"/>; null for the name of any other table.</summary>
     public static (string Operation, int Position)? Parse(string table) =>
@@ -22,5 +24,7 @@ internal static class UnfinishedTables
     /// <summary>Returns null when a request may use a table with this name.</summary>
     public static GeoError? Check(TableRef name) => !IsName(name.Table) ? null : new(
         GeoErrorKind.Unprocessable, "table-unfinished",
-        $"the name {name.Table} belongs to a restore or copy; the table can be used when it has its own name", "table");
+        AdvisoryTable.IsName(name.Table) ? $"the table {name.Table} has the advisory locks of its database, and no request can use it"
+            : $"the name {name.Table} belongs to a restore or copy; the table can be used when it has its own name",
+        "table");
 }

@@ -38,6 +38,7 @@ internal static class SqlStates
     public const string ReadOnlyTransaction = "25006";
     public const string NoActiveTransaction = "25P01";
     public const string InFailedTransaction = "25P02";
+    public const string IdleInTransaction = "25P03";
     public const string DependentObjects = "2BP01";
     public const string UndefinedSavepoint = "3B001";
     public const string InvalidCatalogName = "3D000";

@@ -77,6 +77,8 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
 
     Task<RangeOutcome> INodeGateway.AnswerSequenceAsync(RangeOperation operation) => _core.Sequences.AnswerAsync(operation);
 
+    Task<RangeOutcome> INodeGateway.AnswerAdvisoryAsync(RangeOperation operation) => _core.Advisory.AnswerAsync(operation);
+
     RangeOutcome INodeGateway.FindTransactions(RangeOperation question) => question is RangeOperation.FindLockOwners owners
         ? _core.Locks.Find(owners)
         : _core.TableUsers.FindHere((RangeOperation.FindTableUsers)question);

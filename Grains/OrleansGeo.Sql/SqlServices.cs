@@ -69,7 +69,8 @@ internal sealed class SqlServices
         handlers.Add<CancelSql, SqlCancelAnswer>("sql-cancel", Batches.CancelAsync);
         handlers.Add("sql-batch", running.Limit<ExecuteSqlBatch, SqlBatchAnswer>(
             (scope, request) => new BatchRun(this, scope, request).RunAsync(),
-            isAdmitted: static request => request.Batch.Session.Block is { Transaction: not null } or { TableLocks: not null }));
+            isAdmitted: static request => request.Batch.Session is { Block: { Transaction: not null } or { TableLocks: not null } }
+                or { Link.HasAdvisoryLocks: true }));
         handlers.Add<FetchSqlRows, SqlResult>("sql-fetch", Streams.FetchAsync);
         handlers.Add("sql-step", running.Limit<StepSqlBlock, SqlStepAnswer>(Blocks.AnswerAsync, static request => request.Step.Number > 0));
         handlers.Add("sql-step", running.Limit<StepSqlBlockWithReads, SqlStepAnswer>(

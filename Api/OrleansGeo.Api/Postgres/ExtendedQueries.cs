@@ -342,6 +342,7 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
 
     private QueryOutcome Failed(GeoError error)
     {
+        session.CheckNotTerminated(error);
         writer.ErrorResponse(error);
         return new(HasFailed: true);
     }

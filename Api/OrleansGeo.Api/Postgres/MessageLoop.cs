@@ -191,6 +191,7 @@ internal sealed class MessageLoop : IDisposable
 
         if (answer.Error is { } error)
         {
+            _session.CheckNotTerminated(error);
             _writer.ErrorResponse(error);
         }
         else if (answer.IsPaused)

@@ -153,7 +153,12 @@ internal sealed partial class PostgresServer
         ConnectionContext connection, PostgresTransport transport, StartupPacket.Startup startup, ConnectionCaller caller,
         CancellationToken stopping, CancellationToken stopped)
     {
-        var session = new StoreSession(_store, caller, startup.Database, new(startup.User, startup.Settings));
+        // The node may call the link after the connection has ended. These have no timer and no wait handle, so they need no disposal.
+        CancellationTokenSource[] waits = [new(), new()];
+        await using var onStopping = stopping.Register(waits[0].Cancel);
+        await using var onStopped = stopped.Register(waits[1].Cancel);
+        var link = new Sql.SqlSessionLink(() => _ = Task.WhenAll(waits.Select(static wait => wait.CancelAsync())));
+        var session = new StoreSession(_store, caller, startup.Database, new(startup.User, startup.Settings) { Link = link });
         await using var onClose = connection.ConnectionClosed.Register(session.Abandon);
         await using var onStop = stopped.Register(session.Abandon);
         transport.Writer.AuthenticationOk();
@@ -162,11 +167,11 @@ internal sealed partial class PostgresServer
         {
             transport.Writer.BackendKeyData(key.ProcessId, key.Secret);
             using var messages = new MessageLoop(transport.Reader, transport.Writer, session, caller, _limits);
-            await messages.RunAsync(stopping, stopped);
+            await messages.RunAsync(waits[0].Token, waits[1].Token);
         }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested || session.Termination is not null)
         {
-            throw new ConnectionEndedException(session.Report(s_stops));
+            throw new ConnectionEndedException(session.Termination ?? session.Report(s_stops));
         }
         finally
         {

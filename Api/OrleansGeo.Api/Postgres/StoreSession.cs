@@ -12,6 +12,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     private const int ResetCharsMax = 256;
 
     private readonly Lock _lock = new();
+    private readonly SqlSessionLink? _link = start.Link;
     private RequestOptions _options = new(TimeSpan.FromMilliseconds(GeoRequest.TimeoutMsMax)) { Source = caller.Source };
     private SqlSession _session = start with { IsInProcess = true };
     private ImmutableSortedDictionary<string, string> _reported = ImmutableSortedDictionary<string, string>.Empty;
@@ -30,6 +31,9 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
 
     /// <summary>True if statements without BEGIN wait for their commit.</summary>
     public bool HasImplicitBlock => _session.Block is { IsExplicit: false };
+
+    /// <summary>The error that ends the connection, once its node has ended the session; else null.</summary>
+    public GeoError? Termination => _link?.Ending is { } ending ? Report(ending) : null;
 
     /// <summary>Checks the database and the settings, and returns the id of the node.</summary>
     /// <exception cref="ConnectionEndedException">They are refused.</exception>
@@ -120,11 +124,15 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     /// <summary>See <see cref="SqlBlock.Report"/>.</summary>
     public GeoError Report(GeoError error) => _session.Block?.Report(error, PostgresError.StateOf(error)) ?? error;
 
-    /// <summary>Rolls the open transaction back, when the connection has ended.</summary>
-    public Task RollBackAsync() => _session.Block is null
-        ? Task.CompletedTask
-        : store.ExecuteSqlBatchAsync(
-            database, NewBatch([new("ROLLBACK", [], [])]), RequestOptions.Default with { CancelTarget = _options.CancelTarget }, default);
+    /// <summary>Rolls the open transaction back and releases the advisory locks, when the connection has ended.</summary>
+    public Task RollBackAsync()
+    {
+        _link?.IsClosed = true;
+        var options = RequestOptions.Default with { CancelTarget = _options.CancelTarget };
+        return _session.Block is null && _link is not { HasAdvisoryLocks: true }
+            ? Task.CompletedTask
+            : store.ExecuteSqlBatchAsync(database, NewBatch([new("ROLLBACK", [], [])]), options, default);
+    }
 
     /// <summary>Returns the settings that have changed since the last call.</summary>
     public ImmutableSortedDictionary<string, string> TakeReported()
@@ -154,6 +162,16 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
         {
             _isAbandoned = true;
             _ = _running?.CancelAsync();
+        }
+    }
+
+    /// <summary>Call it before an error is written.</summary>
+    /// <exception cref="ConnectionEndedException">The connection is terminated, which has probably caused the error.</exception>
+    public void CheckNotTerminated(GeoError error)
+    {
+        if (Termination is { } termination)
+        {
+            throw new ConnectionEndedException(PostgresError.StateOf(error) == PostgresError.OutcomeUnknown ? error : termination);
         }
     }
 

@@ -42,6 +42,10 @@ internal sealed record SqlSession(string User, ImmutableSortedDictionary<string,
     [NotEncoded]
     public bool IsInProcess { get; init; }
 
+    /// <summary>Its link to the node; null if it has none. Advisory locks need it.</summary>
+    [NotEncoded]
+    public SqlSessionLink? Link { get; init; }
+
     /// <summary>The lowest timestamp at which its next optimistic block may read.</summary>
     [NotEncoded]
     public HlcTimestamp SeenAt { get; init; }
@@ -122,6 +126,10 @@ internal sealed record SqlBlock(long BeganUnixMs, ImmutableSortedDictionary<stri
     [NotEncoded]
     public SqlReadSet? GlobalReads { get; init; }
 
+    /// <summary>The number of its statements that call functions of advisory locks, without those that were rolled back.</summary>
+    [NotEncoded]
+    public int AdvisoryLevel { get; init; }
+
     /// <summary>The number of steps that were sent to the open transaction. A savepoint is the state after so many.</summary>
     public int Steps { get; init; }
 
@@ -166,4 +174,8 @@ internal sealed record SqlSavepoint(
 {
     /// <summary>True if a later change of the schema has committed the block so far.</summary>
     public bool IsBeforeDefinition { get; init; }
+
+    /// <inheritdoc cref="SqlBlock.AdvisoryLevel"/>
+    [NotEncoded]
+    public int AdvisoryLevel { get; init; }
 }

@@ -22,6 +22,10 @@ internal sealed record SqlConnection(
     /// <summary>The values that the session has got from sequences; null unless the statement reads them. From cluster version 3.</summary>
     [NotEncoded]
     public SqlSequenceValues? CurrentValues { get; init; }
+
+    /// <summary>Null unless the session has advisory locks, or the statement calls their functions. From cluster version 3.</summary>
+    [NotEncoded]
+    public SqlAdvisoryClaim? Advisory { get; init; }
 }
 
 /// <summary>Identifies the open transaction of a block.</summary>

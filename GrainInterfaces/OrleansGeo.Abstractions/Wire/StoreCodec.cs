@@ -27,6 +27,7 @@ internal static partial class StoreCodec
 
     // The flag before a connection that is followed by its current values. Older builds refuse it.
     private const byte WithCurrentValues = 2;
+    private const byte WithAdvisoryClaim = 7;
 
     private const byte GlobalEverywhere = 3;
     private const byte GlobalExcept = 4;
@@ -129,6 +130,15 @@ internal static partial class StoreCodec
 
     public static void WriteOptionalConnection(CodecWriter writer, SqlConnection? connection)
     {
+        if (connection?.Advisory is { } claim)
+        {
+            writer.WriteByte(WithAdvisoryClaim);
+            Write(writer, connection);
+            writer.WriteOptional(connection.CurrentValues, Write);
+            Write(writer, claim);
+            return;
+        }
+
         if (connection?.CurrentValues is not { } values)
         {
             writer.WriteOptional(connection, Write);
@@ -145,6 +155,11 @@ internal static partial class StoreCodec
         0 => null,
         1 => ReadSqlConnection(ref reader),
         WithCurrentValues => ReadSqlConnection(ref reader) with { CurrentValues = ReadSqlSequenceValues(ref reader) },
+        WithAdvisoryClaim => ReadSqlConnection(ref reader) with
+        {
+            CurrentValues = reader.ReadOptional(ReadSqlSequenceValues),
+            Advisory = ReadSqlAdvisoryClaim(ref reader),
+        },
         var flag => throw new CodecException($"this build does not know the form {flag} of a connection"),
     };
 

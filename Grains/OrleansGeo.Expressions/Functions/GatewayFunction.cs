@@ -7,7 +7,7 @@ namespace OrleansGeo.Expressions;
 /// <param name="hasEffects">
 /// True if a call does more than return a value. It is then made for one row at a time, and only for the rows that the statement needs.
 /// </param>
-internal sealed class GatewayFunction(string name, ImmutableArray<SqlType> parameters, SqlType result, bool hasEffects)
+internal class GatewayFunction(string name, ImmutableArray<SqlType> parameters, SqlType result, bool hasEffects)
     : Routine(name, parameters, result, FunctionTraits.Volatile)
 {
     public const string Sleep = "pg_sleep";
@@ -20,5 +20,6 @@ internal sealed class GatewayFunction(string name, ImmutableArray<SqlType> param
     public static void AddTo(FunctionCatalog catalog)
     {
         catalog.Add(new GatewayFunction(Sleep, [SqlType.Double], SqlType.Void, hasEffects: true));
+        AdvisoryFunction.AddAllTo(catalog);
     }
 }

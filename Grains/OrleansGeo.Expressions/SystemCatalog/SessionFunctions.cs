@@ -21,9 +21,6 @@ internal static class SessionFunctions
         catalog.Add("current_schemas", [SqlType.Boolean], name.ToArray(), Schemas, FunctionTraits.Stable);
         catalog.Add("pg_encoding_to_char", SqlType.Integer, name,
             number => SqlValue.Text(number.AsInt64 == BuiltInObjects.Utf8 ? "UTF8" : ""));
-
-        // No function takes an advisory lock, so there is none to release.
-        catalog.Add("pg_advisory_unlock_all", [], SqlType.Void, _ => SqlValue.Text(""), FunctionTraits.Volatile);
     }
 
     /// <summary>True for a call whose result depends on the search path.</summary>

@@ -240,9 +240,6 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
         return ((first - next) / Sequence.Increment >= 0, error);
     }
 
-    private Task<CallEnd> WriteAsync(RequestState scope, WriteKind kind, byte[] value, Precondition? condition = null)
-    {
-        var (name, write) = (RowWrites.Unnamed(core), new KeyWrite(kind, Key, value, condition ?? Precondition.None));
-        return core.AskAsync(scope, Key, new RangeOperation.Write([write], name.Id, name.BodyHash, name.RetainMs, false));
-    }
+    private Task<CallEnd> WriteAsync(RequestState scope, WriteKind kind, byte[] value, Precondition? condition = null) =>
+        RowWrites.WriteUnnamedAsync(core, scope, new(kind, Key, value, condition ?? Precondition.None));
 }

@@ -19,6 +19,13 @@ internal sealed class RowWrites(
     /// <summary>Makes a random request id, for a request without an idempotency key.</summary>
     public static RequestName Unnamed(GatewayServices core) => new(core.RandomId(), EmptyBodyHash, RequestName.UnnamedRetainMs);
 
+    /// <summary>Sends one write of a stored key that no client has named.</summary>
+    public static Task<CallEnd> WriteUnnamedAsync(GatewayServices core, RequestState scope, KeyWrite write)
+    {
+        var name = Unnamed(core);
+        return core.AskAsync(scope, write.Key, new RangeOperation.Write([write], name.Id, name.BodyHash, name.RetainMs, false));
+    }
+
     /// <summary>Names a write with an idempotency key. The position is that in its batch.</summary>
     public static RequestName NameOf(TableRef name, TableInfo table, RowWrite write, string idempotencyKey, int position) => new(
         RequestIds.FromKey(name.Database, idempotencyKey, position), RequestIds.BodyHash(table.Identity, write),

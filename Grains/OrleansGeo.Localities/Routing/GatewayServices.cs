@@ -15,7 +15,7 @@ internal sealed class GatewayServices
     {
         Host = host;
         Availability = new(host);
-        ReadReplicas = new(this);
+        (ReadReplicas, Advisory) = (new(this), new(this));
         (Distances, Locks) = (new(this), new(this));
         (Homes, Forwarder) = (new(this), new(this));
         (Sequences, Reservations, Defaults) = (new(this), new(this), new(this));
@@ -41,6 +41,8 @@ internal sealed class GatewayServices
     public MeasuredDistances Distances { get; }
 
     public LockHolders Locks { get; }
+
+    public AdvisorySessions Advisory { get; }
 
     public RequestHomes Homes { get; }
 

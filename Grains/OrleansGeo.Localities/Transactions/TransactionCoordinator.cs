@@ -69,7 +69,7 @@ internal sealed class TransactionCoordinator(
     private RequestName Request => isNamed || _wasTriedInOneRange ? name : RequestName.None;
 
     // A staged record would commit the transaction before its locks are checked.
-    private bool MayStage => body.LockedKeys.IsEmpty;
+    private bool MayStage => body.LockedKeys.IsEmpty && body.Fence is null;
 
     private HlcTimestamp ExpiresAt => PlantedBug.Is(BugCommitsExpired) ? HlcTimestamp.Max : body.ExpiresAt;
 
@@ -125,7 +125,7 @@ internal sealed class TransactionCoordinator(
     private async ValueTask<GeoResult<TransactionResult>?> AttemptAsync()
     {
         if (_isHeavy || !body.Spans.IsEmpty || body.Plan.Keys.IsEmpty || body.Plan.Requests is not null || body.References is not null
-            || LargePlan.Of(body.Plan, core.Host.TransactionPartBytes) is not null)
+            || body.Fence is not null || LargePlan.Of(body.Plan, core.Host.TransactionPartBytes) is not null)
         {
             return await WriteOverRangesAsync();
         }
@@ -327,7 +327,13 @@ internal sealed class TransactionCoordinator(
                 return isParentGone ? await RefuseAsync(OpenBody.Changed) : EndOrRetry(refresh.Error);
             }
 
-            if (!MayStage && !PlantedBug.Is(BugChecksLocksEarly)
+            if (body.Fence is { } fence && await fence(scope) is { } forbidden)
+            {
+                resolver.Abandon(attempt);
+                return Fail(forbidden);
+            }
+
+            if (!body.LockedKeys.IsEmpty && !PlantedBug.Is(BugChecksLocksEarly)
                 && await scope.Holder!.CheckAsync(scope, body.LockedKeys) is not { Holds: true, Error: null } and var locks)
             {
                 resolver.Abandon(attempt);

@@ -26,6 +26,9 @@ internal interface INodeGateway : IGeoStore
     /// <summary>Answers <see cref="RangeOperation.TakeSequenceValues"/> and <see cref="RangeOperation.ReturnSequenceValues"/>.</summary>
     Task<RangeOutcome> AnswerSequenceAsync(RangeOperation operation);
 
+    /// <summary>Answers the operations of advisory locks, such as <see cref="RangeOperation.TakeAdvisoryLock"/>.</summary>
+    Task<RangeOutcome> AnswerAdvisoryAsync(RangeOperation operation);
+
     /// <summary>Answers <see cref="RangeOperation.FindLockOwners"/> and <see cref="RangeOperation.FindTableUsers"/>.</summary>
     RangeOutcome FindTransactions(RangeOperation question);
 

@@ -133,6 +133,10 @@ internal sealed record SystemView(
         : FormerTableNames.TryGetValue((name.Database, name.Table), out var id) && !Dropped.ContainsKey(id) ? TableOf(id)
         : null;
 
+    /// <summary>Returns the tables of a database that users see in its list.</summary>
+    public IEnumerable<TableRecord> ListedTablesOf(string database) =>
+        Tables.Values.Where(table => table.Info.Database == database && !AdvisoryTable.IsName(table.Info.Spec.Name));
+
     /// <summary>The open transactions that hold tables, by the ids of their drafts.</summary>
     public ImmutableSortedDictionary<string, DraftRecord> Drafts { get; init; } =
         ImmutableSortedDictionary<string, DraftRecord>.Empty.WithComparers(StringComparer.Ordinal);

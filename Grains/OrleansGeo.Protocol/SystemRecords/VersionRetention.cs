@@ -20,7 +20,9 @@ internal static class VersionRetention
 
     /// <summary>Returns how long a table keeps its versions. A table that is being restored or copied has no setting yet.</summary>
     public static long OfTable(TableInfo? table, long defaultMs) =>
-        table is { Spec.KeepVersions: { } own } && !UnfinishedTables.IsName(table.Spec.Name) ? (long)own.TotalMilliseconds : defaultMs;
+        table is { Spec.KeepVersions: { } own, Spec.Name: var name } && (!UnfinishedTables.IsName(name) || AdvisoryTable.IsName(name))
+            ? (long)own.TotalMilliseconds
+            : defaultMs;
 
     /// <summary>
     /// Returns how long a table is kept after its drop, and its versions for an operation. A short setting does not shorten these times.

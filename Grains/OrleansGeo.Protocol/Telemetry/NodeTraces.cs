@@ -99,6 +99,9 @@ internal static class NodeTraces
         RangeOperation.FindTableUsers => "find-table-users",
         RangeOperation.TakeSequenceValues => "take-sequence-values",
         RangeOperation.ReturnSequenceValues => "return-sequence-values",
+        RangeOperation.TakeAdvisoryLock => "take-advisory-lock",
+        RangeOperation.ReleaseAdvisoryLocks => "release-advisory-locks",
+        RangeOperation.CallAdvisorySession => "call-advisory-session",
         RangeOperation.Refresh => "refresh",
         RangeOperation.FindIntents or RangeOperation.CountIntents => "find-intents",
         RangeOperation.UpdateTransactionRecord or RangeOperation.CommitSpans => "conclude",
@@ -123,6 +126,7 @@ internal static class NodeTraces
             or RangeOutcome.Rtts or RangeOutcome.TransactionalRows or RangeOutcome.GatewayAnswered or RangeOutcome.IntentsWritten
             or RangeOutcome.CurrentRecord or RangeOutcome.Frozen or RangeOutcome.LockOwnersFound or RangeOutcome.SequenceValues
             or RangeOutcome.ConditionChecked or RangeOutcome.Finished or RangeOutcome.Survivors => ("ok", false),
+        RangeOutcome.AdvisoryAnswer answer => answer.Error is null ? ("ok", false) : ("refused", true),
         RangeOutcome.Claimed => ("claimed", false),
         RangeOutcome.RowsLocked => ("rows_locked", false),
         RangeOutcome.Refused => ("refused", false),

@@ -113,7 +113,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
         var body = RequestIds.Hash($"{(purge ? "purge" : "drop")} table {name.Database} {name.Table}");
         var end = await commit.RunAsync(scope, new(name.Database, anchor, scope.IdempotencyKey, body), [anchor, owner], async found =>
         {
-            if (found[0].Value is not { } bytes || !MayDrop(scope, SystemRecords.DecodeTable(bytes, found[0].Version).Info.Id))
+            if (found[0].Value is not { } bytes || AdvisoryTable.IsName(name.Table)
+                || !MayDrop(scope, SystemRecords.DecodeTable(bytes, found[0].Version).Info.Id))
             {
                 return (null, found[1].Value is null ? CatalogReader.NoDatabase(name.Database) : CatalogReader.NoTable(name));
             }
@@ -199,7 +200,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
     /// <summary>Returns the public description of a database.</summary>
     public DatabaseInfo Info(DatabaseRecord database) => new(
         database.Id, database.Spec,
-        [.. core.View.Tables.Keys.Where(name => name.Database == database.Spec.Name).Select(static name => name.Table)]);
+        [.. core.View.ListedTablesOf(database.Spec.Name).Select(static table => table.Info.Spec.Name)]);
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanTableAsync(
         RequestState scope, string database, TableSpec spec, ImmutableArray<FoundValue> found)
@@ -217,7 +218,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
         }
 
         TableRef name = new(database, spec.Name);
-        if ((TableNames.CheckSchema(owner.Schemas, name) ?? TableNames.CheckFree(name, found[0], found[3])) is { } taken)
+        var noSchema = AdvisoryTable.IsName(spec.Name) ? null : TableNames.CheckSchema(owner.Schemas, name);
+        if ((noSchema ?? TableNames.CheckFree(name, found[0], found[3])) is { } taken)
         {
             return (null, taken);
         }

@@ -50,9 +50,10 @@ internal static class CatalogRules
     /// </param>
     public static GeoError? Check(TableSpec spec, DatabaseSpec database, out TableSpec normal)
     {
+        var badName = ReferenceEquals(spec, AdvisoryTable.Spec) ? null : CheckTableName(spec.Name);
         normal = spec = LocalityRules.WithRegionColumn(spec);
         var columns = spec.Columns;
-        if ((CheckTableName(spec.Name) ?? CheckColumns(ref columns, "columns") ?? CheckPrimaryKey(spec)) is { } error)
+        if ((badName ?? CheckColumns(ref columns, "columns") ?? CheckPrimaryKey(spec)) is { } error)
         {
             return error;
         }

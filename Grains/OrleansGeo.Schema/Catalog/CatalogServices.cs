@@ -13,6 +13,7 @@ internal sealed class CatalogServices
         Changes = new(core, Commit, Fences);
         Placement = new(core, reader, Commit);
         Alterations = new(core, reader, Commit, Fences);
+        core.Advisory.CreateTable = (scope, database) => Changes.CreateTableAsync(scope, database, AdvisoryTable.Spec);
         AddQueries(handlers);
         AddChanges(handlers);
         AddDrops(handlers);
@@ -100,5 +101,5 @@ internal sealed class CatalogServices
         Describe(scope, await Reader.TableToDescribeAsync(scope, table, bound), static record => record.Info);
 
     private Listing<TableInfo> TablesOf(string database) =>
-        new([.. _core.View.Tables.Values.Where(table => table.Info.Database == database).Select(static table => table.Info)]);
+        new([.. _core.View.ListedTablesOf(database).Select(static table => table.Info)]);
 }

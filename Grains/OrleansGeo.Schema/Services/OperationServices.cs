@@ -46,6 +46,7 @@ internal sealed class OperationServices
             new DroppedTableCleanup(core, reader, commit, fences),
             new OperationCleanup(core, commit, progress),
             new ExpiredRowCleanup(core, rows.Removal),
+            new AdvisoryLockCleanup(core),
             new BackgroundVerification(core, Differences),
         ]);
 

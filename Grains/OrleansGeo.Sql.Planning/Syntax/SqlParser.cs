@@ -39,6 +39,7 @@ internal static class SqlParser
     public static QueryStatement StatementOf(QuerySyntax query, int start, TokenCursor tokens) => new(query, start, tokens.TakenEnd - start)
     {
         SetsSequences = tokens.HasCallFrom(start, "setval"),
+        AdvisoryUse = tokens.AdvisoryUseFrom(start),
         TakesValues = tokens.HasCallFrom(start, "nextval"),
         ReadsCurrentValues = tokens.HasCallFrom(start, "currval") || tokens.HasCallFrom(start, "lastval"),
     };

@@ -25,6 +25,8 @@ internal sealed record QueryStatement(QuerySyntax Query, int Offset, int Length)
     /// <summary>True if the text calls setval.</summary>
     public bool SetsSequences { get; init; }
 
+    public AdvisoryUse AdvisoryUse { get; init; }
+
     /// <summary>True if the text calls nextval.</summary>
     public bool TakesValues { get; init; }
 

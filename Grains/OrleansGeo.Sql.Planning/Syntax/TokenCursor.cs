@@ -40,14 +40,18 @@ internal sealed class TokenCursor
     public ReadOnlyMemory<char> TextFrom(int offset) => _text.AsMemory(offset, TakenEnd - offset);
 
     /// <summary>Tells whether the tokens from the offset to the one that was taken last call a function.</summary>
-    public bool HasCallFrom(int offset, string function)
+    public bool HasCallFrom(int offset, string function) => CallsFrom(offset).Contains(function, StringComparer.Ordinal);
+
+    /// <summary>Tells what the same tokens do with advisory locks.</summary>
+    public AdvisoryUse AdvisoryUseFrom(int offset) => CallsFrom(offset).Select(AdvisoryFunction.UseOf).DefaultIfEmpty().Max();
+
+    private IEnumerable<string> CallsFrom(int offset)
     {
         for (var i = _next - 2; i >= 0 && _tokens[i].Offset >= offset; i--)
         {
-            if (_tokens[i] is { Kind: TokenKind.Word or TokenKind.QuotedName } name && name.Text == function && _tokens[i + 1].Is("("))
-                return true;
+            if (_tokens[i] is { Kind: TokenKind.Word or TokenKind.QuotedName } name && _tokens[i + 1].Is("("))
+                yield return name.Text;
         }
-        return false;
     }
 
     /// <summary>Returns a notice for each truncated name from the offset to the token that was taken last.</summary>

@@ -104,6 +104,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         var request = new PartRequest(scope, new(block.Database, text, ReadBound.Strong), part, RequestName.None)
         {
             Block = kind,
+            Advisory = text.Connection?.Advisory is { } claim ? block.BeginAdvisory(claim) : null,
             Now = block.Now,
             StatementBegan = Began,
         };
@@ -174,7 +175,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         }
 
         block.HasTriedToChange |= plan.FirstWritten is not null || plan.LocksRows;
-        var mayLeave = MayLeave && plan.ReadsRows;
+        var mayLeave = MayLeave && plan.ReadsRows && !request.Part.CallsAdvisoryFunctions;
         if (mayLeave && sql.Core.Homes.OfTables(plan.Tables) is { } home)
         {
             throw new RowsElsewhereException(home);
@@ -219,7 +220,8 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             result = (await statement.RunAsync()).Items[0];
         }
         catch (SqlException)
-            when (MayStream && statement.ResultBytes > RequestRun.ResultBytesMax && LargeResult.CanRunTwice(run.Prepared.Plan))
+            when (MayStream && statement.ResultBytes > RequestRun.ResultBytesMax && LargeResult.CanRunTwice(run.Prepared.Plan)
+                && !run.Request.Part.CallsAdvisoryFunctions)
         {
             result = await LargeResult.BeginAsync(sql, block, run);
         }

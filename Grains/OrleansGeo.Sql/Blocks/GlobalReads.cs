@@ -54,6 +54,7 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
         block.State.ReadAt = isReadCommitted ? null : remote.ReadAt;
         var here = step with { Step = new(step.Step.Id, 0, step.Step.From, SqlStepEnd.None) };
         var answer = await block.StepAsync(part, new(here, parts, MayLeave: false), refusal: null);
+        block.EndAdvisory();
         scope.Join([part]);
         scope.AddTimestamp(answer.ReadAt);
 

@@ -32,6 +32,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
     private ImmutableSortedDictionary<string, string> _settings = SqlSession.NoSettings;
     private HlcTimestamp _committedAt;
+    private AdvisoryClient? _advisory;
 
     public string Database => database;
 
@@ -180,6 +181,17 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         return Draft;
     }
 
+    /// <summary>Begins a statement with the advisory locks of its session. The commit then depends on them.</summary>
+    public AdvisoryClient BeginAdvisory(SqlAdvisoryClaim claim)
+    {
+        (_advisory ??= new(sql.Core, claim, Holder)).BeginStatement(claim);
+        State.Fence = _advisory.ConfirmAsync;
+        Holder.IsRepeatable = false;
+        return _advisory;
+    }
+
+    public void EndAdvisory() => _advisory?.Dispose();
+
     /// <inheritdoc cref="RegisteredTransaction.UseBelow"/>
     public TableUser? UseBelow(TableFence fence) =>
         State.Tables.Find(fence.Table)?.VersionInRequests < fence.Fence ? new(fence.Table, Holder.Waiter) : null;
@@ -199,6 +211,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     public void End()
     {
         Holder.ReleaseAll();
+        EndAdvisory();
         sql.RecentCommits.End(State.Nearby?.Kept ?? KeptWrites.None);
         State.Clear();
         Snapshot.Queries?.Clear();

@@ -37,6 +37,11 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
     /// <summary>The first table that it writes; null if it writes none.</summary>
     public TableSyntax? FirstWritten { get; } = Statements.Select(Script.WrittenBy).FirstOrDefault(static table => table is not null);
 
+    public AdvisoryUse AdvisoryUse { get; } = Statements.Select(Script.AdvisoryUseOf).DefaultIfEmpty().Max();
+
+    /// <summary>True if it calls a function of advisory locks. It is then not forwarded, and never runs as a stream.</summary>
+    public bool CallsAdvisoryFunctions => AdvisoryUse != AdvisoryUse.None;
+
     /// <summary>True if it leaves changes of rows or of the schema when it succeeds, or sets a sequence.</summary>
     public bool Changes => !IsRolledBack && (FirstWritten is not null
         || Statements.Any(static one => one is QueryStatement { SetsSequences: true } or DefinitionStatement { Changes: true }));
@@ -90,6 +95,15 @@ internal sealed class Script
     /// <summary>Returns the first table that the execution of a statement writes, or null.</summary>
     public static TableSyntax? WrittenBy(SqlStatement statement) =>
         (statement is ExplainStatement { Analyze: true } explain ? explain.Statement : statement as QueryStatement)?.FirstWritten;
+
+    public static AdvisoryUse AdvisoryUseOf(SqlStatement statement) => statement switch
+    {
+        QueryStatement query => query.AdvisoryUse,
+        ExplainStatement { Analyze: true } explain => explain.Statement.AdvisoryUse,
+        CreateTableAsStatement create => create.Query.AdvisoryUse,
+        DoStatement code => code.AdvisoryUse,
+        _ => AdvisoryUse.None,
+    };
 
     private static ImmutableArray<SqlStatement> StatementsOf(string text) => text.Length <= SqlText.CharsMax ? SqlParser.Parse(text)
         : throw new SqlException(SqlStates.LimitExceeded, $"the text has {text.Length} characters; the limit is {SqlText.CharsMax}");

@@ -16,6 +16,7 @@ internal sealed class GatewayCalls(PartRun run)
     public Task<SqlValue> CallAsync(GatewayFunction function, SqlValue[] arguments) => function.Name switch
     {
         GatewayFunction.Sleep => SleepAsync(arguments[0].AsDouble),
+        _ when function is AdvisoryFunction advisory => new AdvisoryFunctions(run, this).CallAsync(advisory, arguments),
         _ => throw new InvalidOperationException($"{function} has no body."),
     };
 
@@ -31,7 +32,7 @@ internal sealed class GatewayCalls(PartRun run)
     /// <summary>Returns the result of the statement that has ended, with its warnings.</summary>
     public SqlResult Finish(SqlResult result)
     {
-        result = result with { Notices = [.. _warnings] };
+        result = result with { Warnings = result.Warnings.AddRange(_warnings) };
         _warnings.Clear();
         return result;
     }

@@ -24,6 +24,9 @@ internal sealed record PartRequest(RequestState Scope, ExecuteSql Whole, ScriptP
     /// <summary>The block of the statement, whose transaction may have begun long before.</summary>
     public BlockKind Block { get; init; }
 
+    /// <summary>Null unless it has a <see cref="SqlConnection.Advisory"/>.</summary>
+    public AdvisoryClient? Advisory { get; init; }
+
     /// <summary>The result of now() in a block without a connection; else null.</summary>
     public HlcTimestamp? Now { get; init; }
 

@@ -70,6 +70,11 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResults> CollectAllAsync()
     {
+        if (run.Request.Advisory is { HasCalled: true } advisory)
+        {
+            await _thread.OnNodeAsync(() => advisory.CallAsync(run.Scope, new(AdvisoryAction.Restart)));
+        }
+
         run.Taken.BeginAttempt();
         _context.OwnRowVersion = _transaction is null ? null : ShowRowVersion;
         var results = new SqlResult[run.Prepared.Queries.Length];

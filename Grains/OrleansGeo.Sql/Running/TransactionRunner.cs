@@ -14,8 +14,8 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
 
     private readonly RequestRecords _records = new(core, rows);
 
-    public ValueTask<GeoResult<SqlResults>> RunAsync(PartRequest request) => RepeatAsync(
-        request.Scope, (Runner: this, Request: request), static (one, round) => one.Runner.TryWithSchemaAsync(one.Request, round));
+    public ValueTask<GeoResult<SqlResults>> RunAsync(PartRequest request) =>
+        request.Whole.Sql.Connection?.Advisory is { } claim ? RunWithClaimAsync(request, claim) : RepeatAsync(request);
 
     /// <summary>Repeats a transaction that no client has seen. An attempt gets its number, and returns null to ask for another.</summary>
     public async ValueTask<T> RepeatAsync<TState, T>(RequestState scope, TState state, Func<TState, int, ValueTask<T?>> attempt)
@@ -30,6 +30,24 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
 
             core.Host.Metrics?.Retried("transaction");
             await (round < RoundsWithoutPause ? Task.CompletedTask : core.BackOffAsync(scope, round - RoundsWithoutPause));
+        }
+    }
+
+    private ValueTask<GeoResult<SqlResults>> RepeatAsync(PartRequest request) => RepeatAsync(
+        request.Scope, (Runner: this, Request: request), static (one, round) => one.Runner.TryWithSchemaAsync(one.Request, round));
+
+    private async ValueTask<GeoResult<SqlResults>> RunWithClaimAsync(PartRequest request, SqlAdvisoryClaim claim)
+    {
+        var holder = new LockHolder(core, request.Scope.Began);
+        using var advisory = new AdvisoryClient(core, claim, holder);
+        try
+        {
+            return await RepeatAsync(request with { Advisory = advisory });
+        }
+        finally
+        {
+            advisory.Holder.ReleaseAll();
+            holder.ReleaseAll();
         }
     }
 
@@ -72,7 +90,8 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
             return request.Scope.Fail<SqlResults>(refusal);
         }
 
-        var mayLeave = request.Scope.ForwardedAs is null && part is { Bound: ReadBound.StrongRead, Plan.ReadsRows: true };
+        var mayLeave = request is { Scope.ForwardedAs: null, Part.CallsAdvisoryFunctions: false }
+            && part is { Bound: ReadBound.StrongRead, Plan.ReadsRows: true };
         if (mayLeave && core.Homes.OfTables(part.Plan.Tables) is { } home)
         {
             return await ForwardAsync(request, part, home);
@@ -96,7 +115,8 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
     private async Task<GeoError?> AwaitOpenAsync(PartRequest request, PartPlan plan)
     {
         var settings = request.Whole.Sql.Connection?.Settings ?? SqlSession.NoSettings;
-        var wait = new TableWait(core, holder: null) { Timeout = SessionSettings.DurationOf(settings, SessionSettings.LockTimeout) };
+        var timeout = SessionSettings.DurationOf(settings, SessionSettings.LockTimeout);
+        var wait = new TableWait(core, request.Advisory?.Holder) { Timeout = timeout };
         long[] tables = [.. plan.Tables.Select(static table => table.Id)];
         return wait.FindClosed(request.Scope, tables) is null ? null
             : await wait.AwaitOpenAsync(request.Scope, tables) ?? GatewayServices.Outdated;
@@ -113,6 +133,7 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
             GatewayRegion = core.Host.Self.Region,
             RecordRegion = named.RecordRegion,
         };
+        core.Advisory.NoteRunsOn(text.Connection?.Advisory, home.Node);
         return core.Forwarder.RunAsync(
             request.Scope, home, request.Whole with { Sql = text }, named.Name,
             [.. part.Plan.Tables.Select(static table => KeyValuePair.Create(new TableRef(table.Database, table.Spec.Name), table))],
@@ -123,6 +144,7 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
     // An error is a result here, because the forwarder may still get an answer from the other node.
     private async ValueTask<GeoResult<SqlResults>> RunHereAsync(PartRequest request, PreparedPart part, bool mayLeave)
     {
+        core.Advisory.NoteRunsOn(request.Whole.Sql.Connection?.Advisory, core.Host.Self.Id);
         using var memory = sql.Memory.Open(request.Scope);
         var run = new PartRun(core, rows, request, part, memory) { MayLeave = mayLeave };
         try

@@ -192,6 +192,12 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
             return batch.MayPause ? Pause() : throw RequestRun.ResultTooLarge();
         }
 
+        // Such a statement runs by itself. So no other is repeated with it, and the next one sees what the last holder has written.
+        if (_queued is [{ Part.CallsAdvisoryFunctions: true }] || (_queued.Count > 0 && part.CallsAdvisoryFunctions))
+        {
+            return Run(CommitCause.None);
+        }
+
         State.CheckOptimistic();
         var query = _at.Query ??= new(_at.Index, _at.Start, TextOf(_at.Text), State.IsReadOnly ? part with { IsReadOnly = true } : part);
         if (query.Writes && !_at.IsAdmitted)

@@ -9,6 +9,8 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 {
     private readonly BatchMachine _machine = new(request.Batch, sql.Core.Host.Self.Region) { Version = sql.Core.View.Version };
 
+    private AdvisoryBatch? _advisory;
+
     private SessionTransaction Transaction => field ??= new(sql, scope, request, _machine.State);
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -22,12 +24,14 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         }
 
         sql.Connections.Begin(scope, request);
+        _advisory = request.Batch.Session.Link is { HasAdvisoryLocks: true } or { Ending: not null } ? NewAdvisory() : null;
         try
         {
             while (_machine.Next(sql.Core.Host.WallTime.WallMillis) is { } action)
             {
                 try
                 {
+                    await (_advisory?.BeforeAsync(action) ?? default);
                     await PerformAsync(action);
                 }
                 catch (Exception failure) when (_machine.ErrorOf(failure) is { } error)
@@ -35,6 +39,8 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
                     _machine.Failed(error);
                 }
             }
+
+            await (_advisory?.EndAsync() ?? default);
         }
         finally
         {
@@ -82,7 +88,13 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     {
         var early = sql.Core.View.Version < ClusterVersion.Third && NewSettingOf(run.Queries) is { } setting
             ? await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, setting, "sql") : null;
-        var outcomes = early is null ? await Transaction.RunAsync(run) : new([], SqlErrors.WithState(early, SqlStates.WrongObjectState));
+        if (run.Queries is [{ Part.AdvisoryUse: AdvisoryUse.Takes }] && request.Batch.Session.Link is not null)
+        {
+            _advisory ??= NewAdvisory();
+        }
+
+        var outcomes = early is not null ? new([], SqlErrors.WithState(early, SqlStates.WrongObjectState))
+            : await (_advisory?.RunAsync(run, Transaction) ?? Transaction.RunAsync(run));
         for (var i = 0; i < (outcomes.IsPaused ? outcomes.Results.Length : run.Queries.Length); i++)
         {
             var hasSucceeded = i < outcomes.Results.Length && run.Commit == CommitCause.None;
@@ -171,8 +183,16 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
     private async ValueTask LockTablesAsync(SessionAction.LockTables locking)
     {
+        locking = locking with { Query = _advisory?.WithClaim(locking.Query) ?? locking.Query };
         var run = new LockTableRun(sql, _machine.State, Transaction, RequestOf(locking.Sql));
         _machine.Completed(await Transaction.DefineAsync(part => run.RunAsync(part, locking)));
+    }
+
+    // The session had no locks when DISCARD ALL was executed before.
+    private AdvisoryBatch NewAdvisory()
+    {
+        _machine.State.TakeHasDiscarded();
+        return new(sql.Core, scope, request, _machine.State);
     }
 
     private ExecuteSql RequestOf(SqlText text) => new(request.Database, text, ReadBound.Strong);

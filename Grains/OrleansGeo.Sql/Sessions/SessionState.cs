@@ -15,6 +15,8 @@ internal sealed class SessionState(SqlSession session)
 
     private const string DefinitionsStay = "a change of the schema was not transactional: it stays, and so do the statements before it";
 
+    private bool _hasDiscarded;
+
     public SqlSession Session { get; private set; } = session;
 
     /// <summary>The block. Call <see cref="Enter"/> first.</summary>
@@ -49,6 +51,14 @@ internal sealed class SessionState(SqlSession session)
     /// <summary>The timestamp at which all queries of the block read; null if they read the present.</summary>
     public HlcTimestamp? SystemTime =>
         Block.LocalSettings.TryGetValue(SessionSettings.SystemTime, out var text) && HlcTimestamp.TryParse(text, out var at) ? at : null;
+
+    /// <summary>The <see cref="SqlBlock.AdvisoryLevel"/> up to which locks of the transaction stay. An error releases later ones.</summary>
+    public int AdvisoryLevel => Session.Block switch
+    {
+        { HasFailed: false } => Block.AdvisoryLevel,
+        { Savepoints: [.., var last] } => last.AdvisoryLevel,
+        _ => 0,
+    };
 
     /// <summary>Returns the value of a setting; null if there is no such setting.</summary>
     public string? this[string name] => name switch
@@ -210,6 +220,16 @@ internal sealed class SessionState(SqlSession session)
         }
     }
 
+    /// <summary>Counts a statement that calls functions of advisory locks, and returns its number.</summary>
+    public int BeginAdvisoryStatement() => (Block = Block with { AdvisoryLevel = Block.AdvisoryLevel + 1 }).AdvisoryLevel;
+
+    /// <summary>True if DISCARD ALL was executed since the last call.</summary>
+    public bool TakeHasDiscarded()
+    {
+        (var hasDiscarded, _hasDiscarded) = (_hasDiscarded, false);
+        return hasDiscarded;
+    }
+
     /// <summary>Records the reads that the next step must carry.</summary>
     public void NoteGlobalReads(SqlReadSet? reads) => Block = Block with { GlobalReads = reads };
 
@@ -299,6 +319,7 @@ internal sealed class SessionState(SqlSession session)
             case SessionStatement.DiscardAll when Block.IsExplicit:
                 throw new SqlException(SqlStates.ActiveTransaction, "DISCARD ALL cannot run inside a transaction block");
             case SessionStatement.ResetAll or SessionStatement.DiscardAll:
+                _hasDiscarded |= statement is SessionStatement.DiscardAll;
                 Session = Session with
                 {
                     Settings = SqlSession.NoSettings,
@@ -412,7 +433,10 @@ internal sealed class SessionState(SqlSession session)
             Block = all.Length < GeoLimits.SavepointsMax
                 ? Block with
                 {
-                    Savepoints = all.Add(new(added.Name, Block.RollBackTo ?? Block.Steps, Session.Settings, Block.LocalSettings)),
+                    Savepoints = all.Add(new(added.Name, Block.RollBackTo ?? Block.Steps, Session.Settings, Block.LocalSettings)
+                    {
+                        AdvisoryLevel = Block.AdvisoryLevel,
+                    }),
                 }
                 : throw new SqlException(
                     SqlStates.LimitExceeded,
@@ -441,6 +465,7 @@ internal sealed class SessionState(SqlSession session)
         {
             Savepoints = all[..(position + 1)],
             RollBackTo = found.Steps,
+            AdvisoryLevel = found.AdvisoryLevel,
             LocalSettings = found.LocalSettings,
             HasFailed = false,
         };

@@ -191,7 +191,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             return new QueryOutcomes(done.Value.Items, null);
         }
 
-        var mayBeLarge = (_mayStream || MayPause) && !query.Writes && SqlErrors.State(done.Error) == SqlStates.LimitExceeded;
+        var mayBeLarge = (_mayStream || MayPause) && query is { Writes: false, Part.CallsAdvisoryFunctions: false }
+            && SqlErrors.State(done.Error) == SqlStates.LimitExceeded;
         var prepared = mayBeLarge ? await TryPrepareAsync(alone) : null;
         if (prepared is { Plan.NeedsPresent: false })
         {
@@ -227,7 +228,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     private async ValueTask<SqlStepAnswer?> TryWholeAsync(RequestState part, SessionQuery[] queries)
     {
         var answer = await StepAsync(part, queries, commits: true);
-        if (answer.Error is not { } error || !SqlErrors.IsRollback(error) || part.IsOver)
+        if (answer.Error is not { } error || !SqlErrors.IsRollback(error) || part.IsOver
+            || (HasClaim(queries) && (LockErrors.IsDeadlock(error) || queries[0].Part.CallsAdvisoryFunctions)))
         {
             return answer;
         }
@@ -243,7 +245,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     // Null unless this node can answer the queries of a block that another node has.
     private async ValueTask<QueryOutcomes?> TryReadGlobalAsync(RequestState part, SessionQuery[] queries, bool commits)
     {
-        if (!commits && queries.Length > 0 && state.Block is { Remote: { } remote, Transaction: { } handle }
+        if (!commits && queries is [{ Part.CallsAdvisoryFunctions: false }, ..]
+            && state.Block is { Remote: { } remote, Transaction: { } handle }
             && await new GlobalReads(sql, part).TryAnswerAsync(StepOf(handle, queries, SqlStepEnd.None), PartsOf(queries), remote)
                 is var (results, reads))
         {
@@ -274,7 +277,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     {
         var handle = new SqlBlockHandle(_core.Host.Self.Id.Value, _core.RandomId());
         var first = new BlockStep(StepOf(handle, queries, end), PartsOf(queries), MayLeave: true);
-        if (end == SqlStepEnd.None && !queries[0].IsDefinition && !Array.Exists(queries, Truncates) && state.TryBeginOptimistic())
+        if (end == SqlStepEnd.None && !queries[0].IsDefinition && !Array.Exists(queries, Truncates) && !HasClaim(queries)
+            && state.TryBeginOptimistic())
         {
             first = first with { MayLeave = false, Optimistic = (state.Session.SeenAt, state.Session.CommittedAt, state.IsReadOnly) };
         }
@@ -290,6 +294,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         }
 
         var there = new SqlBlockHandle(home.Node.Value, _core.RandomId());
+        _core.Advisory.NoteRunsOn(queries[0].Sql.Connection?.Advisory, home.Node);
         var sent = await AskAsync(part, home.Node, StepOf(there, queries, end));
         if (sent.IsOk || part.IsOver || sent.Error.Kind == GeoErrorKind.OutcomeUnknown)
         {
@@ -308,6 +313,9 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     private bool LocksTables(SessionQuery query) =>
         state.Block.IsExplicit && Truncates(query) && query.Sql.Connection!.Settings is var settings
         && (SessionSettings.IsReadCommitted(settings) || SessionSettings.IsSnapshotIsolation(settings));
+
+    // A repetition keeps the advisory locks of the session, so it would meet a deadlock again. And stale rows would defeat the locks.
+    private static bool HasClaim(SessionQuery[] queries) => queries is [{ Sql.Connection.Advisory: not null }, ..];
 
     private static ScriptPart[] PartsOf(SessionQuery[] queries) => Array.ConvertAll(queries, static query => query.Part);
 

@@ -18,6 +18,8 @@ internal sealed class RequestBody(OpenBody open) : ITransactionBody
 
     public ImmutableArray<Key> LockedKeys => open.LockedKeys;
 
+    public Func<RequestState, Task<GeoError?>>? Fence { get; init; }
+
     public bool ChecksAreGuards => true;
 
     public HlcTimestamp ExpiresAt => open.ExpiresAt;

@@ -39,10 +39,11 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
         {
             error = state.Nearby is null ? null : await open.ConfirmNearbyReadsAsync(scope, HasTriedToChange);
             error ??= locked.IsEmpty ? null : await Locks!.ConfirmAsync(scope, locked);
+            error ??= state is { Draft: not null, Fence: { } fence } ? await fence(scope) : null;
             return (state.ReadAt ?? core.Host.Clock, [], error);
         }
 
-        var body = new RequestBody(open);
+        var body = new RequestBody(open) { Fence = state.Fence };
         var named = name.IsSome ? name : RowWrites.Unnamed(core);
         var made = await new TransactionCoordinator(core, rows.Resolver, rows.TransactionReads, scope, body, named, name.IsSome).RunAsync();
         return (made.Value?.CommitTimestamp ?? default, body.EarlierAnswer, made.Error);

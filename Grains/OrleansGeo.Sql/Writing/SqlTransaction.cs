@@ -40,6 +40,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
         _mayFollowCascade = run.MayLeave && !run.Prepared.Plan.UsesSequences;
         IsBlind = state.MayAssume && run.Prepared.Plan.IsBlindUpdate;
         (_reads, _state, _truncated) = (new(_core, _rows.TransactionReads), state, run.Prepared.Plan.Truncated);
+        _state.Fence ??= run.Request.Advisory is { } advisory ? advisory.ConfirmAsync : null;
         _scope.UseTablesOf(_state);
         foreach (var table in run.Prepared.Plan.Tables)
         {

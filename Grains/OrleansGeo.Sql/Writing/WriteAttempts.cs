@@ -22,7 +22,8 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
 
     private readonly LockHolder _holder = new(run.Core, run.Scope.Began)
     {
-        IsRepeatable = true,
+        // A repetition would not release the advisory locks of its session, which may be in the cycle.
+        IsRepeatable = run.Request.Advisory is null,
         Timeout = run.Request.Whole.Sql.Connection is { } connection
             ? SessionSettings.DurationOf(connection.Settings, SessionSettings.LockTimeout) : null,
     };
@@ -55,6 +56,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         }
 
         run.Scope.Holder = _holder;
+        run.Request.Advisory?.Holder = _holder;
         try
         {
             return await runner.RepeatAsync(run.Scope, this, static (self, round) => self.TryAsync(round));
@@ -123,8 +125,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         }
         catch (StoreFailedException failure) when (LockErrors.IsDeadlock(failure.Error))
         {
-            _holder.ReleaseAll();
-            return null;
+            return await GiveWayAsync(failure.Error);
         }
         catch (StoreFailedException failure) when (SqlTransaction.IsConflict(failure.Error))
         {
@@ -141,6 +142,18 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
 
         return run.Request.Part.IsRolledBack ? transaction.Ok(results)
             : await CommitAsync(transaction, new(results, null, []), statements.ResultBytes);
+    }
+
+    // Ends an attempt that is the victim of a deadlock.
+    private async Task<GeoResult<SqlResults>?> GiveWayAsync(GeoError deadlock)
+    {
+        _holder.ReleaseAll();
+        if (_holder.IsRepeatable)
+        {
+            return null;
+        }
+
+        return _name.IsSome ? await RecordAsync(deadlock) : run.Scope.Fail<SqlResults>(deadlock);
     }
 
     // After a wrong assumption, the true error is an earlier one.
@@ -178,8 +191,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
 
         if (LockErrors.IsDeadlock(error))
         {
-            _holder.ReleaseAll();
-            return null;
+            return await GiveWayAsync(error!);
         }
 
         if (error is not null)

@@ -57,6 +57,7 @@ internal sealed class SimSqlConnection(IGeoStore store, string database, bool is
         new("tester", isOptimistic ? SqlSession.NoSettings.Add(SessionSettings.Optimistic, "on") : SqlSession.NoSettings)
         {
             IsInProcess = true,
+            Link = new(static () => { }),
         };
 
     public RequestOptions Options { get; init; } = new(TimeSpan.FromSeconds(30));
@@ -68,6 +69,13 @@ internal sealed class SimSqlConnection(IGeoStore store, string database, bool is
     /// <summary>Sends a simple query.</summary>
     public Task<SimSqlAnswer> QueryAsync(string text, CancellationToken cancellation = default) =>
         SendAsync(new(Session, [Command(text) with { IsSimple = true }]), cancellation);
+
+    /// <summary>Ends the connection, as the SQL port does when its client has left.</summary>
+    public Task<SimSqlAnswer> CloseAsync()
+    {
+        Session.Link!.IsClosed = true;
+        return QueryAsync("ROLLBACK");
+    }
 
     /// <summary>Sends a batch. If the request itself fails, its error is that of the answer, and the session stays as it is.</summary>
     public async Task<SimSqlAnswer> SendAsync(SqlBatch batch, CancellationToken cancellation = default)

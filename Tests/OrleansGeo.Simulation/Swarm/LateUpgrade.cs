@@ -14,7 +14,8 @@ internal sealed class LateUpgrade : SwarmFeature
 
     // These features check promises that only the newest version keeps.
     public override SimRunOptions? Configure(SimRunOptions options) =>
-        options.Features.Any(static one => one is DroppingDatabases or RestrictedValues or SuperRegions or RoomBookings)
+        options.Features.Any(static one => one
+            is DroppingDatabases or RestrictedValues or SuperRegions or RoomBookings or AdvisoryBookings)
             ? null
             : options with { FirstVersion = ClusterVersions.Newest - 1 };
 

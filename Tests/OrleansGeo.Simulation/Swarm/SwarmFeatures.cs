@@ -19,8 +19,8 @@ internal static class SwarmFeatures
         new RecordsWithSpans(), new RestrictedValues(), new RoomBookings(), new ShownKeys(), new DroppingDatabases(),
         new RestartPermitRaces(), new ComparedReplicas(), new SqlQueries(), new SqlWrites(), new CheckedRows(), new SqlDefinitions(),
         new SqlSequences(), new SqlTransfers(), new ForeignKeys(), new SharedColumnCascades(), new TruncatedExpiry(), new LostCleanups(),
-        new SqlAggregates(), new Migrations(), new Rewrites(), new SchemaMoves(), new SnapshotLists(), new LateUpgrade(),
-        new Settling(),
+        new SqlAggregates(), new Migrations(), new Rewrites(), new SchemaMoves(), new SnapshotLists(), new AdvisoryBookings(),
+        new LateUpgrade(), new Settling(),
     ];
 
     /// <summary>The counters that many seeds must raise: each feature was drawn, and did its work.</summary>

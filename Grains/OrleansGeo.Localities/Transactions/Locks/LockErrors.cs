@@ -39,6 +39,13 @@ internal static class LockErrors
         GeoErrorKind.Unprocessable, UnavailableCode, SqlStates.LockNotAvailable, table,
         $"canceling statement due to lock timeout while waiting for relation \"{table}\"");
 
+    public static GeoError AdvisoryDeadlock(AdvisoryId id) =>
+        Make(GeoErrorKind.Conflict, DeadlockCode, SqlStates.Deadlock, null, $"deadlock detected while waiting for the advisory lock {id}");
+
+    public static GeoError AdvisoryTimedOut(AdvisoryId id) => Make(
+        GeoErrorKind.Unprocessable, UnavailableCode, SqlStates.LockNotAvailable, null,
+        $"canceling statement due to lock timeout while waiting for the advisory lock {id}");
+
     public static GeoError Deadline(SystemView view, Key key) => GatewayServices.Deadline(
         $"the request ended while it waited for the lock on {Describe(TableOf(view, key))}; nothing was written");
 

@@ -24,6 +24,15 @@ internal sealed class LockHolders(GatewayServices core)
 
     private readonly Dictionary<TransactionId, LockHolder> _holders = [];
 
+    /// <summary>The key for which a proxy waits if it stands for a lock of a session. No row has it.</summary>
+    public static Key SessionKey { get; } = new([1]);
+
+    /// <summary>The key for which a proxy waits if it stands for a session, whose transaction always needs it.</summary>
+    public static Key TransactionKey { get; } = new([2]);
+
+    /// <summary>Owners that stand for a transaction, each with the next step towards it. They are never the victim.</summary>
+    public Dictionary<TransactionId, Func<RowLock?>> Proxies { get; } = [];
+
     public int Count => _holders.Count;
 
     /// <summary>Adds a transaction under a new name.</summary>
@@ -47,6 +56,10 @@ internal sealed class LockHolders(GatewayServices core)
             if (_holders.TryGetValue(id, out var holder) && (find.Key is not { } key || Needs(holder, key, find.Strength)))
             {
                 found.Add(holder.State);
+            }
+            else if (Proxies.TryGetValue(id, out var waitsFor))
+            {
+                found.Add(new(id, HlcTimestamp.Zero, IsRepeatable: false, waitsFor()));
             }
         }
 
@@ -94,7 +107,7 @@ internal sealed class LockHolders(GatewayServices core)
     }
 
     private static bool Needs(LockHolder holder, Key key, LockStrength strength) =>
-        holder.Locks.Contains(new(key, strength)) || holder.NeedsTable(key);
+        key == TransactionKey || holder.Locks.Contains(new(key, strength)) || holder.NeedsTable(key);
 
     private static bool IsAwaited(RowLock one, LockOwnerState by) => by.WaitsFor?.Key == one.Key && by.Wants == one.Strength;
 

@@ -134,6 +134,9 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>The catalog with its <see cref="Definitions"/>; null until its first change of the schema.</summary>
     public ICatalogDraft? Draft { get; set; }
 
+    /// <summary>Returns the reason why it must not commit, or null. It is asked when its writes can no longer be missed.</summary>
+    public Func<RequestState, Task<GeoError?>>? Fence { get; set; }
+
     /// <summary>The parents of the rows that it writes.</summary>
     public RequiredParents Parents { get; private set; } = new();
 

@@ -104,6 +104,10 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         {
             _ = AnswerSequenceAsync(caller, operation);
         }
+        else if (operation is RangeOperation.TakeAdvisoryLock or RangeOperation.ReleaseAdvisoryLocks or RangeOperation.CallAdvisorySession)
+        {
+            _ = AnswerAdvisoryAsync(caller, operation);
+        }
         else if (operation is RangeOperation.BackupWork work)
         {
             _ = AnswerAsync(caller, work.Request, static (gateway, request) => gateway.WorkOnBackupAsync(request));
@@ -183,6 +187,9 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
 
     private Task AnswerSequenceAsync(Caller caller, RangeOperation operation) =>
         ReplyAsync(caller, gateway => gateway.AnswerSequenceAsync(operation));
+
+    private Task AnswerAdvisoryAsync(Caller caller, RangeOperation operation) =>
+        ReplyAsync(caller, gateway => gateway.AnswerAdvisoryAsync(operation));
 
     private async Task ReplyAsync(Caller caller, Func<INodeGateway, Task<RangeOutcome>> ask)
     {

@@ -77,11 +77,11 @@ internal sealed class DatabaseDrops(GatewayServices core, CatalogCommit commit, 
         }
 
         TableRecord[] tables = [.. view.Tables.Values.Where(table => table.Info.Database == name)];
-        if (reach == DropScope.Empty && tables.Length > 0)
+        if (reach == DropScope.Empty && view.ListedTablesOf(name).Count() is > 0 and var listed)
         {
             return (null, new(
                 GeoErrorKind.Unprocessable, "database-not-empty",
-                $"the database {name} is not empty (tables: {tables.Length}); drop its tables first, or drop it with cascade", "database"));
+                $"the database {name} is not empty (tables: {listed}); drop its tables first, or drop it with cascade", "database"));
         }
 
         var removal = new KeyWrite(WriteKind.Delete, SystemKeys.Database(name), default, Precondition.VersionIs(database.Version));

@@ -54,7 +54,11 @@ internal sealed class DoParser(TokenCursor tokens)
         var steps = ParseBlock();
         tokens.Accept(";");
         return tokens.Current.Kind != TokenKind.End ? throw tokens.Unexpected()
-            : new(steps) { ReadsCurrentValues = tokens.HasCallFrom(0, "currval") || tokens.HasCallFrom(0, "lastval") };
+            : new(steps)
+            {
+                ReadsCurrentValues = tokens.HasCallFrom(0, "currval") || tokens.HasCallFrom(0, "lastval"),
+                AdvisoryUse = tokens.AdvisoryUseFrom(0),
+            };
     }
 
     private ImmutableArray<DoStep> ParseBlock()

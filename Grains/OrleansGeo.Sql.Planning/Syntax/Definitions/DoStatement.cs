@@ -7,6 +7,8 @@ internal sealed record DoStatement(ImmutableArray<DoStep> Steps) : DefinitionSta
 
     /// <summary>True if the code calls currval or lastval.</summary>
     public bool ReadsCurrentValues { get; init; }
+
+    public AdvisoryUse AdvisoryUse { get; init; }
 }
 
 /// <summary>A statement of PL/pgSQL. The SQL in it stays a text, which is bound when it is reached.</summary>

@@ -126,7 +126,7 @@ internal sealed class DatabasePlanner(DatabaseRecord? database, SystemView view,
 
         Change(new DatabaseChange.AddRegion(primary));
         Change(set);
-        if (!view.Tables.Keys.Any(name => name.Database == spec.Name))
+        if (!view.ListedTablesOf(spec.Name).Any())
         {
             Change(new DatabaseChange.DropRegion(only));
             plan.Notices.Add($"database \"{spec.Name}\" has no tables, so \"{primary}\" replaces its only region \"{only}\"");
