@@ -75,6 +75,7 @@ public static class GeoApi
         DatabaseEndpoints.Map(requests);
         PlacementEndpoints.Map(requests);
         OperationEndpoints.Map(requests);
+        SessionEndpoints.Map(requests);
         BackupEndpoints.Map(requests);
         EventEndpoints.Map(requests);
         TableEndpoints.Map(requests);

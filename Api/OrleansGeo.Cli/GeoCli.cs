@@ -28,6 +28,7 @@ internal static class GeoCli
             ClusterCommands.Ranges(cli), ClusterCommands.Survival(cli), ExplainCommand.Make(cli), WatchCommand.Make(cli),
             ChangesCommand.Make(cli),
             VerifyReplicasCommand.Make(cli),
+            SessionCommands.Make(cli),
             BackupCommands.Make(cli),
             StatusCommands.Status(cli), StatusCommands.DebugBundle(cli),
             ProfileCommands.Make(cli, host), CompletionCommands.Make(cli), CompletionCommands.Complete(cli, host),

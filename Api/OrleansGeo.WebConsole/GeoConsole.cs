@@ -61,6 +61,7 @@ public static class GeoConsole
         MapPage<RangesPage>(group, "ranges", LiveMs, EndpointRight.Observe);
         MapPage<MetricsPage>(group, "metrics", LiveMs, EndpointRight.Observe);
         MapPage<NodesPage>(group, "nodes", ReportsMs, EndpointRight.Observe);
+        MapPage<SessionsPage>(group, "sessions", ReportsMs, EndpointRight.AnyKey);
         MapPage<BackupsPage>(group, "backups", SlowMs, EndpointRight.ReadAll);
 
         // Listing a location reads a file of each backup, so it is not repeated.
@@ -142,7 +143,12 @@ public static class GeoConsole
     private static Dictionary<string, object?> ParametersOf<T>(HttpContext http)
     {
         Func<string, bool> mayRead = database => ApiKeyAuthentication.Refusal(http, EndpointRight.Read, database) is null;
-        return typeof(T) == typeof(SqlPage) ? new() { [nameof(SqlPage.MayRead)] = mayRead } : typeof(T) != typeof(TablesPage) ? [] : new()
+        if (typeof(T) == typeof(SqlPage) || typeof(T) == typeof(SessionsPage))
+        {
+            return new() { [nameof(SqlPage.MayRead)] = mayRead };
+        }
+
+        return typeof(T) != typeof(TablesPage) ? [] : new()
         {
             [nameof(TablesPage.Database)] = http.Request.RouteValues["db"],
             [nameof(TablesPage.Table)] = http.Request.RouteValues["table"],

@@ -175,6 +175,9 @@ public sealed record RequestOptions(TimeSpan Timeout, string? IdempotencyKey = n
     /// <summary>The connection that has sent a batch of SQL, or null. This value is not sent to other processes.</summary>
     internal Sql.SqlCancelTarget? CancelTarget { get; init; }
 
+    /// <summary>The request of a client of which this one is a part; none for that request itself. Only nodes can send it.</summary>
+    internal WorkOrigin Origin { get; init; }
+
     /// <summary>A timeout of five seconds and no other options.</summary>
     public static RequestOptions Default { get; } = new(TimeSpan.FromSeconds(5));
 }

@@ -40,8 +40,8 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     /// <summary>Receives changes and slow requests, or null.</summary>
     internal IRequestLog? Log
     {
-        get;
-        set => (field, _cluster.SlowRequests.SlowMs) = (value, value is { SlowMs: < double.PositiveInfinity } ? value.SlowMs : null);
+        get => _core.Log;
+        set => (_core.Log, _cluster.SlowRequests.SlowMs) = (value, value is { SlowMs: < double.PositiveInfinity } ? value.SlowMs : null);
     }
 
     /// <summary>The time for which the request that begins next was queued. It is part of its timeout.</summary>
@@ -73,7 +73,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         new ForwardedRequest(_core, _handlers, _rows.Removal, forward, span).RunAsync(home);
 
     Task<byte[]> INodeGateway.AnswerPeerAsync(ImmutableArray<byte> request) =>
-        StoreWire.ReadRequest(null, request.AsSpan(), CancellationToken.None).AnswerAsync(this);
+        StoreWire.ReadRequest(null, request.AsSpan(), CancellationToken.None, isFromNode: true).AnswerAsync(this);
 
     Task<RangeOutcome> INodeGateway.AnswerSequenceAsync(RangeOperation operation) => _core.Sequences.AnswerAsync(operation);
 
@@ -86,6 +86,8 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     Task<byte[]> INodeGateway.WorkOnBackupAsync(ImmutableArray<byte> task) => _operations.Backups.Worker.AnswerAsync(task);
 
     BackupStatistics INodeGateway.MeasureBackups() => _operations.Backups.Measure();
+
+    Reports.SessionFigures INodeGateway.MeasureSessions() => new LockReports(_core).Measure();
 
     IReadOnlyList<ReplicaPlace> INodeGateway.DifferingReplicas() => _operations.Differences.All();
 
@@ -114,6 +116,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
             return Answered(operation, scope, scope.Fail<T>(invalid));
         }
 
+        using var listed = _core.Requests.Add(scope, request);
         GeoResult<T> result;
         do
         {
@@ -122,7 +125,9 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         }
         while (await _core.FollowSchemaAsync(scope, result.Error));
 
-        return Answered(operation, scope, result);
+        // The whole request needs the error of a part as it is, to know whether that part has changed anything.
+        return Answered(operation, scope, scope.IsCancelled && !options.Origin.IsSome && result.Error is { } error
+            ? result with { Error = SessionErrors.OfCancelled(error) } : result);
     }
 
     private GeoResult<T> Answered<T>(string operation, RequestState scope, GeoResult<T> result)

@@ -10,6 +10,7 @@ internal sealed class SqlServices
     private readonly IGeoStore _gateway;
     private readonly Func<IRequestLog?> _log;
     private readonly DefinitionRunner _definitions;
+    private readonly ProcessIds _pids;
 
     /// <summary>Creates the parts.</summary>
     /// <param name="core">The services of the gateway.</param>
@@ -23,7 +24,8 @@ internal sealed class SqlServices
         Preparer = new(core, Scripts, rows.Catalog, rows.FixedReads);
         (_definitions, Discards, Streams) = (new(this), new(core), new(this));
         (Transactions, Blocks, TableLocks) = (new(this, core, rows, Preparer), new(this), new(core, rows.Catalog));
-        (Connections, Batches, Truncations) = (new(core), new(core), new(core, log));
+        _pids = new(core);
+        (Connections, Truncations) = (new(core, _pids), new(core, log));
         (RecentCommits, Drafts, Descriptions, Snapshots) = (new(core), new(core, rows), new(this), new(core));
         core.DatabaseUse.AddHolder(Connections.AreAnyIn);
     }
@@ -38,8 +40,6 @@ internal sealed class SqlServices
 
     public SharedLimit Memory { get; } = SharedLimit.OfMemory();
 
-    public CancelableBatches Batches { get; }
-
     public TransactionRunner Transactions { get; }
 
     public OpenBlocks Blocks { get; }
@@ -48,7 +48,7 @@ internal sealed class SqlServices
 
     public SnapshotTimestamps Snapshots { get; }
 
-    public BusyConnections Connections { get; }
+    public OpenConnections Connections { get; }
 
     public TruncateAudit Truncations { get; }
 
@@ -66,7 +66,8 @@ internal sealed class SqlServices
     {
         var running = new RunningRequests();
         handlers.Add("sql", running.Limit<ExecuteSql, SqlResults>(new SqlRequests(this).ExecuteAsync));
-        handlers.Add<CancelSql, SqlCancelAnswer>("sql-cancel", Batches.CancelAsync);
+        handlers.Add<CancelSql, SqlCancelAnswer>("sql-cancel", Connections.CancelAsync);
+        SessionQueries.AddTo(handlers, Core, Connections, _pids);
         handlers.Add("sql-batch", running.Limit<ExecuteSqlBatch, SqlBatchAnswer>(
             (scope, request) => new BatchRun(this, scope, request).RunAsync(),
             isAdmitted: static request => request.Batch.Session is { Block: { Transaction: not null } or { TableLocks: not null } }

@@ -18,6 +18,7 @@ public sealed partial class OpenApiContentTests
     // Operations that change something and read no body. All others with these methods must describe a body.
     private static readonly string[] s_withoutBody =
     [
+        "cancelSession", "terminateSession", "cancelDatabaseSession", "terminateDatabaseSession",
         "addRegion", "cancelOperation", "commitTransaction", "decommissionNode", "drainNode", "pauseOperation", "resumeOperation",
         "deleteRows", "purgeDatabase", "purgeTable", "recoverRanges", "startAnew", "takeRestartPermit", "validateForeignKey",
         "verifyBackup", "verifyIndex", "verifyReplicas",

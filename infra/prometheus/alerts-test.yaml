@@ -484,6 +484,36 @@ tests:
               summary: '2 operations of the kind verify-backup failed in the last hour'
               runbook: docs/metrics.md#alert-backup-operation-failed
 
+  - name: one long wait, and later a writer that waits again and again
+    interval: 15s
+    input_series:
+      - series: 'orleansgeo_session_lock_wait_longest_seconds{node="n1",region="us-east1",zone="us-east1-a"}'
+        values: '0x4 10 25 0x14 4 0 4 0 4 0 4 0 4 0 4 0 4 0 4 0'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: GeoLockWaits, exp_alerts: []}
+      - eval_time: 9m
+        alertname: GeoLockWaits
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n1}
+            exp_annotations:
+              summary: 'requests on n1 wait up to 4 s for locks'
+              runbook: docs/metrics.md#alert-lock-waits
+
+  - name: a transaction is left open
+    interval: 15s
+    input_series:
+      - series: 'orleansgeo_session_idle_transaction_longest_seconds{node="n1",region="us-east1",zone="us-east1-a"}'
+        values: '0+15x20'
+    alert_rule_test:
+      - {eval_time: 2m, alertname: GeoIdleTransaction, exp_alerts: []}
+      - eval_time: 3m
+        alertname: GeoIdleTransaction
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n1}
+            exp_annotations:
+              summary: 'a transaction on n1 has been idle for 180 s'
+              runbook: docs/metrics.md#alert-idle-transaction
+
   - name: events of a stream fail
     interval: 15s
     input_series:

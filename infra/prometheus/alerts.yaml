@@ -238,6 +238,23 @@ groups:
         annotations:
           summary: 'membership database {{ $labels.acceptor }} is excluded: {{ $labels.reason }}'
           runbook: docs/metrics.md#alert-membership-database-unfit
+      # A wait ends with the timeout of its request, so a blocked writer shows as a series of waits.
+      - alert: GeoLockWaits
+        expr: 'max by (node) (max_over_time(orleansgeo_session_lock_wait_longest_seconds[1m])) > 3'
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'requests on {{ $labels.node }} wait up to {{ $value }} s for locks'
+          runbook: docs/metrics.md#alert-lock-waits
+      - alert: GeoIdleTransaction
+        expr: 'max by (node) (orleansgeo_session_idle_transaction_longest_seconds) > 120'
+        for: 0s
+        labels:
+          severity: warning
+        annotations:
+          summary: 'a transaction on {{ $labels.node }} has been idle for {{ $value }} s'
+          runbook: docs/metrics.md#alert-idle-transaction
       - alert: GeoEventsFailed
         expr: 'max by (provider) (orleansgeo_provider_failed_events) > 0'
         for: 0s

@@ -14,6 +14,7 @@ internal static class Sections
         ("Databases", "Create databases, and choose their regions."),
         ("Changes", "Follow the changes of rows."),
         ("Operations", "Follow and control changes that continue in the background."),
+        ("Sessions", "See who waits for whom, and cancel or end a session."),
         ("Backups", "Back up, restore and copy tables."),
         ("Cluster", "Inspect the cluster, and drain or remove nodes."),
         ("Ranges", "Inspect, split and move ranges."),

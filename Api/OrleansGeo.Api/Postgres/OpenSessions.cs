@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
-using System.Security.Cryptography;
 using OrleansGeo.Api.Postgres.Messages;
+using OrleansGeo.Requests;
+using OrleansGeo.Sql;
 
 namespace OrleansGeo.Api.Postgres;
 
@@ -10,8 +11,6 @@ namespace OrleansGeo.Api.Postgres;
 /// </summary>
 internal sealed class OpenSessions
 {
-    private const int NodeShift = 16;
-
     // A cancel request needs no password. So only a few at a time may cause work in the cluster.
     private const int ForwardedMax = 16;
 
@@ -30,9 +29,8 @@ internal sealed class OpenSessions
 
     /// <summary>Adds a session of a node, and returns its cancel key.</summary>
     /// <exception cref="ConnectionEndedException">There are too many.</exception>
-    public StartupPacket.CancelRequest Add(StoreSession session, int node)
+    public StartupPacket.CancelRequest Add(StoreSession session, SqlCancelTarget target, int node)
     {
-        var secret = RandomNumberGenerator.GetInt32(int.MinValue, int.MaxValue);
         lock (_lock)
         {
             if (_sessions.Count >= _limits.ConnectionsMax)
@@ -41,9 +39,10 @@ internal sealed class OpenSessions
                     PostgresError.TooManyConnections, $"this node has {_limits.ConnectionsMax} connections of SQL, which is its limit");
             }
 
-            var key = new StartupPacket.CancelRequest((node << NodeShift) | ++_lastNumber, secret);
+            // A node in another process does not know the connection, and gives it no id.
+            var pid = target.Pid != 0 ? target.Pid : WorkOrigin.PidOf(node, ++_lastNumber);
+            var key = new StartupPacket.CancelRequest(pid, target.Secret);
             _sessions.Add(key, session);
-            session.UseCancelKey(NumberOf(key));
             return key;
         }
     }
@@ -72,7 +71,8 @@ internal sealed class OpenSessions
         {
             if (Interlocked.Increment(ref _forwarded) <= ForwardedMax)
             {
-                await _store.CancelSqlAsync(key.ProcessId >>> NodeShift, NumberOf(key), RequestOptions.Default, CancellationToken.None);
+                var (node, number) = (WorkOrigin.NodeOf(key.ProcessId), SqlCancelTarget.KeyOf(key.ProcessId, key.Secret));
+                await _store.CancelSqlAsync(node, number, RequestOptions.Default, CancellationToken.None);
             }
         }
         finally
@@ -80,6 +80,4 @@ internal sealed class OpenSessions
             Interlocked.Decrement(ref _forwarded);
         }
     }
-
-    private static long NumberOf(StartupPacket.CancelRequest key) => ((long)key.ProcessId << 32) | (uint)key.Secret;
 }

@@ -3,18 +3,18 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using OrleansGeo.Api.Access.Callers;
 using OrleansGeo.Api.Postgres.Messages;
+using OrleansGeo.Sql;
 
 namespace OrleansGeo.Api.Postgres;
 
 /// <summary>Serves the connections of the SQL port, from their first byte to their end.</summary>
 internal sealed partial class PostgresServer
 {
-    private static readonly TimeSpan s_lastMessageTimeout = TimeSpan.FromSeconds(1);
-
     private static readonly GeoError s_stops =
         PostgresError.Of(PostgresError.AdminShutdown, "terminating connection because this node stops; connect again");
 
@@ -44,20 +44,14 @@ internal sealed partial class PostgresServer
     {
         EnableKeepAlive(connection.Features.Get<IConnectionSocketFeature>()?.Socket);
         var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
-        using var stopped = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _time);
-        using var abandoned = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _time);
-        await using var onStop = stopping.Register(() =>
-        {
-            stopped.CancelAfter(_limits.StopTimeout);
-            abandoned.CancelAfter(_limits.StopTimeout + s_lastMessageTimeout);
-        });
-        await using var transport = new PostgresTransport(connection.Transport, abandoned.Token);
+        await using var ending = new ConnectionEnding(_time, _limits.StopTimeout, stopping);
+        await using var transport = new PostgresTransport(connection.Transport, ending.Abandoned);
         try
         {
-            if (await RunAsync(connection, transport, tls, stopping, stopped.Token) is { } error)
+            if (await RunAsync(connection, transport, tls, ending) is { } error)
             {
                 _failures.Add(1, new KeyValuePair<string, object?>("sqlstate", PostgresError.StateOf(error)));
-                abandoned.CancelAfter(s_lastMessageTimeout);
+                ending.BeginLastMessage();
                 transport.Writer.ErrorResponse(error, isFatal: true);
                 await transport.Writer.FlushAsync();
             }
@@ -94,16 +88,15 @@ internal sealed partial class PostgresServer
 
     // Returns the error that has ended the connection.
     private async Task<GeoError?> RunAsync(
-        ConnectionContext connection, PostgresTransport transport, Func<SslServerAuthenticationOptions>? tls, CancellationToken stopping,
-        CancellationToken stopped)
+        ConnectionContext connection, PostgresTransport transport, Func<SslServerAuthenticationOptions>? tls, ConnectionEnding ending)
     {
         try
         {
-            if (await BeginAsync(connection, transport, tls, stopping) is var (startup, caller))
+            if (await BeginAsync(connection, transport, tls, ending.Stopping) is var (startup, caller))
             {
                 using (caller)
                 {
-                    await RunSessionAsync(connection, transport, startup, caller, stopping, stopped);
+                    await RunSessionAsync(connection, transport, startup, caller, ending);
                 }
             }
 
@@ -113,7 +106,7 @@ internal sealed partial class PostgresServer
         {
             return ended.Error;
         }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (ending.Stopping.IsCancellationRequested)
         {
             return s_stops;
         }
@@ -151,33 +144,45 @@ internal sealed partial class PostgresServer
 
     private async Task RunSessionAsync(
         ConnectionContext connection, PostgresTransport transport, StartupPacket.Startup startup, ConnectionCaller caller,
-        CancellationToken stopping, CancellationToken stopped)
+        ConnectionEnding ending)
     {
-        // The node may call the link after the connection has ended. These have no timer and no wait handle, so they need no disposal.
-        CancellationTokenSource[] waits = [new(), new()];
-        await using var onStopping = stopping.Register(waits[0].Cancel);
-        await using var onStopped = stopped.Register(waits[1].Cancel);
-        var link = new Sql.SqlSessionLink(() => _ = Task.WhenAll(waits.Select(static wait => wait.CancelAsync())));
+        var link = new SqlSessionLink(ending.Terminate);
         var session = new StoreSession(_store, caller, startup.Database, new(startup.User, startup.Settings) { Link = link });
         await using var onClose = connection.ConnectionClosed.Register(session.Abandon);
-        await using var onStop = stopped.Register(session.Abandon);
-        transport.Writer.AuthenticationOk();
-        var key = _sessions.Add(session, await session.StartAsync());
+        await using var onStop = ending.Stopped.Register(session.Abandon);
+        var secret = RandomNumberGenerator.GetInt32(int.MinValue, int.MaxValue);
+        var target = new SqlCancelTarget(secret, session.Cancel, () => Terminate(session, ending))
+        {
+            ClientPort = (connection.RemoteEndPoint as IPEndPoint)?.Port,
+        };
+        StartupPacket.CancelRequest? key = null;
         try
         {
+            transport.Writer.AuthenticationOk();
+            key = _sessions.Add(session, target, await session.StartAsync(target));
             transport.Writer.BackendKeyData(key.ProcessId, key.Secret);
             using var messages = new MessageLoop(transport.Reader, transport.Writer, session, caller, _limits);
-            await messages.RunAsync(waits[0].Token, waits[1].Token);
+            await messages.RunAsync(ending.BetweenTransactions, ending.BetweenMessages);
         }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested || session.Termination is not null)
+        catch (OperationCanceledException) when (ending.Stopping.IsCancellationRequested || session.Termination is not null)
         {
             throw new ConnectionEndedException(session.Termination ?? session.Report(s_stops));
         }
         finally
         {
             await session.RollBackAsync();
-            _sessions.Remove(key);
+            target.IsClosed = true;
+            if (key is not null)
+            {
+                _sessions.Remove(key);
+            }
         }
+    }
+
+    private static void Terminate(StoreSession session, ConnectionEnding ending)
+    {
+        session.Terminate();
+        ending.Terminate();
     }
 
     [LoggerMessage(1, LogLevel.Error, "A connection of the SQL port failed with an unexpected error")]

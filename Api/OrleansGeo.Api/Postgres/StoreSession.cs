@@ -11,6 +11,9 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     private const string Cancelled = "canceling statement due to user request";
     private const int ResetCharsMax = 256;
 
+    private static readonly GeoError s_terminated =
+        PostgresError.Of(PostgresError.AdminShutdown, "terminating connection due to administrator command");
+
     private readonly Lock _lock = new();
     private readonly SqlSessionLink? _link = start.Link;
     private RequestOptions _options = new(TimeSpan.FromMilliseconds(GeoRequest.TimeoutMsMax)) { Source = caller.Source };
@@ -20,6 +23,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     // It has no timer and no wait handle, so it needs no disposal.
     private CancellationTokenSource? _running;
     private bool _isAbandoned;
+    private volatile bool _isTerminated;
 
     // A cancel request may arrive between two pieces of a result. It holds until the next batch.
     private volatile bool _isCancelled;
@@ -32,19 +36,18 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     /// <summary>True if statements without BEGIN wait for their commit.</summary>
     public bool HasImplicitBlock => _session.Block is { IsExplicit: false };
 
-    /// <summary>The error that ends the connection, once its node has ended the session; else null.</summary>
-    public GeoError? Termination => _link?.Ending is { } ending ? Report(ending) : null;
+    /// <summary>The error that ends the connection, once another session or its node has ended it; else null.</summary>
+    public GeoError? Termination => (_isTerminated ? s_terminated : _link?.Ending) is { } ending ? Report(ending) : null;
 
     /// <summary>Checks the database and the settings, and returns the id of the node.</summary>
+    /// <param name="target">Lets the node cancel and end the connection.</param>
     /// <exception cref="ConnectionEndedException">They are refused.</exception>
-    public async Task<int> StartAsync()
+    public async Task<int> StartAsync(SqlCancelTarget target)
     {
+        _options = _options with { CancelTarget = target };
         var answer = await SendAsync(NewBatch([]) with { IsStart = true });
         return answer.Error is { } error ? throw new ConnectionEndedException(error) : answer.Node;
     }
-
-    /// <summary>Lets cancel requests that arrive at other nodes find the following batches.</summary>
-    public void UseCancelKey(long key) => _options = _options with { CancelTarget = new(key, Cancel) };
 
     /// <summary>Executes commands. If the request fails as a whole, the answer has its error and no results.</summary>
     /// <exception cref="ConnectionEndedException">The credential is no longer valid, or the state of the session is unknown.</exception>
@@ -165,6 +168,9 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
         }
     }
 
+    /// <summary>Prevents further requests. The running one ends by itself, so its outcome is known. Any thread may call it.</summary>
+    public void Terminate() => _isTerminated = true;
+
     /// <summary>Call it before an error is written.</summary>
     /// <exception cref="ConnectionEndedException">The connection is terminated, which has probably caused the error.</exception>
     public void CheckNotTerminated(GeoError error)
@@ -191,7 +197,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     {
         lock (_lock)
         {
-            _running = _isAbandoned ? throw new OperationCanceledException() : new();
+            _running = _isAbandoned || _isTerminated ? throw new OperationCanceledException() : new();
             return _running.Token;
         }
     }

@@ -21,6 +21,10 @@ internal static class StatusProblems
     // With fewer nodes, no placement survives a loss.
     private const int NodesForGoals = 3;
 
+    // A request of REST ends after five seconds unless it asks for more.
+    private static readonly TimeSpan s_longWait = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan s_longIdle = TimeSpan.FromMinutes(1);
+
     private static readonly string[] s_severities = [Critical, Warning, Notice];
 
     /// <summary>Returns the problems, worst first.</summary>
@@ -29,7 +33,7 @@ internal static class StatusProblems
         StatusProblemView?[] all =
         [
             OfCalledNode(facts), OfSilentNodes(facts), .. facts.Ranges.Groups.Select(group => OfRanges(facts, group)),
-            OfDifferences(facts), .. OfNodes(facts), .. OfSchedules(facts), .. OfOperations(facts),
+            OfDifferences(facts), .. OfNodes(facts), .. OfSessions(facts), .. OfSchedules(facts), .. OfOperations(facts),
         ];
         return [.. all.OfType<StatusProblemView>().OrderBy(static problem => Array.IndexOf(s_severities, problem.Severity))];
     }
@@ -124,6 +128,26 @@ internal static class StatusProblems
             facts.Members.Where(hasIt).Select(static one => one.Node.Name).ToImmutableArray() is [_, ..] names
                 ? new(severity, code, $"{text} {AmountText.Some(names)}", null) { Nodes = names }
                 : null;
+    }
+
+    private static StatusProblemView?[] OfSessions(StatusFacts facts)
+    {
+        return
+        [
+            Delay("lock-waits", "a request has been waiting for a lock", s_longWait, static one => one.LongestWait),
+            Delay("idle-transactions", "an open transaction has been idle", s_longIdle, static one => one.LongestIdle),
+        ];
+
+        StatusProblemView? Delay(string code, string text, TimeSpan limit, Func<SessionFigures, TimeSpan> read)
+        {
+            var nodes = facts.Members.Where(static one => one.Report?.Usage.Sessions is not null)
+                .Select(one => (one.Node.Name, Time: read(one.Report!.Usage.Sessions!))).Where(one => one.Time >= limit).ToArray();
+            return nodes.Length == 0 ? null
+                : new(Warning, code, $"{text} for {AmountText.Age(nodes.Max(static one => one.Time).TotalSeconds)}", "geo sessions list")
+                {
+                    Nodes = [.. nodes.Select(static one => one.Name)],
+                };
+        }
     }
 
     private static StatusProblemView?[] OfSchedules(StatusFacts facts)

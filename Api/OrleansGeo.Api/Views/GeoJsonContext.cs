@@ -17,6 +17,8 @@ namespace OrleansGeo.Api.Views;
 [JsonSerializable(typeof(UsageView))]
 [JsonSerializable(typeof(SlowRequestsView))]
 [JsonSerializable(typeof(NodeDiagnosticsView))]
+[JsonSerializable(typeof(SessionsView))]
+[JsonSerializable(typeof(SignalledSessionView))]
 [JsonSerializable(typeof(RangeView))]
 [JsonSerializable(typeof(RangesView))]
 [JsonSerializable(typeof(ReadinessView))]

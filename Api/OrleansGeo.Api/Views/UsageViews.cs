@@ -46,7 +46,7 @@ internal sealed record NodeUsageView(
     public static NodeUsageView Of(ReportedNode reported)
     {
         var (node, report, gap) = reported;
-        var missing = gap switch { null => null, ReportGap.Silent => "silent", ReportGap.NoAnswer => "no-answer", _ => "upgrade-needed" };
+        var missing = gap is { } reason ? MissingNodeView.ReasonOf(reason) : null;
         return new(node.Name, node.Region, node.Zone, node.Standing, node.Live, node.LastHeardMs, node.Replicas, missing)
         {
             Version = report?.Version,

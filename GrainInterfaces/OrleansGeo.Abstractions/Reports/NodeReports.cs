@@ -60,6 +60,10 @@ internal sealed record NodeUsage(
 
     /// <summary>Some of the replicas, on any node, that it has found to differ from the others of their range.</summary>
     public ImmutableArray<DifferingCopy> Differences { get; init; } = [];
+
+    /// <summary>The delays of its sessions; null from an older build.</summary>
+    [Since(3)]
+    public SessionFigures? Sessions { get; init; }
 }
 
 /// <summary>A replica whose rows differ from those of the other replicas of its range.</summary>

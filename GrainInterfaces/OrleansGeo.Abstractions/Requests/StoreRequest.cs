@@ -1,14 +1,29 @@
 using OrleansGeo.Primitives;
 using OrleansGeo.Rights;
+using OrleansGeo.Wire;
 
 namespace OrleansGeo.Requests;
+
+/// <summary>A request to a store, whatever its result is.</summary>
+internal interface IStoreRequest
+{
+    StoreArea Area { get; }
+
+    StoreRight Right { get; }
+
+    /// <summary>Its operation and its subject.</summary>
+    AuditName Name { get; }
+}
+
+/// <summary>A request that only nodes send to each other. No client can send it, whichever rights it has.</summary>
+internal interface IRequestOfNodes;
 
 /// <summary>
 /// A request to a store. Every method of <see cref="IGeoStore"/> has one, so that a store that only forwards requests needs one method. It
 /// consists of what the method takes beside options and cancellation.
 /// </summary>
 /// <typeparam name="T">The result.</typeparam>
-internal abstract record StoreRequest<T>
+internal abstract record StoreRequest<T> : IStoreRequest
     where T : class
 {
     /// <summary>A request for more rows is <see cref="IsBulk"/>.</summary>
@@ -40,6 +55,10 @@ internal abstract record StoreRequest<T>
 
     /// <summary>Whether the request may need all its time. A late answer then does not mean that its node is stuck.</summary>
     public virtual bool IsLong => false;
+
+    StoreArea IStoreRequest.Area => Operation.Area;
+
+    AuditName IStoreRequest.Name => AuditOf(Subject);
 
     /// <summary>The name of the request, if it is <see cref="Audited"/>.</summary>
     protected virtual AuditName Audit => AuditOf(Subject);

@@ -70,7 +70,8 @@ public static partial class StoreWire
 
     /// <summary>Reads a request. Null allows all areas.</summary>
     /// <exception cref="CodecException">The bytes are no request of this area, or one of a newer build.</exception>
-    internal static ReceivedRequest ReadRequest(StoreArea? area, ReadOnlySpan<byte> request, CancellationToken cancellation)
+    internal static ReceivedRequest ReadRequest(
+        StoreArea? area, ReadOnlySpan<byte> request, CancellationToken cancellation, bool isFromNode = false)
     {
         var reader = new CodecReader(request);
         var version = reader.ReadVersion("a request", WithTags);
@@ -86,10 +87,11 @@ public static partial class StoreWire
             Region = reader.ReadOptionalString(),
             FieldVersion = operation.HasVersionedResult ? SinceAttribute.First : SinceAttribute.Newest,
         };
-        options = version >= WithTags ? WireTags.ReadRequest(ref reader, options) : options;
+        options = version >= WithTags ? WireTags.ReadRequest(ref reader, options, isFromNode) : options;
         var call = operation.Read(ref reader, version, options, cancellation);
         reader.ExpectEnd("a request");
-        return call;
+        return isFromNode || call.Request is not IRequestOfNodes ? call
+            : throw new CodecException($"only nodes send requests of number {number}");
     }
 
     internal static byte[] EncodeRequest<T>(StoreRequest<T> request, RequestOptions options)

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Diagnostics;
 using OrleansGeo.Requests;
 
@@ -18,9 +19,14 @@ internal static class WireTags
     // The newest version of the fields that the caller reads.
     private const byte FieldVersion = 6;
 
+    // The request of a client for which a node sends this one.
+    private const byte Origin = 16;
+    private const int OriginBytes = sizeof(int) + sizeof(ulong);
+
     /// <summary>Returns the number of tags that a request needs.</summary>
     public static int Count(StoreOperation operation, RequestOptions options) =>
-        (options.WantsRoute ? 1 : 0) + (options.Trace is null ? 0 : 1) + (WantsNewFields(operation, options) ? 1 : 0);
+        (options.WantsRoute ? 1 : 0) + (options.Trace is null ? 0 : 1) + (WantsNewFields(operation, options) ? 1 : 0)
+        + (options.Origin.IsSome ? 1 : 0);
 
     /// <summary>Writes the tags of a request.</summary>
     public static void WriteRequest(CodecWriter writer, StoreOperation operation, RequestOptions options)
@@ -43,10 +49,19 @@ internal static class WireTags
             writer.WriteUInt64(FieldVersion);
             writer.WriteBytes([options.FieldVersion]);
         }
+
+        if (options.Origin.IsSome)
+        {
+            Span<byte> origin = stackalloc byte[OriginBytes];
+            BinaryPrimitives.WriteInt32BigEndian(origin, options.Origin.Pid);
+            BinaryPrimitives.WriteUInt64BigEndian(origin[sizeof(int)..], options.Origin.Request.Value);
+            writer.WriteUInt64(Origin);
+            writer.WriteBytes(origin);
+        }
     }
 
     /// <summary>Reads the tags of a request.</summary>
-    public static RequestOptions ReadRequest(ref CodecReader reader, RequestOptions options)
+    public static RequestOptions ReadRequest(ref CodecReader reader, RequestOptions options, bool isFromNode)
     {
         for (var left = reader.ReadUInt64(); left > 0; left--)
         {
@@ -63,6 +78,10 @@ internal static class WireTags
                     break;
                 case FieldVersion when value is [var newest]:
                     options = options with { FieldVersion = Math.Clamp(newest, SinceAttribute.First, SinceAttribute.Newest) };
+                    break;
+                case Origin when isFromNode && value.Length == OriginBytes:
+                    var request = new HlcTimestamp(BinaryPrimitives.ReadUInt64BigEndian(value[sizeof(int)..]));
+                    options = options with { Origin = new(BinaryPrimitives.ReadInt32BigEndian(value), request) };
                     break;
             }
         }

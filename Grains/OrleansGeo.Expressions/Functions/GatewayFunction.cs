@@ -11,6 +11,10 @@ internal class GatewayFunction(string name, ImmutableArray<SqlType> parameters, 
     : Routine(name, parameters, result, FunctionTraits.Volatile)
 {
     public const string Sleep = "pg_sleep";
+    public const string BackendPid = "pg_backend_pid";
+    public const string BlockingPids = "pg_blocking_pids";
+    public const string CancelBackend = "pg_cancel_backend";
+    public const string TerminateBackend = "pg_terminate_backend";
 
     /// <summary>The result of a function of the type void.</summary>
     public static SqlValue Void => SqlValue.Text("");
@@ -20,6 +24,11 @@ internal class GatewayFunction(string name, ImmutableArray<SqlType> parameters, 
     public static void AddTo(FunctionCatalog catalog)
     {
         catalog.Add(new GatewayFunction(Sleep, [SqlType.Double], SqlType.Void, hasEffects: true));
+        catalog.Add(new GatewayFunction(BackendPid, [], SqlType.Integer, hasEffects: false));
+        catalog.Add(new GatewayFunction(BlockingPids, [SqlType.Integer], SqlType.Integer.ToArray(), hasEffects: false));
+        catalog.Add(new GatewayFunction(CancelBackend, [SqlType.Integer], SqlType.Boolean, hasEffects: true));
+        catalog.Add(new GatewayFunction(TerminateBackend, [SqlType.Integer], SqlType.Boolean, hasEffects: true));
+        catalog.Add(new GatewayFunction(TerminateBackend, [SqlType.Integer, SqlType.BigInt], SqlType.Boolean, hasEffects: true));
         AdvisoryFunction.AddAllTo(catalog);
     }
 }

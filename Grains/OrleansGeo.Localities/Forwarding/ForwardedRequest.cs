@@ -25,7 +25,7 @@ internal sealed class ForwardedRequest(
         ReceivedRequest request;
         try
         {
-            request = StoreWire.ReadRequest(null, forward.Request.AsSpan(), CancellationToken.None);
+            request = StoreWire.ReadRequest(null, forward.Request.AsSpan(), CancellationToken.None, isFromNode: true);
         }
         catch (CodecException unreadable)
         {
@@ -41,6 +41,7 @@ internal sealed class ForwardedRequest(
     async Task<GeoResult<T>> IForwardingStore.AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
     {
         _scope = new(core.Host, options, forward.Session, cancellation) { Span = span, ForwardedAs = forward.Name };
+        using var listed = core.Requests.Add(_scope, request);
         var result = await handlers.Of(request).ExecuteAsync(_scope, request);
         return _scope.RowsToRemove is null ? result : await removal.RemoveBeforeAnswerAsync(_scope, result);
     }

@@ -1,3 +1,5 @@
+using OrleansGeo.Requests;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>The services that all parts of a gateway share: the node, the router, and calls to ranges.</summary>
@@ -31,6 +33,11 @@ internal sealed class GatewayServices
     public HlcTimestamp AgeBefore(HlcTimestamp readAt) => new(readAt.Value - (ulong)(_agesBefore++ % AgesBeforeMax));
 
     public RequestHandlers Handlers { get; } = new();
+
+    public ActiveRequests Requests { get; } = new();
+
+    /// <summary>Receives changes and slow requests, or null.</summary>
+    public IRequestLog? Log { get; set; }
 
     public RangeRouter Router { get; } = new();
 

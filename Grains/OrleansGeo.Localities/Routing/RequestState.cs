@@ -24,6 +24,8 @@ internal sealed class RequestState
         var arrived = host.Time.GetTimestamp() - (long)(waited.TotalSeconds * host.Time.TimestampFrequency);
         (_whole, _timeout, Seen, Cancellation) = (new(host, options, session, arrived), options.Timeout, session, cancellation);
         RestartAge();
+        var pid = options.CancelTarget is { Pid: not 0 } connection ? connection.Pid : WorkOrigin.PidOf(host.Self.Id.Value, 0);
+        Origin = options.Origin.IsSome ? options.Origin : new(pid, Began);
     }
 
     private RequestState(RequestState whole, TimeSpan timeout)
@@ -38,6 +40,15 @@ internal sealed class RequestState
 
     /// <summary>The client's options. All parts share them.</summary>
     public RequestOptions Options => _whole.Options;
+
+    /// <summary>The state that all parts share.</summary>
+    public WholeRequest Whole => _whole;
+
+    /// <summary>The request of a client for which it works. A step of a transaction takes that of the transaction.</summary>
+    public WorkOrigin Origin { get => _whole.Origin; set => _whole.Origin = value; }
+
+    /// <summary>Another session has cancelled the request, so it has no time left. All parts share it.</summary>
+    public bool IsCancelled => _whole.IsCancelled;
 
     /// <summary>The name that the called node gave the request when it forwarded it to this one; null on the called node.</summary>
     public RequestName? ForwardedAs { get; init; }
@@ -150,7 +161,7 @@ internal sealed class RequestState
     public KeyRoute? Route { get; private set; }
 
     /// <summary>The time left until the deadline; zero or less when it has passed.</summary>
-    public TimeSpan Remaining => _timeout - Elapsed;
+    public TimeSpan Remaining => IsCancelled ? TimeSpan.Zero : _timeout - Elapsed;
 
     /// <summary>The deadline has passed, or the client has cancelled the request.</summary>
     public bool IsOver => Cancellation.IsCancellationRequested || Remaining <= TimeSpan.Zero;

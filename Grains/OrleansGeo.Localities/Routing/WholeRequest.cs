@@ -26,6 +26,16 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
 
     public List<WriteTurn>? Turns { get; set; }
 
+    public Requests.WorkOrigin Origin { get; set; }
+
+    /// <summary>The request, once <see cref="ActiveRequests"/> lists it.</summary>
+    public object? Request { get; set; }
+
+    /// <summary>Its place in that list.</summary>
+    public int Position { get; set; }
+
+    public bool IsCancelled { get; set; }
+
     public TimeSpan Pauses { get; set; }
 
     public GeoError? LastError { get; set; }

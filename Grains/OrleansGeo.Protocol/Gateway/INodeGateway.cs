@@ -38,6 +38,9 @@ internal interface INodeGateway : IGeoStore
     /// <summary>Returns the state of the cluster's backups, for metrics.</summary>
     BackupStatistics MeasureBackups();
 
+    /// <summary>Returns the worst delays of the sessions for which this node works.</summary>
+    Reports.SessionFigures MeasureSessions();
+
     /// <summary>Returns the replicas that this node has found to differ, and that were not replaced or found equal since.</summary>
     IReadOnlyList<ReplicaPlace> DifferingReplicas();
 }

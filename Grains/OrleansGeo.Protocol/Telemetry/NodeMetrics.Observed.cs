@@ -78,6 +78,15 @@ internal sealed partial class NodeMetrics
         ObserveRanges();
         ObserveBackups();
         ObserveIntegrity();
+        ObserveSessions();
+    }
+
+    private void ObserveSessions()
+    {
+        Gauge("session.lock_wait.longest", "s", "Longest time for which a request on this node has now been waiting for a lock.",
+            static f => [new(f.Sessions?.LongestWait.TotalSeconds ?? 0)]);
+        Gauge("session.idle_transaction.longest", "s", "Longest time for which an open transaction on this node has now been idle.",
+            static f => [new(f.Sessions?.LongestIdle.TotalSeconds ?? 0)]);
     }
 
     private void ObservePeers()

@@ -34,6 +34,9 @@ internal sealed record NodeStatistics(
     /// <summary>The backups of the cluster; null while the node has no gateway.</summary>
     public BackupStatistics? Backups { get; init; }
 
+    /// <summary>The delays of sessions; null while the node has no gateway.</summary>
+    public Reports.SessionFigures? Sessions { get; init; }
+
     /// <summary>The replicas that this node has found to differ, each with the name of its node.</summary>
     public ImmutableArray<(RangeId Range, string Node)> Differences { get; init; } = [];
 }

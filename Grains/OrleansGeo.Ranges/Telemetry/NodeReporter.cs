@@ -69,6 +69,7 @@ internal sealed class NodeReporter(Node node) : INodeReporter
             [.. node.Options.BackupLocations.Keys])
         {
             HasDamagedData = node.Metrics?.HasDamagedData == true,
+            Sessions = node.Gateway?.MeasureSessions(),
             Differences =
             [
                 .. (node.Gateway?.DifferingReplicas() ?? []).Take(DifferencesMax)

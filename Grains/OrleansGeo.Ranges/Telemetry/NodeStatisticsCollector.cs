@@ -49,6 +49,7 @@ internal sealed class NodeStatisticsCollector(Node node)
             Disk = node.Space.Last is { } space ? (space.FreeBytes, node.Space.LimitBytes) : null,
             Oversized = oversized,
             Backups = node.Gateway?.MeasureBackups(),
+            Sessions = node.Gateway?.MeasureSessions(),
             Differences = [.. (node.Gateway?.DifferingReplicas() ?? []).Select(place => (place.Range, node.System.NameOf(place.Node)))],
         };
     }

@@ -86,6 +86,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     {
         var (request, results, bytes) = (step.Request, ImmutableArray.CreateBuilder<SqlResult>(step.Request.Statements.Length), 0L);
         (scope.Began, Holder.IsRepeatable) = (began, request.Step is { Number: 0, End: not SqlStepEnd.None });
+        Holder.Origin = scope.Origin;
         var random = State.RandomKeys ??= new();
         random.AreResultsHeld = request.Step.End == SqlStepEnd.Commit;
         BeginIfOptimistic(step);

@@ -81,7 +81,7 @@ internal sealed class OpenBlocks(SqlServices sql)
 
         if (known is null && step.Number == 0 && !_overtaken.TryGet(id, out _))
         {
-            entry = new(this, id, new(sql, request.Database, scope.Began), step, sql.Core.Host);
+            entry = new(this, id, new(sql, request.Database, scope.Began), step, sql.Core.Host) { Origin = OriginOf(scope) };
             entry.Block.OnUsed = entry.NoteUsed;
             if (_registry.TryAdd(entry, step.CallerOpenMax) is { } refused)
             {
@@ -112,6 +112,10 @@ internal sealed class OpenBlocks(SqlServices sql)
         await entry.Block.DraftEnded;
         return await Ended(null);
     }
+
+    // The block is a session of its own if its connection is in a process without a node, or on a node of an older build.
+    private WorkOrigin OriginOf(RequestState scope) =>
+        scope.Origin.IsConnection ? scope.Origin : new(WorkOrigin.PidOf(sql.Core.Host.Self.Id.Value, 0), scope.Began);
 
     private Entry? Find(string database, ImmutableArray<byte> id) =>
         _registry.Find(new([.. id])) is Entry entry && entry.Database == database ? entry : null;
@@ -163,7 +167,7 @@ internal sealed class OpenBlocks(SqlServices sql)
 
         var (answer, block) = (default(SqlStepAnswer), entry.Block);
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(scope.Cancellation);
-        entry.Running = cancellation;
+        (entry.Running, scope.Origin) = (cancellation, scope.Origin.IsConnection ? scope.Origin : entry.Origin);
         try
         {
             var part = scope.Fork(cancellation.Token);
@@ -207,6 +211,8 @@ internal sealed class OpenBlocks(SqlServices sql)
 
         public OpenBlock Block => block;
 
+        public override OpenTransaction State => block.State;
+
         public int NextNumber { get; set; }
 
         public CancellationTokenSource? Running { get; set; }
@@ -230,6 +236,8 @@ internal sealed class OpenBlocks(SqlServices sql)
             blocks._registry.IsDatabaseDropped(this) || (Running is null && (idle > IdleMax || IsConnectionLost));
 
         public override TableUser? UseBelow(TableFence fence) => block.UseBelow(fence);
+
+        public override void Terminate() => blocks._registry.Remove(this);
 
         // A step that still runs ends the block when it returns.
         public override void OnRemoved()

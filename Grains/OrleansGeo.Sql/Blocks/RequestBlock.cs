@@ -133,7 +133,10 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
     private async Task<GeoResult<SqlResults>?> AttemptAsync(
         RequestState scope, Func<ScriptPart, RequestName> nameOf, Func<Entry, Task<GeoResult<SqlResults>>> execute)
     {
-        var open = new Entry(new(sql, Database, scope.Began) { Now = _core.Host.WallTime }, scope.Began, request.Whole.Sql.Caller);
+        var open = new Entry(new(sql, Database, scope.Began) { Now = _core.Host.WallTime }, scope.Began, request.Whole.Sql.Caller)
+        {
+            Origin = scope.Origin,
+        };
         try
         {
             var known = await BeginAsync(scope, open);
@@ -337,6 +340,8 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
         : RegisteredTransaction(new([.. Encoding.UTF8.GetBytes($"request {began}")]), block.Database, caller)
     {
         public OpenBlock Block => block;
+
+        public override OpenTransaction State => block.State;
 
         public override (int Open, long Bytes) Needed => (1, block.State.Bytes);
 

@@ -22,7 +22,7 @@ internal sealed class LastingRun(GatewayServices core, RequestState scope)
         var own = DefinitionRunner.BeyondRequest(core, scope);
         try
         {
-            var result = await work(own).WaitAsync(scope.Remaining.Duration(), core.Host.Time, scope.Cancellation);
+            var result = await RunListedAsync(own, work).WaitAsync(scope.Remaining.Duration(), core.Host.Time, scope.Cancellation);
             scope.Join([own]);
             return result;
         }
@@ -32,5 +32,12 @@ internal sealed class LastingRun(GatewayServices core, RequestState scope)
                 "the request has ended, but its transaction continues, and takes effect whole or not at all; check the table later"
                 + (scope.IdempotencyKey is null ? "" : ", or repeat the request with the same idempotency key")).Error);
         }
+    }
+
+    // It stays a session that can be seen and cancelled.
+    private async Task<T> RunListedAsync<T>(RequestState own, Func<RequestState, Task<T>> work)
+    {
+        using var listed = core.Requests.Add(own, scope.Whole.Request);
+        return await work(own);
     }
 }

@@ -80,7 +80,7 @@ internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request,
             return new StoreFailedException(CatalogReader.NoDatabase(request.Database));
         }
 
-        var holder = new LockHolder(_core, scope.Began) { IsRepeatable = true, Timeout = lockTimeout };
+        var holder = new LockHolder(_core, scope.Began) { IsRepeatable = true, Timeout = lockTimeout, Origin = scope.Origin };
         var (draft, part) = (new CatalogDraft(_core, database, SqlTransaction.Begin(_core, request.Database, false), holder), scope.Fork());
         try
         {

@@ -36,6 +36,7 @@ internal sealed class StoreCalls(GatewayServices core, DefinitionRequest request
             RemovedForeignKeys = step?.RemovedForeignKeys,
             LockTimeout = request.LockTimeout,
             WantsRoute = false,
+            Origin = _scope.Origin,
             Trace = _scope.Span?.Context,
         };
         var result = await call.CallAsync(request.Store, options, _scope.Cancellation);

@@ -8,7 +8,17 @@ internal sealed class GatewayCalls(PartRun run)
 
     private const int WarningsMax = 1_000;
 
+    // A cancellation by another session does not wake a pause.
+    private static readonly TimeSpan s_sleepPiece = TimeSpan.FromMilliseconds(250);
+
     private readonly List<string> _warnings = [];
+    private LiveReads? _live;
+    private SessionCalls? _sessions;
+
+    /// <summary>The reads of the running statement.</summary>
+    public LiveReads Live => _live ??= new(run);
+
+    private SessionCalls Sessions => _sessions ??= new(Live, Warn);
 
     /// <summary>Returns the value of one call. No argument is null.</summary>
     /// <exception cref="SqlException">The call is wrong.</exception>
@@ -16,6 +26,11 @@ internal sealed class GatewayCalls(PartRun run)
     public Task<SqlValue> CallAsync(GatewayFunction function, SqlValue[] arguments) => function.Name switch
     {
         GatewayFunction.Sleep => SleepAsync(arguments[0].AsDouble),
+        GatewayFunction.BackendPid => Sessions.OwnPidAsync(),
+        GatewayFunction.BlockingPids => Sessions.BlockersAsync((int)arguments[0].AsInt64),
+        GatewayFunction.CancelBackend => Sessions.EndAsync((int)arguments[0].AsInt64, terminates: false),
+        GatewayFunction.TerminateBackend =>
+            Sessions.EndAsync((int)arguments[0].AsInt64, terminates: true, arguments is [_, var timeout] ? timeout.AsInt64 : 0),
         _ when function is AdvisoryFunction advisory => new AdvisoryFunctions(run, this).CallAsync(advisory, arguments),
         _ => throw new InvalidOperationException($"{function} has no body."),
     };
@@ -32,16 +47,18 @@ internal sealed class GatewayCalls(PartRun run)
     /// <summary>Returns the result of the statement that has ended, with its warnings.</summary>
     public SqlResult Finish(SqlResult result)
     {
-        result = result with { Warnings = result.Warnings.AddRange(_warnings) };
+        result = result with { Warnings = [.. result.Warnings, .. _live?.Warnings ?? [], .. _warnings] };
+        (_live, _sessions) = (null, null);
         _warnings.Clear();
         return result;
     }
 
     private async Task<SqlValue> SleepAsync(double seconds)
     {
-        if (seconds > 0)
+        var left = seconds > 0 ? TimeSpan.FromSeconds(Math.Min(seconds, SleepSecondsMax)) : TimeSpan.Zero;
+        for (; left > TimeSpan.Zero && !run.Scope.IsOver; left -= s_sleepPiece)
         {
-            await run.Core.PauseAsync(run.Scope, TimeSpan.FromSeconds(Math.Min(seconds, SleepSecondsMax)));
+            await run.Core.PauseAsync(run.Scope, left < s_sleepPiece ? left : s_sleepPiece);
         }
 
         return GatewayFunction.Void;

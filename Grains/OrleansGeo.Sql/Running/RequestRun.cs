@@ -21,7 +21,6 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     private readonly SqlTransaction? _transaction = reads as SqlTransaction;
     private GatewayCalls? _calls;
     private long _heldBytes;
-    private LiveReads? _live;
 
     /// <summary>True to let the only read of the statements choose the timestamp.</summary>
     public bool IsOnlyRead { get; init; }
@@ -65,7 +64,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         return Obstacle() is { } error ? throw new StoreFailedException(error) : value;
     });
 
-    Task<SystemTable> IQueryHost.LoadAsync(ILiveTable table) => _thread.OnNodeAsync(() => ((LiveTable)table).LoadAsync(_live ??= new(run)));
+    Task<SystemTable> IQueryHost.LoadAsync(ILiveTable table) =>
+        _thread.OnNodeAsync(() => ((LiveTable)table).LoadAsync((_calls ??= new(run)).Live));
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResults> CollectAllAsync()
@@ -132,10 +132,9 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         }
 
         var count = query.ChangedRows ?? (query.Command == "SELECT" ? rows!.Count : null);
-        (ImmutableArray<string> warnings, _live) = (_live is null ? [] : [.. _live.Warnings], null);
         return rows is null
-            ? new([], []) { Command = query.Command, RowCount = count, Sequences = sink.Taken, Warnings = warnings }
-            : rows.ToResult() with { Command = query.Command, RowCount = count, Sequences = sink.Taken, Warnings = warnings };
+            ? new([], []) { Command = query.Command, RowCount = count, Sequences = sink.Taken }
+            : rows.ToResult() with { Command = query.Command, RowCount = count, Sequences = sink.Taken };
     }
 
     private IResultRows RowsOf(PreparedQuery query, ResultShape shape) => (query.Copy, run.Request.Whole.Sql.Connection) switch

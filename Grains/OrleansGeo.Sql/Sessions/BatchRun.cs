@@ -16,18 +16,18 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<GeoResult<SqlBatchAnswer>> RunAsync()
     {
-        using var cancelable = sql.Batches.Add(scope);
         scope.OmitsToken = true;
         if (request.Batch.IsStart && await RefusalOfStartAsync() is { } refusal)
         {
             return scope.Fail<SqlBatchAnswer>(SqlErrors.WithState(refusal));
         }
 
-        sql.Connections.Begin(scope, request);
+        var now = sql.Core.Host.WallTime.WallMillis;
+        var connection = sql.Connections.Begin(scope, request, _machine.State, now);
         _advisory = request.Batch.Session.Link is { HasAdvisoryLocks: true } or { Ending: not null } ? NewAdvisory() : null;
         try
         {
-            while (_machine.Next(sql.Core.Host.WallTime.WallMillis) is { } action)
+            for (; _machine.Next(now) is { } action; now = sql.Core.Host.WallTime.WallMillis)
             {
                 try
                 {
@@ -44,12 +44,13 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         }
         finally
         {
-            sql.Connections.End(scope, _machine.State.Session);
+            connection?.End(sql.Core.Host.Time, now);
         }
 
         // Only a failed statement leaves such rows. An error of their removal would replace the answer with the session.
         scope.RowsToRemove = null;
-        return scope.Ok(_machine.ToAnswer(sql.Core.Host.Self.Id.Value));
+        var answer = _machine.ToAnswer(sql.Core.Host.Self.Id.Value);
+        return scope.Ok(scope.IsCancelled && answer.Error is { } late ? answer with { Error = SessionErrors.OfCancelled(late) } : answer);
     }
 
     private async Task<GeoError?> RefusalOfStartAsync()

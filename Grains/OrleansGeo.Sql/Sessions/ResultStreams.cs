@@ -44,7 +44,7 @@ internal sealed class ResultStreams(SqlServices sql)
         };
 
         // Tables keep their old versions for at least this time.
-        var options = request.Scope.Options with { Timeout = GeoLimits.KeepVersionsMin };
+        var options = request.Scope.Options with { Timeout = GeoLimits.KeepVersionsMin, Origin = request.Scope.Origin };
         _byId.Add(new([.. stream.Id]), stream);
         _ = RunAsync(stream, request with { Scope = new(sql.Core.Host, options, request.Scope.Session, stream.Ending.Token) }, prepared);
         return await TakeAsync(request.Scope, stream);
@@ -53,7 +53,6 @@ internal sealed class ResultStreams(SqlServices sql)
     /// <summary>Returns the next piece of a result, or ends its query.</summary>
     public async Task<GeoResult<SqlResult>> FetchAsync(RequestState scope, FetchSqlRows request)
     {
-        using var cancelable = sql.Batches.Add(scope);
         if (BinaryPrimitives.TryReadInt32BigEndian(request.Stream.AsSpan(), out var node) && node != sql.Core.Host.Self.Id.Value)
         {
             var there = await PeerStore.AskAsync(

@@ -9,6 +9,7 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal static class SessionSettings
 {
+    public const string Application = "application_name";
     public const string Isolation = "transaction_isolation";
     public const string ReadOnly = "transaction_read_only";
     public const string DefaultIsolation = "default_transaction_isolation";
@@ -36,7 +37,7 @@ internal static class SessionSettings
 
     public static ImmutableArray<Setting> All { get; } =
     [
-        new("application_name", "", static value => value) { IsReported = true },
+        new(Application, "", static value => value) { IsReported = true },
         Flag(CommitsBeforeDefinition, "off"),
         OneOf("bytea_output", "hex").Lacking("escape"),
         new("client_encoding", "UTF8", ReadEncoding, "UTF8 or SQL_ASCII") { IsReported = true, IsValidInPostgres = IsEncoding },

@@ -372,8 +372,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         var timeout = _core.Forwarder.TimeoutFor(part, node);
         return timeout <= TimeSpan.Zero || part.IsOver
             ? Task.FromResult(new GeoResult<SqlStepAnswer>(null, SqlErrors.OutOfTime, ResponseMeta.Local()))
-            : PeerStore.AskAsync(
-                _core, part, node, peer => sent.CallAsync(peer, part.Options with { Timeout = timeout }, part.Cancellation));
+            : PeerStore.AskAsync(_core, part, node, peer =>
+                sent.CallAsync(peer, part.Options with { Timeout = timeout, Origin = part.Origin }, part.Cancellation));
     }
 
     // Without an answer the transaction may still be open, so its handle is kept.

@@ -23,13 +23,32 @@ internal sealed class TableLocks(GatewayServices core, CatalogReader catalog)
 
     private readonly CatalogCommit _commit = new(core);
 
+    /// <summary>Returns the name of a block in the list of locks.</summary>
+    public static string IdOf(ImmutableArray<byte> owner) => Convert.ToHexStringLower(owner.AsSpan());
+
     /// <summary>Takes the lock of a table. Returns false if another block has kept it for the given time.</summary>
     /// <exception cref="StoreFailedException">The deadline has passed. The lock may have been taken.</exception>
     public async Task<bool> TryTakeAsync(RequestState scope, long table, ImmutableArray<byte> owner, TimeSpan? waitMax)
     {
+        var began = core.Host.Time.GetTimestamp();
+        AwaitedTable? listed = null;
+        try
+        {
+            return await TryTakeAsync(scope, table, owner, waitMax, holder =>
+                listed = core.Requests.NoteWait(listed, scope, began, new(table, Lock: null) { RecordOwner = IdOf(holder) }));
+        }
+        finally
+        {
+            core.Requests.EndWait(listed);
+        }
+    }
+
+    private async Task<bool> TryTakeAsync(
+        RequestState scope, long table, ImmutableArray<byte> owner, TimeSpan? waitMax, Action<ImmutableArray<byte>> noteHolder)
+    {
         var own = new TableLock(core.Host.Self.Id, core.Host.IncarnationOf(core.Host.Self.Id) ?? default, owner);
         var began = core.Host.Time.GetTimestamp();
-        var (heardAt, seen) = (began, HlcTimestamp.Zero);
+        var (heardAt, seen, other) = (began, HlcTimestamp.Zero, owner);
         while (await WriteAsync(scope, table, own, MayTake) is { } error)
         {
             if (error != s_held)
@@ -42,6 +61,7 @@ internal sealed class TableLocks(GatewayServices core, CatalogReader catalog)
                 return false;
             }
 
+            noteHolder(other);
             await core.PauseAsync(scope, s_poll);
             if (scope.IsOver)
             {
@@ -55,7 +75,7 @@ internal sealed class TableLocks(GatewayServices core, CatalogReader catalog)
         bool MayTake(TableLock holder, HlcTimestamp version)
         {
             var isHeard = version != seen || holder.Node == own.Node || core.Host.IsLive(holder.Node);
-            (heardAt, seen) = (isHeard ? core.Host.Time.GetTimestamp() : heardAt, version);
+            (heardAt, seen, other) = (isHeard ? core.Host.Time.GetTimestamp() : heardAt, version, holder.Owner);
             return !holder.Node.IsSome || holder.Owner.SequenceEqual(owner)
                 || core.Host.IncarnationOf(holder.Node)?.Value > holder.For.Value
                 || core.Host.Time.GetElapsedTime(heardAt) > s_silenceMax;

@@ -22,6 +22,9 @@ internal sealed class LiveReads(PartRun run)
     /// <summary>A warning for each region and reason by which the result lacks nodes.</summary>
     public IEnumerable<string> Warnings => Reports.MissingNode.Describe(Nodes.Missing);
 
+    /// <summary>True if the statement has read a source.</summary>
+    public bool HasRead<T>(Func<LiveReads, Task<T>> source) => _sources.ContainsKey(source);
+
     /// <summary>Returns the result of a source. A source is a static method, which must check the rights of the caller.</summary>
     public Task<T> ReadAsync<T>(Func<LiveReads, Task<T>> source) =>
         (Task<T>)(_sources.GetValueOrDefault(source) ?? (_sources[source] = source(this)));

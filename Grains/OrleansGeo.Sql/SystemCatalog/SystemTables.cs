@@ -9,7 +9,7 @@ internal static class SystemTables
         new(static () =>
         [
             .. RelationTables.Create(), .. ServerTables.Create(), .. EmptyTables.Create(), .. InformationSchema.Create(),
-            .. SequenceViews.Create(),
+            .. SequenceViews.Create(), .. SessionViews.Create(),
         ]);
 
     public static ImmutableArray<SystemTable> All => s_all.Value;

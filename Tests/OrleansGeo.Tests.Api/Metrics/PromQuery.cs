@@ -11,6 +11,7 @@ public static partial class PromQuery
     private static readonly HashSet<string> s_words = new(
         [
             "sum", "max", "min", "rate", "increase", "histogram_quantile", "by", "ignoring", "group_left", "label_values", "absent",
+            "max_over_time",
             "label_replace", "and", "on", "or", "unless",
         ],
         StringComparer.Ordinal);

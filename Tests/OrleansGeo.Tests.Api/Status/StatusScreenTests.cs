@@ -47,6 +47,30 @@ public sealed class StatusScreenTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void Only_long_waits_and_long_idle_transactions_are_problems()
+    {
+        var facts = Cluster(3, 1);
+        (int Wait, int Idle)[] seconds = [(2, 59), (14, 0), (3, 60)];
+        var status = (facts with
+        {
+            Nodes =
+            [
+                .. facts.Nodes.Zip(seconds, static (node, one) => node with
+                {
+                    Report = s_report with
+                    {
+                        Usage = s_report.Usage with { Sessions = new(TimeSpan.FromSeconds(one.Wait), TimeSpan.FromSeconds(one.Idle)) },
+                    },
+                }),
+            ],
+        }).ToView();
+
+        Assert.Equal(
+            ["lock-waits n2 n3", "idle-transactions n3"], status.Problems.Select(static one => $"{one.Code} {string.Join(' ', one.Nodes)}"));
+        Assert.Equal(("warning", "a request has been waiting for a lock for 14 s"), (status.State, status.Problems[0].Text));
+    }
+
+    [Fact]
     public void Each_problem_of_a_node_names_it()
     {
         var facts = Cluster(9, 3);

@@ -199,6 +199,7 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
     private async ValueTask<CallEnd> AskAsync(RequestState scope, Grantor grantor, ImmutableArray<Key> keys, bool waits)
     {
         var started = core.Host.Time.GetTimestamp();
+        (holder.Origin, holder.AskedAt) = (scope.Origin, started);
         Task<bool>? isVictim = null;
         RowLock? met = null;
         try

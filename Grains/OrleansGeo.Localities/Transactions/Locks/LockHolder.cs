@@ -34,6 +34,12 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
     /// <summary>The changes of the schema by its transaction; null for none.</summary>
     public ICatalogDraft? Draft { get; set; }
 
+    /// <summary>The request that has last used it, for the list of sessions.</summary>
+    public Requests.WorkOrigin Origin { get; set; }
+
+    /// <summary>The monotonic time at which it began to ask for its latest locks.</summary>
+    public long AskedAt { get; set; }
+
     /// <summary>Its name if it waits for a lock; else null.</summary>
     public LockOwner? Waiter => _waitsFor is null ? null : Owner;
 

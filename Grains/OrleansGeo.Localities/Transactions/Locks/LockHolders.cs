@@ -35,6 +35,8 @@ internal sealed class LockHolders(GatewayServices core)
 
     public int Count => _holders.Count;
 
+    public IEnumerable<LockHolder> All => _holders.Values;
+
     /// <summary>Adds a transaction under a new name.</summary>
     public LockOwner Add(LockHolder holder)
     {

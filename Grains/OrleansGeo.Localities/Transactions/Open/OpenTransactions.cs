@@ -43,7 +43,9 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         var id = core.RandomId();
         _incarnation ??= core.Host.Prng.NextUInt64();
         var transaction = new OpenTransaction(new(core.Host.Self.Id, _incarnation.Value, id), database, begin);
-        if (_registry.TryAdd(new Entry(transaction, begin.Caller, core), begin.CallerOpenMax) is { } refused)
+        var source = scope.Options.Source is { } client ? client with { Span = null } : null;
+        var entry = new Entry(transaction, begin.Caller, core) { Origin = scope.Origin, Source = source };
+        if (_registry.TryAdd(entry, begin.CallerOpenMax) is { } refused)
         {
             return scope.Fail<TransactionBegun>(refused);
         }
@@ -87,15 +89,15 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         if (key is not null && entry.Last is { } last && string.Equals(last.Key, key, StringComparison.Ordinal))
         {
             return last.Hash.AsSpan().SequenceEqual(RequestIds.BodyHash(step).AsSpan())
-                ? scope.Ok(last.Answer, "strong", entry.Transaction.ReadAt)
+                ? scope.Ok(last.Answer, "strong", entry.State.ReadAt)
                 : scope.Fail<TransactionAnswer>(IdempotencyTable.Mismatch);
         }
 
         // A commit that is in doubt may have succeeded before the drop, so it must find its outcome.
-        if (_registry.IsDatabaseDropped(entry) && entry is { Ended: null, Transaction.IsInDoubt: false })
+        if (_registry.IsDatabaseDropped(entry) && entry is { Ended: null, State.IsInDoubt: false })
         {
             entry.Ended = new(step, null, DatabaseUse.Dropped(entry.Database));
-            entry.Transaction.Clear();
+            entry.State.Clear();
         }
 
         if (entry.Ended is { } ended)
@@ -110,18 +112,18 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
             return scope.Fail<TransactionAnswer>(refused);
         }
 
-        if (entry.Transaction.IsInDoubt && step is not TransactionStep.Commit)
+        if (entry.State.IsInDoubt && step is not TransactionStep.Commit)
         {
             return scope.Fail<TransactionAnswer>(OpenTransactionErrors.InDoubt());
         }
 
-        entry.IsBusy = true;
+        (entry.IsBusy, scope.Origin) = (true, entry.Origin);
         try
         {
             // A transaction that reads at a given timestamp commits nothing, so it cannot depend on an outdated table.
-            (scope.Tables, scope.ReliesOnSchema) = (entry.Transaction.AsOf is null ? entry.Transaction.Tables : null, true);
-            var closed = core.View.Drafts.IsEmpty ? null : await AwaitTablesAsync(scope, entry.Transaction, step);
-            var result = closed is null ? await steps.RunAsync(scope, entry.Transaction, step) : scope.Fail<TransactionAnswer>(closed);
+            (scope.Tables, scope.ReliesOnSchema) = (entry.State.AsOf is null ? entry.State.Tables : null, true);
+            var closed = core.View.Drafts.IsEmpty ? null : await AwaitTablesAsync(scope, entry.State, step);
+            var result = closed is null ? await steps.RunAsync(scope, entry.State, step) : scope.Fail<TransactionAnswer>(closed);
             result = !GatewayServices.IsOutdated(result.Error) ? result
                 : scope.Fail<TransactionAnswer>(OpenTransactionErrors.Conflict("a table that the transaction uses was changed"));
             Note(entry, step, result);
@@ -131,6 +133,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         finally
         {
             entry.IsBusy = false;
+            entry.EndIfTerminated();
             _registry.NoteUsed(entry);
         }
     }
@@ -148,12 +151,12 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         var tables = names.Distinct().Select(name => core.View.FindTable(new(transaction.Database, name))?.Info).OfType<TableInfo>();
         var wait = new TableWait(core, holder: null);
         return wait.RunAsync(scope, () => new(wait.FindClosedTo(scope, transaction, tables, step is TransactionStep.Write) is { } closed
-            ? TableObstacle.OfHold(core.View, closed) : null));
+            ? TableObstacle.OfClosed(core.View, closed) : null));
     }
 
     private static void Note(Entry entry, TransactionStep step, GeoResult<TransactionAnswer> result)
     {
-        entry.Transaction.IsInDoubt |= step is TransactionStep.Commit && result.Error is { Kind: GeoErrorKind.OutcomeUnknown };
+        entry.State.IsInDoubt |= step is TransactionStep.Commit && result.Error is { Kind: GeoErrorKind.OutcomeUnknown };
         entry.Ended = (result.Value, step) switch
         {
             (TransactionAnswer.Committed committed, _) => new(step, committed, null),
@@ -162,7 +165,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         };
         if (entry.Ended is not null)
         {
-            entry.Transaction.Clear();
+            entry.State.Clear();
         }
     }
 
@@ -222,8 +225,9 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         // By table: when the current change began to wait for this transaction, or the time of its last step if it was idle. Each change
         // writes the record of its table, so the version of that record identifies the change.
         private Dictionary<long, (HlcTimestamp? Change, long Since)>? _awaited;
+        private bool _isTerminated;
 
-        public OpenTransaction Transaction => transaction;
+        public override OpenTransaction State => transaction;
 
         public bool IsBusy { get; set; }
 
@@ -236,6 +240,23 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
             (Ended is null ? 1 : 0, EmptyBytes + transaction.Bytes + HeapSize.Of(Last?.Answer) + HeapSize.Of(Ended?.Answer));
 
         public override bool IsAbandoned(TimeSpan idle) => !IsBusy && idle > (Ended is null ? transaction.IdleTimeout : s_endedKept);
+
+        public override void Terminate()
+        {
+            _isTerminated = true;
+            EndIfTerminated();
+            core.Transactions.NoteUsed(this);
+        }
+
+        // A commit that is in doubt may have succeeded, so its client must still find the outcome.
+        public void EndIfTerminated()
+        {
+            if (_isTerminated && !IsBusy && Ended is null && !transaction.IsInDoubt)
+            {
+                Ended = new(new TransactionStep.Commit(), null, SessionErrors.Terminated);
+                transaction.Clear();
+            }
+        }
 
         public override TableUser? UseBelow(TableFence fence)
         {

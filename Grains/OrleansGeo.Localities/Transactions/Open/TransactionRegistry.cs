@@ -1,3 +1,5 @@
+using OrleansGeo.Requests;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>An open transaction of REST or of a connection, as the <see cref="TransactionRegistry"/> sees it.</summary>
@@ -12,7 +14,17 @@ internal abstract class RegisteredTransaction(Key id, string database, string? c
     /// <summary>The id of its database; null until this node knows the database.</summary>
     public long? DatabaseId { get; set; }
 
+    /// <summary>The request that began it. It belongs to the session of that request, or else is a session of its own.</summary>
+    public required WorkOrigin Origin { get; init; }
+
+    /// <summary>The client that began it, if it is a session of its own.</summary>
+    public RequestSource? Source { get; init; }
+
+    public long AddedAt { get; set; }
+
     public long UsedAt { get; set; }
+
+    public abstract OpenTransaction State { get; }
 
     /// <summary>The share of the quota that it uses now.</summary>
     public (int Open, long Bytes) Counted { get; set; }
@@ -25,6 +37,11 @@ internal abstract class RegisteredTransaction(Key id, string database, string? c
 
     /// <summary>Returns its use of a table if a fence should wait for it; else null.</summary>
     public abstract TableUser? UseBelow(TableFence fence);
+
+    /// <summary>Rolls it back because another session asks for that. Its running request is already cancelled.</summary>
+    public virtual void Terminate()
+    {
+    }
 
     /// <summary>Called once, when it has left the registry.</summary>
     public virtual void OnRemoved()
@@ -57,6 +74,7 @@ internal sealed class TransactionRegistry(GatewayServices core)
             _byId.Add(transaction.Id, transaction);
             transaction.DatabaseId = core.DatabaseUse.IdOf(transaction.Database);
             NoteUsed(transaction);
+            transaction.AddedAt = transaction.UsedAt;
             _ = _isSweeping ? Task.CompletedTask : SweepAsync();
         }
 

@@ -43,7 +43,8 @@ internal sealed class TableUsers(GatewayServices core)
                 TableUser[] users = [.. found.SelectMany(static some => some ?? [])];
                 if (users.Length > 0 || Array.TrueForAll(found, static some => some is not null))
                 {
-                    return PlantedBug.Is(BugFindsNone) ? null : ObstacleOf(users, round++);
+                    var obstacle = PlantedBug.Is(BugFindsNone) ? null : ObstacleOf(users, round++);
+                    return obstacle is null ? null : obstacle with { Fence = fences.First(one => one.Table == obstacle.Table).Fence };
                 }
 
                 await TableWait.PauseAsync(core, scope, round++);

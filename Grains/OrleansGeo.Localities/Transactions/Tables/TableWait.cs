@@ -5,6 +5,15 @@ namespace OrleansGeo.Localities;
 /// <param name="Lock">The transaction that is in the way; null if there is none, or if it cannot be in a deadlock.</param>
 internal sealed record TableObstacle(long Table, RowLock? Lock)
 {
+    /// <summary>Null unless the transactions that use lower versions of the table than this one are in the way.</summary>
+    public int? Fence { get; init; }
+
+    /// <summary>The block whose record of LOCK TABLE is in the way; null for none.</summary>
+    public string? RecordOwner { get; init; }
+
+    /// <summary>True if the request only wants to read or write the table.</summary>
+    public bool IsOfUse { get; init; }
+
     /// <summary>Returns the key that stands for the use or the hold of a table in the search for deadlocks. No row has it.</summary>
     public static Key KeyOf(long table, bool isHold) => isHold ? TableKeys.Prefix(table).Successor : TableKeys.Prefix(table);
 
@@ -15,6 +24,9 @@ internal sealed record TableObstacle(long Table, RowLock? Lock)
     /// <summary>Returns the obstacle for a table that a draft holds.</summary>
     public static TableObstacle OfHold(SystemView view, TableInfo held) => new(
         held.Id, view.Drafts.GetValueOrDefault(held.Hold!.Draft) is { } draft ? new(KeyOf(held.Id, isHold: true), draft.Owner) : null);
+
+    /// <summary>Returns the obstacle for the rows of a table that a draft has closed.</summary>
+    public static TableObstacle OfClosed(SystemView view, TableInfo closed) => OfHold(view, closed) with { IsOfUse = true };
 }
 
 /// <summary>
@@ -67,7 +79,7 @@ internal sealed class TableWait(GatewayServices core, LockHolder? holder)
 
     /// <summary>Returns null when none of some tables is closed by the draft of another transaction.</summary>
     public Task<GeoError?> AwaitOpenAsync(RequestState scope, IReadOnlyList<long> tables) => RunAsync(
-        scope, () => new(FindClosed(scope, tables) is { } closed ? TableObstacle.OfHold(core.View, closed) : null));
+        scope, () => new(FindClosed(scope, tables) is { } closed ? TableObstacle.OfClosed(core.View, closed) : null));
 
     /// <summary>Returns null when the draft that holds a table has ended.</summary>
     public Task<GeoError?> AwaitEndAsync(RequestState scope, TableInfo held) =>
@@ -93,11 +105,13 @@ internal sealed class TableWait(GatewayServices core, LockHolder? holder)
     public async Task<GeoError?> RunAsync(RequestState scope, Func<ValueTask<TableObstacle?>> findObstacle)
     {
         var (began, checkAfter) = (core.Host.Time.GetTimestamp(), GatewayServices.LongWait);
+        AwaitedTable? listed = null;
         try
         {
             for (var round = 0; await findObstacle() is { } obstacle; round++)
             {
                 holder?.NoteWaiting(obstacle.Lock);
+                listed = core.Requests.NoteWait(listed, scope, began, obstacle);
                 var error = await RefusalOfAsync(scope, obstacle, began);
                 if (error is null && core.Host.Time.GetElapsedTime(began) > checkAfter)
                 {
@@ -118,6 +132,7 @@ internal sealed class TableWait(GatewayServices core, LockHolder? holder)
         finally
         {
             holder?.NoteWaiting(null);
+            core.Requests.EndWait(listed);
         }
     }
 

@@ -1,0 +1,58 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Schema.Cluster;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Cancels and ends the sessions of this node. A cancelled request meets its deadline at once, here and on the nodes that work for it. It
+/// still waits for the answers to its calls, so it usually knows that it has written nothing.
+/// </summary>
+internal sealed class SessionSignals(GatewayServices core, OpenConnections connections)
+{
+    /// <summary>Test builds only: a cancelled request continues on the nodes to which it was sent.</summary>
+    public const string BugCancelsOnlyHere = "sessions.cancels-only-here";
+
+    // One round trip, and the time in which a waiter asks for its lock again.
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Answers with whether the session exists.</summary>
+    public SqlCancelAnswer Signal(SignalSession signal)
+    {
+        var (session, terminates) = (signal.Session, signal.Terminates);
+        var connection = session.IsConnection ? connections.Find(session.Pid) : null;
+        var transactions = core.Transactions.All.Where(one => !session.IsConnection && one.Origin == session).ToList();
+        var cancelled = core.Requests.Cancel(origin => origin.Session == session);
+        if (!cancelled.IsEmpty && !PlantedBug.Is(BugCancelsOnlyHere))
+        {
+            _ = new NodePoll(core, core.Host.NewRequest(s_timeout)).AskAllAsync(new CancelRequests(cancelled), ClusterVersion.Third);
+        }
+
+        if (terminates)
+        {
+            connection?.Port.Terminate();
+            transactions.ForEach(static one => one.Terminate());
+        }
+
+        _ = connection is null ? Task.CompletedTask : InterruptAsync(connection, terminates);
+        return new(connection is not null || transactions.Count > 0 || !cancelled.IsEmpty);
+    }
+
+    public SqlCancelAnswer Cancel(CancelRequests request) => new(!core.Requests.Cancel(request.Origins.Contains).IsEmpty);
+
+    // Only the token of the connection ends a stream of rows, or a wait for a silent node. A batch may also be on its way to this node.
+    private async Task InterruptAsync(OpenConnection connection, bool terminates)
+    {
+        var batch = connection.Running;
+        if (batch is null)
+        {
+            connection.Port.Cancel();
+        }
+
+        await Task.Delay(s_patience, core.Host.Time);
+        if (terminates || (batch is not null && ReferenceEquals(connection.Running, batch)))
+        {
+            connection.Port.Cancel();
+        }
+    }
+}
