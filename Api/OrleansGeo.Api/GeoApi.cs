@@ -94,6 +94,7 @@ public static class GeoApi
         TransactionEndpoints.Map(requests);
         OpenTransactionEndpoints.Map(requests);
         SqlEndpoints.Map(requests);
+        StatisticsEndpoints.Map(requests);
         ExplainEndpoints.Map(requests);
         StoreEndpoints.Map(group);
         HealthEndpoints.Map(group);

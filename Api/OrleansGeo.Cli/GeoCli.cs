@@ -24,6 +24,7 @@ internal static class GeoCli
         {
             DatabaseCommands.Make(cli), TableCommands.Make(cli), RowCommands.Make(cli), ScanCommand.Make(cli), TransactionCommand.Make(cli),
             CountCommand.Make(cli), SqlCommand.Make(cli),
+            StatisticsCommands.Statements(cli), StatisticsCommands.Advice(cli), StatisticsCommands.Sizes(cli),
             ImportCommand.Make(cli), ExportCommand.Make(cli), OperationCommands.Make(cli), ClusterCommands.Nodes(cli),
             ClusterCommands.Ranges(cli), ClusterCommands.Survival(cli), ExplainCommand.Make(cli), WatchCommand.Make(cli),
             ChangesCommand.Make(cli),

@@ -71,6 +71,7 @@ public static class GeoConsole
             MapPage<PatternsPage>(group, "patterns", 0, EndpointRight.AnyKey);
         }
 
+        MapPage<StatementsPage>(group, "statements", SlowMs, EndpointRight.AnyKey);
         MapPage<TablesPage>(group, "tables", SlowMs, EndpointRight.AnyKey);
         MapPage<TablesPage>(group, "tables/{db}/{table?}", SlowMs, EndpointRight.Read);
 
@@ -143,7 +144,8 @@ public static class GeoConsole
     private static Dictionary<string, object?> ParametersOf<T>(HttpContext http)
     {
         Func<string, bool> mayRead = database => ApiKeyAuthentication.Refusal(http, EndpointRight.Read, database) is null;
-        if (typeof(T) == typeof(SqlPage) || typeof(T) == typeof(SessionsPage))
+        if (typeof(T) == typeof(SqlPage) || typeof(T) == typeof(SessionsPage) || typeof(T) == typeof(StatementsPage)
+            || typeof(T) == typeof(NodesPage))
         {
             return new() { [nameof(SqlPage.MayRead)] = mayRead };
         }

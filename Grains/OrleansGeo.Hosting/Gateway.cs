@@ -25,6 +25,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     private readonly RowServices _rows;
     private readonly OperationServices _operations;
     private readonly ClusterServices _cluster;
+    private readonly RowRequestUse _rowUse;
 
     public Gateway(IGatewayHost host)
     {
@@ -34,6 +35,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         var catalog = new CatalogServices(_core, _rows.Catalog, _handlers);
         _operations = new(_core, _rows, catalog, this, _handlers);
         _cluster = new(_core, _rows, catalog, _handlers);
+        _rowUse = new(_core);
         new SqlServices(_core, _rows, this, () => Log).AddTo(_handlers);
     }
 
@@ -125,6 +127,12 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         }
         while (await _core.FollowSchemaAsync(scope, result.Error));
 
+        // A read that finds no row has cost the same.
+        if (result.Error is null or { Kind: GeoErrorKind.NotFound })
+        {
+            _rowUse.Add(request, result.Meta.RoundTrips);
+        }
+
         // The whole request needs the error of a part as it is, to know whether that part has changed anything.
         return Answered(operation, scope, scope.IsCancelled && !options.Origin.IsSome && result.Error is { } error
             ? result with { Error = SessionErrors.OfCancelled(error) } : result);
@@ -138,7 +146,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         _host.Metrics?.Answered(operation, outcome, result.Meta);
         if (Log is { } log && result.Meta.ElapsedMs >= log.SlowMs)
         {
-            var slow = scope.Describe(operation, outcome, result.Meta);
+            var slow = SqlServices.WithApplication(scope.Describe(operation, outcome, result.Meta), result.Value);
             log.Slow(slow);
             _cluster.SlowRequests.Add(slow);
         }

@@ -118,7 +118,7 @@ internal sealed class SqlRequests(SqlServices sql)
         var (executed, completed, bytes) = (0, 0, 0L);
         for (var i = 0; i < parts.Length; i++)
         {
-            var part = parts[i];
+            var (part, meter) = (parts[i], new WorkMeter(_core, scope));
             done = bytes > RequestRun.ResultBytesMax ? scope.Fail<SqlResults>(SqlErrors.Of(RequestRun.ResultTooLarge(), ""))
                 : part.Pieces.IsEmpty ? await RunPartAsync(new(scope, request, part, nameOf(part)))
                 : await new RequestBlock(sql, new(scope, request, part, nameOf(part))).RunAsync(nameOf);
@@ -131,6 +131,8 @@ internal sealed class SqlRequests(SqlServices sql)
             }
 
             sql.Truncations.Add(scope, request.Database, part, done.Error);
+            var succeeded = done.Value?.Items ?? [];
+            meter.Count(sql.Statements, request.Database, part.Statements.AsSpan(), static one => one.Fingerprint, succeeded.AsSpan());
 
             // The caller takes that error for the end of the whole request, so the later parts must still run.
             unrecorded ??= TransactionRefusals.IsCommitted(done.Error) ? done : null;

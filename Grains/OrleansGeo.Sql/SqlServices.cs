@@ -27,6 +27,7 @@ internal sealed class SqlServices
         _pids = new(core);
         (Connections, Truncations) = (new(core, _pids), new(core, log));
         (RecentCommits, Drafts, Descriptions, Snapshots) = (new(core), new(core, rows), new(this), new(core));
+        Statements = new(core.Host.Self.Region);
         core.DatabaseUse.AddHolder(Connections.AreAnyIn);
     }
 
@@ -62,8 +63,18 @@ internal sealed class SqlServices
 
     public Descriptions Descriptions { get; }
 
+    public StatementStatistics Statements { get; }
+
+    /// <summary>Returns a slow request with the application of its connection, if its answer is that of a batch.</summary>
+    public static SlowRequest WithApplication(SlowRequest slow, object? answer) =>
+        slow.Statement is { } statement && answer is SqlBatchAnswer batch
+        && new SessionState(batch.Session)["application_name"] is [_, ..] name
+            ? slow with { Statement = statement with { Application = NameLength.Truncate(name) } }
+            : slow;
+
     public void AddTo(RequestHandlers handlers)
     {
+        new StatisticsRequests(Core, Rows.Catalog, Statements).AddTo(handlers);
         var running = new RunningRequests();
         handlers.Add("sql", running.Limit<ExecuteSql, SqlResults>(new SqlRequests(this).ExecuteAsync));
         handlers.Add<CancelSql, SqlCancelAnswer>("sql-cancel", Connections.CancelAsync);

@@ -55,6 +55,8 @@ public sealed class RequestLogTests : ILoggerFactory
         time.Advance(TimeSpan.FromSeconds(1));
         log.Slow(slow);
         Assert.Contains("not logged before: 5", _log.Lines[^1], StringComparison.Ordinal);
+        log.Slow(slow with { Statement = new("shop", "SELECT $1") { Application = "web" } });
+        Assert.Equal("Slowest statement of that request in shop, application web, node n1, request -: SELECT $1", _log.Lines[^1]);
     }
 
     [Fact]

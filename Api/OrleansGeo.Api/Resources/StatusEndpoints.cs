@@ -39,7 +39,9 @@ internal static class StatusEndpoints
         Answer.Of(await store.ListNodeReportsAsync(false, http.Options(), http.RequestAborted), UsageView.Of);
 
     private static async Task<IResult> ListSlowRequests(HttpContext http, IGeoStore store) =>
-        Answer.Of(await store.ListNodeReportsAsync(true, http.Options(), http.RequestAborted), SlowRequestsView.Of);
+        Answer.Of(
+            await store.ListNodeReportsAsync(true, http.Options(), http.RequestAborted),
+            nodes => SlowRequestsView.Of(nodes, database => ApiKeyAuthentication.Refusal(http, EndpointRight.Read, database) is null));
 
     private static async Task<IResult> GetDiagnostics(string node, HttpContext http, IGeoStore store) =>
         Answer.Of(await store.GetNodeDiagnosticsAsync(node, http.Options(), http.RequestAborted), NodeDiagnosticsView.Of);

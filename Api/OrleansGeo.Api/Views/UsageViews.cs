@@ -93,11 +93,12 @@ internal sealed record UsageView(ImmutableArray<NodeUsageView> Nodes, ImmutableA
 /// <summary>
 /// A slow request, and where its time went. <c>node</c> received it. <c>table</c> is the first table that it used, as
 /// <c>database/table</c>. <c>calls</c> counts its calls to replicas, and <c>pausesMs</c> is the time of its pauses before retries.
-/// <c>requestId</c> finds it in the log and in traces.
+/// <c>requestId</c> finds it in the log and in traces. <c>statement</c> is its slowest statement of SQL, without literals, and
+/// <c>application</c> the application_name of its connection. Only a caller that may read the database gets these two.
 /// </summary>
 internal sealed record SlowRequestView(
     DateTime At, string Node, string Operation, string? Table, string Outcome, double DurationMs, int RoundTrips, int Calls,
-    string? SlowestCall, double SlowestCallMs, double PausesMs, string? RequestId);
+    string? SlowestCall, double SlowestCallMs, double PausesMs, string? RequestId, string? Statement, string? Application);
 
 /// <summary>
 /// The latest slow requests of all nodes, newest first. <c>slowMs</c> is the lowest duration from which a node records them; null if none
@@ -107,16 +108,16 @@ internal sealed record SlowRequestsView(ImmutableArray<SlowRequestView> Requests
 {
     private const int RequestsMax = 100;
 
-    /// <summary>Creates the view.</summary>
-    public static SlowRequestsView Of(Listing<ReportedNode> nodes)
+    /// <summary>Creates the view for a caller that may read some databases.</summary>
+    public static SlowRequestsView Of(Listing<ReportedNode> nodes, Func<string, bool> mayRead)
     {
         var requests = from node in nodes.Items
-                       from slow in node.Report?.SlowRequests ?? []
+                       from slow in node.Report?.VisibleTo(mayRead).SlowRequests ?? []
                        orderby slow.At descending
                        select new SlowRequestView(
                            OperationView.TimeOf(slow.At), node.Node.Name, slow.Operation, slow.Table, slow.Outcome,
                            Math.Round(slow.DurationMs, 1), slow.RoundTrips, slow.Calls, slow.SlowestCall, Math.Round(slow.SlowestCallMs, 1),
-                           Math.Round(slow.PausesMs, 1), slow.RequestId);
+                           Math.Round(slow.PausesMs, 1), slow.RequestId, slow.Statement?.Text, slow.Statement?.Application);
         return new(
             [.. requests.Take(RequestsMax)], nodes.Items.Min(static node => node.Report?.SlowMs),
             [.. nodes.Items.Where(static node => node is { Report: null, Node.Standing: not "left" }).Select(static one => one.Node.Name)]);

@@ -15,7 +15,7 @@ internal sealed class BundleCollector(CliSession session)
     private const int RequestsAtOnce = 4;
 
     // The nodes make these answers only of names and numbers.
-    private static readonly string[] s_harmless = ["status", "usage", "slow-requests", "latencies", "survival"];
+    private static readonly string[] s_harmless = ["status", "usage", "latencies", "survival"];
     private static readonly string[] s_ofNode = ["settings", "warnings", "replicas"];
 
     /// <summary>Returns the files. Fails only if no node accepts the first request.</summary>
@@ -29,6 +29,7 @@ internal sealed class BundleCollector(CliSession session)
         Func<Task<BundlePart[]>>[] requests =
         [
             .. s_harmless.Select(name => Json(name, null, name)),
+            Json("slow-requests", BundleFilter.SlowRequests, "slow-requests"),
             Json("ranges", BundleFilter.Ranges, "ranges"),
             Json("operations", BundleFilter.Operations, "operations"),
             Json("backup-schedules", BundleFilter.Schedules, "backup-schedules"),

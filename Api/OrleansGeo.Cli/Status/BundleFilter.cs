@@ -29,6 +29,11 @@ internal sealed class BundleFilter(string kept)
         "operations id kind database table state begun ended ranges rangesDone lost range voters gone startedAnew was from at completeUpTo "
         + "leftBehind node writes first last exact index name examined faults asOf asOfTime failureSqlState");
 
+    /// <summary>Removes the names of applications, which their callers choose. The statements have no literals.</summary>
+    public static BundleFilter SlowRequests { get; } = new(
+        "requests at node operation table outcome durationMs roundTrips calls slowestCall slowestCallMs pausesMs requestId statement "
+        + "slowMs missing");
+
     /// <summary>Removes the failure, which can quote the answer of a storage service.</summary>
     public static BundleFilter Schedules { get; } = new("schedules name cron database location keep fullEvery tables next lastBackup");
 

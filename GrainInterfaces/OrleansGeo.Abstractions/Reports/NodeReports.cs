@@ -42,7 +42,15 @@ internal sealed record MissingNode(string Node, string Region, ReportGap Gap)
 /// <param name="SlowRequests">Its latest slow requests, if they were asked for.</param>
 [Encoded]
 internal sealed record NodeReport(
-    string Version, NodeUsage Usage, ProcessUsage? Process, double? SlowMs, ImmutableArray<SlowRequestRecord> SlowRequests);
+    string Version, NodeUsage Usage, ProcessUsage? Process, double? SlowMs, ImmutableArray<SlowRequestRecord> SlowRequests)
+{
+    /// <summary>Returns the report without the statements of databases that a caller may not read.</summary>
+    public NodeReport VisibleTo(Func<string, bool> mayRead) => this with
+    {
+        SlowRequests =
+            [.. SlowRequests.Select(one => one.Statement is { } sql && !mayRead(sql.Database) ? one with { Statement = null } : one)],
+    };
+}
 
 /// <summary>The work and the data of a node.</summary>
 /// <param name="Uptime">The time since the node started.</param>
@@ -105,4 +113,9 @@ internal sealed record ProcessUsage(long MemoryBytes, long? MemoryLimitBytes, in
 [Encoded]
 internal sealed record SlowRequestRecord(
     HlcTimestamp At, string Operation, string? Table, string Outcome, double DurationMs, int RoundTrips, int Calls, string? SlowestCall,
-    double SlowestCallMs, double PausesMs, string? RequestId);
+    double SlowestCallMs, double PausesMs, string? RequestId)
+{
+    /// <inheritdoc cref="Requests.SlowRequest.Statement"/>
+    [Since(3)]
+    public NamedStatement? Statement { get; init; }
+}

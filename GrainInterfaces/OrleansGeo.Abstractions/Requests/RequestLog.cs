@@ -55,4 +55,8 @@ internal sealed record RequestSource(string? Key, IPAddress? Address, Activity? 
 /// <param name="Source">The sender; null for an Orleans client with all rights.</param>
 internal sealed record SlowRequest(
     string Operation, string? Table, string Outcome, ResponseMeta Meta, int Calls, string? SlowestCall, double SlowestCallMs,
-    double PausesMs, RequestSource? Source);
+    double PausesMs, RequestSource? Source)
+{
+    /// <summary>Its slowest statement of SQL; null if it had none.</summary>
+    public Reports.NamedStatement? Statement { get; init; }
+}

@@ -1,3 +1,4 @@
+using OrleansGeo.Reports;
 using OrleansGeo.Requests;
 
 namespace OrleansGeo.Rights;
@@ -40,7 +41,8 @@ internal abstract class GuardedStore(IGeoStore store) : IForwardingStore
         var needed = request.Right;
         if (Has(needed))
         {
-            return ((StoreRequest<T>)Limited(request)).CallAsync(store, options with { Source = Source }, cancellation);
+            var answer = ((StoreRequest<T>)Limited(request)).CallAsync(store, options with { Source = Source }, cancellation);
+            return request is ListNodeReports or GetNodeReport ? WithoutHiddenStatementsAsync(answer) : answer;
         }
 
         return Task.FromResult(new GeoResult<T>(null, RefusalOf(needed, request.Audited), ResponseMeta.Local()));
@@ -100,6 +102,22 @@ internal abstract class GuardedStore(IGeoStore store) : IForwardingStore
         var begin = WithCaller(new());
         return step with { Caller = begin.Caller, CallerOpenMax = begin.CallerOpenMax };
     }
+
+    private async Task<GeoResult<T>> WithoutHiddenStatementsAsync<T>(Task<GeoResult<T>> answer)
+        where T : class
+    {
+        var result = await answer;
+        object? visible = result.Value switch
+        {
+            NodeReport report => Visible(report),
+            Listing<ReportedNode> nodes =>
+                new Listing<ReportedNode>([.. nodes.Items.Select(node => node with { Report = Visible(node.Report) })]),
+            _ => null,
+        };
+        return result with { Value = (T?)visible };
+    }
+
+    private NodeReport? Visible(NodeReport? report) => report?.VisibleTo(database => Has(new(RightLevel.Read, database)));
 
     private OperationInfo Visible(OperationInfo info) => Has(new(RightLevel.Read, null)) ? info : WithoutRows(info);
 }

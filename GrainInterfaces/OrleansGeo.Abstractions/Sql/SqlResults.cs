@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>A column of the result of a statement.</summary>
@@ -46,7 +48,19 @@ internal sealed record SqlResult(ImmutableArray<SqlResultColumn> Columns, Immuta
     /// <summary>Remarks that the result may not be what the user expects, such as that it lacks a silent node.</summary>
     [Since(3)]
     public ImmutableArray<string> Warnings { get; init; } = [];
+
+    /// <summary>What the node that has executed the statement has measured. The called node counts it.</summary>
+    [Since(3)]
+    public SqlWork Work { get; init; }
 }
+
+/// <summary>The work of one statement.</summary>
+/// <param name="Micros">The time of its last attempt, without the commit; zero if nothing was measured.</param>
+/// <param name="RowsRead">The rows and index entries that replicas have read in that attempt.</param>
+/// <param name="Retries">The attempts before it.</param>
+[Encoded]
+[StructLayout(LayoutKind.Auto)]
+internal readonly record struct SqlWork(long Micros, long RowsRead, int Retries);
 
 /// <summary>Rows in the format of PostgreSQL's protocol.</summary>
 /// <param name="Messages">The content of each DataRow, or for a COPY of each CopyData.</param>

@@ -35,6 +35,7 @@ internal sealed class FunctionCatalog
         // The system tables.
         SystemCasts.AddTo(this);
         SessionFunctions.AddTo(this);
+        StatisticsFunctions.AddTo(this);
         CatalogFunctions.AddTo(this);
         GatewayFunction.AddTo(this);
         PostgresNames.AddMissingOverloads(this);

@@ -7,8 +7,9 @@ namespace OrleansGeo.Expressions;
 /// <param name="hasEffects">
 /// True if a call does more than return a value. It is then made for one row at a time, and only for the rows that the statement needs.
 /// </param>
-internal class GatewayFunction(string name, ImmutableArray<SqlType> parameters, SqlType result, bool hasEffects)
-    : Routine(name, parameters, result, FunctionTraits.Volatile)
+internal class GatewayFunction(
+    string name, ImmutableArray<SqlType> parameters, SqlType result, bool hasEffects, FunctionTraits traits = FunctionTraits.None)
+    : Routine(name, parameters, result, traits | FunctionTraits.Volatile)
 {
     public const string Sleep = "pg_sleep";
     public const string BackendPid = "pg_backend_pid";

@@ -190,8 +190,7 @@ internal static class PostgresNames
         var (text, oid) = (SqlType.Text, SqlType.Oid);
         catalog.AddUnsupported("@@", text, text);
         catalog.AddUnsupported("age", SqlType.Xid);
-        catalog.AddUnsupported("pg_database_size", oid);
-        catalog.AddUnsupported("pg_size_pretty", SqlType.Numeric);
+        catalog.AddUnsupported(StatisticsFunctions.RelationSize, SqlType.RegClass, text);
         catalog.AddUnsupported("has_database_privilege", oid, text);
         foreach (var user in (SqlType[])[SqlType.Identifier, oid])
         {

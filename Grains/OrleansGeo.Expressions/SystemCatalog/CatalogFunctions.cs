@@ -5,8 +5,6 @@ internal static class CatalogFunctions
 {
     private const FunctionTraits ReadsDefinitions = FunctionTraits.ReadsDefinitions;
 
-    private static readonly string[] s_sizeUnits = ["kB", "MB", "GB", "TB", "PB"];
-
     public static ISystemCatalog CatalogOf(EvaluationContext context) =>
         context.Catalog ?? throw SqlException.Unsupported("the name or definition of a relation in this place");
 
@@ -17,7 +15,6 @@ internal static class CatalogFunctions
         catalog.Add("pg_type_is_visible", oid, SqlType.Boolean,
             type => BuiltInObjects.FindType(type.AsInt64) is null ? default : SqlValue.True);
         catalog.Add("quote_ident", text, text, name => SqlValue.Text(Identifiers.Quote(name.AsText)));
-        catalog.Add("pg_size_pretty", SqlType.BigInt, text, bytes => SqlValue.Text(FormatSize(bytes.AsInt64)));
         AddDefinitions(catalog);
         AddReceiveFunctions(catalog);
         AddAbsentObjects(catalog);
@@ -65,7 +62,7 @@ internal static class CatalogFunctions
                 ? describe(found) : default);
     }
 
-    // No database has a comment, triggers, statistics objects, publications or partitioned tables. The catalog has no sizes either.
+    // No database has a comment, triggers, statistics objects, publications or partitioned tables.
     private static void AddAbsentObjects(FunctionCatalog catalog)
     {
         var (oid, name, text) = (SqlType.Oid, SqlType.Identifier, SqlType.Text);
@@ -73,8 +70,6 @@ internal static class CatalogFunctions
         AddNull("pg_get_triggerdef", [oid], text);
         AddNull("pg_get_triggerdef", [oid, SqlType.Boolean], text);
         AddNull("pg_get_statisticsobjdef_columns", [oid], text);
-        AddNull("pg_table_size", [SqlType.RegClass], SqlType.BigInt);
-        AddNull("pg_database_size", [name], SqlType.BigInt);
         foreach (var (function, parameters) in new (string, ImmutableArray<SqlType>)[]
         {
             ("pg_relation_is_publishable", [SqlType.RegClass]),
@@ -109,17 +104,4 @@ internal static class CatalogFunctions
         : WireTypes.WithModifier(known.Type, (int)call[1].AsInt64) is { HasModifiers: true } modified ? modified.ToString()
         : (known.Type.Element ?? known.Type).Kind == TypeKind.Char ? known.Display.Replace("character", "bpchar")
         : known.Display);
-
-    // The next unit begins at 10,240 of the former one.
-    private static string FormatSize(long bytes)
-    {
-        const long Limit = 10 << 10;
-        var (unit, halves) = (0, bytes / 512);
-        for (; unit < s_sizeUnits.Length - 1 && Math.Abs(halves) >= (2 * Limit) - 1; unit++)
-        {
-            halves /= 1_024;
-        }
-
-        return bytes is > -Limit and < Limit ? $"{bytes} bytes" : $"{(halves + Math.Sign(halves)) / 2} {s_sizeUnits[unit]}";
-    }
 }

@@ -57,6 +57,12 @@ internal sealed partial class RequestLog(ILoggerFactory loggers, string node, in
             meta.WanPath.IsDefaultOrEmpty ? None : string.Join(',', meta.WanPath), request.Calls, Math.Round(request.SlowestCallMs, 1),
             request.SlowestCall ?? None, Math.Round(request.PausesMs, 1), Show(request.Source?.Key ?? None), node,
             request.Source?.Id ?? None, skipped));
+        if (request.Statement is { } statement)
+        {
+            IgnoreFailures(() => LogSlowStatement(
+                _slow, Show(statement.Database), Show(statement.Application ?? None), node, request.Source?.Id ?? None,
+                Show(statement.Text)));
+        }
     }
 
     [return: NotNullIfNotNull(nameof(name))]
@@ -113,4 +119,10 @@ internal sealed partial class RequestLog(ILoggerFactory loggers, string node, in
     private static partial void LogSlow(
         ILogger logger, string operation, string table, double durationMs, string outcome, int roundTrips, string path, int calls,
         double slowestCallMs, string slowestCall, double pausesMs, string key, string node, string requestId, int skipped);
+
+    [LoggerMessage(
+        3, LogLevel.Information,
+        "Slowest statement of that request in {Database}, application {Application}, node {Node}, request {RequestId}: {Statement}")]
+    private static partial void LogSlowStatement(
+        ILogger logger, string database, string application, string node, string requestId, string statement);
 }

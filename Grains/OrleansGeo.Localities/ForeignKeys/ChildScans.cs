@@ -26,32 +26,13 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
     {
         var search = await core.RunAsync(
             parents.Length > ScansAtOnce, () => new Search(key, parents, transaction.ReadAt, needsWholeRows, region));
-        var children = new List<FoundChild>();
-        foreach (var (step, prefixes) in search.Prefixes.Chunk(ScansAtOnce).Index())
+        var found = await FindAsync(scope, transaction, search, countMax);
+        if (!search.IsExact && found.Error is null)
         {
-            if (step > 0)
-            {
-                await Task.Yield();
-            }
-
-            // The parents of a large deletion are mostly neighbours. Then one page has the children of all.
-            var (isDone, error) = prefixes.Length < ScansAtOnce || !search.MayScanTogether ? (false, null)
-                : await TryTogetherAsync(scope, transaction, search, prefixes, children);
-            error ??= isDone ? null : await ScanEachAsync(scope, transaction, search, prefixes, children, countMax);
-            if (error is not null || children.Count >= countMax)
-            {
-                return (children, error);
-            }
+            core.TableUsage.AddSearch(key, search.RowsSeen, found.Children.Count);
         }
 
-        if (KeepsOnlyResult(transaction))
-        {
-            transaction.ChildSearches = transaction.ChildSearches.Add(ResultOf(scope, search, transaction.ReadAt ?? HlcTimestamp.Zero));
-        }
-
-        return (children, transaction.ReadAt < search.ReadableFrom
-            ? OpenTransactionErrors.Conflict($"an index of {key.Child.Spec.Name} is newer than the transaction")
-            : null);
+        return found;
     }
 
     /// <summary>Makes the postponed searches of a cascade, all at once. Returns true if they show that there are no children.</summary>
@@ -85,6 +66,37 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
         var (left, error) = await ScanAsync(scope, transaction, pages.ConvertAll(static one => (one.Page, one.Span)));
         return (error is null && Array.TrueForAll(left, static rest => rest is not { IsEmpty: false })
             && !pages.Exists(static one => one.Search.ChildrenIn(one.Page).Any()), error);
+    }
+
+    private async Task<(List<FoundChild> Children, GeoError? Error)> FindAsync(
+        RequestState scope, OpenTransaction transaction, Search search, int countMax)
+    {
+        var children = new List<FoundChild>();
+        foreach (var (step, prefixes) in search.Prefixes.Chunk(ScansAtOnce).Index())
+        {
+            if (step > 0)
+            {
+                await Task.Yield();
+            }
+
+            // The parents of a large deletion are mostly neighbours. Then one page has the children of all.
+            var (isDone, error) = prefixes.Length < ScansAtOnce || !search.MayScanTogether ? (false, null)
+                : await TryTogetherAsync(scope, transaction, search, prefixes, children);
+            error ??= isDone ? null : await ScanEachAsync(scope, transaction, search, prefixes, children, countMax);
+            if (error is not null || children.Count >= countMax)
+            {
+                return (children, error);
+            }
+        }
+
+        if (KeepsOnlyResult(transaction))
+        {
+            transaction.ChildSearches = transaction.ChildSearches.Add(ResultOf(scope, search, transaction.ReadAt ?? HlcTimestamp.Zero));
+        }
+
+        return (children, transaction.ReadAt < search.ReadableFrom
+            ? OpenTransactionErrors.Conflict($"an index of {search.Key.Child.Spec.Name} is newer than the transaction")
+            : null);
     }
 
     private async Task<(bool IsDone, GeoError? Error)> TryTogetherAsync(
@@ -242,6 +254,9 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
 
         public HlcTimestamp ReadableFrom => Index?.State.ReadableFrom ?? HlcTimestamp.Zero;
 
+        /// <summary>The rows of all pages so far.</summary>
+        public long RowsSeen { get; private set; }
+
         /// <summary>Whether the span from one prefix to another has the children of all between them.</summary>
         public bool MayScanTogether => _found is null;
 
@@ -253,6 +268,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
         {
             foreach (var row in page.End(null, HlcTimestamp.Zero).Rows)
             {
+                RowsSeen++;
                 Datum[] columns = [.. _layout.Table.Spec.Columns.Select(column => DatumWidening.To(column.Type, row.Row[column.Name]))];
                 if (Key.ParentOf(columns) is { } values && _parents.TryGetValue(RowReferences.NameOf(values), out var parent)
                     && _found?.Add(RowReferences.NameOf(row.Key.AsSpan())) != false)

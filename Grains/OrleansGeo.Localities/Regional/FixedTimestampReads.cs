@@ -159,6 +159,7 @@ internal sealed class FixedTimestampReads(GatewayServices core)
                 {
                     case RangeOutcome.Found or RangeOutcome.Scanned or RangeOutcome.TooOld:
                         scope.AddHops(result.Path);
+                        scope.AddRowsRead(range.Id, result.Outcome);
                         scope.SetServer(result.ServedBy, core.Host.LeaderHint(range.Id));
                         return new(result.Outcome, null);
                     case RangeOutcome.TooFresh fresh:

@@ -17,6 +17,7 @@ internal sealed class GatewayServices
     {
         Host = host;
         Availability = new(host);
+        TableUsage = new(host.Time);
         (ReadReplicas, Advisory) = (new(this), new(this));
         (Distances, Locks) = (new(this), new(this));
         (Homes, Forwarder) = (new(this), new(this));
@@ -66,6 +67,8 @@ internal sealed class GatewayServices
     public TransactionRegistry Transactions { get; }
 
     public TableUsers TableUsers { get; }
+
+    public TableUsage TableUsage { get; }
 
     public SmallStatements SmallStatements { get; } = new();
 

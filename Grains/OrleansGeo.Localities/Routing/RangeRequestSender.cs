@@ -265,6 +265,7 @@ internal sealed class RangeRequestSender
         }
 
         _scope.AddHops(QuorumPathOf(result.Outcome));
+        _scope.AddRowsRead(range.Id, result.Outcome);
     }
 
     private static WanPath? QuorumPathOf(RangeOutcome? outcome) => outcome switch

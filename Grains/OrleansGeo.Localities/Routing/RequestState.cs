@@ -151,6 +151,12 @@ internal sealed class RequestState
     /// <summary>The round trips between regions so far.</summary>
     public int RoundTrips => CausalPath.RoundTrips(Hops);
 
+    /// <summary>The rows and index entries of tables that replicas have read for all parts.</summary>
+    public long RowsRead => _whole.RowsRead;
+
+    /// <summary>How often a statement, transaction or commit has begun again in any part.</summary>
+    public int Retries => _whole.Retries;
+
     /// <summary>The node that answered last.</summary>
     public NodeId ServedBy { get; private set; }
 
@@ -339,6 +345,24 @@ internal sealed class RequestState
     /// <summary>Records a pause before a retry.</summary>
     public void AddPause(TimeSpan pause) => _whole.Pauses += pause;
 
+    /// <summary>Counts the rows that a replica has read for an answer.</summary>
+    public void AddRowsRead(RangeId range, RangeOutcome? outcome) => _whole.RowsRead += range == SystemKeys.RangeId ? 0 : outcome switch
+    {
+        RangeOutcome.Found found => CountOf(found.Values),
+        RangeOutcome.Scanned scanned => CountOf(scanned.Rows) + (scanned.Result?.Skipped ?? 0),
+        RangeOutcome.TransactionalRows read => CountOf(read.Rows) + (read.Result?.Skipped ?? 0),
+        _ => 0,
+    };
+
+    /// <summary>Counts that a statement, transaction or commit begins again.</summary>
+    public void AddRetry() => _whole.Retries++;
+
+    /// <summary>True for the first statement that asks. It stands for the round trip that has brought the request to this node.</summary>
+    public bool TryChargeArrival() => !_whole.HasChargedArrival && (_whole.HasChargedArrival = true);
+
+    /// <summary>Names a statement that has ended. The log of slow requests shows the slowest.</summary>
+    public void NoteStatement(Reports.NamedStatement statement, double ms) => _whole.NoteStatement(statement, ms);
+
     /// <summary>Describes where the time of the request went.</summary>
     public SlowRequest Describe(string operation, string outcome, ResponseMeta meta) => _whole.Describe(operation, outcome, meta);
 
@@ -380,5 +404,16 @@ internal sealed class RequestState
         {
             Route = Route,
         };
+    }
+
+    private static int CountOf(ImmutableArray<FoundValue> found)
+    {
+        var count = 0;
+        foreach (var one in found)
+        {
+            count += one.Value is null ? 0 : 1;
+        }
+
+        return count;
     }
 }

@@ -1,3 +1,4 @@
+using OrleansGeo.Reports;
 using OrleansGeo.Requests;
 
 namespace OrleansGeo.Localities;
@@ -10,6 +11,8 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
     private CallTimer _slowestCall;
     private TimeSpan _slowestCallTime;
     private int _calls;
+    private NamedStatement? _slowestStatement;
+    private float _slowestStatementMs;
 
     public IGatewayHost Host => host;
 
@@ -38,6 +41,12 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
 
     public TimeSpan Pauses { get; set; }
 
+    public long RowsRead { get; set; }
+
+    public int Retries { get; set; }
+
+    public bool HasChargedArrival { get; set; }
+
     public GeoError? LastError { get; set; }
 
     public bool HasCheckedNames { get; set; }
@@ -63,7 +72,19 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
     /// <inheritdoc cref="RequestState.Describe"/>
     public SlowRequest Describe(string operation, string outcome, ResponseMeta meta) => new(
         operation, _firstTable is { } table ? $"{table.Database}/{table.Spec.Name}" : null, outcome, meta, _calls,
-        _calls == 0 ? null : _slowestCall.ToString(), _slowestCallTime.TotalMilliseconds, Pauses.TotalMilliseconds, options.Source);
+        _calls == 0 ? null : _slowestCall.ToString(), _slowestCallTime.TotalMilliseconds, Pauses.TotalMilliseconds, options.Source)
+    {
+        Statement = _slowestStatement,
+    };
+
+    /// <inheritdoc cref="RequestState.NoteStatement"/>
+    public void NoteStatement(NamedStatement statement, double ms)
+    {
+        if (ms >= _slowestStatementMs)
+        {
+            (_slowestStatement, _slowestStatementMs) = (statement, (float)ms);
+        }
+    }
 
     /// <summary>Returns the session token. The layers of a request each ask for it, and a signature is costly.</summary>
     public string TokenOf(HlcTimestamp seen) =>

@@ -97,6 +97,7 @@ internal sealed class TransactionCoordinator(
             }
 
             core.Host.Metrics?.Retried("transaction");
+            scope.AddRetry();
             await core.BackOffAsync(scope, round);
         }
 

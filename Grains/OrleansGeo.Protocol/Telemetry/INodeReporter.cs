@@ -13,6 +13,9 @@ internal interface INodeReporter
 
     /// <summary>Returns the replicas of the node, by range.</summary>
     IEnumerable<ReplicaReport> DescribeReplicas();
+
+    /// <summary>Returns the size of some indexes in each replica of their partitions that has data.</summary>
+    Task<ImmutableArray<ReplicaSize>> MeasureReplicasAsync(ImmutableArray<StoredIndex> indexes);
 }
 
 /// <summary>The process in which a node runs. Its methods take milliseconds, so the node calls them beside its thread.</summary>

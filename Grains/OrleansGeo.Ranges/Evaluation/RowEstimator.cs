@@ -20,6 +20,26 @@ internal static class RowEstimator
     /// <summary>Returns the approximate number of keys whose newest version is a value. For a small span it is exact.</summary>
     public static Task<long> EstimateAsync(IStorageEngine storage, KeySpan span) => EstimateAsync(storage, span, Halvings);
 
+    /// <summary>Returns the approximate bytes of a span. Storage cannot estimate a small one, so its pairs are added up.</summary>
+    public static long EstimateBytes(IStorageEngine storage, KeySpan span)
+    {
+        var bounds = MvccKey.SpanBounds(span);
+        var bytes = storage.EstimateBytes(bounds.Start, bounds.End);
+        if (bytes > HalvedBytesMin)
+        {
+            return bytes;
+        }
+
+        using var cursor = storage.OpenCursor(bounds.Start, bounds.End);
+        var sum = 0L;
+        for (cursor.SeekAtOrAfter(bounds.Start); cursor.IsValid && sum < HalvedBytesMin; cursor.MoveNext())
+        {
+            sum += cursor.Key.Length + cursor.Value.Length;
+        }
+
+        return sum;
+    }
+
     private static async Task<long> EstimateAsync(IStorageEngine storage, KeySpan span, int halvings)
     {
         var bounds = MvccKey.SpanBounds(span);

@@ -84,6 +84,30 @@ internal sealed class NodeReporter(Node node) : INodeReporter
         replica.Applied.Value, replica.Core.CommitIndex.Value, replica.Core.LastIndex.Value, replica.Descriptor?.Generation,
         replica.Data.SizeBytes, replica.Data.Intents.Count, replica.Stopped));
 
+    public async Task<ImmutableArray<ReplicaSize>> MeasureReplicasAsync(ImmutableArray<StoredIndex> indexes)
+    {
+        var (byPartition, sizes) = (indexes.ToLookup(static index => index.Partition), ImmutableArray.CreateBuilder<ReplicaSize>());
+        foreach (var replica in node.Replicas.Values.ToArray())
+        {
+            await node.Supervisor.WatchAsync(replica, MeasureAsync(replica, byPartition[replica.Descriptor?.PartitionId ?? 0], sizes));
+        }
+
+        return sizes.DrainToImmutable();
+    }
+
+    private async Task MeasureAsync(RangeReplica replica, IEnumerable<StoredIndex> indexes, ImmutableArray<ReplicaSize>.Builder sizes)
+    {
+        foreach (var index in indexes)
+        {
+            await Task.Yield();
+            if (!node.IsStopped && replica is { Stopped: false, Core.IsLogOnly: false, Descriptor: { } range })
+            {
+                var span = range.Span.Intersect(TableKeys.Span(index.Partition, index.Index));
+                sizes.Add(new(range.Id.Value, replica.Leads, index, span.IsEmpty ? 0 : RowEstimator.EstimateBytes(node.Storage, span)));
+            }
+        }
+    }
+
     private ImmutableArray<RangeRates> Busiest(double seconds) =>
     [
         .. _used.Where(static one => one.Replica is { Stopped: false, Descriptor: not null })

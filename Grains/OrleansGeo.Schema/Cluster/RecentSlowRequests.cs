@@ -23,7 +23,10 @@ internal sealed class RecentSlowRequests(IGatewayHost host)
         _latest.Enqueue(new(
             HlcTimestamp.FromMillis(host.Time.GetUtcNow().ToUnixTimeMilliseconds()), request.Operation, request.Table, request.Outcome,
             request.Meta.ElapsedMs, request.Meta.RoundTrips, request.Calls, request.SlowestCall, request.SlowestCallMs, request.PausesMs,
-            request.Source?.Id));
+            request.Source?.Id)
+        {
+            Statement = request.Statement,
+        });
     }
 
     /// <summary>Returns the requests, oldest first.</summary>

@@ -7,6 +7,9 @@ internal abstract record SqlStatement(int Offset, int Length)
 {
     /// <summary>The notices of the parser, for names that it has truncated.</summary>
     public ImmutableArray<string> Notices { get; init; } = [];
+
+    /// <summary>The name under which its executions are counted; null if they are not. The parser does not set it.</summary>
+    public StatementFingerprint? Fingerprint { get; init; }
 }
 
 /// <summary>SELECT, VALUES, TABLE, WITH, or a statement that writes rows.</summary>

@@ -9,17 +9,17 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 /// </summary>
 internal static class StatementText
 {
-    /// <summary>The length of the longest result.</summary>
+    /// <summary>The length of the longest result, unless the caller names another.</summary>
     public const int CharsMax = 1024;
 
     /// <summary>Ends a result that leaves out the rest of its text.</summary>
     public const string Ellipsis = "...";
 
     /// <summary>Returns a text without its literals, its comments and the semicolons at its end.</summary>
-    public static string Of(string text)
+    public static string Of(string text, int charsMax = CharsMax)
     {
-        var (tokens, hasMistake) = Lexer.SplitBeginning(text, CharsMax + 1);
-        var isCut = hasMistake || tokens.Count > CharsMax;
+        var (tokens, hasMistake) = Lexer.SplitBeginning(text, charsMax + 1);
+        var isCut = hasMistake || tokens.Count > charsMax;
 
         // A quote may be missing anywhere. Then words that follow the first string were meant to be inside it.
         var count = hasMistake && tokens.FindIndex(static token => token.Kind == TokenKind.String) is >= 0 and var first
@@ -36,7 +36,7 @@ internal static class StatementText
             i += isSigned ? 1 : 0;
             var shown = isLiteral ? string.Create(CultureInfo.InvariantCulture, $"${++parameter}") : text[start..tokens[i].End];
             var gap = result.Length > 0 && (start > end || (IsPartOfName(result[^1]) && IsPartOfName(shown[0]))) ? " " : "";
-            if (result.Length + gap.Length + shown.Length > CharsMax - Ellipsis.Length)
+            if (result.Length + gap.Length + shown.Length > charsMax - Ellipsis.Length)
             {
                 return result.Append(Ellipsis).ToString();
             }

@@ -47,7 +47,8 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             var request = Check(part, isOfThisNode: parsed is not null);
             if (part.Statements[0] is DefinitionStatement definition)
             {
-                return (await DefineAsync(request, definition), null);
+                var meter = new WorkMeter(sql.Core, scope);
+                return (await DefineAsync(request, definition) with { Work = meter.WorkOf(request) }, null);
             }
 
             if (part.Statements[0] is SessionStatement.LockTable locking)
@@ -137,6 +138,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             if (isRepeatable ? !scope.IsOver
                 : await sql.Core.FollowSchemaAsync(scope, error) && block.State.Tables.All.Take(tables).All(IsCurrent))
             {
+                scope.AddRetry();
                 block.State.Tables.KeepFirst(tables);
                 await RemoveExpiredAsync();
                 await (round < RoundsWithoutPause ? Task.CompletedTask : sql.Core.BackOffAsync(scope, round - RoundsWithoutPause));
@@ -213,6 +215,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResult> ExecuteAsync(PartRun run)
     {
+        var meter = new WorkMeter(sql.Core, scope);
         var statement = new RequestRun(run, block.Continue(run, lockedRows: null));
         SqlResult result;
         try
@@ -227,6 +230,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         }
 
         ResultBytes = statement.ResultBytes;
+        meter.CountTables(run.Request, run.Prepared);
         await block.Snapshot.EndRunAsync(scope);
         await RemoveExpiredAsync();
         return result;

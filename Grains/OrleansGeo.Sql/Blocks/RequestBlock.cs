@@ -116,6 +116,7 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
             }
 
             _core.Host.Metrics?.Retried("transaction");
+            request.Scope.AddRetry();
             await _core.BackOffAsync(scope, round);
         }
     }

@@ -56,11 +56,11 @@ internal sealed class KeptScripts(IGatewayHost host)
     }
 
     // A mistake is reported for the original text.
-    private static ScriptPart? TryParse(string template)
+    private static ScriptPart? TryParse(string template, string text)
     {
         try
         {
-            return Script.ParsePart(template) is [{ Statements: [QueryStatement { AsOfSystemTime: null }] } only] ? only : null;
+            return Script.ParseTemplate(template, text);
         }
         catch (SqlException)
         {
@@ -70,13 +70,13 @@ internal sealed class KeptScripts(IGatewayHost host)
 
     private async ValueTask<ImmutableArray<ScriptPart>> ParseAsync(string text, bool isPart, LiteralTemplate template)
     {
-        var part = _templates.TryGet(template.Text, out var kept) ? kept : await AddAsync(template.Text);
+        var part = _templates.TryGet(template.Text, out var kept) ? kept : await AddAsync(template.Text, text);
         return part is null ? await ParseWithLiteralsAsync(text, isPart) : [part with { Template = template }];
     }
 
-    private async Task<ScriptPart?> AddAsync(string template)
+    private async Task<ScriptPart?> AddAsync(string template, string text)
     {
-        var part = await host.ScanBesideAsync(() => TryParse(template));
+        var part = await host.ScanBesideAsync(() => TryParse(template, text));
         _templates.Set(template, part, WeightOf(template.Length));
         return part;
     }

@@ -92,6 +92,13 @@ internal sealed class Script
     /// <summary>Reads a text without dividing it: a command of a connection, or a part that another node has cut from its text.</summary>
     public static ImmutableArray<ScriptPart> ParsePart(string text) => [new(0, StatementsOf(text))];
 
+    /// <summary>Reads the <see cref="LiteralTemplate"/> of a text. Returns null if it cannot replace the text.</summary>
+    /// <exception cref="SqlException">The template has a mistake.</exception>
+    public static ScriptPart? ParseTemplate(string template, string text) =>
+        SqlParser.Parse(template) is [QueryStatement { AsOfSystemTime: null } only]
+            ? new(0, [only with { Fingerprint = StatementFingerprint.Of(text) }])
+            : null;
+
     /// <summary>Returns the first table that the execution of a statement writes, or null.</summary>
     public static TableSyntax? WrittenBy(SqlStatement statement) =>
         (statement is ExplainStatement { Analyze: true } explain ? explain.Statement : statement as QueryStatement)?.FirstWritten;
@@ -105,8 +112,15 @@ internal sealed class Script
         _ => AdvisoryUse.None,
     };
 
-    private static ImmutableArray<SqlStatement> StatementsOf(string text) => text.Length <= SqlText.CharsMax ? SqlParser.Parse(text)
+    private static ImmutableArray<SqlStatement> StatementsOf(string text) => text.Length <= SqlText.CharsMax
+        ? ImmutableArray.CreateRange(SqlParser.Parse(text), WithFingerprint, text)
         : throw new SqlException(SqlStates.LimitExceeded, $"the text has {text.Length} characters; the limit is {SqlText.CharsMax}");
+
+    // The other statements change only the session.
+    private static SqlStatement WithFingerprint(SqlStatement statement, string text) =>
+        statement is QueryStatement or ExplainStatement or DefinitionStatement or SessionStatement.LockTable
+            ? statement with { Fingerprint = StatementFingerprint.Of(text.Substring(statement.Offset, statement.Length)) }
+            : statement;
 
     private static SqlException CannotRollBack(DefinitionStatement definition) =>
         SqlException.Unsupported("ROLLBACK of a change of the schema that is not transactional", definition.Offset);

@@ -32,6 +32,7 @@ internal sealed class GatewayCalls(PartRun run)
         GatewayFunction.TerminateBackend =>
             Sessions.EndAsync((int)arguments[0].AsInt64, terminates: true, arguments is [_, var timeout] ? timeout.AsInt64 : 0),
         _ when function is AdvisoryFunction advisory => new AdvisoryFunctions(run, this).CallAsync(advisory, arguments),
+        var name when StatisticsFunctions.Has(name) => StatisticsCalls.CallAsync(Live, function, arguments),
         _ => throw new InvalidOperationException($"{function} has no body."),
     };
 

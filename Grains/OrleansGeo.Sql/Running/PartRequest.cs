@@ -21,6 +21,9 @@ internal sealed record PartRequest(RequestState Scope, ExecuteSql Whole, ScriptP
     /// <summary>The region that holds its record if its first table is regional by row; null for the first partition.</summary>
     public string? RecordRegion { get; init; } = Scope.ForwardedAs is null ? Scope.Region : Whole.Sql.RecordRegion;
 
+    /// <summary>The retries of its request before it began.</summary>
+    public int RetriesBefore { get; } = Scope.Retries;
+
     /// <summary>The block of the statement, whose transaction may have begun long before.</summary>
     public BlockKind Block { get; init; }
 

@@ -98,6 +98,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             throw new SqlException(SqlStates.FeatureNotSupported, "cached plan must not change result type");
         }
 
+        var meter = new WorkMeter(run.Core, run.Scope);
         var rows = query.ReturnsRows ? RowsOf(query, shape) : null;
         var sink = new StoreSink(run, _thread, _transaction, this);
         await foreach (var batch in query.RunAsync(this, sink, this))
@@ -132,9 +133,10 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         }
 
         var count = query.ChangedRows ?? (query.Command == "SELECT" ? rows!.Count : null);
+        var work = meter.WorkOf(run.Request);
         return rows is null
-            ? new([], []) { Command = query.Command, RowCount = count, Sequences = sink.Taken }
-            : rows.ToResult() with { Command = query.Command, RowCount = count, Sequences = sink.Taken };
+            ? new([], []) { Command = query.Command, RowCount = count, Sequences = sink.Taken, Work = work }
+            : rows.ToResult() with { Command = query.Command, RowCount = count, Sequences = sink.Taken, Work = work };
     }
 
     private IResultRows RowsOf(PreparedQuery query, ResultShape shape) => (query.Copy, run.Request.Whole.Sql.Connection) switch

@@ -29,6 +29,7 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
             }
 
             core.Host.Metrics?.Retried("transaction");
+            scope.AddRetry();
             await (round < RoundsWithoutPause ? Task.CompletedTask : core.BackOffAsync(scope, round - RoundsWithoutPause));
         }
     }
@@ -154,9 +155,16 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
                 return await new LargeTruncation(sql, request, part.Plan).RunAloneAsync(new(run, _records), this);
             }
 
-            return request.Part.FirstWritten is null && !part.Plan.LocksRows && !(request.Name.IsSome && part.Plan.SetsSequences)
+            var meter = new WorkMeter(core, request.Scope);
+            var done = request.Part.FirstWritten is null && !part.Plan.LocksRows && !(request.Name.IsSome && part.Plan.SetsSequences)
                 ? await new QueryAttempts(run).RunAsync()
                 : await new WriteAttempts(run, _records).RunAsync(this);
+            if (done.IsOk)
+            {
+                meter.CountTables(request, part);
+            }
+
+            return done;
         }
         catch (Exception failure) when (request.ErrorOf(failure) is { } error)
         {

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Sql;
@@ -7,6 +8,9 @@ namespace OrleansGeo.Sql;
 /// <summary>Executes one batch of a connection on the called node, by performing the actions of its <see cref="BatchMachine"/>.</summary>
 internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBatch request)
 {
+    private static readonly StatementFingerprint s_commit = StatementFingerprint.Of("COMMIT");
+    private static readonly SqlResult s_committed = new([], []);
+
     private readonly BatchMachine _machine = new(request.Batch, sql.Core.Host.Self.Region) { Version = sql.Core.View.Version };
 
     private AdvisoryBatch? _advisory;
@@ -87,6 +91,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     private async ValueTask RunAsync(SessionAction.Run run)
     {
+        var meter = new WorkMeter(sql.Core, scope);
         var early = sql.Core.View.Version < ClusterVersion.Third && NewSettingOf(run.Queries) is { } setting
             ? await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, setting, "sql") : null;
         if (run.Queries is [{ Part.AdvisoryUse: AdvisoryUse.Takes }] && request.Batch.Session.Link is not null)
@@ -103,7 +108,37 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             sql.Truncations.Add(scope, request.Database, query.Part, hasSucceeded ? null : outcomes.Error, query.Sql.Connection);
         }
 
+        Count(meter, run, outcomes);
         _machine.Ran(run, outcomes);
+    }
+
+    // A commit that follows statements in one step is a part of their cost. If it fails, the last of them has the error.
+    private void Count(WorkMeter meter, SessionAction.Run run, QueryOutcomes outcomes)
+    {
+        if (run is { Queries: [], Commit: CommitCause.Statement })
+        {
+            meter.Count(sql.Statements, request.Database, [s_commit], static one => one, outcomes.Error is null ? [s_committed] : []);
+            return;
+        }
+
+        var executed = Math.Min(run.Queries.Length, outcomes.Results.Length + (outcomes.Error is null ? 0 : 1));
+        var succeeded = outcomes.Error is null ? executed : Math.Max(0, executed - 1);
+        meter.Count<SessionQuery>(
+            sql.Statements, request.Database, run.Queries.AsSpan(..executed), static query => query.Part.Statements[0].Fingerprint,
+            outcomes.Results.AsSpan()[..succeeded]);
+    }
+
+    private async Task<SqlResult> CountAsync(SqlStatement statement, Func<RequestState, Task<SqlResult>> define)
+    {
+        var (meter, result) = (new WorkMeter(sql.Core, scope), default(SqlResult));
+        try
+        {
+            return result = await Transaction.DefineAsync(define);
+        }
+        finally
+        {
+            meter.Count(sql.Statements, request.Database, [statement], static one => one.Fingerprint, result is null ? [] : [result]);
+        }
     }
 
     // An older node may execute the statements. It would find the tables of public, and ignore the levels.
@@ -177,8 +212,8 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
     private async ValueTask DefineAsync(SessionAction.Define define)
     {
-        var result = await Transaction.DefineAsync(
-            part => sql.DefineAsync(PartOf(define.Sql, define.Part) with { Scope = part }, define.Statement));
+        var result = await CountAsync(
+            define.Statement, part => sql.DefineAsync(PartOf(define.Sql, define.Part) with { Scope = part }, define.Statement));
         _machine.Defined(result, sql.Core.View.Applied.Value);
     }
 
@@ -186,7 +221,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     {
         locking = locking with { Query = _advisory?.WithClaim(locking.Query) ?? locking.Query };
         var run = new LockTableRun(sql, _machine.State, Transaction, RequestOf(locking.Sql));
-        _machine.Completed(await Transaction.DefineAsync(part => run.RunAsync(part, locking)));
+        _machine.Completed(await CountAsync(locking.Statement, part => run.RunAsync(part, locking)));
     }
 
     // The session had no locks when DISCARD ALL was executed before.

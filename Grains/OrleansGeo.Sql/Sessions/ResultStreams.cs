@@ -102,6 +102,7 @@ internal sealed class ResultStreams(SqlServices sql)
                 ? await new RequestRun(run, new SqlTransaction(run, block.Copy) { LockedRows = block.LockedRows }).RunAsync()
                 : (await new QueryAttempts(run).ReadAsync(isOneCall: false)).Value!;
             last = (results.Items[0], null);
+            CountRows(stream, request, results.Items[0]);
             last = await sql.Rows.Removal.RemoveFoundAsync(request.Scope) is { } error ? (null, error) : last;
         }
         catch (Exception failure) when (SqlErrors.OfFailure(failure, request.Whole.Sql.Text) is { } error)
@@ -113,6 +114,16 @@ internal sealed class ResultStreams(SqlServices sql)
             _byId.Remove(new([.. stream.Id]));
             stream.Share.Dispose();
             stream.Piece.TrySetResult(last);
+        }
+    }
+
+    // The statement was counted with its first piece.
+    private void CountRows(Stream stream, PartRequest request, SqlResult last)
+    {
+        if (stream.Asked is not null && request.Part.Statements[0].Fingerprint is { } statement
+            && StatementStatistics.IdOf(sql.Core.View, stream.Database) is { } database)
+        {
+            sql.Statements.EntryOf(database, stream.Database, statement).AddRows(last);
         }
     }
 

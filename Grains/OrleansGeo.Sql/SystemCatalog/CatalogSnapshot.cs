@@ -13,7 +13,7 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
     /// <summary>Clients connect to this database to create others. It seems to exist, without tables, unless it was created.</summary>
     public const string DefaultDatabase = "postgres";
 
-    private const long DefaultDatabaseOid = 5;
+    public const long DefaultDatabaseOid = 5;
 
     public string Database => database;
 

@@ -9,7 +9,7 @@ internal static class SystemTables
         new(static () =>
         [
             .. RelationTables.Create(), .. ServerTables.Create(), .. EmptyTables.Create(), .. InformationSchema.Create(),
-            .. SequenceViews.Create(), .. SessionViews.Create(),
+            .. SequenceViews.Create(), .. SessionViews.Create(), StatementTable.Create(),
         ]);
 
     public static ImmutableArray<SystemTable> All => s_all.Value;

@@ -32,7 +32,7 @@ public sealed class ObserverTests
 
         string[] paths =
         [
-            .. "map survival operations ranges metrics nodes tables sql".Split(' ').Select(static page => $"/console/{page}"),
+            .. "map survival operations ranges metrics nodes tables sql statements".Split(' ').Select(static page => $"/console/{page}"),
             .. $"cluster nodes latencies survival traffic operations operations/{id}".Split(' ').Select(static path => $"/v1/{path}"),
             "/metrics", "/v1/status", "/v1/usage", "/v1/slow-requests",
         ];

@@ -19,6 +19,7 @@ internal static class DefinitionParser
             "create" when tokens.Accept("table") => CreateTableParser.Parse(tokens),
             "create" when tokens.At("index") || tokens.At("unique") => IndexParser.ParseCreate(tokens),
             "create" when tokens.Accept("schema") => SchemaParser.ParseCreate(tokens),
+            "create" when tokens.Accept("extension") => ParseCreateExtension(tokens, verb.Offset),
             "alter" when tokens.Accept("schema") => SchemaParser.ParseAlter(tokens),
             "alter" when tokens.Accept("database") => DatabaseParser.ParseAlter(tokens),
             "alter" when tokens.Accept("table") => AlterTableParser.Parse(tokens),
@@ -47,6 +48,16 @@ internal static class DefinitionParser
 
     /// <summary>Takes CASCADE or RESTRICT. Returns true for CASCADE.</summary>
     public static bool ParseCascade(TokenCursor tokens) => !tokens.Accept("restrict") && tokens.Accept("cascade");
+
+    private static CreateExtensionStatement ParseCreateExtension(TokenCursor tokens, int start)
+    {
+        tokens.Accept("if", "not", "exists");
+        if (tokens.TakeName().Text != CreateExtensionStatement.Name)
+            throw SqlException.Unsupported("CREATE EXTENSION", start);
+        return tokens.Current.Word is "with" or "schema" or "version" or "cascade"
+            ? throw SqlException.Unsupported("an option of CREATE EXTENSION", tokens.Offset)
+            : new();
+    }
 
     private static DropTableStatement ParseDropTable(TokenCursor tokens)
     {

@@ -4,7 +4,7 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 /// <param name="Command">The tag of PostgreSQL's answer, such as <c>CREATE TABLE</c>.</param>
 internal abstract record DefinitionStatement(string Command) : SqlStatement(0, 0)
 {
-    /// <summary>False for SHOW, VACUUM and ANALYZE.</summary>
+    /// <summary>False for SHOW, VACUUM, ANALYZE and CREATE EXTENSION.</summary>
     public virtual bool Changes => true;
 
     /// <summary>True if it both changes the schema and uses rows, which only one transaction with a draft can do.</summary>
@@ -16,6 +16,14 @@ internal abstract record DefinitionStatement(string Command) : SqlStatement(0, 0
 
 /// <summary>A statement about a whole database, which need not be that of the request.</summary>
 internal abstract record DatabaseStatement(string Command, Identifier Name) : DefinitionStatement(Command);
+
+/// <summary>CREATE EXTENSION for the one extension that every database has.</summary>
+internal sealed record CreateExtensionStatement() : DefinitionStatement("CREATE EXTENSION")
+{
+    public const string Name = "pg_stat_statements";
+
+    public override bool Changes => false;
+}
 
 internal sealed record CreateDatabaseStatement(Identifier Name, bool IfNotExists, DatabaseSettings Settings)
     : DatabaseStatement("CREATE DATABASE", Name);

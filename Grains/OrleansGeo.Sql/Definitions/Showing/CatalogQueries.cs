@@ -8,9 +8,13 @@ internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest req
 {
     private readonly StoreCalls _calls = new(core, request);
 
-    public Task<SqlResult> RunAsync(DefinitionStatement statement) => statement is ShowStatement show
-        ? ShowAsync(show, show.Database is { } named ? QualifiedNames.PartOf(named.Text) : request.Database)
-        : CheckAsync((MaintenanceStatement)statement);
+    public Task<SqlResult> RunAsync(DefinitionStatement statement) => statement switch
+    {
+        ShowStatement show => ShowAsync(show, show.Database is { } named ? QualifiedNames.PartOf(named.Text) : request.Database),
+        CreateExtensionStatement => Task.FromResult(
+            new SqlResult([], []) { Notices = [$"{CreateExtensionStatement.Name} is built in, so nothing was created"] }),
+        _ => CheckAsync((MaintenanceStatement)statement),
+    };
 
     private static SqlResultColumn Text(string name) => new(name, SqlType.Text.Name);
 

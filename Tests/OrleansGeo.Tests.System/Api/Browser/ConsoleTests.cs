@@ -304,7 +304,7 @@ public sealed class ConsoleTests(BrowserFixture browser)
         string[] pages =
         [
             "map", "survival", "tables", "tables/movr/payments", "tables/movr/vehicles/rows", "tables/movr/vehicles/columns", "operations",
-            "ranges", "metrics", "nodes", "backups", "patterns", "sql", "sessions",
+            "ranges", "metrics", "nodes", "backups", "patterns", "sql", "sessions", "statements",
         ];
         foreach (var page in pages)
         {

@@ -271,6 +271,11 @@ SELECT pg_size_pretty(n) FROM unnest(ARRAY[0, 10239, 10240, -10752, 10485247, 10
 > 10239 bytes
 > 10239 kB
 > 8192 PB
+SELECT n, pg_size_pretty(n) FROM unnest(ARRAY[0.50, 10239.9, 10240, -10752.5, 10485247.9, 10485248, 1e25, 'NaN', '-Infinity']) n;
+SELECT pg_relation_size(1), pg_table_size(1), pg_indexes_size(1), pg_total_relation_size(NULL), pg_database_size(7::oid);
+SELECT pg_relation_size('none');
+SELECT pg_database_size('none');
+SELECT pg_size_pretty(1);
 SELECT version() LIKE 'PostgreSQL 15.%', current_setting('no.such', true), format_type(1700, 329730), format_type(1, 1);
 > ?column?: boolean | current_setting: text | format_type: text | format_type: text
 > t | NULL | numeric(5,-2) | ???

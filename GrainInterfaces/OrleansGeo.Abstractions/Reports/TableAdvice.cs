@@ -1,0 +1,45 @@
+namespace OrleansGeo.Reports;
+
+/// <summary>The statements and requests from one region that have used the same tables.</summary>
+/// <param name="Region">The region of the called node.</param>
+/// <param name="Read">The ids of the tables that they have only read, strongly.</param>
+/// <param name="Written">The ids of the tables that they have written or locked.</param>
+/// <param name="Calls">Their number.</param>
+/// <param name="RoundTrips">The round trips between regions of all of them.</param>
+[Encoded]
+internal sealed record TableCalls(string Region, ImmutableArray<long> Read, ImmutableArray<long> Written, long Calls, long RoundTrips);
+
+/// <summary>The searches for the children of a foreign key that no key or index has served fully.</summary>
+/// <param name="Table">The id of the table of the children.</param>
+/// <param name="Key">The name of the foreign key.</param>
+/// <param name="Searches">Their number.</param>
+/// <param name="RowsRead">The rows that they have read.</param>
+/// <param name="Children">The children among these rows.</param>
+[Encoded]
+internal sealed record ChildSearches(long Table, string Key, long Searches, long RowsRead, long Children);
+
+/// <summary>The use of the tables of a database that one node has seen in the last period.</summary>
+[Encoded]
+internal sealed record NodeTableUse(TimeSpan Period, ImmutableArray<TableCalls> Calls, ImmutableArray<ChildSearches> Searches);
+
+internal enum AdviceKind : byte
+{
+    HomeRegion = 1,
+    GlobalTable = 2,
+    ForeignKeyIndex = 3,
+}
+
+/// <summary>A change of the schema that would have made the recent work cheaper.</summary>
+/// <param name="Kind">The kind of the change.</param>
+/// <param name="Tables">The stored names of the tables that it changes.</param>
+/// <param name="Reason">The evidence, in sentences.</param>
+/// <param name="Statement">The SQL that makes the change.</param>
+/// <param name="SavedRoundTrips">The round trips between regions that it would have saved, less those that it would have added.</param>
+/// <param name="SavedRowsRead">The rows that need not have been read.</param>
+[Encoded]
+internal sealed record TableAdvice(
+    AdviceKind Kind, ImmutableArray<string> Tables, string Reason, string Statement, long SavedRoundTrips, long SavedRowsRead);
+
+/// <summary>The advice for a database, from its use in the last period.</summary>
+[Encoded]
+internal sealed record AdviceList(ImmutableArray<TableAdvice> Advice, TimeSpan Period, ImmutableArray<MissingNode> Missing);

@@ -1,0 +1,192 @@
+using OrleansGeo.Descriptions;
+using OrleansGeo.Reports;
+using OrleansGeo.Schema;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Finds tables with one home that should be global, or at home elsewhere. It prices the counted calls before and after each change. A call
+/// never saves more round trips than were measured. Pure.
+/// </summary>
+internal sealed class PlacementAdvisor
+{
+    /// <summary>A change must save so many round trips, after those that it adds.</summary>
+    public const int SavedMin = 100;
+
+    /// <summary>Every node must have counted for so long.</summary>
+    public static readonly TimeSpan PeriodMin = TimeSpan.FromMinutes(1);
+
+    // How many round trips a change must save for each one that it adds. A write of a global table waits for the farthest region.
+    private const int GlobalGainMin = 10;
+    private const int HomeGainMin = 2;
+
+    private readonly DatabaseSpec _database;
+    private readonly TableInfo[] _tables;
+    private readonly Evidence _evidence;
+    private readonly ILookup<long, Use> _uses;
+
+    public PlacementAdvisor(DatabaseSpec database, TableInfo[] tables, Evidence evidence)
+    {
+        (_database, _tables, _evidence) = (database, tables, evidence);
+        var (byId, period) = (tables.ToDictionary(static table => table.Id), evidence.Period);
+        var uses = from node in evidence.Nodes
+                   from calls in node.Calls
+                   let known = calls.Read.Concat(calls.Written).Where(byId.ContainsKey).Select(id => byId[id])
+                   select new Use(calls, [.. known], period / node.Period);
+        _uses = uses.SelectMany(static use => use.Tables, static (use, table) => (table.Id, Use: use))
+            .ToLookup(static one => one.Id, static one => one.Use);
+    }
+
+    /// <summary>Returns the best changes, of which no two have a table in common.</summary>
+    public IEnumerable<TableAdvice> Advise()
+    {
+        if (!_evidence.IsComplete || _evidence.Nodes.Any(static node => node.Period < PeriodMin))
+        {
+            return [];
+        }
+
+        TableInfo[] movable = [.. _tables.Where(table => HasOneHome(table) && _uses.Contains(table.Id))];
+        var homes = from tables in movable.Select(static table => new[] { table }).Concat(GroupsOf(movable))
+                    from region in _database.Regions
+                    where region != tables[0].HomeRegion
+                    select TryChange(tables, new TableLocality.Regional(region));
+        var taken = new HashSet<string>(StringComparer.Ordinal);
+        var best = new List<TableAdvice>();
+        foreach (var advice in homes.Concat(movable.Select(table => TryChange([table], new TableLocality.Global()))).OfType<TableAdvice>()
+            .OrderByDescending(static one => one.SavedRoundTrips).ThenBy(static one => (one.Tables.Length, one.Kind))
+            .ThenBy(static one => one.Statement, StringComparer.Ordinal))
+        {
+            if (!taken.Overlaps(advice.Tables))
+            {
+                taken.UnionWith(advice.Tables);
+                best.Add(advice);
+            }
+        }
+
+        return best;
+    }
+
+    private static bool HasOneHome(TableInfo table) => table is { Spec.Locality: TableLocality.Regional, Becomes: null };
+
+    private static string Share(IEnumerable<Use> uses, Func<Use, bool> matches) => AmountText.Percent(
+        (double)uses.Where(matches).Sum(static use => use.Calls.Calls) / Math.Max(1, uses.Sum(static use => use.Calls.Calls)));
+
+    // Tables of one home that are used together may save nothing unless they move together.
+    private IEnumerable<TableInfo[]> GroupsOf(TableInfo[] movable)
+    {
+        var seen = new HashSet<long>();
+        foreach (var first in movable.Where(table => seen.Add(table.Id)))
+        {
+            List<TableInfo> group = [first];
+            for (var i = 0; i < group.Count; i++)
+            {
+                group.AddRange(_uses[group[i].Id].SelectMany(static use => use.Tables)
+                    .Where(other => HasOneHome(other) && other.HomeRegion == first.HomeRegion && seen.Add(other.Id)));
+            }
+
+            if (group.Count > 1)
+            {
+                yield return [.. group.OrderBy(static table => table.Spec.Name, StringComparer.Ordinal)];
+            }
+        }
+    }
+
+    private TableAdvice? TryChange(TableInfo[] tables, TableLocality locality)
+    {
+        var none = 0L;
+        var after = tables.ToDictionary(static table => table.Id, table =>
+            TableLocalityChanges.Follow(table with { Spec = table.Spec with { Locality = locality } }, _database, ref none));
+        Use[] uses = [.. tables.SelectMany(table => _uses[table.Id]).Distinct()];
+        var (saved, added, weighted) = (0L, 0L, 0.0);
+        foreach (var use in uses)
+        {
+            var saving = SavingOf(use, Array.ConvertAll(use.Tables, table => after.GetValueOrDefault(table.Id, table)));
+            (saved, added) = (saved + Math.Max(0, saving), added + Math.Max(0, -saving));
+            weighted += Math.Max(0, -saving) * use.Weight;
+        }
+
+        var isGlobal = locality is TableLocality.Global;
+        if (saved - added < SavedMin || saved < weighted * (isGlobal ? GlobalGainMin : HomeGainMin)
+            || !Array.TrueForAll(tables, table => IsAllowed(table, locality)))
+        {
+            return null;
+        }
+
+        var statements = tables.Select(
+            table => $"ALTER TABLE {Advisor.NameInStatement(table)} SET LOCALITY {TablePrinter.LocalityOf(locality)}");
+        return new(
+            isGlobal ? AdviceKind.GlobalTable : AdviceKind.HomeRegion, [.. tables.Select(static table => table.Spec.Name)],
+            locality is TableLocality.Regional { Region: { } home } ? ReasonToMove(tables, home, uses) : ReasonForGlobal(tables[0], uses),
+            string.Join("; ", statements), saved - added, SavedRowsRead: 0);
+    }
+
+    // The catalog would accept a change that takes the rows out of their super region, so that is checked here.
+    private bool IsAllowed(TableInfo table, TableLocality locality)
+    {
+        var (permitted, none) = (Domicile.RegionsOf(_database, table.HomeRegion), 0L);
+        return (permitted.IsEmpty || (locality is TableLocality.Regional { Region: { } home } && permitted.Contains(home)))
+            && TableLocalityChanges.Check(table, new(locality), _database, ref none, out _) is null;
+    }
+
+    // Negative if the calls would cost more.
+    private long SavingOf(Use use, TableInfo[] changed)
+    {
+        var (calls, before, after) = (use.Calls, PriceOf(use.Calls, use.Tables), PriceOf(use.Calls, changed));
+        if (after >= before)
+        {
+            return calls.Calls * (before - after);
+        }
+
+        // It is not known in which regions the rows of a regional-by-row table were.
+        return after == 0 && !Array.Exists(changed, static table => table.Spec.Locality is TableLocality.RegionalByRow) ? calls.RoundTrips
+            : Math.Clamp(calls.RoundTrips - (calls.Calls * after), 0, calls.Calls * (before - after));
+    }
+
+    // The least round trips of a call. One whose tables have one home is sent there whole.
+    private int PriceOf(TableCalls calls, TableInfo[] tables)
+    {
+        var (homes, waitsForRegions) = (new HashSet<string>(StringComparer.Ordinal), false);
+        foreach (var table in tables)
+        {
+            var isWritten = calls.Written.Contains(table.Id);
+            waitsForRegions |= isWritten && (table.Spec.Locality is TableLocality.Global || table.EffectiveGoal == SurvivalGoal.Region);
+            if (table.Spec.Locality is TableLocality.Regional || (table.Spec.Locality is TableLocality.Global global
+                && (isWritten || global.Except.Contains(calls.Region) || !_database.Regions.Contains(calls.Region))))
+            {
+                homes.Add(table.HomeRegion);
+            }
+        }
+
+        var toHomes = homes.Count > 1 ? 2 : homes.Count(home => home != calls.Region);
+        return toHomes + (waitsForRegions ? 1 : 0);
+    }
+
+    private string ReasonForGlobal(TableInfo table, Use[] uses)
+    {
+        var byWriting = uses.ToLookup(use => use.Calls.Written.Contains(table.Id));
+        var written = byWriting[true].Sum(static use => use.Calls.Calls) switch
+        {
+            0 => "not written",
+            1 => "written once",
+            2 => "written twice",
+            var writes => $"written {Advisor.Number(writes)} times",
+        };
+        return $"{_evidence.InPeriod}, {Share(byWriting[false], use => use.Calls.Region != table.HomeRegion)} of the reads of "
+            + $"{table.Spec.Name} came from other regions than {table.HomeRegion}, and it was {written}.";
+    }
+
+    private string ReasonToMove(TableInfo[] tables, string home, Use[] uses) =>
+        $"{_evidence.InPeriod}, {Share(uses, use => use.Calls.Region == home)} of the reads and writes of "
+        + $"{AmountText.Some(tables.Select(static table => table.Spec.Name))} came from {home}, and "
+        + $"{Share(uses, use => use.Calls.Region == tables[0].HomeRegion)} from the home region {tables[0].HomeRegion}.";
+
+    // The weight scales the calls of a node that has counted for a shorter time. It applies only to the round trips that a change adds.
+    private sealed class Use(TableCalls calls, TableInfo[] tables, double weight)
+    {
+        public TableCalls Calls => calls;
+
+        public TableInfo[] Tables => tables;
+
+        public double Weight => weight;
+    }
+}
