@@ -68,7 +68,7 @@ public sealed class GeneratedScheduleTests(ReferenceServer server) : IClassFixtu
     private static string[] Settle(LockStory story, Task<SimSqlAnswer>[] running, LockSchedule schedule)
     {
         var answered = running.Where((_, i) => schedule.Answers[i] != ReferenceSchedule.Waiting);
-        Array.ForEach(schedule.HasDeadlock || schedule.HasRace ? [] : [.. answered], answer => story.Finish(answer));
+        answered.Where(_ => !schedule.HasDeadlock && !schedule.HasRace).ToList().ForEach(answer => story.Finish(answer));
         story.Host.RunFor(schedule.HasDeadlock ? 1_500 : schedule.Answers.Contains(ReferenceSchedule.Waiting) ? 700 : 100);
         return Array.ConvertAll(running, static one => one.IsCompleted ? one.GetAwaiter().GetResult().Text : ReferenceSchedule.Waiting);
     }
