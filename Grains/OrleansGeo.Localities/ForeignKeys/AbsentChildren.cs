@@ -34,9 +34,8 @@ internal sealed record AbsentChildren(ForeignKey Key, RowIndex? Index, KeySpan[]
         while (open.Count > 0 && result is { Holds: true, Error: null })
         {
             var ends = new List<CallEnd>();
-            var error = await SpansByRange.AskAsync(
-                core, scope, open, span => new RangeOperation.Refresh([], [span], At, at, IsNewest: false, By: null) { ListsChanges = true },
-                ends.Add);
+            var listing = new RangeOperation.Refresh([], [], At, at, IsNewest: false, By: null) { ListsChanges = true };
+            var error = await SpansByRange.AskAsync(core, scope, open, span => listing with { Spans = [span] }, ends.Add);
             var pages = ends.Select(static end => end.Outcome).OfType<RangeOutcome.TransactionalRows>().ToList();
             result = TransactionReads.Summed(ends.FindAll(static end => end.Outcome is not RangeOutcome.TransactionalRows), error);
             foreach (var page in pages)

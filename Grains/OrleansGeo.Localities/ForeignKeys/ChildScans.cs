@@ -102,8 +102,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
     private async Task<(bool IsDone, GeoError? Error)> TryTogetherAsync(
         RequestState scope, OpenTransaction transaction, Search search, ImmutableArray<Datum>[] prefixes, List<FoundChild> children)
     {
-        var scan = search.Pattern with { From = prefixes[0], To = prefixes[^1], IncludesTo = true };
-        if (TryPlan(scope, search, scan, out var page, out var span) is not null)
+        if (TryPlan(scope, search, search.Of(prefixes), out var page, out var span) is not null)
         {
             return (false, null);
         }
@@ -178,9 +177,13 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
     {
         var isUsable = search.Index is not { } used || Array.TrueForAll(search.Key.Columns, used.Holds);
         var (index, spans) = (isUsable ? search.Index : null, new List<KeySpan>());
-        foreach (var scan in isUsable && search.Prefixes.Length <= ScansAtOnce ? search.Prefixes.Select(search.Of) : [search.Pattern])
+        var neighbours = search.Prefixes.Chunk(1 + (search.Prefixes.Length / ScansAtOnce));
+        foreach (var scan in isUsable ? neighbours.Select(search.Of) : [search.Pattern])
         {
-            if (TryPlan(scope, search, scan with { Index = index?.Spec.Name, Region = null }, out var page, out var span) is null)
+            // A bound may be too large for a key, although values between the bounds are not.
+            var everywhere = scan with { Index = index?.Spec.Name, Region = null };
+            if (TryPlan(scope, search, everywhere, out var page, out var span) is null
+                || (scan.Prefix.IsEmpty && TryPlan(scope, search, everywhere with { From = null, To = null }, out page, out span) is null))
             {
                 spans.AddRange(page.PlacesOf(span));
             }
@@ -263,6 +266,11 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
         /// <summary>Returns the scan for one of the prefixes.</summary>
         public ScanRequest Of(ImmutableArray<Datum> prefix) =>
             _found is null ? Pattern with { Prefix = prefix } : Pattern with { Prefix = prefix[..^1], From = prefix, To = After(prefix) };
+
+        /// <summary>Returns one scan that covers those for some ascending prefixes.</summary>
+        public ScanRequest Of(ImmutableArray<Datum>[] prefixes) => prefixes is [var only] ? Of(only)
+            : _found is null ? Pattern with { From = prefixes[0], To = prefixes[^1], IncludesTo = true }
+            : Pattern with { From = prefixes[0], To = prefixes.Select(After).MaxBy(static end => RowReferences.NameOf(end.AsSpan())) };
 
         public IEnumerable<FoundChild> ChildrenIn(ScanPageBuilder page)
         {

@@ -230,7 +230,8 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
     }
 
     // Another transaction may be deleting the child. The statement then begins again.
-    private static async Task<GeoError?> AwaitRemovalAsync(RequestState scope, OpenTransaction transaction, TableInfo table, FoundChild child) =>
+    private static async Task<GeoError?> AwaitRemovalAsync(
+        RequestState scope, OpenTransaction transaction, TableInfo table, FoundChild child) =>
         transaction.Locks is { } locks && RowMapper.TryKey(table, child.Key, out var name) is null
             ? (await locks.Keys.ShareRowsAsync(scope, table, new RowLocations(table, child.Key, name).Places, LockWaiting.Wait)).Error
             : null;

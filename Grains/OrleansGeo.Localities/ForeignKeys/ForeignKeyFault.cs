@@ -41,6 +41,7 @@ internal sealed record ForeignKeyFault(GeoError Error, int? Cause = null, string
         var subject = $"the foreign key \"{key.Spec.Name}\" of table \"{key.Child.Spec.Name}\"";
         return error.Kind switch
         {
+            _ when LockErrors.IsUnavailable(error) => new(error),
             GeoErrorKind.TooLarge =>
                 new(error with { Detail = $"{subject} needs too much: {error.Detail}", Field = null }, cause),
             GeoErrorKind.Invalid or GeoErrorKind.Unprocessable or GeoErrorKind.AlreadyExists => new(

@@ -1,6 +1,6 @@
 namespace OrleansGeo.Localities;
 
-/// <summary>The conditions that foreign keys put on one commit: its parents exist, and those that it gives up have no new children.</summary>
+/// <summary>The conditions of foreign keys for one commit: its parents exist, and those that it gives up have no new children.</summary>
 internal sealed class ReferenceChecks
 {
     private readonly RequiredParents? _parents;

@@ -20,6 +20,10 @@ internal sealed record RowLock(Key Key, LockOwner Owner)
 
     [Since(3)]
     internal LockStrength Strength { get; init => field = value.OrStrongest(); } = LockStrength.Update;
+
+    /// <summary>For a lock of <see cref="RangeOperation.LockRows.IsForNode"/>, the node that keeps it; else none.</summary>
+    [Since(3)]
+    internal NodeId OnNode { get; init; }
 }
 
 /// <summary>The moment at which a leaseholder has granted locks. With it, a leaseholder can tell whether another took them since.</summary>
@@ -90,7 +94,7 @@ internal abstract partial record RangeOperation
         [Since(3)]
         internal LockStrength Strength { get; init => field = value.OrStrongest(); } = LockStrength.Update;
 
-        /// <summary>The receiving node locks the keys, whether it leads their range or not. It reads nothing, and names no grant.</summary>
+        /// <summary>The receiving node locks the keys apart from those of its ranges. It reads nothing, and names no grant.</summary>
         [Since(3)]
         internal bool IsForNode { get; init; }
     }

@@ -28,6 +28,18 @@ internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, OpenTra
         RequireSeen(row.Table, newest?.Version);
     }
 
+    /// <summary>Does the same for FOR KEY SHARE, which accepts a newer row with the same unique values.</summary>
+    public async Task RequireSameKeysAsync(RowLocations row, FoundValue? newest)
+    {
+        var hasSameKeys = newest is { } now && now.Version > _queries.ReadAt
+            && await FindAsync(new(row.Table, null, row.Key, row.Name)) is { } seen
+            && RowLayout.Of(row.Table).Indexes.All(index => !index.Spec.Unique || index.EntryOf(now).Key == index.EntryOf(seen).Key);
+        if (!hasSameKeys)
+        {
+            RequireUnchanged(row, newest);
+        }
+    }
+
     /// <summary>Checks the rows that foreign keys have changed, which were found among the newest ones.</summary>
     public void RequireCascadesSeen(int firstOrder)
     {

@@ -112,7 +112,9 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
         }
 
         var isTaken = await LockAsync(rows, locking, strength);
-        await (Snapshot is null ? Task.CompletedTask : RequireUnchangedAsync(table, rows.Where((_, i) => isTaken[i])));
+        await (Snapshot is null ? Task.CompletedTask
+            : strength == LockStrength.KeyShare ? RequireSameKeysAsync(table, rows.Where((_, i) => isTaken[i]))
+            : RequireUnchangedAsync(table, rows.Where((_, i) => isTaken[i])));
         LockedRows?.UnionWith(rows.Zip(isTaken).Where(static one => one.Second).Select(static one => one.First!.Name));
         return isTaken;
     }
@@ -322,6 +324,17 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
         foreach (var (row, newest) in rows.Zip(await FindAsync(table, rows)))
         {
             Snapshot!.RequireUnchanged(row!, newest);
+        }
+    }
+
+    // Other columns may change until the commit, so it must not check this read.
+    private async Task RequireSameKeysAsync(TableInfo table, IEnumerable<RowLocations?> shared)
+    {
+        var rows = shared.ToArray();
+        using var read = Locks?.BeginRead(RowLocking.None, strength: null);
+        foreach (var (row, newest) in rows.Zip(await FindAsync(table, rows)))
+        {
+            await Snapshot!.RequireSameKeysAsync(row!, newest);
         }
     }
 

@@ -165,7 +165,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
         var places = Array.ConvertAll(rows, row => row.Places is [var only] ? only : TransactionRowLocator.Seen(state, row, found)?.Key);
         var waiting = locking == RowLocking.NoWait ? LockWaiting.Fail
             : locking == RowLocking.SkipLocked ? LockWaiting.Skip : LockWaiting.Wait;
-        var named = Named(rows.Zip(places).Where(static one => one.Second is not null).Select(static one => (one.First, one.Second!.Value)));
+        var named = Named(rows.Zip(places).Where(static one => one.Second.HasValue).Select(static one => (one.First, one.Second!.Value)));
 
         // The foreign keys of a write lock what it gives up.
         var (skipped, error) = await (isWrite || named.Count == 0 || !ConcernsKeys(rows[0].Table, strength)

@@ -24,6 +24,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     {
         // A repetition would not release the advisory locks of its session, which may be in the cycle.
         IsRepeatable = run.Request.Advisory is null,
+        IsOneRequest = true,
         Timeout = run.Request.Whole.Sql.Connection is { } connection
             ? SessionSettings.DurationOf(connection.Settings, SessionSettings.LockTimeout) : null,
     };
@@ -148,7 +149,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     private async Task<GeoResult<SqlResults>?> GiveWayAsync(GeoError deadlock)
     {
         _holder.ReleaseAll();
-        if (_holder.IsRepeatable)
+        if (_holder.IsRepeatable || _holder.MayYield)
         {
             return null;
         }

@@ -1,11 +1,12 @@
 using OrleansGeo.Localities;
+using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Sql;
 
 namespace OrleansGeo.Simulation.Swarm;
 
 /// <summary>
-/// Clients insert children while others delete, change and move their parents, over SQL, single writes, batches and transactions. The
-/// foreign key of the grandchildren is dropped and added meanwhile. No row may lack its parent while its key is valid.
+/// Clients insert children while others delete, change and move their parents, over SQL, blocks, single writes, batches and transactions.
+/// The foreign key of the grandchildren is dropped and added meanwhile. No row may lack its parent while its key is valid.
 /// </summary>
 internal sealed class ForeignKeys : SwarmFeature
 {
@@ -91,7 +92,7 @@ internal sealed class ForeignKeys : SwarmFeature
         Run.World.Count(Refused, error?.Facts?.GetValueOrDefault(SqlFacts.State) == "23503" ? 1 : 0);
     }
 
-    private async Task<GeoError?> SendAsync(TableRef table, RowWrite write, string sql) => Prng.Below(6) switch
+    private async Task<GeoError?> SendAsync(TableRef table, RowWrite write, string sql) => Prng.Below(8) switch
     {
         0 => (await AskAsync((store, options) => store.WriteRowAsync(table, write, options, default))).Error,
         1 => (await AskAsync(
@@ -99,8 +100,26 @@ internal sealed class ForeignKeys : SwarmFeature
         2 => (await AskAsync((store, options) => store.TransactAsync(
             Database, new(TransactionIsolation.Serializable, [], [], [new(table.Table, write)]), options, default))).Error,
         3 => await SendInOpenTransactionAsync(table, write),
+        4 or 5 => await SendInBlockAsync(sql),
         _ => (await AskAsync((store, options) => store.ExecuteSqlAsync(Database, new(sql, []), ReadBound.Strong, options, default))).Error,
     };
+
+    // Some blocks keep their locks for so long that faults take them away.
+    private async Task<GeoError?> SendInBlockAsync(string sql)
+    {
+        if (Pick([.. Cluster.Cluster.Nodes.Values]).Store is not { } store)
+        {
+            return RequestState.UnknownOutcome;
+        }
+
+        var connection = new SimSqlConnection(store, Database) { Options = new(TimeSpan.FromSeconds(3)) };
+        var locking = $"SELECT FROM parents WHERE id = {Prng.Between(1, Parents)} {Pick(Enum.GetValues<LockStrength>()).Clause()}";
+        var reply = await connection.QueryAsync($"BEGIN ISOLATION LEVEL READ COMMITTED; {(Prng.Chance(0.3) ? locking : "")}; {sql}");
+        await (Prng.Chance(0.1) ? DelayAsync(2_000, 4_000) : DelayAsync(1, 300));
+        var commit = await connection.QueryAsync("COMMIT");
+        await connection.QueryAsync("ROLLBACK");
+        return reply.Error ?? commit.Error;
+    }
 
     // The pause gives others the time to change what the step has found.
     private async Task<GeoError?> SendInOpenTransactionAsync(TableRef table, RowWrite write)

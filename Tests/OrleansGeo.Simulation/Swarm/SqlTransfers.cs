@@ -68,7 +68,7 @@ internal sealed class SqlTransfers : SwarmFeature
     ]);
 
     public override string? FirstUnsettled() =>
-        Running.FirstOrDefault(static node => node.IncomingRequests.RowLocks.Count > 0) is { } locked ? $"{locked.Id} has row locks" : null;
+        Running.FirstOrDefault(static node => node.IncomingRequests.LockCount > 0) is { } locked ? $"{locked.Id} has row locks" : null;
 
     public override async Task CheckAsync()
     {

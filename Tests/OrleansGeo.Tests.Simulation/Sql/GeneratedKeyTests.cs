@@ -42,8 +42,13 @@ public sealed class GeneratedKeyTests
             {
                 var block = _story.Begin(1, ReadCommitted);
                 var value = _story.Finish(_story.Start(block, way)).Rows.Single()[0];
-                Ok(_story.Host.Query(Europe, $"INSERT INTO orders ({column}, n) VALUES ('{value}', 2)"));
-                Assert.True(_story.Send(block, "COMMIT") == "40001", Violation);
+                var second = _story.Start(_story.Connect(Europe), $"INSERT INTO orders ({column}, n) VALUES ('{value}', 2)");
+                _story.Host.RunFor(1_500);
+
+                // Only RETURNING locks the value, so that the second insert waits.
+                var expected = way.Contains("RETURNING", StringComparison.Ordinal) ? ("", "23505") : ("40001", "");
+                Assert.True((_story.Send(block, "COMMIT"), _story.Finish(second).Text) == expected, $"{Violation}: {way}");
+                Ok(_story.Host.Query(1, "DELETE FROM orders; DELETE FROM zonal"));
             }
         }
     }

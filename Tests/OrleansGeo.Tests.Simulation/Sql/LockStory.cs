@@ -57,6 +57,13 @@ internal sealed class LockStory
     /// <summary>Returns the committed values of n.</summary>
     public string Values() => Host.Query(Europe, "SELECT n FROM items ORDER BY id").Text();
 
+    /// <summary>Begins to hand the lease of the table over.</summary>
+    public void MoveLease(int heir)
+    {
+        var (range, name) = (Host.RangeOf(Items).Id.Value, Host.NodeOf(new(heir)).Self.Name);
+        Ok(Host.Ask(heir, store => store.TransferLeaderAsync(range, name, SqlHost.Patient, default)));
+    }
+
     public int CountLocks() => Host.Nodes.Where(node => Host.StoreOf(node) is not null)
-        .Sum(node => Host.NodeOf(node).IncomingRequests.RowLocks.Count);
+        .Sum(node => Host.NodeOf(node).IncomingRequests.LockCount);
 }

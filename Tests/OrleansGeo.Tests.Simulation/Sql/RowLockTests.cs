@@ -225,9 +225,7 @@ public sealed class RowLockTests
         var (heir, node) = (new NodeId(story.Followers[0]), story.Followers[1]);
         var holder = story.Begin(node, ReadCommitted, $"{Increment}; UPDATE items SET n = 1 WHERE id = 2");
         var waiter = story.StartWaiting(story.Begin(node, ReadCommitted), $"{Increment}; COMMIT");
-        var range = story.Host.RangeOf(Items).Id;
-        var name = story.Host.NodeOf(heir).Self.Name;
-        Ok(story.Host.Ask(node, store => store.TransferLeaderAsync(range.Value, name, SqlHost.Patient, default)));
+        story.MoveLease(heir.Value);
         story.Host.RunFor(1_000);
         Assert.Equal(heir, story.Host.LeaseholderOf(Items));
         Assert.False(waiter.IsCompleted, "the lock was lost with the lease");

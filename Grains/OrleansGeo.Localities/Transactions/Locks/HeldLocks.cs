@@ -11,6 +11,7 @@ internal sealed class HeldLocks
 {
     private readonly Dictionary<KeyLock, Held> _locks = [];
     private readonly int[] _counts = new int[LockStrengths.Slots];
+    private int _upgraded;
 
     public int Count => _locks.Count;
 
@@ -20,6 +21,14 @@ internal sealed class HeldLocks
     public bool HasGrants => _locks.Values.Any(static one => one.Grant is not null);
 
     public int CountOf(LockStrength strength) => _counts[(int)strength];
+
+    /// <summary>Returns the number of keys with a strength. The two strengths of writers count as one.</summary>
+    public int KeysOf(LockStrength strength) => strength > LockStrength.NoKeyUpdate
+        ? CountOf(strength)
+        : CountOf(LockStrength.Update) + CountOf(LockStrength.NoKeyUpdate) - _upgraded;
+
+    /// <summary>True if a lock adds nothing to <see cref="KeysOf"/>.</summary>
+    public bool IsCounted(KeyLock one) => Contains(one) || HasOtherOfWriter(one);
 
     public bool Contains(KeyLock one) => CountOf(one.Strength) > 0 && _locks.ContainsKey(one);
 
@@ -57,7 +66,7 @@ internal sealed class HeldLocks
         return false;
     }
 
-    public void NoteAsked(KeyLock one) => _counts[(int)one.Strength] += _locks.TryAdd(one, default) ? 1 : 0;
+    public void NoteAsked(KeyLock one) => AddToCounts(one, _locks.TryAdd(one, default) ? 1 : 0);
 
     /// <summary>Notes the answer of the range. The first grant stays, because the transaction relies on what it has read since.</summary>
     public void NoteGranted(KeyLock one, LockGrant? grant)
@@ -88,7 +97,7 @@ internal sealed class HeldLocks
     public bool Remove(KeyLock one)
     {
         var isRemoved = _locks.Remove(one);
-        _counts[(int)one.Strength] -= isRemoved ? 1 : 0;
+        AddToCounts(one, isRemoved ? -1 : 0);
         return isRemoved;
     }
 
@@ -96,7 +105,21 @@ internal sealed class HeldLocks
     {
         _locks.Clear();
         Array.Clear(_counts);
+        _upgraded = 0;
     }
+
+    private void AddToCounts(KeyLock one, int change)
+    {
+        _counts[(int)one.Strength] += change;
+        _upgraded += HasOtherOfWriter(one) ? change : 0;
+    }
+
+    private bool HasOtherOfWriter(KeyLock one) => one.Strength switch
+    {
+        LockStrength.Update => Contains(one with { Strength = LockStrength.NoKeyUpdate }),
+        LockStrength.NoKeyUpdate => Contains(one with { Strength = LockStrength.Update }),
+        _ => false,
+    };
 
     private Held Find(KeyLock one) => CountOf(one.Strength) > 0 ? _locks.GetValueOrDefault(one) : default;
 

@@ -2,7 +2,8 @@ namespace OrleansGeo.Localities;
 
 /// <summary>
 /// The locks of a statement that concern the keys of rows: shares, which let other columns change, and the locks that keep new children
-/// from a parent, or other regions from a new key. A unique value is locked by its entry, because children and writers without locks know no more of the row.
+/// from a parent, or other regions from a new key. A unique value is locked by its entry, because children and writers without locks know
+/// no more of the row.
 /// </summary>
 internal sealed class KeyLocks(
     GatewayServices core, OpenReads reads, OpenTransaction transaction, LockHolder holder, LockingTransaction rows, StatementLockSet locks)
@@ -131,7 +132,6 @@ internal sealed class KeyLocks(
         }
 
         Need(keys, LockStrength.Share);
-        locks.HasReservations = true;
         var request = new LockRequest(LockStrength.Share) { ReadAt = transaction.ReadAt ?? core.TimeToRead(keys), OnlyOrders = true };
         var (answers, _, error) = await new LockCalls(core, holder, request).LockAtOnceAsync(scope, keys);
         return error ?? await rows.AddAsync(scope, places, answers);

@@ -38,7 +38,7 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
 
     private static readonly TimeSpan s_nodeTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Asks one range after the other, in the order of the keys. So two statements that need the same rows never deadlock.</summary>
+    /// <summary>Asks one range after the other, in the order of the keys. So two calls for the same rows never deadlock.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<LockResult> LockAsync(RequestState scope, IEnumerable<Key> keys)
     {
@@ -251,7 +251,11 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
 
         var result = await core.Host.CallAsync(node, SystemKeys.RangeId, call with { IsForNode = true }, s_nodeTimeout, scope.Cancellation);
         scope.AddHops(result.Path);
-        return new(result.Outcome, null);
+        return new(
+            result.Outcome is RangeOutcome.RowsLocked locked
+                ? new RangeOutcome.RowsLocked([.. locked.Locks.Select(one => one with { OnNode = node })])
+                : result.Outcome,
+            null);
     }
 
     // The leaseholder of a range, or else a node.

@@ -8,6 +8,9 @@ namespace OrleansGeo.Localities;
 /// <param name="began">The age of the transaction, by which the victim of a deadlock is chosen.</param>
 internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
 {
+    /// <summary>Test builds only: a statement keeps its locks in a deadlock that their release would end.</summary>
+    public const string BugNeverYields = "locks.statement-never-yields";
+
     private static readonly TimeSpan s_unlockTimeout = TimeSpan.FromSeconds(2);
 
     private readonly SortedSet<NodeId> _nodes = [];
@@ -21,6 +24,12 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
 
     /// <inheritdoc cref="LockOwnerState.IsRepeatable"/>
     public bool IsRepeatable { get; set; }
+
+    /// <summary>True if it is one request, which can run again without its row locks even if it is not repeatable.</summary>
+    public bool IsOneRequest { get; init; }
+
+    /// <summary>The locks of its running statement, which can run again without them; null for none.</summary>
+    public StatementLockSet? Statement { get; set; }
 
     /// <summary>How long it may wait for one lock; null for as long as its request lasts.</summary>
     public TimeSpan? Timeout { get; set; }
@@ -51,6 +60,13 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
     public ImmutableArray<RowLock> Obstacles { get; private set; } = [];
 
     public LockOwnerState State => new(Owner!.Id, began, IsRepeatable, _waitsFor) { Wants = _wants };
+
+    /// <summary>True if the last deadlock that it has found ends when its statement releases its locks.</summary>
+    public bool MayYield { get; set; }
+
+    /// <summary>True if it can give a lock up by running its statement again.</summary>
+    public bool CanYield(KeyLock one) =>
+        Locks.Contains(one) && (IsOneRequest || Statement?.Contains(one) == true) && !PlantedBug.Is(BugNeverYields);
 
     /// <summary>True if a key is a <see cref="TableObstacle.KeyOf"/> for a table that its transaction uses or holds.</summary>
     public bool NeedsTable(Key key) =>

@@ -7,7 +7,8 @@ namespace OrleansGeo.Localities;
 /// <para>
 /// <b>Deadlocks.</b> Each transaction waits for one lock at most, so a waiter follows a chain of holders, node by node. If the chain
 /// returns to it, it compares all members of the cycle, and gives up if it is the victim. Every member searches and finds the same victim:
-/// one that the store can repeat if there is any, and among these the youngest. Clocks only choose the victim.
+/// one that the store can repeat if there is any, and among these the youngest. Clocks only choose the victim. If the lock for which the
+/// cycle waits is one of a running statement, the store need repeat only that statement.
 /// </para>
 /// </summary>
 internal sealed class LockHolders(GatewayServices core)
@@ -57,7 +58,8 @@ internal sealed class LockHolders(GatewayServices core)
         {
             if (_holders.TryGetValue(id, out var holder) && (find.Key is not { } key || Needs(holder, key, find.Strength)))
             {
-                found.Add(holder.State);
+                var canYield = find.Key is { } awaited && holder.CanYield(new(awaited, find.Strength));
+                found.Add(canYield ? holder.State with { IsRepeatable = true } : holder.State);
             }
             else if (Proxies.TryGetValue(id, out var waitsFor))
             {
@@ -79,11 +81,10 @@ internal sealed class LockHolders(GatewayServices core)
             return false;
         }
 
-        var (self, next, isVictim, seen) = (waiter.State, awaited, true, new HashSet<TransactionId>());
+        var (self, next, others) = (waiter.State, awaited, new Dictionary<TransactionId, LockOwnerState>());
         while (next.Owner.Id != self.Id)
         {
-            if (seen.Count == ChainMax || !seen.Add(next.Owner.Id)
-                || await FindAsync(next) is not { } found)
+            if (others.Count == ChainMax || others.ContainsKey(next.Owner.Id) || await FindAsync(next) is not { } found)
             {
                 return false;
             }
@@ -100,18 +101,25 @@ internal sealed class LockHolders(GatewayServices core)
                 return false;
             }
 
-            isVictim &= RankOf(self).CompareTo(RankOf(member)) > 0 || PlantedBug.Is(BugAllAreVictims);
-            next = further;
+            (others[next.Owner.Id], next) = (member, further);
         }
 
-        return isVictim && Needs(waiter, next.Key, next.Strength)
-            && !IsAwaited(next, self with { WaitsFor = awaited }) && !PlantedBug.Is(BugFindsNoDeadlock);
+        if (waiter.Owner?.Id != self.Id || !Needs(waiter, next.Key, next.Strength) || IsAwaited(next, self with { WaitsFor = awaited })
+            || PlantedBug.Is(BugFindsNoDeadlock))
+        {
+            return false;
+        }
+
+        waiter.MayYield = waiter.CanYield(new(next.Key, next.Strength));
+        var rank = RankOf(self with { IsRepeatable = self.IsRepeatable || waiter.MayYield });
+        return others.Values.All(other => rank.CompareTo(RankOf(other)) > 0) || PlantedBug.Is(BugAllAreVictims);
     }
 
     private static bool Needs(LockHolder holder, Key key, LockStrength strength) =>
         key == TransactionKey || holder.Locks.Contains(new(key, strength)) || holder.NeedsTable(key);
 
-    private static bool IsAwaited(RowLock one, LockOwnerState by) => by.WaitsFor?.Key == one.Key && by.Wants == one.Strength;
+    private static bool IsAwaited(RowLock one, LockOwnerState by) =>
+        by.WaitsFor is { } awaited && awaited.Key == one.Key && awaited.OnNode == one.OnNode && by.Wants == one.Strength;
 
     private static (bool, HlcTimestamp, TransactionId) RankOf(LockOwnerState member) => (member.IsRepeatable, member.Began, member.Id);
 

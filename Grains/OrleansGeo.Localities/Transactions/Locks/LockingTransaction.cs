@@ -25,9 +25,6 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     /// <summary>Test builds only: an optimistic transaction commits while another has a row that it has selected FOR UPDATE.</summary>
     public const string BugTakesNoLateLocks = "optimistic.takes-no-locks";
 
-    // A deadlock that returns so often has another cause.
-    private const int YieldsMax = 4;
-
     private readonly StatementLockSet _locks = new();
 
     // In the order of the statements. READ COMMITTED may forget a row again that it had not read before it locked it.
@@ -36,7 +33,6 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     private GeoError? _lost;
     private WriteMark _before;
     private bool _isReadCommitted;
-    private int _yields;
 
     /// <summary>The number of locks that its statements have kept. A savepoint can return to it.</summary>
     public int Count => _kept.Count;
@@ -47,7 +43,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     /// <param name="isReadCommitted">It sees all that is committed now, and its plain reads are forgotten afterwards.</param>
     public void BeginStatement(bool isReadCommitted)
     {
-        (_isReadCommitted, _before, _lost, _yields) = (isReadCommitted, transaction.Mark, null, 0);
+        (_isReadCommitted, _before, _lost, holder.Statement) = (isReadCommitted, transaction.Mark, null, _locks);
         _statement.Begin(isReadCommitted);
         transaction.Locks = transaction.Nearby is null && ParentLocks.AreTaken(core) ? this : null;
         if (isReadCommitted && !PlantedBug.Is(BugKeepsSnapshot))
@@ -124,13 +120,10 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         return _lost ?? await reads.MoveTimestampAsync(scope, transaction, now);
     }
 
-    /// <summary>
-    /// Releases the locks of the statement after a deadlock that its reservations may have caused: two regions have each taken a part of
-    /// one key. Returns true if the statement should run again.
-    /// </summary>
+    /// <summary>Releases the locks of the statement if that ends its deadlock. Returns true if it should then run again.</summary>
     public bool TryYield()
     {
-        if (!_locks.HasReservations || ++_yields > YieldsMax)
+        if (!holder.MayYield)
         {
             return false;
         }
@@ -227,12 +220,12 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         _locks.Restart(holder.Locks);
     }
 
-    /// <summary>Returns null unless the transaction would have too many locks. Each strength and the index entries count apart.</summary>
+    /// <summary>Returns null unless the transaction would have too many locks. Shares and index entries count apart.</summary>
     public ValueTask<GeoError?> RefusalOfAsync(RequestState scope, IReadOnlyList<Key> keys, LockStrength strength)
     {
         holder.MostEntries = Math.Max(holder.MostEntries, transaction.Writes.Count - transaction.Writes.Rows);
-        var (rowsMax, held) = (transaction.Limits.RowsMax, holder.Locks.CountOf(strength) - holder.MostEntries);
-        return held + keys.Count > rowsMax && held + keys.Count - LocksOn(keys, strength).Count(holder.Locks.Contains) > rowsMax
+        var (rowsMax, held) = (transaction.Limits.RowsMax, holder.Locks.KeysOf(strength) - holder.MostEntries);
+        return held + keys.Count > rowsMax && held + keys.Count - LocksOn(keys, strength).Count(holder.Locks.IsCounted) > rowsMax
             ? new(OpenTransactionErrors.TooMany("writes", "the transaction locks or writes too many rows", rowsMax))
             : core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, "a statement of SQL locks rows", "sql");
     }
@@ -334,13 +327,18 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
             {
                 (released ??= []).Add(one);
             }
-            else if (one.Strength == LockStrength.KeyShare || (one.Strength == LockStrength.Share && holder.Locks.GrantOf(one) is null))
+            else if (one.Strength == LockStrength.KeyShare)
             {
                 _kept.Add((one, MayForget: false));
             }
             else
             {
-                transaction.SetLocked(one.Key, true);
+                // A reservation has no grant, so its read is checked like any other.
+                if (one.Strength != LockStrength.Share || holder.Locks.GrantOf(one) is not null)
+                {
+                    transaction.SetLocked(one.Key, true);
+                }
+
                 _kept.Add((one, _isReadCommitted && statement.HasAdded(one.Key)));
             }
         }

@@ -14,8 +14,7 @@ internal sealed class StatementLockSet
     /// <summary>Set when the statement gets a lock that keeps children out. Its earlier reads may then have missed some.</summary>
     public bool HasNewExclusion { get; set; }
 
-    /// <summary>Set when the statement has used <see cref="KeyLocks.ReserveAsync"/>.</summary>
-    public bool HasReservations { get; set; }
+    public bool Contains(KeyLock one) => _asked.Contains(one);
 
     /// <summary>Returns true if no earlier run has asked for the lock.</summary>
     public bool Ask(KeyLock one)
@@ -66,6 +65,6 @@ internal sealed class StatementLockSet
         _asked.Clear();
         _needed.Clear();
         Skipped.Clear();
-        (HasNewExclusion, HasReservations) = (false, false);
+        HasNewExclusion = false;
     }
 }

@@ -6,6 +6,9 @@ namespace OrleansGeo.Ranges;
 /// <summary>Passes the requests that this node receives to its replicas or its gateway, and sends their answers.</summary>
 internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
 {
+    /// <summary>Test builds only: the locks of global parents are among those of the ranges.</summary>
+    public const string BugMixesLocks = "locks.mixes-locks-of-parents";
+
     private readonly LongReads _longReads = new(node, scheduler);
 
     public RequestAges Ages { get; } = new();
@@ -13,6 +16,11 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
     public OperationAdmission Operations { get; } = new(node, scheduler);
 
     public RowLocks RowLocks { get; } = new(node, scheduler);
+
+    /// <summary>The locks of <see cref="RangeOperation.LockRows.IsForNode"/>. They stop no write, and follow no lease.</summary>
+    public RowLocks ParentLocks { get; } = new(node, scheduler);
+
+    public int LockCount => RowLocks.Count + ParentLocks.Count;
 
     public void Receive(NodeId from, RangeRequest request)
     {
@@ -72,7 +80,7 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         }
         else if (operation is RangeOperation.LockRows { IsForNode: true } rows)
         {
-            RowLocks.LockForNode(range, caller, rows);
+            (PlantedBug.Is(BugMixesLocks) ? RowLocks : ParentLocks).LockForNode(range, caller, rows);
         }
         else if (operation is RangeOperation.ConfirmLeases leases)
         {
@@ -81,6 +89,11 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         else if (operation is RangeOperation.UnlockRows or RangeOperation.AdoptLocks)
         {
             RowLocks.Receive(operation);
+            if (operation is RangeOperation.UnlockRows)
+            {
+                ParentLocks.Receive(operation);
+            }
+
             Reply(caller, new RangeOutcome.ConditionChecked(true));
         }
         else if (operation is RangeOperation.AnnounceCommit commit)

@@ -75,9 +75,13 @@ internal sealed class LockSchedule(ulong seed, bool changesUnique)
         return !isOpen && _random.Chance(0.7) ? Begin : DrawOn(_parents[sender] = _random.Between(1, 3));
     }
 
+    // A statement that waits for a parent may have a part of its lock already, which NOWAIT and SKIP LOCKED would meet.
+    private string DrawWaiting(long parent) =>
+        s_waiting[_random.Below(4)] is var drawn && Answers.Zip(_parents).Contains((ReferenceSchedule.Waiting, parent)) ? "" : drawn;
+
     private string DrawOn(long parent) => _random.Below(12) switch
     {
-        < 4 and var n => $"SELECT n FROM parents WHERE id = {parent} {((LockStrength)(n + 1)).Clause()} {s_waiting[_random.Below(4)]}",
+        < 4 and var n => $"SELECT n FROM parents WHERE id = {parent} {((LockStrength)(n + 1)).Clause()} {DrawWaiting(parent)}",
         4 => $"UPDATE parents SET n = n + 1 WHERE id = {parent} RETURNING n",
         5 when changesUnique => $"UPDATE parents SET u = {100 + _step} WHERE id = {parent} RETURNING n",
         6 => $"DELETE FROM parents WHERE id = {parent} RETURNING n",

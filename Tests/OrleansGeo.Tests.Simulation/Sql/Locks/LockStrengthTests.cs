@@ -91,6 +91,47 @@ public sealed class LockStrengthTests
 
     [Theory]
     [Long]
+    [InlineData("UPDATE items SET n = 1 WHERE id = 1", "0")]
+    [InlineData("UPDATE items SET u = 9 WHERE id = 1", "40001")]
+    [InlineData("DELETE FROM items WHERE id = 1", "40001")]
+    public void A_key_share_under_snapshot_isolation_accepts_only_changes_of_other_columns(string change, string answer)
+    {
+        var story = new LockStory();
+        var holder = story.Connect(1);
+        story.Send(holder, $"{Levels.LevelStory.BeginSnapshot}; {Row}");
+        Ok(story.Host.Query(2, change));
+        Assert.Equal(answer, story.Send(holder, "SELECT n FROM items WHERE id = 1 FOR KEY SHARE"));
+        Ok(story.Host.Query(2, "UPDATE items SET n = 2 WHERE id = 1"));
+        Assert.Equal(answer == "0" ? "" : "25P02", story.Send(holder, "UPDATE items SET n = 1 WHERE id = 2; COMMIT"));
+    }
+
+    [Fact]
+    [Long]
+    public void An_insert_that_was_rolled_back_leaves_no_reservation()
+    {
+        var story = new LockStory("by row");
+        var first = story.Begin(1, ReadCommitted, "SAVEPOINT s; INSERT INTO items (id, u) VALUES (7, 7); ROLLBACK TO s; SELECT FROM items");
+        Ok(story.Host.Query(Europe, "INSERT INTO items (id, u) VALUES (7, 7)"));
+        Assert.Equal("", story.Send(first, "UPDATE items SET n = 1 WHERE id = 2; COMMIT"));
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("BEGIN ISOLATION LEVEL READ COMMITTED")]
+    [InlineData("SELECT pg_advisory_lock(1)")]
+    public void A_statement_gives_its_locks_to_a_transaction_for_which_it_waits(string before)
+    {
+        var story = new LockStory();
+        var other = story.Connect(2);
+        story.Send(other, before);
+        var holder = story.Begin(1, ReadCommitted, "UPDATE items SET n = 1 WHERE id = 3");
+        var all = story.StartWaiting(other, "UPDATE items SET n = n + 10");
+        Assert.Equal("", story.Send(holder, "UPDATE items SET n = 1 WHERE id = 1; COMMIT"));
+        Assert.Equal(("", "", "11; 10; 11; 10"), (story.Finish(all).Text, story.Send(other, "COMMIT"), story.Values()));
+    }
+
+    [Theory]
+    [Long]
     [InlineData("FOR SHARE", "FOR SHARE", "")]
     [InlineData("FOR SHARE", "FOR NO KEY UPDATE", "40001")]
     [InlineData("FOR KEY SHARE", "FOR NO KEY UPDATE", "")]
@@ -113,8 +154,7 @@ public sealed class LockStrengthTests
         var story = new LockStory();
         var (host, heir) = (story.Host, story.Followers[0]);
         var holders = new[] { 1, 2 }.Select(node => story.Begin(node, ReadCommitted, $"{Row} FOR SHARE")).ToArray();
-        var (range, name) = (host.RangeOf(Items).Id.Value, host.NodeOf(new(heir)).Self.Name);
-        Ok(host.Ask(1, store => store.TransferLeaderAsync(range, name, SqlHost.Patient, default)));
+        story.MoveLease(heir);
         host.RunFor(200);
         Assert.Equal("1", story.Send(story.Connect(3), $"{Row} FOR SHARE NOWAIT"));
         foreach (var holder in holders)

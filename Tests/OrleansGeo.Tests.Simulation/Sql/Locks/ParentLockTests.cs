@@ -126,7 +126,8 @@ public sealed class ParentLockTests
     public void A_child_that_has_passed_a_lost_lock_fails_the_deletion(string index, bool staysIntent)
     {
         var story = Begin("global", index: index);
-        story.Host.Cluster.Net.Loses = static (_, message) => message is RangeRequest { Operation: RangeOperation.LockRows { IsForNode: true } };
+        story.Host.Cluster.Net.Loses = static (_, message) =>
+            message is RangeRequest { Operation: RangeOperation.LockRows { IsForNode: true } };
         var deleter = story.Begin(story.Host.LeaseholderOf(Items).Value, ReadCommitted, Delete);
         var node = story.Followers.First(node => node != story.Host.LeaseholderOf(new(SqlHost.Database, "parts")).Value);
         Ok(story.Host.Query(node, "INSERT INTO parts SELECT g, 2, 0 FROM generate_series(10, 1210) g"));
@@ -138,6 +139,70 @@ public sealed class ParentLockTests
         story.Host.RunFor(500);
         story.Host.Cluster.Net.Loses = null;
         Assert.True(story.Finish(commit).Text == "40001", Orphan);
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("regional", "id", "UPDATE items SET u = 9 WHERE id = 1")]
+    [InlineData("regional", "u", Delete)]
+    [InlineData("global", "id", Delete)]
+    [InlineData("global", "u", "SELECT FROM items WHERE id = 1 FOR UPDATE")]
+    [ShowsPlantedBug(LockHolder.BugNeverYields, "40P01", "regional", "u", Delete)]
+    public void The_holder_of_a_parent_updates_it_while_another_waits_for_it(string locality, string column, string waiting)
+    {
+        var story = Begin(locality, column);
+        var waiter = story.Begin(story.Followers[0], ReadCommitted, "SELECT FROM parts");
+        var child = story.Begin(story.Followers[1], ReadCommitted, Insert);
+        var wait = story.StartWaiting(waiter, $"{waiting}; COMMIT");
+        var update = story.Send(child, "UPDATE items SET n = 5 WHERE id = 1 RETURNING n; COMMIT");
+        Assert.Equal(("5", ""), (update, story.Finish(wait).Text));
+    }
+
+    [Fact]
+    [Long]
+    public void Two_deletions_of_a_global_parent_from_different_regions_both_end()
+    {
+        var story = Begin("global");
+        var deletions = Array.ConvertAll([4, Europe], node => story.Start(story.Connect(node), $"{Delete} RETURNING id"));
+        Assert.Equal(["", "1"], deletions.Select(one => story.Finish(one).Text).Order());
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(IncomingRequests.BugMixesLocks, "40001")]
+    public void The_lock_of_a_global_parent_follows_its_lease_past_a_waiting_deletion()
+    {
+        var story = Begin("global");
+        var (holder, heir) = (story.Begin(1, ReadCommitted, "UPDATE items SET n = 1 WHERE id = 1"), story.Followers[0]);
+        var deletion = story.StartWaiting(story.Connect(Europe), $"{Delete} RETURNING n");
+        story.MoveLease(heir);
+        story.Host.RunFor(1_000);
+        Assert.Equal(("", "1"), (story.Send(holder, "COMMIT"), story.Finish(deletion).Text));
+    }
+
+    [Fact]
+    [Long]
+    public void A_child_that_waits_too_long_names_the_lock()
+    {
+        var story = Begin("regional");
+        story.Begin(1, ReadCommitted, Delete);
+        var error = story.Finish(story.Start(story.Begin(2, ReadCommitted, "SET lock_timeout = 200"), Insert)).Error;
+        Assert.StartsWith("canceling statement due to lock timeout", error?.Detail);
+    }
+
+    [Theory]
+    [Long]
+    [InlineData(5_000, "")]
+    [InlineData(150, "40001")]
+    public void The_commit_of_many_deleted_parents_finds_a_child_of_any(int parent, string state)
+    {
+        var story = Begin("global", index: ", INDEX (item)");
+        Ok(story.Host.Query(1, "INSERT INTO items (id, u) SELECT g, g FROM generate_series(100, 400) g UNION ALL SELECT 5000, 5000"));
+        story.Host.Cluster.Net.Loses = static (_, message) =>
+            message is RangeRequest { Operation: RangeOperation.LockRows { IsForNode: true } };
+        var deleter = story.Begin(story.Host.LeaseholderOf(Items).Value, ReadCommitted, "DELETE FROM items WHERE id BETWEEN 100 AND 400");
+        Ok(story.Host.Query(story.Followers[0], $"INSERT INTO parts VALUES (1, {parent}, 0)"));
+        Assert.Equal(state, story.Send(deleter, "COMMIT"));
     }
 
     private static LockStory Begin(string locality, string column = "id", string index = "")

@@ -28,14 +28,16 @@ internal sealed class ReferenceSchedule : IDisposable
         _answers[connection] = Task.Factory.StartNew(
             () => Execute(_connections[connection], text), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         string[]? answers = null;
-        Assert.True(SpinWait.SpinUntil(() => (answers = TrySettle()) is not null, TimeSpan.FromMinutes(1)), $"PostgreSQL is stuck in {text}");
+        var hasSettled = SpinWait.SpinUntil(() => (answers = TrySettle()) is not null, TimeSpan.FromMinutes(1));
+        Assert.True(hasSettled, $"PostgreSQL is stuck in {text}");
         return answers!;
     }
 
     /// <summary>Ends all statements and transactions.</summary>
     public void Dispose()
     {
-        Run($"SELECT pg_terminate_backend(pid, 60000) FROM unnest(ARRAY[{string.Join(", ", _connections.Select(one => one.ProcessID))}]) pid");
+        var pids = string.Join(", ", _connections.Select(static one => one.ProcessID));
+        Run($"SELECT pg_terminate_backend(pid, 60000) FROM unnest(ARRAY[{pids}]) pid");
         SpinWait.SpinUntil(() => Array.TrueForAll(_answers, static answer => answer.IsCompleted), TimeSpan.FromMinutes(1));
         Array.ForEach([.. _connections, _observer], static connection => connection.Dispose());
     }
@@ -56,7 +58,8 @@ internal sealed class ReferenceSchedule : IDisposable
             var rows = new List<string>();
             while (reader.Read())
             {
-                rows.Add(string.Join(' ', Enumerable.Range(0, reader.FieldCount).Select(i => reader.IsDBNull(i) ? "" : reader.GetString(i))));
+                var values = Enumerable.Range(0, reader.FieldCount).Select(i => reader.IsDBNull(i) ? "" : reader.GetString(i));
+                rows.Add(string.Join(' ', values));
             }
 
             return string.Join("; ", rows);
