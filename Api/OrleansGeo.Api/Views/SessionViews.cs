@@ -66,17 +66,6 @@ internal sealed record SessionView(
     private static DateTime TimeOf(long unixMs) => DateTimeOffset.FromUnixTimeMilliseconds(unixMs).UtcDateTime;
 }
 
-/// <summary>A node whose part an answer lacks. <c>reason</c> is <c>silent</c>, <c>no-answer</c> or <c>upgrade-needed</c>.</summary>
-internal sealed record MissingNodeView(string Node, string Region, string Reason)
-{
-    /// <summary>Creates the view.</summary>
-    public static MissingNodeView Of(MissingNode missing) => new(missing.Node, missing.Region, ReasonOf(missing.Gap));
-
-    /// <summary>Returns the word for a reason.</summary>
-    public static string ReasonOf(ReportGap gap) =>
-        gap switch { ReportGap.Silent => "silent", ReportGap.NoAnswer => "no-answer", _ => "upgrade-needed" };
-}
-
 /// <summary>The sessions of all nodes that have answered, the locks of their tables, and the rows for which one waits.</summary>
 internal sealed record SessionsView(
     ImmutableArray<SessionView> Sessions, ImmutableArray<LockView> Locks, ImmutableArray<MissingNodeView> Missing)
