@@ -88,7 +88,9 @@ internal static class StatisticsCommands
                 : $"{advice.Text("savedRowsRead")} reads of rows";
             output.WriteLine($"-- {advice.Text("reason")}");
             output.WriteLine($"-- This would have saved about {saving}:");
-            output.WriteLine($"{advice.Text("statement")};");
+
+            // SQL has no escapes in a quoted name, so its line breaks must stay.
+            output.WriteLine($"{string.Join('\n', advice.Name("statement").Split('\n').Select(static line => PrintableText.Of(line)))};");
         }
     }
 

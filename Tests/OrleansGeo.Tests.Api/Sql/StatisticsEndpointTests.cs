@@ -48,6 +48,7 @@ public sealed class StatisticsEndpointTests
     }
 
     [Fact]
+    [Long]
     public void A_slow_request_shows_its_statement_only_to_a_reader_of_the_database()
     {
         var slow = new SlowRequestRecord(default, "sql", null, "ok", 1, 0, 0, null, 0, 0, null)
@@ -90,5 +91,26 @@ public sealed class StatisticsEndpointTests
         Assert.Matches(@"\nPlayers +\d+ kB +\d+ kB +Players_team_idx \d+ kB\nteams ", await geo.OkAsync("sizes", "shop"));
         await geo.OkAsync("statements", "shop", "--reset");
         Assert.DoesNotContain("DELETE", await geo.OkAsync("statements", "shop"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Long]
+    public async Task The_script_of_geo_advice_runs_with_line_breaks_in_names()
+    {
+        using var cluster = await VirtualCluster.StartAsync(VirtualCluster.OneRegion);
+        await using var node = await LoopbackNode.StartAsync(cluster.StoreOf(2));
+        using var geo = new Geo(node.Address);
+        await geo.OkAsync("db", "create", "shop", "us-east1");
+        await geo.OkAsync("sql", "shop", $"""
+            CREATE TABLE teams (id int PRIMARY KEY);
+            CREATE TABLE players (id int PRIMARY KEY, "a{'\n'}team" int CONSTRAINT "one{'\n'}two{'\r'}three" REFERENCES teams);
+            INSERT INTO teams SELECT generate_series(0, 9); INSERT INTO players SELECT generate_series(1, 4000), 0;
+            DELETE FROM teams WHERE id = 1; DELETE FROM teams WHERE id = 2; DELETE FROM teams WHERE id = 3
+            """);
+
+        var script = await geo.OkAsync("advice", "shop");
+
+        Assert.StartsWith(@"-- The foreign key one\ntwo\rthree has no index.", script, StringComparison.Ordinal);
+        await geo.OkAsync("sql", "shop", "--", script);
     }
 }
