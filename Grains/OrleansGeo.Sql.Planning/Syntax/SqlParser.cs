@@ -5,9 +5,11 @@ internal static class SqlParser
 {
     /// <summary>Returns the statements of a text, without the empty ones.</summary>
     /// <exception cref="SqlException">42601 for a mistake, 0A000 for SQL that is not supported, 54000 or 54001 above a limit.</exception>
-    public static ImmutableArray<SqlStatement> Parse(string text)
+    public static ImmutableArray<SqlStatement> Parse(string text) => Parse(new TokenCursor(text));
+
+    /// <inheritdoc cref="Parse(string)"/>
+    public static ImmutableArray<SqlStatement> Parse(TokenCursor tokens)
     {
-        var tokens = new TokenCursor(text);
         var statements = ImmutableArray.CreateBuilder<SqlStatement>();
         while (tokens.Current.Kind != TokenKind.End)
         {
@@ -40,6 +42,7 @@ internal static class SqlParser
     {
         SetsSequences = tokens.HasCallFrom(start, "setval"),
         AdvisoryUse = tokens.AdvisoryUseFrom(start),
+        CallsStatisticsFunctions = tokens.HasStatisticsCallFrom(start),
         TakesValues = tokens.HasCallFrom(start, "nextval"),
         ReadsCurrentValues = tokens.HasCallFrom(start, "currval") || tokens.HasCallFrom(start, "lastval"),
     };

@@ -30,6 +30,8 @@ internal sealed record QueryStatement(QuerySyntax Query, int Offset, int Length)
 
     public AdvisoryUse AdvisoryUse { get; init; }
 
+    public bool CallsStatisticsFunctions { get; init; }
+
     /// <summary>True if the text calls nextval.</summary>
     public bool TakesValues { get; init; }
 

@@ -9,15 +9,16 @@ internal sealed record StatementFingerprint(long Id, string Text)
 
     private const int HashedCharsMax = 16 << 10;
 
+    /// <summary>Returns the fingerprint of a statement that the parser has accepted.</summary>
     public static StatementFingerprint Of(string statement)
     {
         // FNV-1a.
-        var (text, hash) = (StatementText.Of(statement, HashedCharsMax), 14_695_981_039_346_656_037);
+        var (text, hash) = (StatementText.OfParsed(statement, HashedCharsMax), 14_695_981_039_346_656_037);
         foreach (var next in text)
         {
             hash = unchecked((hash ^ next) * 1_099_511_628_211);
         }
 
-        return new(unchecked((long)hash), text.Length <= CharsMax ? text : StatementText.Of(statement, CharsMax));
+        return new(unchecked((long)hash), text.Length <= CharsMax ? text : StatementText.OfParsed(statement, CharsMax));
     }
 }

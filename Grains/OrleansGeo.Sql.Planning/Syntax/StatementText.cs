@@ -9,23 +9,49 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 /// </summary>
 internal static class StatementText
 {
-    /// <summary>The length of the longest result, unless the caller names another.</summary>
+    /// <summary>The length of the longest result of <see cref="Of"/>.</summary>
     public const int CharsMax = 1024;
 
     /// <summary>Ends a result that leaves out the rest of its text.</summary>
     public const string Ellipsis = "...";
 
     /// <summary>Returns a text without its literals, its comments and the semicolons at its end.</summary>
-    public static string Of(string text, int charsMax = CharsMax)
+    public static string Of(string text)
     {
-        var (tokens, hasMistake) = Lexer.SplitBeginning(text, charsMax + 1);
-        var isCut = hasMistake || tokens.Count > charsMax;
+        var (tokens, hasMistake) = Lexer.SplitBeginning(text, CharsMax + 1);
+        var (count, firstString) = (CountOf(tokens), tokens.FindIndex(static token => token.Kind == TokenKind.String));
 
-        // A quote may be missing anywhere. Then words that follow the first string were meant to be inside it.
-        var count = hasMistake && tokens.FindIndex(static token => token.Kind == TokenKind.String) is >= 0 and var first
-            ? first + 1
-            : tokens.FindLastIndex(static token => !token.Is(";")) + 1;
+        // A quote may be missing or not escaped anywhere. Then the tokens after the first string may be the contents of strings.
+        return firstString >= 0 && firstString + 1 < count && (hasMistake || !Parses(text, tokens))
+            ? Print(text, tokens, firstString + 1, CharsMax, isCut: true)
+            : Print(text, tokens, count, CharsMax, isCut: hasMistake || tokens.Count > CharsMax);
+    }
 
+    /// <summary>Does the same for a text that the parser has accepted.</summary>
+    public static string OfParsed(string text, int charsMax)
+    {
+        var (tokens, _) = Lexer.SplitBeginning(text, charsMax + 1);
+        return Print(text, tokens, CountOf(tokens), charsMax, isCut: tokens.Count > charsMax);
+    }
+
+    private static int CountOf(List<Token> tokens) => tokens.FindLastIndex(static token => !token.Is(";")) + 1;
+
+    // The beginning of a long text has a mistake at its end. The last tokens are never printed, because each takes at least a character.
+    private static bool Parses(string text, List<Token> tokens)
+    {
+        try
+        {
+            SqlParser.Parse(new TokenCursor(text, [.. tokens, new(TokenKind.End, "", tokens[^1].End, tokens[^1].End)]));
+            return true;
+        }
+        catch (SqlException mistake)
+        {
+            return tokens.Count > CharsMax && mistake.Offset >= tokens[CharsMax - Ellipsis.Length].Offset;
+        }
+    }
+
+    private static string Print(string text, List<Token> tokens, int count, int charsMax, bool isCut)
+    {
         var (result, parameter, settings) = (new StringBuilder(), LastParameterOf(tokens), default(SettingValues));
         var end = 0;
         for (var i = 0; i < count; i++)

@@ -10,10 +10,11 @@ internal sealed class TokenCursor
     private readonly bool[] _opensQuery;
     private int _next;
 
-    public TokenCursor(string text)
+    /// <summary>Begins at the first of the given tokens, which end with <see cref="TokenKind.End"/>, or else of the whole text.</summary>
+    public TokenCursor(string text, List<Token>? tokens = null)
     {
         _text = text;
-        _tokens = Lexer.Split(text);
+        _tokens = tokens ?? Lexer.Split(text);
         _opensQuery = FindQueries(_tokens);
     }
 
@@ -41,6 +42,9 @@ internal sealed class TokenCursor
 
     /// <summary>Tells whether the tokens from the offset to the one that was taken last call a function.</summary>
     public bool HasCallFrom(int offset, string function) => CallsFrom(offset).Contains(function, StringComparer.Ordinal);
+
+    /// <summary>Tells whether the same tokens call one of the <see cref="StatisticsFunctions"/> that the gateway computes.</summary>
+    public bool HasStatisticsCallFrom(int offset) => CallsFrom(offset).Any(StatisticsFunctions.Has);
 
     /// <summary>Tells what the same tokens do with advisory locks.</summary>
     public AdvisoryUse AdvisoryUseFrom(int offset) => CallsFrom(offset).Select(AdvisoryFunction.UseOf).DefaultIfEmpty().Max();

@@ -45,6 +45,10 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
     /// <summary>True if it leaves changes of rows or of the schema when it succeeds, or sets a sequence.</summary>
     public bool Changes => !IsRolledBack && (FirstWritten is not null
         || Statements.Any(static one => one is QueryStatement { SetsSequences: true } or DefinitionStatement { Changes: true }));
+
+    /// <summary>True if another node must not execute it, because one of an older build would return null for a size.</summary>
+    public bool NeedsThisBuild(ClusterVersion version) =>
+        version < ClusterVersion.Third && Statements.Any(static one => one is QueryStatement { CallsStatisticsFunctions: true });
 }
 
 /// <summary>

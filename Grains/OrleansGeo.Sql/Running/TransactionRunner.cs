@@ -92,7 +92,7 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
         }
 
         var mayLeave = request is { Scope.ForwardedAs: null, Part.CallsAdvisoryFunctions: false }
-            && part is { Bound: ReadBound.StrongRead, Plan.ReadsRows: true };
+            && part is { Bound: ReadBound.StrongRead, Plan.ReadsRows: true } && !request.Part.NeedsThisBuild(core.View.Version);
         if (mayLeave && core.Homes.OfTables(part.Plan.Tables) is { } home)
         {
             return await ForwardAsync(request, part, home);

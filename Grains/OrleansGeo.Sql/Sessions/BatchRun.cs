@@ -92,8 +92,8 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private async ValueTask RunAsync(SessionAction.Run run)
     {
         var meter = new WorkMeter(sql.Core, scope);
-        var early = sql.Core.View.Version < ClusterVersion.Third && NewSettingOf(run.Queries) is { } setting
-            ? await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, setting, "sql") : null;
+        var early = sql.Core.View.Version < ClusterVersion.Third && (NewSettingOf(run.Queries) ?? NewCallOf(run.Queries)) is { } need
+            ? await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, need, "sql") : null;
         if (run.Queries is [{ Part.AdvisoryUse: AdvisoryUse.Takes }] && request.Batch.Session.Link is not null)
         {
             _advisory ??= NewAdvisory();
@@ -152,6 +152,11 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         var hasLevels = Array.Exists(queries, static query => SessionSettings.HasPostgresLevels(query.Sql.Connection!.Settings));
         return hasLevels ? $"{SessionSettings.Levels} is postgresql" : null;
     }
+
+    private string? NewCallOf(SessionQuery[] queries) =>
+        _machine.State.Block.Transaction is { } open && open.Node != sql.Core.Host.Self.Id.Value
+        && Array.Exists(queries, query => query.Part.NeedsThisBuild(sql.Core.View.Version))
+            ? "a transaction in another region calls a function for sizes or statistics" : null;
 
     private static bool LacksPublic(SessionQuery query) =>
         !SessionSettings.PathOf(query.Sql.Connection, DatabaseSpec.FirstSchemas).Listed.Contains(QualifiedNames.Public);

@@ -276,7 +276,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         RequestState part, SessionQuery[] queries, SqlStepEnd end)
     {
         var handle = new SqlBlockHandle(_core.Host.Self.Id.Value, _core.RandomId());
-        var first = new BlockStep(StepOf(handle, queries, end), PartsOf(queries), MayLeave: true);
+        var first = new BlockStep(StepOf(handle, queries, end), PartsOf(queries), MayLeave: !NeedThisBuild(queries));
         if (end == SqlStepEnd.None && !queries[0].IsDefinition && !Array.Exists(queries, Truncates) && !HasClaim(queries)
             && state.TryBeginOptimistic())
         {
@@ -307,6 +307,9 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         handle = handle with { Id = _core.RandomId() };
         return (await sql.Blocks.StepAsync(part, new(StepOf(handle, queries, end), PartsOf(queries), MayLeave: false)), handle);
     }
+
+    private bool NeedThisBuild(SessionQuery[] queries) =>
+        _core.View.Version < ClusterVersion.Third && Array.Exists(queries, query => query.Part.NeedsThisBuild(_core.View.Version));
 
     private bool Truncates(SessionQuery query) => LargeTruncation.MayApply(_core, query.Part);
 

@@ -17,7 +17,8 @@ public sealed class StatementTextTests
     [InlineData("alter database d set app.tenant to acme", "alter database d set app.tenant to $1")]
     [InlineData("alter table t alter a set default b = c", "alter table t alter a set default b = c")]
     [InlineData("SET TimeZone TO DEFAULT", "SET TimeZone TO DEFAULT")]
-    [InlineData("selec 'x' form", "selec $1 form")]
+    [InlineData("selec 1 form", "selec $1 form")]
+    [InlineData("select 'a' label, 'b' from t", "select $1 label, $2 from t")]
     [InlineData("", "")]
     public void Literals_become_parameters_and_comments_disappear(string text, string expected) =>
         Assert.Equal(expected, StatementText.Of(text));
@@ -32,6 +33,32 @@ public sealed class StatementTextTests
     [InlineData("select \0 'secret'", "...")]
     public void Nothing_follows_where_a_text_may_have_lost_a_quote(string text, string expected) =>
         Assert.Equal(expected, StatementText.Of(text));
+
+    [Theory]
+    [Long]
+    [InlineData("UPDATE u SET name='O'Brien', pw='secret', boss='D'Arcy'", "UPDATE u SET name=$1...")]
+    [InlineData("update u set a='dogs' and cats', pw='+secret', b='x' or y'", "update u set a=$1...")]
+    [InlineData("insert into t values ('dogs'', '(secret)', 'cats'')", "insert into t values ($1...")]
+    [InlineData("select 'O'Brien', 'secret' -- '", "select $1...")]
+    [InlineData("select $$a$$secret$$b$$", "select $1...")]
+    [InlineData("selec 'x' form", "selec $1...")]
+    public void Nothing_follows_the_first_string_of_a_text_that_does_not_parse(string text, string expected) =>
+        Assert.Equal(expected, StatementText.Of(text));
+
+    [Fact]
+    [Long]
+    public void A_stray_quote_shows_no_value_of_a_long_text()
+    {
+        var rows = string.Concat(Enumerable.Repeat("('secret', 1), ", 2_000));
+
+        for (var before = 0; before < 200; before++)
+        {
+            var text = StatementText.Of($"insert into t values {rows[..(before * 15)]}('O'Brien', 1), {rows}('', 1)");
+            Assert.DoesNotMatch("secret|Brien", text);
+        }
+
+        Assert.InRange(StatementText.Of($"insert into t values {rows}('', 1)").Length, StatementText.CharsMax - 10, StatementText.CharsMax);
+    }
 
     [Theory]
     [InlineData("('secret', 1), ")]

@@ -5,6 +5,7 @@ using OrleansGeo.Rights;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
+using OrleansGeo.Tests.Simulation.Scenarios;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Sql.Statistics;
@@ -166,6 +167,39 @@ public sealed class StatementFigureTests
         Assert.Equal("true true", answer.Text());
         Assert.Contains("n7, n8, n9 in europe-west1", Assert.Single(answer.Value!.Items[0].Warnings), StringComparison.Ordinal);
         Assert.Equal((null, 3), (sizes.Tables[0].RowBytes, sizes.Missing.Length));
+    }
+
+    [Fact]
+    [Long]
+    public void The_statements_are_listed_without_any_quorum()
+    {
+        var session = new SqlClientSession(_host, Europe);
+        Assert.Equal("1", session.Run("SELECT 1 AS mark"));
+        _host.Crash([.. ScenarioHost.NodesOf("us-east1"), .. ScenarioHost.NodesOf("us-west1")]);
+
+        var (answer, ms) = _host.Measure(() => session.Run("SELECT calls FROM pg_stat_statements WHERE query = 'SELECT $1 AS mark'"));
+
+        Assert.Equal("1", answer);
+        Assert.InRange(ms, 0, 2_000);
+    }
+
+    [Fact]
+    [Long]
+    public void No_size_function_is_sent_to_a_node_that_may_be_older()
+    {
+        const string Size = "SELECT id, pg_table_size('items') FROM items WHERE id = 1";
+        OlderBuild.Keep(_host, ClusterVersion.TaggedFields);
+        var session = new SqlClientSession(_host, Europe);
+
+        // The warnings and the work of a statement are known only if the called node has executed it.
+        Assert.NotEmpty(Ok(_host.Query(Europe, Size)).Items[0].Warnings);
+        Assert.Null(session.Query($"BEGIN; SELECT count(*) FROM items; {Size}; COMMIT").Error);
+        var counted = Ok(_host.Ask(Europe, store => store.GetNodeStatementsAsync(null, SqlHost.Patient, default))).Items;
+        var size = Assert.Single(counted, static one => one.Text.Contains("pg_table_size", StringComparison.Ordinal));
+        Assert.Equal((2, 2), (size.Calls, size.RowsRead));
+
+        session.Run("BEGIN; SELECT count(*) FROM items");
+        Assert.Equal("upgrade-needed", session.Query(Size).Error?.Code);
     }
 
     [Fact]
