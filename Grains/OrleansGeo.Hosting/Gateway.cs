@@ -33,10 +33,11 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         _handlers = _core.Handlers;
         _rows = new(_core, _handlers);
         var catalog = new CatalogServices(_core, _rows.Catalog, _handlers);
-        _operations = new(_core, _rows, catalog, this, _handlers);
+        var own = new OwnStore(this);
+        _operations = new(_core, _rows, catalog, own, _handlers);
         _cluster = new(_core, _rows, catalog, _handlers);
         _rowUse = new(_core);
-        new SqlServices(_core, _rows, this, () => Log).AddTo(_handlers);
+        new SqlServices(_core, _rows, own, () => Log).AddTo(_handlers);
     }
 
     /// <summary>Receives changes and slow requests, or null.</summary>
@@ -56,7 +57,8 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     /// token gets the same answer.
     /// </summary>
     public Task<GeoResult<JoinAnswer>> JoinAsync(JoinRequest join, RequestOptions options, CancellationToken cancellation) =>
-        AuditAsync(RunAsync("join", join, _cluster.Joins.JoinAsync, options, cancellation), new("joinNode", join.Name), options.Source);
+        AuditAsync(
+            RunAsync("join", join, _cluster.Joins.JoinAsync, options, use: null, cancellation), new("joinNode", join.Name), options.Source);
 
     /// <summary>Returns a table that this node knows, or null. Can be called from any thread, because the view is immutable.</summary>
     public TableInfo? FindTable(TableRef table) => _host.System.FindTable(table)?.Info;
@@ -93,10 +95,15 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
 
     IReadOnlyList<ReplicaPlace> INodeGateway.DifferingReplicas() => _operations.Differences.All();
 
-    Task<GeoResult<T>> IForwardingStore.AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
+    Task<GeoResult<T>> IForwardingStore.AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(request, options, _rowUse, cancellation);
+
+    private Task<GeoResult<T>> AskAsync<T>(
+        StoreRequest<T> request, RequestOptions options, RowRequestUse? use, CancellationToken cancellation)
+        where T : class
     {
         var handler = _handlers.Of(request);
-        var answer = RunAsync(handler.Name, request, handler.ExecuteAsync, options, cancellation);
+        var answer = RunAsync(handler.Name, request, handler.ExecuteAsync, options, use, cancellation);
         return request.Audited is { } name ? AuditAsync(answer, name, options.Source) : answer;
     }
 
@@ -110,7 +117,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
 
     private async Task<GeoResult<T>> RunAsync<TRequest, T>(
         string operation, TRequest request, Func<RequestState, TRequest, Task<GeoResult<T>>> execute, RequestOptions options,
-        CancellationToken cancellation)
+        RowRequestUse? use, CancellationToken cancellation)
         where T : class
     {
         if (Begin(operation, options, cancellation, out var scope) is { } invalid)
@@ -130,7 +137,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         // A read that finds no row has cost the same.
         if (result.Error is null or { Kind: GeoErrorKind.NotFound })
         {
-            _rowUse.Add(request, result.Meta.RoundTrips);
+            use?.Add(request, result.Meta.RoundTrips);
         }
 
         // The whole request needs the error of a part as it is, to know whether that part has changed anything.
@@ -194,5 +201,12 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         var span = caller is null ? null : NodeTraces.Begin(operation, ActivityKind.Internal, caller.Value, _host);
         (scope, Waited) = (new(_host, options, session, cancellation, Waited) { Span = span }, TimeSpan.Zero);
         return error;
+    }
+
+    // The store of jobs and of changes of the schema. Their reads and writes say nothing about where the application needs a table.
+    private sealed class OwnStore(Gateway gateway) : IForwardingStore
+    {
+        public Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
+            where T : class => gateway.AskAsync(request, options, use: null, cancellation);
     }
 }

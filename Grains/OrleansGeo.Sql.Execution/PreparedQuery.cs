@@ -117,7 +117,8 @@ internal sealed class PreparedQuery
             _ => false,
         };
 
-    private bool Executes => _explain is not { Analyze: false };
+    /// <summary>False for EXPLAIN without ANALYZE.</summary>
+    public bool Executes => _explain is not { Analyze: false };
 
     /// <summary>Returns the same plan for another execution, which may run at the same time as this one.</summary>
     public PreparedQuery With(EvaluationContext context)

@@ -7,7 +7,22 @@ namespace OrleansGeo.Reports;
 /// <param name="Calls">Their number.</param>
 /// <param name="RoundTrips">The round trips between regions of all of them.</param>
 [Encoded]
-internal sealed record TableCalls(string Region, ImmutableArray<long> Read, ImmutableArray<long> Written, long Calls, long RoundTrips);
+internal sealed record TableCalls(string Region, ImmutableArray<long> Read, ImmutableArray<long> Written, long Calls, long RoundTrips)
+{
+    public TableCallKind Kind { get; init; } = TableCallKind.Whole;
+}
+
+internal enum TableCallKind : byte
+{
+    /// <summary>A whole transaction.</summary>
+    Whole = 1,
+
+    /// <summary>A statement or step of an open transaction. It replicates nothing.</summary>
+    Step = 2,
+
+    /// <summary>The commit of an open transaction that has written or locked, with the tables of all its steps.</summary>
+    Commit = 3,
+}
 
 /// <summary>The searches for the children of a foreign key that no key or index has served fully.</summary>
 /// <param name="Table">The id of the table of the children.</param>

@@ -27,7 +27,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
         var search = await core.RunAsync(
             parents.Length > ScansAtOnce, () => new Search(key, parents, transaction.ReadAt, needsWholeRows, region));
         var found = await FindAsync(scope, transaction, search, countMax);
-        if (!search.IsExact && found.Error is null)
+        if (!search.IsExact && (found.Error is null || search.RowsSeen > 0))
         {
             core.TableUsage.AddSearch(key, search.RowsSeen, found.Children.Count);
         }

@@ -5,91 +5,139 @@ namespace OrleansGeo.Localities;
 /// <summary>Adds the requests for rows of REST and the SDK to the <see cref="TableUsage"/>. Stale reads do not count.</summary>
 internal sealed class RowRequestUse(GatewayServices core)
 {
-    /// <summary>Counts a request that was executed. Requests of other kinds are ignored.</summary>
+    private string Region => core.Host.Self.Region;
+
+    /// <summary>Counts a request that was executed, on the called node. Requests of other kinds are ignored.</summary>
     public void Add(object? request, int roundTrips)
     {
         switch (request)
         {
             case Requests.ReadRow { Bound: ReadBound.StrongRead } read:
-                Add(read.Table, writes: false, roundTrips);
+                AddRead(read.Table, roundTrips);
                 break;
             case ReadRows { Bound: ReadBound.StrongRead } read:
-                Add(read.Table, writes: false, roundTrips);
+                AddRead(read.Table, roundTrips);
                 break;
             case Scan { Bound: ReadBound.StrongRead } scan:
-                Add(scan.Table, writes: false, roundTrips);
+                AddRead(scan.Table, roundTrips);
+                break;
+            case CountRows { Bound: ReadBound.StrongRead } count:
+                AddRead(count.Table, roundTrips);
                 break;
             case WriteRow write:
-                Add(write.Table, writes: true, roundTrips);
+                AddWrites(write.Table, [write.Write], roundTrips);
                 break;
             case WriteRows write:
-                Add(write.Table, writes: true, roundTrips);
+                AddWrites(write.Table, write.Writes.AsSpan(), roundTrips);
                 break;
             case ImportRows import:
-                Add(import.Table, writes: true, roundTrips);
+                AddWrites(import.Table, import.Writes.AsSpan(), roundTrips);
                 break;
             case Transact { Transaction: var all } transact:
                 var names = all.Reads.Select(static one => one.Table).Concat(all.Conditions.Select(static one => one.Table));
-                Add(transact.Database, names, all.Writes.Select(static one => one.Table), roundTrips);
-                break;
-            case StepTransaction { Step: TransactionStep.Read read } step:
-                Add(step.Database, read.Rows.Select(static one => one.Table), [], roundTrips);
-                break;
-            case StepTransaction { Step: TransactionStep.Scan scan } step:
-                Add(new(step.Database, scan.Table), writes: false, roundTrips);
-                break;
-            case StepTransaction { Step: TransactionStep.Write write } step:
-                Add(step.Database, [], write.Writes.Select(static one => one.Table), roundTrips);
+                TablesOf(transact.Database, names, all.Writes).AddTo(core.TableUsage, transact.Database, Region, roundTrips);
                 break;
             default:
                 break;
         }
     }
 
-    // The hot path of reads and writes by key: it allocates nothing unless the table has foreign keys.
-    private void Add(TableRef name, bool writes, int roundTrips)
+    /// <summary>Counts a step that has succeeded, on the node of its transaction.</summary>
+    public void AddStep(TransactionUse use, string database, TransactionStep step, int roundTrips)
+    {
+        switch (step)
+        {
+            case TransactionStep.Read read:
+                use.AddStep(Region, TablesOf(database, read.Rows.Select(static one => one.Table), []), roundTrips);
+                break;
+            case TransactionStep.Scan scan:
+                use.AddStep(Region, TablesOf(database, [scan.Table], []), roundTrips);
+                break;
+            case TransactionStep.Write write:
+                use.AddStep(Region, TablesOf(database, [], write.Writes), roundTrips);
+                break;
+            case TransactionStep.Commit:
+                use.AddCommit(roundTrips);
+                break;
+            default:
+                break;
+        }
+    }
+
+    private static bool HasForeignKeys(TableInfo table) => !table.Spec.ForeignKeys.IsEmpty || !table.Referrers.IsEmpty;
+
+    private static void AddWrites(UsedTablesBuilder used, TableInfo table, IEnumerable<RowWrite> writes)
+    {
+        foreach (var same in writes.GroupBy(static write => write.Kind))
+        {
+            switch (same.Key)
+            {
+                case WriteKind.Insert:
+                case var _ when !HasForeignKeys(table):
+                    used.AddInsert(table);
+                    break;
+                case WriteKind.Put:
+                    used.AddInsert(table);
+                    var key = table.Spec.PrimaryKey.Select(table.IndexOf);
+                    used.AddUpdate(table, Enumerable.Range(0, table.Spec.Columns.Length).Except(key));
+                    break;
+                case WriteKind.Delete:
+                    used.AddDelete(table);
+                    break;
+                default:
+                    var names = same.SelectMany(static write => write.Values).Select(static value => value.Key);
+                    used.AddUpdate(table, names.Distinct(StringComparer.Ordinal).Select(table.IndexOf));
+                    break;
+            }
+        }
+    }
+
+    // The hot path of reads by key: it allocates nothing.
+    private void AddRead(TableRef name, int roundTrips)
+    {
+        if (core.View.FindTable(name)?.Info is { } table)
+        {
+            core.TableUsage.AddCall(table.Database, Region, [table.Id], [], roundTrips);
+        }
+    }
+
+    // The hot path of writes by key: it allocates nothing unless the table has a part in a foreign key.
+    private void AddWrites(TableRef name, ReadOnlySpan<RowWrite> writes, int roundTrips)
     {
         if (core.View.FindTable(name)?.Info is not { } table)
         {
             return;
         }
 
-        if (writes && !table.Spec.ForeignKeys.IsEmpty)
+        if (!HasForeignKeys(table))
         {
-            Add(name.Database, [], [name.Table], roundTrips);
+            core.TableUsage.AddCall(table.Database, Region, [], [table.Id], roundTrips);
             return;
         }
 
-        ReadOnlySpan<long> ids = [table.Id];
-        core.TableUsage.AddCall(table.Database, core.Host.Self.Region, writes ? [] : ids, writes ? ids : [], roundTrips);
+        var used = new UsedTablesBuilder(core.View);
+        AddWrites(used, table, writes.ToArray());
+        used.Build().AddTo(core.TableUsage, table.Database, Region, roundTrips);
     }
 
-    private void Add(string database, IEnumerable<string> read, IEnumerable<string> written, int roundTrips)
+    private UsedTables TablesOf(string database, IEnumerable<string> read, ImmutableArray<TransactionWrite> writes)
     {
-        TableInfo[] changed = [.. Find(database, written)];
-        var parents = changed.SelectMany(static table => table.Spec.ForeignKeys).Select(static key => key.Link!.Parent);
-        UsedTables.Of(Find(database, read).Select(static one => one.Id).Concat(parents), changed.Select(static one => one.Id))
-            .AddTo(core.TableUsage, database, core.Host.Self.Region, roundTrips);
-    }
-
-    private IEnumerable<TableInfo> Find(string database, IEnumerable<string> names) =>
-        names.Distinct(StringComparer.Ordinal).Select(name => core.View.FindTable(new(database, name))?.Info).OfType<TableInfo>();
-}
-
-/// <summary>The ids of the tables that a statement or request only reads, and of those that it writes. Both lists are sorted.</summary>
-internal sealed record UsedTables(ImmutableArray<long> Read, ImmutableArray<long> Written)
-{
-    public static UsedTables Of(IEnumerable<long> read, IEnumerable<long> written)
-    {
-        ImmutableArray<long> changed = [.. written.Distinct().Order()];
-        return new([.. read.Except(changed).Order()], changed);
-    }
-
-    public void AddTo(TableUsage usage, string database, string region, int roundTrips)
-    {
-        if (Read.Length + Written.Length > 0)
+        var used = new UsedTablesBuilder(core.View);
+        foreach (var table in read.Distinct(StringComparer.Ordinal).Select(Find).OfType<TableInfo>())
         {
-            usage.AddCall(database, region, Read.AsSpan(), Written.AsSpan(), roundTrips);
+            used.AddRead(table);
         }
+
+        foreach (var same in writes.GroupBy(static one => one.Table, static one => one.Write, StringComparer.Ordinal))
+        {
+            if (Find(same.Key) is { } table)
+            {
+                AddWrites(used, table, same);
+            }
+        }
+
+        return used.Build();
+
+        TableInfo? Find(string name) => core.View.FindTable(new(database, name))?.Info;
     }
 }

@@ -18,10 +18,12 @@ internal sealed class TableUsage(TimeProvider time)
     private Generation? _old;
 
     /// <summary>Counts a statement or request. See <see cref="TableCalls"/>.</summary>
-    public void AddCall(string database, string region, ReadOnlySpan<long> read, ReadOnlySpan<long> written, int roundTrips)
+    public void AddCall(
+        string database, string region, ReadOnlySpan<long> read, ReadOnlySpan<long> written, int roundTrips,
+        TableCallKind kind = TableCallKind.Whole)
     {
-        var young = Young();
-        ref var count = ref CollectionsMarshal.GetValueRefOrAddDefault(young.Calls, new(region, HashOf(read, written)), out var exists);
+        var (young, key) = (Young(), new CallKey(region, HashOf(read, written), kind));
+        ref var count = ref CollectionsMarshal.GetValueRefOrAddDefault(young.Calls, key, out var exists);
         if (!exists)
         {
             count.Subject = (database, [.. read], [.. written]);
@@ -49,7 +51,10 @@ internal sealed class TableUsage(TimeProvider time)
         var calls = from one in all.SelectMany(static generation => generation.Calls)
                     let count = one.Value
                     where count.Subject.Database == database
-                    select new TableCalls(one.Key.Region, count.Subject.Read, count.Subject.Written, count.Calls, count.RoundTrips);
+                    select new TableCalls(one.Key.Region, count.Subject.Read, count.Subject.Written, count.Calls, count.RoundTrips)
+                    {
+                        Kind = one.Key.Kind,
+                    };
         var searches = from one in all.SelectMany(static generation => generation.Searches)
                        where one.Key.Database == database
                        select new ChildSearches(one.Key.Table, one.Key.Key, one.Value.Searches, one.Value.RowsRead, one.Value.Children);
@@ -100,7 +105,7 @@ internal sealed class TableUsage(TimeProvider time)
         return _young;
     }
 
-    private readonly record struct CallKey(string Region, ulong Tables);
+    private readonly record struct CallKey(string Region, ulong Tables, TableCallKind Kind);
 
     [StructLayout(LayoutKind.Auto)]
     private struct CallCount

@@ -230,7 +230,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         }
 
         ResultBytes = statement.ResultBytes;
-        meter.CountTables(run.Request, run.Prepared);
+        meter.CountTables(run.Request, run.Prepared, block.Use);
         await block.Snapshot.EndRunAsync(scope);
         await RemoveExpiredAsync();
         return result;

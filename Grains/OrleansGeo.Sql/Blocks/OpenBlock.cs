@@ -68,6 +68,8 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
     public BlockSnapshot Snapshot => field ??= new(sql, this);
 
+    public TransactionUse Use => field ??= new(sql.Core.TableUsage, database);
+
     public TimeSpan IdleTimeout => IdleTimeoutOf(_settings);
 
     private HlcTimestamp NewestCommit => HlcTimestamp.Later(_committedAt, State.Nearby?.Kept.NewestShown ?? HlcTimestamp.Zero);
@@ -295,6 +297,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     private async Task<GeoError?> CommitAsync(RequestState scope)
     {
         scope.Holder = Holder;
+        var meter = new WorkMeter(sql.Core, scope);
         var commit = new SqlCommit(sql.Core, sql.Rows, scope, State) { Locks = Locks.Transaction, HasTriedToChange = HasTriedToChange };
         HlcTimestamp at;
         GeoError? error;
@@ -305,6 +308,11 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         else
         {
             (at, error) = await new DraftRun(sql, Draft).CommitAsync(scope, commit);
+        }
+
+        if (error is null)
+        {
+            meter.CountCommit(Use);
         }
 
         scope.AddTimestamp(at);

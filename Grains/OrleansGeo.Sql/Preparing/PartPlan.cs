@@ -22,7 +22,7 @@ internal sealed class PartPlan
         };
         Queries = [.. part.Queries.Select(statement => new PreparedQuery(statement, catalog, parameterTypes, context, options))];
         (Casts, CallerRegion) = (context.ParameterCasts, catalog.CallerRegion);
-        (Tables, UsedTables) = (TablesOf(Queries), PlanTables.Of(Queries));
+        (Tables, UsedTables) = (TablesOf(Queries), PlanTables.Of(catalog.View, Queries));
         Results = [.. Queries.Select(static query => new ResultShape([.. query.Columns.Select(static one => (one.Name, one.Type))]))];
         FirstWritten = part.FirstWritten is { } first ? StoreCatalog.InfoOf(TableResolution.Find(first, catalog))
             : Queries.FirstOrDefault(static query => query.SetsSequences) is { } setting ? StoreCatalog.InfoOf(setting.SequenceTables[0])

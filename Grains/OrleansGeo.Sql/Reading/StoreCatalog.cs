@@ -12,6 +12,8 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
 {
     private readonly SortedDictionary<long, SqlTable> _used = [];
 
+    public SystemView View => view;
+
     public string CallerRegion => caller;
 
     public SearchPath Path => path;

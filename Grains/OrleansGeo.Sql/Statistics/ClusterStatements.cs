@@ -4,11 +4,9 @@ using OrleansGeo.Schema.Cluster;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>Adds up the figures of statements from all nodes.</summary>
+/// <summary>Adds up the figures of statements from all nodes. The limit of each node bounds the result.</summary>
 internal static class ClusterStatements
 {
-    private const int StatementsMax = 5_000;
-
     /// <summary>Returns the statements of one database, or of all for null. Those with the most time come first.</summary>
     public static async Task<ImmutableArray<StatementFigures>> ReadAsync(GatewayServices core, NodePoll nodes, long? database)
     {
@@ -21,7 +19,7 @@ internal static class ClusterStatements
     [
         .. ofNodes.GroupBy(static one => (one.Database, one.Id)).Select(static same => same.Aggregate(Add))
             .Where(static one => one.Calls + one.Errors > 0)
-            .OrderByDescending(static one => one.TotalMs + one.ErrorMs).ThenBy(static one => (one.Database, one.Id)).Take(StatementsMax),
+            .OrderByDescending(static one => one.TotalMs + one.ErrorMs).ThenBy(static one => (one.Database, one.Id)),
     ];
 
     private static StatementFigures Add(StatementFigures a, StatementFigures b) => a with

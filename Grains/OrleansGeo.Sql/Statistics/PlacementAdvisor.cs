@@ -68,8 +68,14 @@ internal sealed class PlacementAdvisor
 
     private static bool HasOneHome(TableInfo table) => table is { Spec.Locality: TableLocality.Regional, Becomes: null };
 
-    private static string Share(IEnumerable<Use> uses, Func<Use, bool> matches) => AmountText.Percent(
-        (double)uses.Where(matches).Sum(static use => use.Calls.Calls) / Math.Max(1, uses.Sum(static use => use.Calls.Calls)));
+    private static long CommitsTo(TableInfo table, Use use) =>
+        use.Calls.Kind != TableCallKind.Step && use.Calls.Written.Contains(table.Id) ? use.Calls.Calls : 0;
+
+    private static string Share(IEnumerable<Use> uses, Func<TableCalls, bool> matches)
+    {
+        TableCalls[] all = [.. uses.Select(static use => use.Calls).Where(static calls => calls.Kind != TableCallKind.Commit)];
+        return AmountText.Percent((double)all.Where(matches).Sum(static one => one.Calls) / Math.Max(1, all.Sum(static one => one.Calls)));
+    }
 
     // Tables of one home that are used together may save nothing unless they move together.
     private IEnumerable<TableInfo[]> GroupsOf(TableInfo[] movable)
@@ -97,15 +103,17 @@ internal sealed class PlacementAdvisor
         var after = tables.ToDictionary(static table => table.Id, table =>
             TableLocalityChanges.Follow(table with { Spec = table.Spec with { Locality = locality } }, _database, ref none));
         Use[] uses = [.. tables.SelectMany(table => _uses[table.Id]).Distinct()];
-        var (saved, added, weighted) = (0L, 0L, 0.0);
+        var (saved, added, weighted, isGlobal) = (0L, 0L, 0.0, locality is TableLocality.Global);
         foreach (var use in uses)
         {
             var saving = SavingOf(use, Array.ConvertAll(use.Tables, table => after.GetValueOrDefault(table.Id, table)));
             (saved, added) = (saved + Math.Max(0, saving), added + Math.Max(0, -saving));
-            weighted += Math.Max(0, -saving) * use.Weight;
+
+            // A write that has waited for the nearest region needs no further round trip, but that one becomes longer.
+            var slowed = isGlobal ? CommitsTo(tables[0], use) : 0;
+            weighted += Math.Max(slowed, -saving) * use.Weight;
         }
 
-        var isGlobal = locality is TableLocality.Global;
         if (saved - added < SavedMin || saved < weighted * (isGlobal ? GlobalGainMin : HomeGainMin)
             || !Array.TrueForAll(tables, table => IsAllowed(table, locality)))
         {
@@ -158,27 +166,27 @@ internal sealed class PlacementAdvisor
         }
 
         var toHomes = homes.Count > 1 ? 2 : homes.Count(home => home != calls.Region);
-        return toHomes + (waitsForRegions ? 1 : 0);
+        return toHomes + (waitsForRegions && calls.Kind != TableCallKind.Step ? 1 : 0);
     }
 
     private string ReasonForGlobal(TableInfo table, Use[] uses)
     {
-        var byWriting = uses.ToLookup(use => use.Calls.Written.Contains(table.Id));
-        var written = byWriting[true].Sum(static use => use.Calls.Calls) switch
+        var reads = uses.Where(use => !use.Calls.Written.Contains(table.Id));
+        var written = uses.Sum(use => CommitsTo(table, use)) switch
         {
             0 => "not written",
             1 => "written once",
             2 => "written twice",
             var writes => $"written {Advisor.Number(writes)} times",
         };
-        return $"{_evidence.InPeriod}, {Share(byWriting[false], use => use.Calls.Region != table.HomeRegion)} of the reads of "
+        return $"{_evidence.InPeriod}, {Share(reads, calls => calls.Region != table.HomeRegion)} of the reads of "
             + $"{table.Spec.Name} came from other regions than {table.HomeRegion}, and it was {written}.";
     }
 
     private string ReasonToMove(TableInfo[] tables, string home, Use[] uses) =>
-        $"{_evidence.InPeriod}, {Share(uses, use => use.Calls.Region == home)} of the reads and writes of "
+        $"{_evidence.InPeriod}, {Share(uses, calls => calls.Region == home)} of the reads and writes of "
         + $"{AmountText.Some(tables.Select(static table => table.Spec.Name))} came from {home}, and "
-        + $"{Share(uses, use => use.Calls.Region == tables[0].HomeRegion)} from the home region {tables[0].HomeRegion}.";
+        + $"{Share(uses, calls => calls.Region == tables[0].HomeRegion)} from the home region {tables[0].HomeRegion}.";
 
     // The weight scales the calls of a node that has counted for a shorter time. It applies only to the round trips that a change adds.
     private sealed class Use(TableCalls calls, TableInfo[] tables, double weight)

@@ -6,34 +6,34 @@ namespace OrleansGeo.Sql;
 /// <summary>Finds the tables that plans use, also through foreign keys. Pure.</summary>
 internal static class PlanTables
 {
-    public static UsedTables Of(ImmutableArray<PreparedQuery> queries)
+    public static UsedTables Of(SystemView view, ImmutableArray<PreparedQuery> queries)
     {
-        var (read, written) = (new List<long>(), new List<long>());
-        foreach (var query in queries)
+        var used = new UsedTablesBuilder(view);
+        foreach (var node in queries.Where(static query => query.Executes).SelectMany(static query => query.Plan.Descendants()))
         {
-            foreach (var node in query.Plan.Descendants())
+            switch (node)
             {
-                if (node is ScanNode scan)
-                {
-                    // The locks of rows are at their leaseholder, also in a global table.
-                    (query.LocksRows ? written : read).Add(StoreCatalog.InfoOf(scan.Table).Id);
-                }
-                else if (node is WriteNode write)
-                {
-                    written.Add(StoreCatalog.InfoOf(write.Table).Id);
-                    read.AddRange(CheckedBy(write, StoreCatalog.InfoOf(write.Table)));
-                }
+                case ScanNode scan:
+                    used.AddRead(StoreCatalog.InfoOf(scan.Table));
+                    break;
+                case LockNode locking:
+                    used.AddLock(StoreCatalog.InfoOf(locking.Table));
+                    break;
+                case InsertNode insert:
+                    used.AddInsert(StoreCatalog.InfoOf(insert.Table));
+                    used.AddUpdate(StoreCatalog.InfoOf(insert.Table), insert.OnConflict?.Update.Columns ?? []);
+                    break;
+                case UpdateNode update:
+                    used.AddUpdate(StoreCatalog.InfoOf(update.Table), update.Update.Columns);
+                    break;
+                case DeleteNode delete:
+                    used.AddDelete(StoreCatalog.InfoOf(delete.Table));
+                    break;
+                default:
+                    break;
             }
         }
 
-        return UsedTables.Of(read, written);
+        return used.Build();
     }
-
-    private static IEnumerable<long> CheckedBy(WriteNode write, TableInfo table) => write switch
-    {
-        DeleteNode => table.Referrers.Select(static referrer => referrer.Table),
-        UpdateNode { Update.Columns: var changed } => table.Spec.ForeignKeys
-            .Where(key => key.Columns.Any(column => changed.Contains(table.IndexOf(column)))).Select(static key => key.Link!.Parent),
-        _ => table.Spec.ForeignKeys.Select(static key => key.Link!.Parent),
-    };
 }

@@ -19,15 +19,29 @@ internal readonly struct WorkMeter(GatewayServices core, RequestState scope)
         new(Math.Max(1, (long)(Ms * 1_000)), scope.RowsRead - _rowsRead, scope.Retries - request.RetriesBefore);
 
     /// <summary>Counts the use of tables by statements that have succeeded, on the node that has executed them.</summary>
-    public void CountTables(PartRequest request, PreparedPart prepared)
+    /// <param name="request">The statements.</param>
+    /// <param name="prepared">Their plans.</param>
+    /// <param name="block">Their block; null if they are a whole transaction.</param>
+    public void CountTables(PartRequest request, PreparedPart prepared, TransactionUse? block = null)
     {
-        if (prepared is { Bound: ReadBound.StrongRead, Plan.ReadsRows: true })
+        if (prepared is not { Bound: ReadBound.StrongRead, Plan.ReadsRows: true })
         {
-            var caller = request.Whole.Sql.GatewayRegion ?? core.Host.Self.Region;
-            var arrival = caller != core.Host.Self.Region && scope.TryChargeArrival() ? 1 : 0;
-            prepared.Plan.UsedTables.AddTo(core.TableUsage, request.Whole.Database, caller, arrival + scope.RoundTrips - _roundTrips);
+            return;
+        }
+
+        var caller = request.Whole.Sql.GatewayRegion ?? core.Host.Self.Region;
+        if (block is null)
+        {
+            prepared.Plan.UsedTables.AddTo(core.TableUsage, request.Whole.Database, caller, RoundTripsFrom(caller));
+        }
+        else
+        {
+            block.AddStep(caller, prepared.Plan.UsedTables, RoundTripsFrom(caller));
         }
     }
+
+    /// <summary>Does the same for the commit of a block.</summary>
+    public void CountCommit(TransactionUse block) => block.AddCommit(RoundTripsFrom(block.Region ?? core.Host.Self.Region));
 
     /// <summary>
     /// Counts statements that were executed together, on the called node. Each has its own time and an equal share of the round trips. The
@@ -76,4 +90,7 @@ internal readonly struct WorkMeter(GatewayServices core, RequestState scope)
             scope.NoteStatement(entry.Name, ms);
         }
     }
+
+    private int RoundTripsFrom(string caller) =>
+        scope.RoundTrips - _roundTrips + (caller != core.Host.Self.Region && scope.TryChargeArrival() ? 1 : 0);
 }

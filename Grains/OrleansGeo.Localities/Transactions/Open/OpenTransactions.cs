@@ -25,6 +25,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
     private static readonly TimeSpan s_awaitedMax = TimeSpan.FromSeconds(10);
 
     private readonly TransactionRegistry _registry = core.Transactions;
+    private readonly RowRequestUse _rowUse = new(core);
     private ulong? _incarnation;
 
     public async Task<GeoResult<TransactionBegun>> BeginAsync(RequestState scope, string database, TransactionBegin begin)
@@ -127,6 +128,11 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
             result = !GatewayServices.IsOutdated(result.Error) ? result
                 : scope.Fail<TransactionAnswer>(OpenTransactionErrors.Conflict("a table that the transaction uses was changed"));
             Note(entry, step, result);
+            if (result.IsOk && entry.State.AsOf is null)
+            {
+                _rowUse.AddStep(entry.Use, entry.Database, step, scope.RoundTrips);
+            }
+
             entry.Last = key is not null && result.IsOk ? (key, RequestIds.BodyHash(step), result.Value) : null;
             return result;
         }
@@ -228,6 +234,8 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         private bool _isTerminated;
 
         public override OpenTransaction State => transaction;
+
+        public TransactionUse Use => field ??= new(core.TableUsage, transaction.Database);
 
         public bool IsBusy { get; set; }
 

@@ -27,6 +27,7 @@ public sealed class AdvisorTests
         Assert.Equal(advice, Advise(s_database, Node(s_hour, Reads("b", inB), Reads("c", inC), Reads("x", outside), Writes(writes))));
 
     [Theory]
+    [Long]
     [InlineData("b c", Global)]
     [InlineData("a b", ToB)]
     [InlineData("a", "")]
@@ -40,6 +41,7 @@ public sealed class AdvisorTests
     }
 
     [Fact]
+    [Long]
     public void No_table_moves_to_a_super_region_that_is_too_small_for_its_goal()
     {
         var table = s_table with { Spec = s_table.Spec with { Survive = SurvivalGoal.Region }, EffectiveGoal = SurvivalGoal.Region };
@@ -50,6 +52,19 @@ public sealed class AdvisorTests
     }
 
     [Theory]
+    [Long]
+    [InlineData(100, Global)]
+    [InlineData(1_000_000, "")]
+    public void Writes_hold_back_a_global_table_also_if_it_survives_a_region(int writes, string advice)
+    {
+        var table = s_table with { Spec = s_table.Spec with { Survive = SurvivalGoal.Region }, EffectiveGoal = SurvivalGoal.Region };
+        var node = Node(s_hour, Reads("b", 500), Reads("c", 500), Writes(writes) with { RoundTrips = writes });
+
+        Assert.Equal(advice, string.Concat(Advisor.Advise(s_database, [table], new([node], true)).Select(static one => one.Statement)));
+    }
+
+    [Theory]
+    [Long]
     [InlineData(3_600, 10, Global)]
     [InlineData(120, 10, "")]
     [InlineData(59, 0, "")]
@@ -57,6 +72,7 @@ public sealed class AdvisorTests
         advice, Advise(s_database, Node(s_hour, Reads("b", 500), Reads("c", 500)), Node(TimeSpan.FromSeconds(seconds), Writes(writes))));
 
     [Theory]
+    [Long]
     [InlineData(3, 10_010, 10, "id", 1)]
     [InlineData(3, 10_010, 10, "p", 0)]
     [InlineData(2, 10_010, 10, "id", 0)]

@@ -1,10 +1,12 @@
 using OrleansGeo.Localities;
+using OrleansGeo.Reports;
 using OrleansGeo.Sql;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Tests.Simulation.Sql.Statistics;
 
 /// <summary>Tests the memory that the figures of a node take.</summary>
+[Long]
 public sealed class BoundedFigureTests
 {
     private static readonly SqlResult s_result = new([], []);
@@ -28,6 +30,15 @@ public sealed class BoundedFigureTests
     }
 
     [Fact]
+    public void The_list_of_the_cluster_has_every_statement_of_every_node()
+    {
+        var ofNodes = Enumerable.Range(0, 9 * StatementStatistics.EntriesMax)
+            .Select(static i => new StatementFigures(1, i, "") { Calls = 1 });
+
+        Assert.Equal(9 * StatementStatistics.EntriesMax, ClusterStatements.Merge(ofNodes).Length);
+    }
+
+    [Fact]
     public void Long_statements_that_differ_only_at_their_end_count_apart()
     {
         var columns = string.Join(", ", Enumerable.Range(0, 1_000).Select(static i => $"column{i}"));
@@ -41,6 +52,9 @@ public sealed class BoundedFigureTests
     public void Counting_a_known_statement_allocates_nothing()
     {
         var (statement, usage, tables) = (new StatementFingerprint(1, "a"), new TableUsage(new SetTime()), UsedTables.Of([1], [2]));
+
+        // The runtime allocates when an entry is added, and when one is found for the first time.
+        Count();
         Count();
 
         var before = GC.GetAllocatedBytesForCurrentThread();
