@@ -40,7 +40,7 @@ public sealed class StatementTextTests
     [InlineData("update u set a='dogs' and cats', pw='+secret', b='x' or y'", "update u set a=$1...")]
     [InlineData("insert into t values ('dogs'', '(secret)', 'cats'')", "insert into t values ($1...")]
     [InlineData("select 'O'Brien', 'secret' -- '", "select $1...")]
-    [InlineData("select $$a$$secret$$b$$", "select $1...")]
+    [InlineData("select $$a$$ secret $$b$$", "select $1...")]
     [InlineData("selec 'x' form", "selec $1...")]
     public void Nothing_follows_the_first_string_of_a_text_that_does_not_parse(string text, string expected) =>
         Assert.Equal(expected, StatementText.Of(text));
