@@ -49,7 +49,7 @@ internal sealed class PreparedQuery
         (_syntax, WrittenTables) = (query.Query, Executes ? [.. written] : []);
         (UsesSequences, LocksRows) = (Executes && !bound.SequenceTables.IsEmpty, Executes && bound.LocksRows);
         (SetsSequences, SequenceTables) = (Executes && bound.SetsSequences, bound.SequenceTables);
-        Columns = _explain is null ? bound.Columns : [new(0, SqlType.Text, "QUERY PLAN")];
+        Columns = _explain is null ? bound.Columns : [new(0, _explain.IsJson ? SqlType.Json : SqlType.Text, "QUERY PLAN")];
         Copy = query.Copy is not { } copy ? null
             : copy.IsFrom ? nodes.OfType<CopyNode>().Single().Layout : CopyBinder.LayoutOf(copy, Columns);
         Plan = options.Optimizes ? Optimizer.Optimize(bound) : Optimizer.AddResultProjection(bound);
@@ -105,6 +105,9 @@ internal sealed class PreparedQuery
 
     /// <summary>After a run of INSERT, UPDATE, DELETE or COPY, the number of PostgreSQL's command tag; else null.</summary>
     public long? ChangedRows { get; private set; }
+
+    /// <summary>After a run of EXPLAIN (FORMAT JSON), its steps; else null. The caller adds the cost, and makes the only row.</summary>
+    public IReadOnlyList<PlanStep>? StepsForJson { get; private set; }
 
     public PlanNode Plan { get; }
 
@@ -164,17 +167,29 @@ internal sealed class PreparedQuery
             ChangedRows = _explain is null && (Copy is not null || _syntax is InsertSyntax or UpdateSyntax or DeleteSyntax) ? rows : null;
         }
 
-        if (_explain is not null)
+        if (_explain is { IsJson: true })
         {
-            yield return PlanPrinter.Print(Plan, Describe, rowCounts).ConvertAll(line => new[] { SqlValue.Text(line) });
+            StepsForJson = PlanPrinter.Describe(Plan, Describe, rowCounts);
+        }
+        else if (_explain is not null)
+        {
+            var lines = PlanStep.LinesOf(PlanPrinter.Describe(Plan, Describe, rowCounts));
+            yield return lines.ConvertAll(line => new[] { SqlValue.Text(line) });
         }
     }
 
-    private string? Describe(ScanNode scan) => (_options.DescribeScan?.Invoke(scan), _pushed?.GetValueOrDefault(scan)?.Describe()) switch
+    private IEnumerable<PlanDetail> Describe(ScanNode scan)
     {
-        ({ } own, { } pushed) => $"{own}\n{pushed}",
-        var (own, pushed) => own ?? pushed,
-    };
+        if (_options.DescribeScan?.Invoke(scan) is { } line)
+        {
+            yield return new(null, line);
+        }
+
+        if (_pushed?.GetValueOrDefault(scan) is { } pushed)
+        {
+            yield return new("At replicas", pushed.Describe());
+        }
+    }
 
     // The rows of a write without RETURNING are only counted.
     private static PlanNode WithoutProjections(PlanNode plan) => plan is ProjectNode project ? WithoutProjections(project.Input) : plan;

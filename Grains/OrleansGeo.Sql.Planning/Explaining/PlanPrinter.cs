@@ -5,62 +5,50 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Explaining;
 
-/// <summary>
-/// Writes a plan as the lines of EXPLAIN: a tree with the result at the top, and the details of each node below its name.
-/// </summary>
+/// <summary>Describes a plan as the steps that EXPLAIN shows.</summary>
 internal sealed class PlanPrinter
 {
-    /// <summary>Bounds the indentation, which would otherwise grow with the square of a plan's depth.</summary>
-    private const int IndentMax = 200;
-
-    private readonly List<string> _lines = [];
-    private readonly Func<ScanNode, string?>? _describeScan;
+    private readonly Func<ScanNode, IEnumerable<PlanDetail>> _describeScan;
     private readonly IReadOnlyDictionary<PlanNode, long>? _rowCounts;
     private readonly ExpressionPrinter _text;
 
-    private PlanPrinter(PlanNode root, Func<ScanNode, string?>? describeScan, IReadOnlyDictionary<PlanNode, long>? rowCounts) =>
+    private PlanPrinter(
+        PlanNode root, Func<ScanNode, IEnumerable<PlanDetail>> describeScan, IReadOnlyDictionary<PlanNode, long>? rowCounts) =>
         (_text, _describeScan, _rowCounts) = (new(root), describeScan, rowCounts);
 
-    /// <summary>Returns the lines of the plan, and then those of its subqueries.</summary>
+    /// <summary>Returns the first step of the plan, and then one for each of its subqueries.</summary>
     /// <param name="rowCounts">The rows that each node has returned, for EXPLAIN ANALYZE.</param>
-    public static List<string> Print(PlanNode root, Func<ScanNode, string?>? describeScan, IReadOnlyDictionary<PlanNode, long>? rowCounts)
+    public static List<PlanStep> Describe(
+        PlanNode root, Func<ScanNode, IEnumerable<PlanDetail>> describeScan, IReadOnlyDictionary<PlanNode, long>? rowCounts)
     {
         var printer = new PlanPrinter(root, describeScan, rowCounts);
-        printer.Write(root, indent: 0, arrow: "");
+        List<PlanStep> roots = [printer.StepOf(root)];
         for (var index = 0; index < printer._text.Subqueries.Count; index++)
         {
             var query = printer._text.Subqueries[index];
-            printer._lines.Add($"Subquery {index + 1}{(query.OuterColumns.IsEmpty ? "" : ", for batches of outer rows")}");
-            printer.Write(query.Plan, indent: 2, "-> ");
+            var title = $"Subquery {index + 1}{(query.OuterColumns.IsEmpty ? "" : ", for batches of outer rows")}";
+            roots.Add(new(null, title, null, [], [printer.StepOf(query.Plan)]));
         }
 
-        return printer._lines;
+        return roots;
     }
 
-    private void Write(PlanNode node, int indent, string arrow)
+    public static bool ReadsAllRows(ScanNode scan) => scan.Access is { IsFullScan: true, EndsEarly: false };
+
+    private PlanStep StepOf(PlanNode node)
     {
         PlanTraversal.CheckStack();
         if (node is ProjectNode project && project.Items.All(item => item.Value is ColumnRef))
         {
-            Write(project.Input, indent, arrow);
-            return;
+            return StepOf(project.Input);
         }
 
         // A filter is a detail of the node whose rows it tests.
         var filter = node is FilterNode { Input: not (FilterNode or ProjectNode) } own ? own : null;
         var shown = filter?.Input ?? node;
-        var count = _rowCounts is null || !_rowCounts.TryGetValue(node, out var rows) ? "" : $" (rows: {rows})";
-        _lines.Add($"{new string(' ', indent)}{arrow}{Title(shown)}{count}");
-        indent = Math.Min(indent + arrow.Length + 2, IndentMax);
-        foreach (var detail in Details(shown).Concat(filter is null ? [] : Optional("Filter", filter.Condition)))
-        {
-            _lines.Add(new string(' ', indent) + detail);
-        }
-
-        foreach (var input in shown.Inputs)
-        {
-            Write(input, indent, "-> ");
-        }
+        return new(
+            shown, Title(shown), _rowCounts is not null && _rowCounts.TryGetValue(node, out var rows) ? rows : null,
+            [.. Details(shown), .. Optional("Filter", filter?.Condition)], [.. shown.Inputs.Select(StepOf)]);
     }
 
     private static string Title(PlanNode node) => node switch
@@ -97,7 +85,7 @@ internal sealed class PlanPrinter
 
     private static string Lower(JoinKind kind) => kind.ToString().ToLowerInvariant();
 
-    private IEnumerable<string> Details(PlanNode node) => node switch
+    private IEnumerable<PlanDetail> Details(PlanNode node) => node switch
     {
         ScanNode scan => DescribeAccess(scan),
         TableFunctionNode functions =>
@@ -124,28 +112,28 @@ internal sealed class PlanPrinter
         InsertNode insert => [
             .. List(insert.OnConflict is null ? "Skip conflicts on" : "Update conflicts on", insert.Arbiters.Select(item => item.Key.Name)),
             .. DescribeUpdate(insert.Table, insert.OnConflict?.Update),
-            .. _describeScan?.Invoke(new(insert.Table, insert.Table.LocalName, []))?.Split('\n') ?? []],
+            .. _describeScan(new(insert.Table, insert.Table.LocalName, []))],
         UpdateNode update => DescribeUpdate(update.Table, update.Update),
         _ => [],
     };
 
-    private static IEnumerable<string> List(string label, IEnumerable<string> items, string separator = ", ") =>
-        ExpressionPrinter.Join(separator, items) is { Length: > 0 } text ? [$"{label}: {text}"] : [];
+    private static IEnumerable<PlanDetail> List(string label, IEnumerable<string> items, string separator = ", ") =>
+        ExpressionPrinter.Join(separator, items) is { Length: > 0 } text ? [new(label, text)] : [];
 
-    private static IEnumerable<string> DescribeUpdate(SqlTable table, RowUpdate? update) =>
+    private static IEnumerable<PlanDetail> DescribeUpdate(SqlTable table, RowUpdate? update) =>
         List("Set", (update?.Columns ?? []).Select(column => table.Columns[column].Name));
 
-    private IEnumerable<string> Optional(string label, Expression? value) => value is null ? [] : [$"{label}: {_text.Print(value)}"];
+    private IEnumerable<PlanDetail> Optional(string label, Expression? value) => value is null ? [] : [new(label, _text.Print(value))];
 
-    private IEnumerable<string> DescribeAccess(ScanNode scan)
+    private IEnumerable<PlanDetail> DescribeAccess(ScanNode scan)
     {
         var access = scan.Access;
         var order = access.Order == ReadOrder.Any ? null : access.Order == ReadOrder.Forward ? "ascending" : "descending";
         return [
             .. List("Spans", access.Prefix.Concat(access.Bounds).Select(condition => Describe(scan, condition)), " AND "),
-            .. order is null ? [] : new[] { $"Order: {order}{(access.MovesNulls ? ", with a second read for nulls" : "")}" },
-            .. _describeScan?.Invoke(scan)?.Split('\n') ?? [],
-            .. access.IsFullScan && !access.EndsEarly ? new[] { $"Warning: full scan of {scan.Table.Name}" } : [],
+            .. List("Order", order is null ? [] : [$"{order}{(access.MovesNulls ? ", with a second read for nulls" : "")}"]),
+            .. _describeScan(scan),
+            .. ReadsAllRows(scan) ? new PlanDetail[] { new(null, $"Warning: full scan of {scan.Table.Name}") } : [],
         ];
     }
 

@@ -8,7 +8,7 @@ namespace OrleansGeo.Sql.Planning.Optimizing;
 /// <param name="Limit">The limit that ends the scan, or that gives the number of top rows.</param>
 internal sealed record PushedWork(Fragment Fragment, bool HasWholeFilter, LimitNode? Limit = null)
 {
-    /// <summary>Returns the line of EXPLAIN.</summary>
+    /// <summary>Names the work, for EXPLAIN.</summary>
     public string Describe()
     {
         string?[] parts =
@@ -17,7 +17,7 @@ internal sealed record PushedWork(Fragment Fragment, bool HasWholeFilter, LimitN
             Limit is null ? null : Fragment.Order.IsEmpty ? "limit" : "top rows",
             Fragment.Grouping is null ? null : "partial aggregates",
         ];
-        return $"At replicas: {string.Join(", ", parts.OfType<string>())}";
+        return string.Join(", ", parts.OfType<string>());
     }
 }
 

@@ -84,11 +84,11 @@ internal static class SqlParser
     private static ExplainStatement ParseExplain(TokenCursor tokens)
     {
         var start = tokens.Take().Offset;
-        var analyze = false;
+        var (analyze, isJson) = (false, false);
         if (tokens.At("(") && !tokens.AtQueryInParentheses)
         {
             foreach (var option in tokens.TakeListInParentheses(ParseExplainOption))
-                analyze = option ?? analyze;
+                (analyze, isJson) = (option.Analyze ?? analyze, option.IsJson ?? isJson);
         }
         else
         {
@@ -96,11 +96,11 @@ internal static class SqlParser
             tokens.Accept("verbose");
         }
         var statement = ParseQuery(tokens);
-        return new(statement, analyze, start, tokens.TakenEnd - start);
+        return new(statement, analyze, start, tokens.TakenEnd - start) { IsJson = isJson };
     }
 
-    // Returns the value of ANALYZE, or null for an option that changes nothing here.
-    private static bool? ParseExplainOption(TokenCursor tokens)
+    // A value is null if the option does not set it.
+    private static (bool? Analyze, bool? IsJson) ParseExplainOption(TokenCursor tokens)
     {
         var name = tokens.TakeLabel();
         var value = tokens.At(",") || tokens.At(")") ? "true" : tokens.Take().Text.ToLowerInvariant();
@@ -113,14 +113,16 @@ internal static class SqlParser
         switch (name.Text)
         {
             case "analyze" or "analyse":
-                return IsOn();
+                return (IsOn(), null);
             case "verbose" or "costs" or "timing" or "summary":
                 _ = IsOn();
-                return null;
+                return default;
             case "buffers" or "wal" or "settings":
-                return IsOn() ? throw SqlException.Unsupported($"the option {name.Text.ToUpperInvariant()} of EXPLAIN", name.Offset) : null;
+                return !IsOn() ? default
+                    : throw SqlException.Unsupported($"the option {name.Text.ToUpperInvariant()} of EXPLAIN", name.Offset);
             case "format":
-                return value == "text" ? null : throw SqlException.Unsupported("a format of EXPLAIN other than TEXT", name.Offset);
+                return value is "text" or "json" ? (null, value == "json")
+                    : throw SqlException.Unsupported("a format of EXPLAIN other than TEXT and JSON", name.Offset);
             default:
                 throw new SqlException(SqlStates.SyntaxError, $"unrecognized EXPLAIN option \"{name.Text}\"", name.Offset);
         }

@@ -42,4 +42,8 @@ internal sealed record QueryStatement(QuerySyntax Query, int Offset, int Length)
     private static QuerySyntax FirstOperand(QuerySyntax query) => query is SetOperationSyntax set ? FirstOperand(set.Operands[0]) : query;
 }
 
-internal sealed record ExplainStatement(QueryStatement Statement, bool Analyze, int Offset, int Length) : SqlStatement(Offset, Length);
+internal sealed record ExplainStatement(QueryStatement Statement, bool Analyze, int Offset, int Length) : SqlStatement(Offset, Length)
+{
+    /// <summary>True for <c>FORMAT JSON</c>.</summary>
+    public bool IsJson { get; init; }
+}

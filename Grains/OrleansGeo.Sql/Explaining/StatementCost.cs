@@ -1,4 +1,3 @@
-using System.Globalization;
 using OrleansGeo.Placement;
 using OrleansGeo.Schema.Explain;
 
@@ -13,13 +12,12 @@ internal sealed class StatementCost(PartRun run, StatementAccess access)
 {
     private readonly GatewayServices _core = run.Core;
 
-    /// <summary>Returns the last lines of EXPLAIN.</summary>
-    public async Task<string[]> DescribeAsync()
+    public async Task<PredictedCost> PredictAsync()
     {
         var self = _core.Host.Self;
         if (run.Prepared.Bound is not ReadBound.StrongRead)
         {
-            return [$"Executed in: {self.Region}", "Round trips between regions: 0, where the replicas nearby are fresh enough"];
+            return new(self.Region, 0, 0, []) { IsStale = true };
         }
 
         // EXPLAIN ANALYZE runs where the statement does, so it may have made the first round trip.
@@ -30,15 +28,11 @@ internal sealed class StatementCost(PartRun run, StatementAccess access)
             new RequestWork.Trip(0, "send the statement", "its rows are there", run.Prepared.Context.GatewayRegion, self.Region), work);
         var cost = work.Explain("", (self.Name, self.Region), ranges.Rtts, [], null);
         var region = home?.Region ?? self.Region;
-        return
-        [
-            $"Executed in: {region}",
-            string.Create(CultureInfo.InvariantCulture, $"Round trips between regions: {cost.RoundTrips}")
-                + (cost is { RoundTrips: > 0, Ms: { } ms } ? string.Create(CultureInfo.InvariantCulture, $" (about {ms:0} ms)") : "")
-                + (access.Reads.Any(read => read.IsRepeated && IsFar(read, region)) ? ", and more for each further batch of rows" : "")
-                + (access.Reads.Any(static read => read is { IsByKey: true, Places.Length: > 1 })
-                    ? ", or fewer for rows in that region" : ""),
-        ];
+        return new(region, cost.RoundTrips, cost.Ms, cost.Steps)
+        {
+            GrowsWithRows = access.Reads.Any(read => read.IsRepeated && IsFar(read, region)),
+            MayBeLower = access.Reads.Any(static read => read is { IsByKey: true, Places.Length: > 1 }),
+        };
     }
 
     private static bool IsFar(PlannedRead read, string region) => read.Table.Spec.Locality is not TableLocality.Global

@@ -125,8 +125,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
         if (query.Command == "EXPLAIN")
         {
-            var cost = new StatementCost(run, new(query, _context));
-            foreach (var line in await _thread.OnNodeAsync(cost.DescribeAsync))
+            var cost = await _thread.OnNodeAsync(new StatementCost(run, new(query, _context)).PredictAsync);
+            foreach (var line in query.StepsForJson is { } steps ? [PlanJson.Write(steps, cost, _context)] : cost.ToLines())
             {
                 rows!.Add([SqlValue.Text(line)]);
             }

@@ -50,7 +50,7 @@ public sealed class SqlParserTests
     [InlineData("SELECT §$0", "42P02", "1 to 65535")]
     [InlineData("SELECT §$65536", "42P02", "1 to 65535")]
     [InlineData("EXPLAIN (§fast) SELECT 1", "42601", "\"fast\"")]
-    [InlineData("EXPLAIN (§FORMAT json) SELECT 1", "0A000", "format")]
+    [InlineData("EXPLAIN (§FORMAT yaml) SELECT 1", "0A000", "format")]
     [InlineData("§LISTEN news", "0A000", "LISTEN")]
     [InlineData("LOCK t IN §SHARE MODE", "0A000", "LOCK TABLE")]
     [InlineData("SELECT 1; §create view v as table t", "0A000", "CREATE VIEW")]
