@@ -7,6 +7,9 @@ namespace OrleansGeo.Api.Requests;
 /// <summary>Reads the body of a request of SQL.</summary>
 internal static class SqlReader
 {
+    // The limit of application_name in PostgreSQL.
+    private const int ApplicationCharsMax = 63;
+
     /// <summary>Returns the statements with their parameters. Errors are recorded in <paramref name="members"/>.</summary>
     public static SqlText Read(JsonMembers members)
     {
@@ -25,6 +28,18 @@ internal static class SqlReader
         }
 
         return new(text, [.. values]) { Arrays = [.. arrays] };
+    }
+
+    /// <summary>Returns the name of the request in the lists of sessions, or null.</summary>
+    public static string? ReadApplication(JsonMembers members)
+    {
+        var name = members.Text("application");
+        if (name is not null && (name.Length > ApplicationCharsMax || name.AsSpan().ContainsAnyExceptInRange(' ', '~')))
+        {
+            members.Refuse("application", "bad-name", $"must have at most {ApplicationCharsMax} printable ASCII characters.");
+        }
+
+        return name;
     }
 
     private static Datum ValueOf(JsonMembers members, JsonElement element, ValueForm form, string path)

@@ -26,7 +26,7 @@ internal static class SqlEndpoints
         }
 
         var members = new JsonMembers(body.Root);
-        var sql = SqlReader.Read(members);
+        var (sql, application) = (SqlReader.Read(members), SqlReader.ReadApplication(members));
         if (members.Finish() is { } error)
         {
             return new GeoProblem(error);
@@ -35,6 +35,7 @@ internal static class SqlEndpoints
         var rights = Credential.Of(http)?.SqlRightsIn(db) ?? SqlRights.All;
         var quota = OpenTransactionEndpoints.WithCaller(new(), http);
         var options = sql.MayChangeSchema ? http.PatientOptions() : http.Options();
+        options = application is null ? options : options with { Source = options.Source! with { Application = application } };
         var done = await store.ExecuteSqlAsync(
             db, sql with { Rights = rights, Caller = quota.Caller, CallerOpenMax = quota.CallerOpenMax }, GeoRequest.Of(http).Bound,
             options, http.RequestAborted);

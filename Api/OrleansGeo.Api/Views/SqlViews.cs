@@ -3,7 +3,11 @@ using System.Text.Json;
 namespace OrleansGeo.Api.Views;
 
 /// <summary>Statements, separated by semicolons, and the values of <c>$1</c>, <c>$2</c> and so on.</summary>
-internal sealed record SqlBody(string Sql, ImmutableArray<JsonElement>? Parameters = null);
+internal sealed record SqlBody(string Sql, ImmutableArray<JsonElement>? Parameters = null)
+{
+    /// <summary>The name under which the lists of sessions show the running request, so that it can be found and cancelled.</summary>
+    public string? Application { get; init; }
+}
 
 /// <summary>The result of each statement.</summary>
 internal sealed record SqlView(ImmutableArray<SqlResultView> Results);

@@ -36,6 +36,9 @@ internal sealed record ChangeEntry(string Operation, string Target, string Outco
 /// <param name="TraceIdentifier">The web server's id of the request, for a request without a span.</param>
 internal sealed record RequestSource(string? Key, IPAddress? Address, Activity? Span, string? TraceIdentifier)
 {
+    /// <summary>The name under which the lists of sessions show the request; null if the sender has given none.</summary>
+    public string? Application { get; init; }
+
     /// <summary>The id of the request, as in the <c>traceId</c> of an error.</summary>
     public string? Id => Span?.Id ?? TraceIdentifier;
 

@@ -107,6 +107,7 @@ internal sealed class LocalSessions(GatewayServices core, OpenConnections connec
         var database = ((IStoreRequest)request.Request!).Right.Database!;
         return new(request.Origin, pids.Of(request.Origin), SessionKind.Request, database, SessionStatus.Active, Now - ms)
         {
+            Application = source?.Application ?? "",
             Key = source?.Key,
             Address = source?.Address?.ToString(),
             TransactionBegan = Now - ms,

@@ -89,6 +89,33 @@ public sealed class SqlEndpointTests(EngineApi engine) : IClassFixture<EngineApi
             .IsProblem(404, "database-not-found", "database");
     }
 
+    [Fact]
+    public async Task Request_is_listed_under_the_name_of_its_application()
+    {
+        const string Own = "SELECT application_name FROM pg_stat_activity WHERE pid = pg_backend_pid()";
+        var reply = await engine.Api.SendAsync("POST", Path, $$"""{"sql":"{{Own}}","application":"report 7"}""");
+        Assert.Equal("""[["report 7"]]""", RowsOf(reply));
+        foreach (var wrong in (string[])[new('x', 64), @"a\nb"])
+        {
+            (await engine.Api.SendAsync("POST", Path, $$"""{"sql":"{{Own}}","application":"{{wrong}}"}"""))
+                .IsProblem(422, "bad-name", "application");
+        }
+    }
+
+    [Fact]
+    public async Task Plan_in_json_has_its_facts_in_fields()
+    {
+        const string Query = "SELECT count(*) FROM t WHERE length(k) > (SELECT 99 FROM t LIMIT 1)";
+        var rows = RowsOf(await SendAsync($"EXPLAIN (ANALYZE, FORMAT JSON) {Query}"));
+        var plan = Assert.Single(Assert.Single(JsonElement.Parse(rows).EnumerateArray())[0].EnumerateArray());
+        var (root, scan) = (plan.GetProperty("Plan"), plan.GetProperty("Plan").GetProperty("Plans")[0]);
+        Assert.Equal(("Aggregate", 1), (root.GetProperty("Node Type").GetString(), root.GetProperty("Actual Rows").GetInt32()));
+        Assert.Equal(("t", true), (scan.GetProperty("Relation Name").GetString(), scan.GetProperty("Full Scan").GetBoolean()));
+        Assert.Contains("length(", scan.GetProperty("Details").GetProperty("Filter").GetString(), StringComparison.Ordinal);
+        Assert.Equal(plan.GetProperty("Executed In").GetString(), Assert.Single(scan.GetProperty("Regions").EnumerateArray()).GetString());
+        Assert.Equal((0, 1), (plan.GetProperty("Round Trips").GetInt32(), plan.GetProperty("Subqueries").GetArrayLength()));
+    }
+
     private static string RowsOf(Reply reply) => reply.Is(200).Json.GetProperty("results")[0].GetProperty("rows").GetRawText();
 
     private Task<Reply> SendAsync(string sql, string parameters = "[]") =>
