@@ -123,14 +123,17 @@ public static class GeoConsole
             http.RequestServices.GetService<IDemo>(),
             PathOf(http),
             http.Request.Query.ToDictionary(static pair => pair.Key, static pair => pair.Value.ToString(), StringComparer.Ordinal),
-            http.RequestAborted);
+            http.RequestAborted)
+        {
+            MayRead = database => ApiKeyAuthentication.Refusal(http, EndpointRight.Read, database) is null,
+        };
         var parameters = new Dictionary<string, object?>
         {
             [nameof(Frame.Page)] = page,
             [nameof(Frame.Content)] = typeof(T),
             [nameof(Frame.Error)] = error,
             [nameof(Frame.RefreshMs)] = refreshMs,
-            [nameof(Frame.Parameters)] = ParametersOf<T>(http),
+            [nameof(Frame.Parameters)] = ParametersOf(http.Request.RouteValues),
         };
         http.Response.Headers.CacheControl = "no-store";
         return Results.Text(await HtmlAsync<Frame>(http, parameters), Html);
@@ -141,23 +144,13 @@ public static class GeoConsole
         ? string.Join('/', new[] { "tables", values["db"], values["table"], values["tab"] }.OfType<string>().Select(Uri.EscapeDataString))
         : http.Request.Path.Value!["/console/".Length..];
 
-    private static Dictionary<string, object?> ParametersOf<T>(HttpContext http)
+    // Only the routes of tables have values that their page takes as parameters.
+    private static Dictionary<string, object?> ParametersOf(RouteValueDictionary values) => !values.ContainsKey("db") ? [] : new()
     {
-        Func<string, bool> mayRead = database => ApiKeyAuthentication.Refusal(http, EndpointRight.Read, database) is null;
-        if (typeof(T) == typeof(SqlPage) || typeof(T) == typeof(SessionsPage) || typeof(T) == typeof(StatementsPage)
-            || typeof(T) == typeof(NodesPage))
-        {
-            return new() { [nameof(SqlPage.MayRead)] = mayRead };
-        }
-
-        return typeof(T) != typeof(TablesPage) ? [] : new()
-        {
-            [nameof(TablesPage.Database)] = http.Request.RouteValues["db"],
-            [nameof(TablesPage.Table)] = http.Request.RouteValues["table"],
-            [nameof(TablesPage.Tab)] = http.Request.RouteValues["tab"],
-            [nameof(TablesPage.MayRead)] = mayRead,
-        };
-    }
+        [nameof(TablesPage.Database)] = values["db"],
+        [nameof(TablesPage.Table)] = values["table"],
+        [nameof(TablesPage.Tab)] = values["tab"],
+    };
 
     private static async Task<string> HtmlAsync<T>(HttpContext http, Dictionary<string, object?> parameters)
         where T : IComponent

@@ -16,6 +16,9 @@ public sealed record PageContext(
     private readonly Lazy<ImmutableArray<Point>> _places = new(() => RegionPlaces.Find(State.Regions, State.RttMs));
     private readonly Lazy<PulseState?> _pulse = new(() => Demo?.ReadPulse());
 
+    /// <summary>Returns whether the viewer's API key may read a database.</summary>
+    internal Func<string, bool> MayRead { get; init; } = static _ => false;
+
     /// <summary>The places of the regions on maps, in their order.</summary>
     public ImmutableArray<Point> Places => _places.Value;
 

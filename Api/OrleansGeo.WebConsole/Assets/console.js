@@ -13,6 +13,17 @@ function call(path, { headers, ...options } = {}) {
   return fetch(path.replace(/^\//, ''), { ...options, headers: { ...(key ? { Authorization: `Bearer ${key}` } : {}), ...headers } });
 }
 
+// The lists that a tab keeps can have values of rows, so they end with its key.
+function signIn(key) {
+  for (const name of ['requests', 'sql-history']) sessionStorage.removeItem(name);
+  requests = [];
+  sessionStorage.setItem('key', key);
+  page.dispatchEvent(new Event('signed-in'));
+  load();
+}
+
+$('#sign-out').addEventListener('click', () => { sessionStorage.clear(); location.reload(); });
+
 async function ask(method, path, body, headers = {}) {
   const response = await call(path, {
     method,
@@ -106,6 +117,7 @@ function trouble(text) {
 
 async function load() {
   clearTimeout(timer);
+  $('#sign-out').hidden = !sessionStorage.getItem('key');
   const wanted = address(), mine = loading = {};
   let next = 1500;
   try {
@@ -130,6 +142,9 @@ async function load() {
   if (next) timer = setTimeout(() => document.hidden ? document.addEventListener('visibilitychange', load, { once: true }) : load(), next);
 }
 
+// On a phone the bar has more pages than fit.
+const centerLink = link => link?.parentElement.scrollTo(link.offsetLeft - (link.parentElement.clientWidth - link.offsetWidth) / 2, 0);
+
 function show(html, wanted) {
   const parsed = document.createElement('template');
   parsed.innerHTML = html;
@@ -139,8 +154,9 @@ function show(html, wanted) {
   } else {
     morph(page.firstElementChild, parsed.content.firstElementChild);
   }
-  page.dataset.shown = wanted;
   const name = wanted.split(/[/?]/)[0], content = $('#content');
+  if (page.dataset.shown !== wanted) centerLink($(`#nav [data-page="${name}"]`));
+  page.dataset.shown = wanted;
   for (const link of $$('#nav a')) {
     const badge = $('i', link), text = content.dataset[link.dataset.page];
     link.toggleAttribute('aria-current', link.dataset.page === name);
@@ -165,6 +181,7 @@ function morph(old, now) {
   if (old.tagName === 'FORM' && old.dataset.send !== now.dataset.send) return old.replaceWith(now);
   if (/INPUT|TEXTAREA/.test(old.tagName) && old.defaultValue !== now.defaultValue) old.value = now.defaultValue;
   if (old.tagName === 'OPTION' && old.defaultSelected !== now.defaultSelected) old.selected = now.defaultSelected;
+  if (old.tagName === 'DETAILS') now.open = old.open;
   for (const { name } of [...old.attributes]) if (!now.hasAttribute(name)) old.removeAttribute(name);
   for (const { name, value } of now.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
   // The script fills these elements itself.
@@ -344,9 +361,8 @@ document.addEventListener('submit', event => {
   event.preventDefault();
   const form = event.target;
   if (form.id === 'sign-in') {
-    sessionStorage.setItem('key', form.elements.key.value.trim());
+    signIn(form.elements.key.value.trim());
     form.reset();
-    load();
   } else if ('query' in form.dataset) {
     const query = new URLSearchParams([...new FormData(form)].filter(([, value]) => value !== ''));
     const to = `#/${address().split('?')[0]}${query.size ? `?${query}` : ''}`;

@@ -36,8 +36,7 @@ async function endSignIn(answer) {
   });
   const tokens = await response.json();
   if (!tokens.access_token) throw new Error(tokens.error_description ?? tokens.error);
-  sessionStorage.setItem('key', tokens.access_token);
-  load();
+  signIn(tokens.access_token);
 }
 
 const signInFailed = error => showMessage(`The sign-in failed: ${error.message}`);

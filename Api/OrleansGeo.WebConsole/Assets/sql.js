@@ -1,45 +1,56 @@
-// The page for SQL. It uses the functions of the other scripts. Values become text nodes, and never markup.
+// Runs and cancels the statements of the page for SQL. It uses the functions of the other scripts. Values become text nodes, and never markup.
 'use strict';
-const SQL_ROWS_MAX = 1000, SQL_CHARS_MAX = 2000, SQL_TIMEOUT_MS = 60000;
+const SQL_ROWS_MAX = 1000, SQL_CHARS_MAX = 2000, SQL_TIMEOUT_MS = 60000, SQL_CANCEL_TRIES_MAX = 5;
 
-// The text lasts while other pages are open. It is not stored, because it may have secrets.
-let sqlDraft = '', isSqlRunning = false;
+// The request that is running, or null, and the elements that show it or the last answer. Both last while other pages are open.
+let sqlRun = null, sqlOutput = [];
 
 // The key of each write whose outcome is unknown, by its database and text. If it is run again unchanged, it takes effect once.
 const unsettledSql = new Map();
 
-function sqlCell(value) {
-  if (value === null) return make('td', {}, make('i', { className: 'dim null' }, 'null'));
+const sqlAlign = type => /^(smallint|integer|bigint|real|double precision|numeric(\(.*\))?)$/.test(type) ? 'num' : '';
+
+function sqlCell(value, className) {
+  if (value === null) return make('td', { className }, make('i', { className: 'dim null' }, 'null'));
   const text = typeof value === 'string' ? value : JSON.stringify(value);
-  return make('td', {}, make('span', {}, text.length > SQL_CHARS_MAX ? `${text.slice(0, SQL_CHARS_MAX)}…` : text));
+  return make('td', { className }, make('span', {}, text.length > SQL_CHARS_MAX ? `${text.slice(0, SQL_CHARS_MAX)}…` : text));
 }
 
-function sqlResult({ command, rowCount, columns, rows, notices = [] }) {
+function sqlResult({ command, rowCount, columns, rows, notices = [] }, marks) {
+  if (command === 'EXPLAIN' && columns[0].type === 'json') return sqlPlan(rows[0][0], marks);
+  const aligns = columns.map(({ type }) => sqlAlign(type));
   const count = rowCount === undefined ? '' : ` ${JSON.stringify(rowCount)}`;
   const facts = [make('b', { className: 'mono' }, (command === 'INSERT' ? 'INSERT 0' : command) + count)];
   if (rows.length > SQL_ROWS_MAX) facts.push(make('span', {}, `The first ${many(SQL_ROWS_MAX, 'row')} of ${rows.length.toLocaleString('en')} are shown.`));
   const table = make('table', {},
-    make('thead', {}, make('tr', {}, ...columns.map(({ name, type }) => make('th', { title: type, scope: 'col' }, name)))),
-    make('tbody', {}, ...rows.slice(0, SQL_ROWS_MAX).map(row => make('tr', {}, ...row.map(sqlCell)))));
+    make('thead', {}, make('tr', {}, ...columns.map(({ name, type }, i) => make('th', { title: type, scope: 'col', className: aligns[i] }, name)))),
+    make('tbody', {}, ...rows.slice(0, SQL_ROWS_MAX).map(row => make('tr', {}, ...row.map((value, i) => sqlCell(value, aligns[i]))))));
   return make('section', { className: 'panel' },
     ...columns.length ? [make('div', { className: 'rows', tabIndex: 0 }, table)] : [],
     make('div', { className: 'paid' }, ...facts, ...notices.map(text => make('span', {}, `Notice: ${text}`))));
 }
 
-// The position counts code points, from 1. The cursor of the box moves there too.
-function sqlPlace(box, sql, position) {
-  const before = [...sql].slice(0, position - 1).join(''), lines = before.split('\n');
-  const [, marked, rest] = /^([\p{L}\p{N}_$]+|.?)(.*)/u.exec(sql.slice(before.length));
-  if (box.value === sql) box.setSelectionRange(before.length, before.length);
+// The position counts the code points of the sent text, from 1. The cursor of the box moves there too, unless that would end a selection.
+function sqlPlace({ box, whole, from, prefix, sql }, position) {
+  const at = from + Math.max(0, [...sql].slice(0, position - 1).join('').length - prefix.length), lines = whole.slice(0, at).split('\n');
+  const [, marked, rest] = /^([\p{L}\p{N}_$]+|.?)(.*)/u.exec(whole.slice(at));
+  if (box.value === whole && !hasSelection(box)) box.setSelectionRange(at, at);
   return make('p', { className: 'mono place' },
     `Line ${lines.length}: ${lines.at(-1).slice(-60)}`, make('mark', {}, marked || ' '), rest.slice(0, 60));
 }
 
-function sqlProblem(box, sql, isUnsettled, { detail, facts: { sqlstate, position } = {} }) {
-  return make('div', { className: 'note', role: 'alert' },
+// Returns the outcome for the history, and the elements that show it.
+function sqlProblem(run, isUnsettled, { code, detail, facts: { sqlstate, position, completed, operation } = {} }) {
+  if (code === 'request-cancelled' && !isUnsettled) {
+    const kept = completed ? `The changes of the first ${many(+completed, 'statement')} stay.` : 'The transaction was rolled back.';
+    return { outcome: 'cancelled', shown: [make('p', { className: 'panel pad', role: 'status' }, make('b', {}, 'Cancelled.'), ` ${kept}`)] };
+  }
+  const note = make('div', { className: 'note', role: 'alert' },
     make('p', {}, detail ?? 'The request failed.', ...sqlstate ? [' ', make('b', { className: 'nowrap' }, `SQLSTATE ${sqlstate}`)] : []),
-    ...position ? [sqlPlace(box, sql, +position)] : [],
+    ...position ? [sqlPlace(run, +position)] : [],
+    ...operation ? [make('p', {}, make('a', { href: '#/operations' }, 'Watch or cancel the operation.'))] : [],
     ...isUnsettled ? [make('p', {}, 'The statements may have taken effect. Run them again unchanged to find out: they take effect only once.')] : []);
+  return { outcome: isUnsettled ? 'outcome unknown' : 'failed', shown: [note] };
 }
 
 function sqlCost(response) {
@@ -47,41 +58,114 @@ function sqlCost(response) {
   return node ? [make('p', { className: 'soft', role: 'status' }, `Answered by ${node}:${cost(response)}.`)] : [];
 }
 
-// Returns the elements that show the answer.
-async function sendSql(form, database, sql) {
-  const mayWrite = new RegExp(`\\b(${form.dataset.writes})\\b`, 'i').test(sql);
-  const name = `${database} ${sql}`, earlier = unsettledSql.get(name), key = earlier ?? (mayWrite ? randomText() : null);
+function sqlAnswer(run, response, results) {
+  const last = results.at(-1), rows = last?.rowCount === undefined ? 'done' : many(+JSON.stringify(last.rowCount), 'row');
+  const late = make('p', { className: 'panel pad', role: 'status' }, make('b', {}, 'Not cancelled.'), ' The statements had already finished.');
+  return {
+    outcome: !run.prefix ? rows : run.executes ? 'analyzed' : 'explained',
+    shown: [...run.isCancelled ? [late] : [], ...run.executes ? sqlCost(response) : [], ...results.map(result => sqlResult(result, run.marks))],
+  };
+}
+
+async function sendSql(run) {
+  const name = `${run.database} ${run.sql}`, earlier = unsettledSql.get(name), key = earlier ?? (run.mayWrite ? randomText() : null);
   if (key) unsettledSql.set(name, key);
+  let response, content;
   try {
-    const response = await call(`v1/databases/${encodeURIComponent(database)}/sql`, {
+    response = await call(run.path, {
       method: 'POST',
       headers: { 'Content-Type': 'application/json', 'Geo-Int64': 'string', 'Geo-Timeout-Ms': SQL_TIMEOUT_MS, ...key && { 'Idempotency-Key': key } },
-      body: JSON.stringify({ sql }),
+      body: JSON.stringify({ sql: run.sql, application: run.application }),
       signal: AbortSignal.timeout(SQL_TIMEOUT_MS + 10000),
     });
-    const content = exact(await response.text());
-
-    // A refusal of a repetition tells nothing about the first request, unless it is the recorded outcome.
-    const isUnknown = [500, 502, 504].includes(response.status) || content.code === 'idempotency-in-flight';
-    if (response.ok || (!isUnknown && (!earlier || content.facts?.recorded))) unsettledSql.delete(name);
-    if (!response.ok) return [sqlProblem(form.elements.sql, sql, unsettledSql.has(name), content), ...sqlCost(response)];
-    if (content.results.some(({ command }) => command.endsWith('DATABASE'))) load();
-    return [...sqlCost(response), ...content.results.map(sqlResult)];
+    content = exact(await response.text());
   } catch {
-    return [sqlProblem(form.elements.sql, sql, unsettledSql.has(name), { detail: 'No node answered.' })];
+    return sqlProblem(run, unsettledSql.has(name), { detail: 'No node answered.' });
+  }
+
+  // A refusal of a repetition tells nothing about the first request, unless it is the recorded outcome.
+  const isUnknown = [500, 502, 504].includes(response.status) || content.code === 'idempotency-in-flight';
+  if (response.ok || (!isUnknown && (!earlier || content.facts?.recorded))) unsettledSql.delete(name);
+  if (response.ok) return sqlAnswer(run, response, content.results);
+  const { outcome, shown } = sqlProblem(run, unsettledSql.has(name), content);
+  return { outcome, shown: [...shown, ...sqlCost(response)] };
+}
+
+// Returns null when a node has taken the cancellation, and else the reason. A request that is still on its way is not listed yet.
+async function signalSql(run) {
+  const sql = 'SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE application_name = $1';
+  try {
+    for (let tries = 0; tries < SQL_CANCEL_TRIES_MAX && sqlRun === run; tries++) {
+      const { response, content } = await ask('POST', run.path, { sql, parameters: [run.application] });
+      if (!response.ok) return content.detail ?? `status ${response.status}`;
+      if (content.results[0].rows.some(([isTaken]) => isTaken)) return null;
+      await new Promise(resume => setTimeout(resume, 400));
+    }
+    return 'no node that answers has the statements';
+  } catch {
+    return 'no node answered';
   }
 }
 
-document.addEventListener('submit', async ({ target: form }) => {
-  if (form.id !== 'sql' || isSqlRunning) return;
-  const { database, sql } = form.elements, output = $('#sql-output'), button = $('button', form);
+// The request stays open, because only its answer tells whether it took effect.
+async function cancelSql(run, status, button) {
+  button.disabled = run.isCancelled = true;
+  status.textContent = 'Cancelling…';
+  const reason = await signalSql(run);
+  if (reason === null) return;
+  status.textContent = `The statements may still be running. The cancellation failed: ${reason}`;
+  button.disabled = false;
+}
+
+function sqlProgress(run) {
+  const status = make('span', { role: 'status' }, 'Running…');
+  const button = make('button', { className: 'btn small harm', onclick: () => cancelSql(run, status, button) }, 'Cancel');
+  return make('div', { className: 'panel pad running' }, status, button);
+}
+
+function showSql() {
+  $('#sql-output')?.replaceChildren(...sqlOutput);
+  for (const button of $$('#sql button')) button.disabled = sqlRun !== null;
+}
+
+// Returns the request for a button; null if there is no statement. EXPLAIN applies to one statement, and would execute those after it.
+function sqlRequest(form, action) {
+  const box = form.elements.sql, whole = box.value, database = form.elements.database.value;
+  const part = action === 'run' ? chosenPart(box) : chosenStatement(box);
+  if (!part) return null;
+  const text = whole.slice(part.from, part.to);
+  const [typed = '', analyze] = /^\s*explain\s+(analy[sz]e\s+)?(?=select|with|insert|upsert|update|delete|values|table)/i.exec(text) ?? [];
+  const analyzes = action === 'run' ? !!analyze : action === 'analyze';
+  const prefix = action === 'run' && !typed ? '' : `EXPLAIN (${analyzes ? 'ANALYZE, ' : ''}FORMAT JSON) `;
+  const executes = !prefix || analyzes || sqlStatements(text).length > 1;
+  return {
+    box, whole, database, prefix, executes, text: text.trim(), from: part.from + typed.length, sql: prefix + text.slice(typed.length),
+    mayWrite: executes && new RegExp(`\\b(${form.dataset.writes})\\b`, 'i').test(text), marks: JSON.parse(form.dataset.marks),
+    path: `v1/databases/${encodeURIComponent(database)}/sql`, application: `console ${randomText().slice(0, 8)}`,
+  };
+}
+
+document.addEventListener('submit', async ({ target: form, submitter }) => {
+  if (form.id !== 'sql' || sqlRun) return;
+  const action = submitter?.value ?? 'run', run = sqlRequest(form, action);
+  if (!run || (action === 'analyze' && run.mayWrite && !confirm('Analyze executes the statement, and its changes stay. Continue?'))) return;
 
   // Otherwise the page would choose another database by itself after this one is dropped.
-  history.replaceState(null, '', `#/sql?db=${encodeURIComponent(database.value)}`);
-  button.disabled = isSqlRunning = true;
-  output.replaceChildren(make('p', { className: 'soft', role: 'status' }, 'Running…'));
-  output.replaceChildren(...await sendSql(form, database.value, sql.value));
-  button.disabled = isSqlRunning = false;
+  history.replaceState(null, '', `#/sql?db=${encodeURIComponent(run.database)}`);
+  [sqlRun, sqlOutput] = [run, [sqlProgress(run)]];
+  showSql();
+  const key = sessionStorage.getItem('key');
+  try {
+    const { outcome, shown } = await sendSql(run);
+    sqlOutput = shown;
+    if (key === sessionStorage.getItem('key')) remember(run.database, run.text, outcome);
+  } finally {
+    sqlRun = null;
+    showSql();
+  }
+
+  // The lists of databases and tables may have changed.
+  if (run.mayWrite && sqlBox()) load();
 });
 
 document.addEventListener('keydown', event => {
@@ -89,12 +173,9 @@ document.addEventListener('keydown', event => {
   if (form && event.key === 'Enter' && (event.ctrlKey || event.metaKey)) { event.preventDefault(); if (!event.repeat) form.requestSubmit(); }
 });
 
-document.addEventListener('input', ({ target }) => {
-  if (target.matches('#sql textarea')) sqlDraft = target.value;
-  if (target.matches('#sql select')) location.hash = `#/sql?db=${encodeURIComponent(target.value)}`;
+// Elements that are put in again would lose their scrolling.
+page.addEventListener('shown', () => {
+  if (sqlRun || !$('#sql-output')?.firstChild) showSql();
 });
 
-page.addEventListener('shown', () => {
-  const box = $('#sql textarea');
-  if (box) box.value ||= sqlDraft;
-});
+page.addEventListener('signed-in', () => { sqlOutput = sqlRun ? sqlOutput : []; });

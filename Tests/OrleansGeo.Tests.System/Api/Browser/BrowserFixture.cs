@@ -1,4 +1,6 @@
+using System.Net.Http.Json;
 using Microsoft.Playwright;
+using Npgsql;
 using OrleansGeo.Demo;
 using OrleansGeo.Tests.Api.Demo;
 
@@ -52,6 +54,25 @@ public sealed class BrowserFixture : IAsyncLifetime
             _playwright!.Dispose();
             await _demo.DisposeAsync();
         }
+    }
+
+    /// <summary>Executes statements in the example database, over REST.</summary>
+    public async Task ExecuteAsync(string sql)
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        using var response = await _demo.Http.PostAsJsonAsync(_demo.At("/v1/databases/movr/sql"), new { sql }, cancellation);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync(cancellation));
+    }
+
+    /// <summary>Connects to the SQL port of the example database.</summary>
+    public async Task<NpgsqlConnection> ConnectAsync(string application)
+    {
+        var address = _demo.Host.SqlAddress;
+        var connection = new NpgsqlConnection(
+            $"Host={address.Address};Port={address.Port};Database=movr;Username=ann;Application Name={application};Pooling=false;"
+            + "Command Timeout=0");
+        await connection.OpenAsync(TestContext.Current.CancellationToken);
+        return connection;
     }
 
     /// <summary>Opens a page of the console in a new window.</summary>

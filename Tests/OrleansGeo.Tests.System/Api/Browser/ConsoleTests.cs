@@ -297,6 +297,7 @@ public sealed class ConsoleTests(BrowserFixture browser)
     [InlineData(961)]
     [InlineData(1000)]
     [InlineData(1141)]
+    [InlineData(1241)]
     [InlineData(1280)]
     public async Task Window_of_any_width_needs_no_horizontal_scrolling(int width)
     {
@@ -312,6 +313,9 @@ public sealed class ConsoleTests(BrowserFixture browser)
             await Assertions.Expect(window.Page.Locator("#page")).ToHaveAttributeAsync("data-shown", page);
             Assert.True(await window.Page.EvaluateAsync<int>("document.documentElement.scrollWidth") <= width, page);
         }
+
+        // Only on a phone may the bar of pages scroll.
+        Assert.True(width <= 700 || await window.Page.Locator("#nav").EvaluateAsync<bool>("nav => nav.scrollWidth <= nav.clientWidth"));
     }
 
     private async Task PostAsync(string path, string json)

@@ -56,5 +56,12 @@ public sealed class SignInTests(BrowserFixture browser) : IDisposable
             "token => { sessionStorage.setItem('key', token); load(); }", issuer.Token("""{"roles":["dba"],"exp":1}"""));
         await Assertions.Expect(page.Locator("#trouble")).ToContainTextAsync("The token expired");
         await Assertions.Expect(button).ToBeVisibleAsync();
+
+        await page.EvaluateAsync("remember('app', 'SELECT 1', 'done')");
+        await button.ClickAsync();
+        await Assertions.Expect(page.Locator("#content")).ToBeVisibleAsync();
+        Assert.Null(await page.EvaluateAsync<string?>("sessionStorage.getItem('sql-history')"));
+        await page.GetByRole(AriaRole.Button, new() { Name = "Sign out" }).ClickAsync();
+        await Assertions.Expect(button).ToBeVisibleAsync();
     }
 }
