@@ -172,8 +172,8 @@ public sealed record RequestOptions(TimeSpan Timeout, string? IdempotencyKey = n
     /// <summary>How long a change may wait for a transaction that holds its table, or null. It is not sent to other processes.</summary>
     internal TimeSpan? LockTimeout { get; init; }
 
-    /// <summary>The connection that has sent a batch of SQL, or null. This value is not sent to other processes.</summary>
-    internal Sql.SqlCancelTarget? CancelTarget { get; init; }
+    /// <summary>The connection that has sent a request of SQL, or null. This value is not sent to other processes.</summary>
+    internal Sql.SqlSessionLink? Link { get; init; }
 
     /// <summary>The request of a client of which this one is a part; none for that request itself. Only nodes can send it.</summary>
     internal WorkOrigin Origin { get; init; }

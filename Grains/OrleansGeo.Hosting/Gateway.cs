@@ -134,8 +134,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         }
 
         // The whole request needs the error of a part as it is, to know whether that part has changed anything.
-        return Answered(operation, scope, scope.IsCancelled && !options.Origin.IsSome && result.Error is { } error
-            ? result with { Error = SessionErrors.OfCancelled(error) } : result);
+        return Answered(operation, scope, scope.IsCancelled && !options.Origin.IsSome ? SessionErrors.OfCancelled(result) : result);
     }
 
     private GeoResult<T> Answered<T>(string operation, RequestState scope, GeoResult<T> result)

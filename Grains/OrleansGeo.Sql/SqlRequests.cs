@@ -138,7 +138,9 @@ internal sealed class SqlRequests(SqlServices sql)
             unrecorded ??= TransactionRefusals.IsCommitted(done.Error) ? done : null;
             if (!done.IsOk && !TransactionRefusals.IsCommitted(done.Error))
             {
-                return done with { Error = SqlErrors.After(completed, SqlErrors.InText(done.Error, request.Sql.Text, part.Offset)) };
+                // After a change, a passed deadline would become an unknown outcome, and clients would repeat the request.
+                var error = scope.IsCancelled ? SessionErrors.OfCancelled(done.Error) : done.Error;
+                return done with { Error = SqlErrors.After(completed, SqlErrors.InText(error, request.Sql.Text, part.Offset)) };
             }
 
             if (parts.Length == 1)

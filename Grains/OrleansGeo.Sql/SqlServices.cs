@@ -81,13 +81,13 @@ internal sealed class SqlServices
         SessionQueries.AddTo(handlers, Core, Connections, _pids);
         handlers.Add("sql-batch", running.Limit<ExecuteSqlBatch, SqlBatchAnswer>(
             (scope, request) => new BatchRun(this, scope, request).RunAsync(),
-            isAdmitted: static request => request.Batch.Session is { Block: { Transaction: not null } or { TableLocks: not null } }
-                or { Link.HasAdvisoryLocks: true }));
+            isAdmitted: static request => MayHaveLocks(request.Batch.Session)));
         handlers.Add<FetchSqlRows, SqlResult>("sql-fetch", Streams.FetchAsync);
         handlers.Add("sql-step", running.Limit<StepSqlBlock, SqlStepAnswer>(Blocks.AnswerAsync, static request => request.Step.Number > 0));
         handlers.Add("sql-step", running.Limit<StepSqlBlockWithReads, SqlStepAnswer>(
             Blocks.AnswerWithReadsAsync, static request => request.Step.Number > 0));
-        handlers.Add("sql-describe", running.Limit<DescribeSql, SqlDescription>(Descriptions.DescribeAsync));
+        handlers.Add("sql-describe", running.Limit<DescribeSql, SqlDescription>(
+            Descriptions.DescribeAsync, isAdmitted: static request => MayHaveLocks(request.Session)));
     }
 
     /// <summary>
@@ -102,6 +102,10 @@ internal sealed class SqlServices
         var key = request.Name.IsSome ? Convert.ToHexStringLower(request.Name.Id.AsSpan()) : null;
         return new(store, request.Scope, request.Whole.Database, key) { Connection = request.Whole.Sql.Connection };
     }
+
+    /// <summary>Cancels an operation that a statement has begun. Its caller needs no right for the whole cluster.</summary>
+    public Task<GeoResult<OperationInfo>> CancelOperationAsync(string id, RequestOptions options) =>
+        _gateway.SteerOperationAsync(id, OperationCommand.Cancel, options, CancellationToken.None);
 
     /// <summary>Adds changes that were made in a draft to the audit log, with the error of their statement or null.</summary>
     public void Audit(ImmutableArray<AuditName> changes, GeoError? error, RequestState scope)
@@ -123,4 +127,7 @@ internal sealed class SqlServices
     /// <summary>Returns null if all nodes understand the writes of SQL.</summary>
     public ValueTask<GeoError?> RefusalOfVersionAsync(RequestState scope) =>
         Core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, "a statement of SQL writes", "sql");
+
+    private static bool MayHaveLocks(SqlSession session) =>
+        session is { Block: { Transaction: not null } or { TableLocks: not null } } or { Link.HasAdvisoryLocks: true };
 }

@@ -1,12 +1,13 @@
 namespace OrleansGeo.Api.Postgres;
 
-/// <summary>The tokens that end a connection, step by step, when its node stops or another session terminates it.</summary>
+/// <summary>The tokens that end a connection, step by step, when its node stops or ends the session.</summary>
 internal sealed class ConnectionEnding : IAsyncDisposable
 {
     private static readonly TimeSpan s_lastMessageTimeout = TimeSpan.FromSeconds(1);
 
     // A cancelled batch ends within this time. Then only a client that does not read can keep the connection.
-    private static readonly TimeSpan s_terminationTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan s_terminationTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_rollbackTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _stopped;
@@ -46,6 +47,15 @@ internal sealed class ConnectionEnding : IAsyncDisposable
 
     /// <summary>Ends a write that the client does not read.</summary>
     public CancellationToken Abandoned => _abandoned.Token;
+
+    /// <summary>Lets a terminated connection write its last error also after a slow rollback.</summary>
+    public void BeginRollback()
+    {
+        if (_betweenMessages.IsCancellationRequested && !Stopping.IsCancellationRequested)
+        {
+            _abandoned.CancelAfter(s_rollbackTimeout);
+        }
+    }
 
     /// <summary>Limits the time for the error that ends the connection.</summary>
     public void BeginLastMessage() => _abandoned.CancelAfter(s_lastMessageTimeout);

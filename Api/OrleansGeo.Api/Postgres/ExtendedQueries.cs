@@ -308,7 +308,8 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
                 return Failed(PostgresError.Of(
                     PostgresError.InFailedTransaction, "current transaction is aborted, commands ignored until end of transaction block"));
             case CursorState.Suspended:
-                session.ForgetCancel();
+                session.Link.ForgetCancel();
+                session.Link.BeginTransfer();
                 break;
         }
 

@@ -131,6 +131,11 @@ internal sealed class MessageLoop : IDisposable
     {
         _copy = outcome.Copy;
         _skipsToSync |= outcome.HasFailed;
+        if (_copy is not null)
+        {
+            _session.Link.BeginTransfer();
+        }
+
         if (_copy is not null || (outcome.HasFailed && flushesError))
         {
             await _writer.FlushAsync();
@@ -218,7 +223,7 @@ internal sealed class MessageLoop : IDisposable
 
     private ValueTask ContinueCopyAsync(PendingCopy copy, FrontendMessage message)
     {
-        var error = message switch
+        var error = _session.Cancellation ?? message switch
         {
             FrontendMessage.CopyData data => copy.Add(data.Bytes),
             FrontendMessage.CopyDone or FrontendMessage.Sync or FrontendMessage.Flush => null,
@@ -262,6 +267,7 @@ internal sealed class MessageLoop : IDisposable
         }
 
         _extended.EndStreams(ofDroppedOnly: true);
+        _session.Link.EndTransfer();
         (_skipsToSync, _isReady) = (false, true);
         _writer.ReadyForQuery(_session.Status);
         return _writer.FlushAsync();

@@ -15,7 +15,7 @@ internal sealed class OpenSessions
     private const int ForwardedMax = 16;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<StartupPacket.CancelRequest, StoreSession> _sessions = [];
+    private readonly Dictionary<StartupPacket.CancelRequest, SqlSessionLink> _sessions = [];
     private readonly IGeoStore _store;
     private readonly PostgresLimits _limits;
     private ushort _lastNumber;
@@ -29,7 +29,7 @@ internal sealed class OpenSessions
 
     /// <summary>Adds a session of a node, and returns its cancel key.</summary>
     /// <exception cref="ConnectionEndedException">There are too many.</exception>
-    public StartupPacket.CancelRequest Add(StoreSession session, SqlCancelTarget target, int node)
+    public StartupPacket.CancelRequest Add(SqlSessionLink link, int node)
     {
         lock (_lock)
         {
@@ -40,9 +40,9 @@ internal sealed class OpenSessions
             }
 
             // A node in another process does not know the connection, and gives it no id.
-            var pid = target.Pid != 0 ? target.Pid : WorkOrigin.PidOf(node, ++_lastNumber);
-            var key = new StartupPacket.CancelRequest(pid, target.Secret);
-            _sessions.Add(key, session);
+            var pid = link.Pid != 0 ? link.Pid : WorkOrigin.PidOf(node, ++_lastNumber);
+            var key = new StartupPacket.CancelRequest(pid, link.Secret);
+            _sessions.Add(key, link);
             return key;
         }
     }
@@ -60,9 +60,9 @@ internal sealed class OpenSessions
     {
         lock (_lock)
         {
-            if (_sessions.TryGetValue(key, out var session))
+            if (_sessions.TryGetValue(key, out var link))
             {
-                session.Cancel();
+                link.Cancel();
                 return;
             }
         }
@@ -71,7 +71,7 @@ internal sealed class OpenSessions
         {
             if (Interlocked.Increment(ref _forwarded) <= ForwardedMax)
             {
-                var (node, number) = (WorkOrigin.NodeOf(key.ProcessId), SqlCancelTarget.KeyOf(key.ProcessId, key.Secret));
+                var (node, number) = (WorkOrigin.NodeOf(key.ProcessId), SqlSessionLink.KeyOf(key.ProcessId, key.Secret));
                 await _store.CancelSqlAsync(node, number, RequestOptions.Default, CancellationToken.None);
             }
         }

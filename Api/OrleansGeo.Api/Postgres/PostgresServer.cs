@@ -146,12 +146,10 @@ internal sealed partial class PostgresServer
         ConnectionContext connection, PostgresTransport transport, StartupPacket.Startup startup, ConnectionCaller caller,
         ConnectionEnding ending)
     {
-        var link = new SqlSessionLink(ending.Terminate);
-        var session = new StoreSession(_store, caller, startup.Database, new(startup.User, startup.Settings) { Link = link });
+        var session = new StoreSession(_store, caller, startup.Database, new(startup.User, startup.Settings));
         await using var onClose = connection.ConnectionClosed.Register(session.Abandon);
         await using var onStop = ending.Stopped.Register(session.Abandon);
-        var secret = RandomNumberGenerator.GetInt32(int.MinValue, int.MaxValue);
-        var target = new SqlCancelTarget(secret, session.Cancel, () => Terminate(session, ending))
+        var link = new SqlSessionLink(RandomNumberGenerator.GetInt32(int.MinValue, int.MaxValue), session.CancelCall, ending.Terminate)
         {
             ClientPort = (connection.RemoteEndPoint as IPEndPoint)?.Port,
         };
@@ -159,7 +157,7 @@ internal sealed partial class PostgresServer
         try
         {
             transport.Writer.AuthenticationOk();
-            key = _sessions.Add(session, target, await session.StartAsync(target));
+            key = _sessions.Add(link, await session.StartAsync(link));
             transport.Writer.BackendKeyData(key.ProcessId, key.Secret);
             using var messages = new MessageLoop(transport.Reader, transport.Writer, session, caller, _limits);
             await messages.RunAsync(ending.BetweenTransactions, ending.BetweenMessages);
@@ -170,19 +168,14 @@ internal sealed partial class PostgresServer
         }
         finally
         {
+            ending.BeginRollback();
             await session.RollBackAsync();
-            target.IsClosed = true;
+            link.IsClosed = true;
             if (key is not null)
             {
                 _sessions.Remove(key);
             }
         }
-    }
-
-    private static void Terminate(StoreSession session, ConnectionEnding ending)
-    {
-        session.Terminate();
-        ending.Terminate();
     }
 
     [LoggerMessage(1, LogLevel.Error, "A connection of the SQL port failed with an unexpected error")]

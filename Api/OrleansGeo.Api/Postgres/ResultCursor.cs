@@ -115,6 +115,7 @@ internal sealed class ResultCursor(StoreSession session, SqlResult first)
             writer.Write(kind, rows[_sentOfPiece].AsSpan());
             if (writer.IsFull)
             {
+                session.Link.BeginTransfer();
                 await writer.FlushAsync();
             }
         }

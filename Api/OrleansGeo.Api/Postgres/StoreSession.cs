@@ -11,11 +11,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     private const string Cancelled = "canceling statement due to user request";
     private const int ResetCharsMax = 256;
 
-    private static readonly GeoError s_terminated =
-        PostgresError.Of(PostgresError.AdminShutdown, "terminating connection due to administrator command");
-
     private readonly Lock _lock = new();
-    private readonly SqlSessionLink? _link = start.Link;
     private RequestOptions _options = new(TimeSpan.FromMilliseconds(GeoRequest.TimeoutMsMax)) { Source = caller.Source };
     private SqlSession _session = start with { IsInProcess = true };
     private ImmutableSortedDictionary<string, string> _reported = ImmutableSortedDictionary<string, string>.Empty;
@@ -23,10 +19,9 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     // It has no timer and no wait handle, so it needs no disposal.
     private CancellationTokenSource? _running;
     private bool _isAbandoned;
-    private volatile bool _isTerminated;
 
-    // A cancel request may arrive between two pieces of a result. It holds until the next batch.
-    private volatile bool _isCancelled;
+    /// <summary>Its link to the node, from the start on.</summary>
+    public SqlSessionLink Link => _options.Link!;
 
     public SqlSessionStatus Status => _session.Status;
 
@@ -36,15 +31,18 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     /// <summary>True if statements without BEGIN wait for their commit.</summary>
     public bool HasImplicitBlock => _session.Block is { IsExplicit: false };
 
-    /// <summary>The error that ends the connection, once another session or its node has ended it; else null.</summary>
-    public GeoError? Termination => (_isTerminated ? s_terminated : _link?.Ending) is { } ending ? Report(ending) : null;
+    /// <summary>The error that ends the connection, once its node has ended it; else null.</summary>
+    public GeoError? Termination => _options.Link?.Ending is { } ending ? Report(ending) : null;
+
+    /// <summary>The error of a statement that was cancelled between two of its calls; else null.</summary>
+    public GeoError? Cancellation => Link.IsCancelled ? PostgresError.Of(PostgresError.QueryCanceled, Cancelled) : null;
 
     /// <summary>Checks the database and the settings, and returns the id of the node.</summary>
-    /// <param name="target">Lets the node cancel and end the connection.</param>
+    /// <param name="link">Lets the node cancel and end the connection.</param>
     /// <exception cref="ConnectionEndedException">They are refused.</exception>
-    public async Task<int> StartAsync(SqlCancelTarget target)
+    public async Task<int> StartAsync(SqlSessionLink link)
     {
-        _options = _options with { CancelTarget = target };
+        (_options, _session) = (_options with { Link = link }, _session with { Link = link });
         var answer = await SendAsync(NewBatch([]) with { IsStart = true });
         return answer.Error is { } error ? throw new ConnectionEndedException(error) : answer.Node;
     }
@@ -97,7 +95,8 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     {
         caller.CheckCredential();
         caller.ForgetAnswers();
-        var piece = _isCancelled ? new(null, PostgresError.Of(PostgresError.QueryCanceled, Cancelled), ResponseMeta.Local())
+        Link.BeginTransfer();
+        var piece = Cancellation is { } cancelled ? new(null, cancelled, ResponseMeta.Local())
             : EndCall(await store.FetchSqlRowsAsync(database, stream, false, _options, BeginCall()));
         caller.CountAnswer(new(_session, [new(piece.IsOk ? [piece.Value] : [])]));
         return piece;
@@ -130,9 +129,9 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     /// <summary>Rolls the open transaction back and releases the advisory locks, when the connection has ended.</summary>
     public Task RollBackAsync()
     {
-        _link?.IsClosed = true;
-        var options = RequestOptions.Default with { CancelTarget = _options.CancelTarget };
-        return _session.Block is null && _link is not { HasAdvisoryLocks: true }
+        _options.Link?.IsClosing = true;
+        var options = RequestOptions.Default with { Link = _options.Link };
+        return _session.Block is null && _options.Link is not { HasAdvisoryLocks: true }
             ? Task.CompletedTask
             : store.ExecuteSqlBatchAsync(database, NewBatch([new("ROLLBACK", [], [])]), options, default);
     }
@@ -146,17 +145,13 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     }
 
     /// <summary>Cancels the running request, if there is one. Any thread may call it.</summary>
-    public void Cancel()
+    public void CancelCall()
     {
         lock (_lock)
         {
-            _isCancelled = true;
             _ = _running?.CancelAsync();
         }
     }
-
-    /// <summary>Drops a cancel request that arrived while the connection was idle.</summary>
-    public void ForgetCancel() => _isCancelled = false;
 
     /// <summary>Cancels the running request, and prevents further ones. Any thread may call it.</summary>
     public void Abandon()
@@ -167,9 +162,6 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
             _ = _running?.CancelAsync();
         }
     }
-
-    /// <summary>Prevents further requests. The running one ends by itself, so its outcome is known. Any thread may call it.</summary>
-    public void Terminate() => _isTerminated = true;
 
     /// <summary>Call it before an error is written.</summary>
     /// <exception cref="ConnectionEndedException">The connection is terminated, which has probably caused the error.</exception>
@@ -197,7 +189,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     {
         lock (_lock)
         {
-            _running = _isAbandoned || _isTerminated ? throw new OperationCanceledException() : new();
+            _running = _isAbandoned || Link.Ending is not null ? throw new OperationCanceledException() : new();
             return _running.Token;
         }
     }
@@ -215,7 +207,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<SqlBatchAnswer> SendAsync(SqlBatch batch)
     {
-        ForgetCancel();
+        Link.ForgetCancel();
         var cancellation = BeginCall();
         var result = EndCall(await store.ExecuteSqlBatchAsync(database, batch, _options, cancellation));
 

@@ -3,14 +3,29 @@ using OrleansGeo.Reports;
 namespace OrleansGeo.Api.Views;
 
 /// <summary>
-/// A lock that a session has or waits for. <c>kind</c> is <c>row</c> or <c>table</c>, and <c>mode</c> is named as in PostgreSQL.
-/// <c>waitedMs</c> is null if the lock is granted. <c>pid</c> is null for background work, and if the node of the session is missing.
+/// A lock that a session has or waits for. <c>kind</c> is <c>row</c>, <c>table</c> or <c>advisory</c>, and <c>mode</c> is named as in
+/// PostgreSQL. <c>table</c> is null for an advisory lock. <c>waitedMs</c> is null if the lock is granted. <c>pid</c> is null for background
+/// work, and if the node of the session is missing.
 /// </summary>
-internal sealed record LockView(int? Pid, string Kind, string Database, string Table, string Mode, long? WaitedMs)
+internal sealed record LockView(int? Pid, string Kind, string Database, string? Table, string Mode, long? WaitedMs)
 {
+    /// <summary>The arguments that name an advisory lock, such as <c>7</c> or <c>1, 2</c>.</summary>
+    public string? Number { get; init; }
+
     /// <summary>Creates the view.</summary>
-    public static LockView Of(int? pid, LockReport one) =>
-        new(pid, one.Target.Kind.ToString().ToLowerInvariant(), one.Target.Database, one.Target.Table, one.Mode, one.Wait?.Ms);
+    public static LockView Of(int? pid, LockReport one)
+    {
+        var (target, isAdvisory) = (one.Target, one.Target.Kind == LockKind.Advisory);
+        var kind = target.Kind.ToString().ToLowerInvariant();
+        return new(pid, kind, target.Database, isAdvisory ? null : target.Table, one.Mode, one.Wait?.Ms)
+        {
+            Number = isAdvisory ? NumberOf(target) : null,
+        };
+    }
+
+    private static string NumberOf(LockTarget target) => target.IsPair
+        ? FormattableString.Invariant($"{(int)(target.Number >> 32)}, {(int)target.Number}")
+        : FormattableString.Invariant($"{target.Number}");
 }
 
 /// <summary>
@@ -66,7 +81,7 @@ internal sealed record SessionView(
     private static DateTime TimeOf(long unixMs) => DateTimeOffset.FromUnixTimeMilliseconds(unixMs).UtcDateTime;
 }
 
-/// <summary>The sessions of all nodes that have answered, the locks of their tables, and the rows for which one waits.</summary>
+/// <summary>The sessions of all nodes that have answered, their tables and advisory locks, and the rows for which one waits.</summary>
 internal sealed record SessionsView(
     ImmutableArray<SessionView> Sessions, ImmutableArray<LockView> Locks, ImmutableArray<MissingNodeView> Missing)
 {

@@ -18,7 +18,7 @@ internal static class SessionCommands
         return CommandFactory.Group(
             "sessions", "connections, open transactions and running requests", database,
             List("list", "list the sessions, with who waits for whom", PrintSessions),
-            List("locks", "list the locks of tables, and the rows for which a session waits", PrintLocks),
+            List("locks", "list the locks of tables, advisory locks, and the rows for which a session waits", PrintLocks),
             End("cancel", "cancel the running statement or request of a session"),
             End("terminate", "end a session, which rolls its transaction back and releases its locks"));
 
@@ -54,7 +54,7 @@ internal static class SessionCommands
     private static void PrintLocks(TextWriter output, JsonElement root) => TextTable.WriteItems(
         output, root.Items("locks"),
         [
-            "pid", "database", "table", "kind", "mode",
+            "pid", "database", new("object", ObjectOf), "kind", "mode",
             new("state", static one => one.Has("waitedMs") ? $"awaited for {AgeOf(one, "waitedMs")}" : "granted"),
         ]);
 
@@ -62,6 +62,8 @@ internal static class SessionCommands
 
     private static string ClientOf(JsonElement session) =>
         ((string[])["application", "key", "kind"]).Select(member => session.Text(member)).First(static text => text.Length > 0);
+
+    private static string ObjectOf(JsonElement one) => one.Text(one.Has("table") ? "table" : "number");
 
     private static string WaitOf(JsonElement session)
     {
@@ -71,7 +73,7 @@ internal static class SessionCommands
         }
 
         var (awaited, holders) = (session.GetProperty("waitsFor"), string.Join(", ", session.Items("blockedBy").Select(Cell.Of)));
-        return $"{holders} ({awaited.Text("kind")}{(awaited.Text("kind") == "row" ? " of" : "")} {awaited.Text("table")})".TrimStart();
+        return $"{holders} ({awaited.Text("kind")}{(awaited.Text("kind") == "row" ? " of" : "")} {ObjectOf(awaited)})".TrimStart();
     }
 
     private static string QueryOf(JsonElement session) =>

@@ -76,18 +76,23 @@ internal enum LockKind : byte
 {
     Row = 1,
     Table = 2,
+    Advisory = 3,
 }
 
 /// <summary>A thing that is locked.</summary>
 /// <param name="Kind">Its kind.</param>
 /// <param name="Database">The stored name of its database.</param>
-/// <param name="Table">The stored name of its table.</param>
+/// <param name="Table">The stored name of its table; empty for an advisory lock.</param>
 /// <param name="TableIdentity">The id of that table that outlasts rewrites.</param>
-/// <param name="Number">A hash of the key of a row; else zero.</param>
+/// <param name="Number">A hash of the key of a row, or the number of an advisory lock; else zero.</param>
 [Encoded]
-internal sealed record LockTarget(LockKind Kind, string Database, string Table, long TableIdentity, long Number);
+internal sealed record LockTarget(LockKind Kind, string Database, string Table, long TableIdentity, long Number)
+{
+    /// <summary>True if the number of an advisory lock has two integers, with the first in the high half.</summary>
+    public bool IsPair { get; init; }
+}
 
-/// <summary>A transaction that has a lock for which another waits.</summary>
+/// <summary>A transaction or session that keeps another from getting a lock.</summary>
 /// <param name="Id">Its name, which only its own node can connect to a session.</param>
 /// <param name="Mode">The mode of its lock.</param>
 [Encoded]

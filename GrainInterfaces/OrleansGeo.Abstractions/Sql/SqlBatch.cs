@@ -85,32 +85,6 @@ internal sealed record SqlBatchAnswer(SqlSession Session, ImmutableArray<SqlResu
     public ImmutableSortedDictionary<string, string> Reported { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 }
 
-/// <summary>A connection in this process, through which its node cancels or ends it.</summary>
-/// <param name="secret">The secret of a cancel request for that connection.</param>
-/// <param name="cancel">Cancels the token of its batch. It does not wait.</param>
-/// <param name="terminate">Ends the connection after its running batch, and rolls its transaction back. It does not wait.</param>
-internal sealed class SqlCancelTarget(int secret, Action cancel, Action terminate)
-{
-    /// <summary>Its process id. The node sets it in the first batch.</summary>
-    public int Pid { get; set; }
-
-    public int Secret => secret;
-
-    /// <summary>The process id and the secret.</summary>
-    public long Key => KeyOf(Pid, secret);
-
-    public int? ClientPort { get; init; }
-
-    /// <summary>True once the connection has ended. The node forgets it later.</summary>
-    public bool IsClosed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
-
-    public static long KeyOf(int pid, int secret) => ((long)pid << 32) | (uint)secret;
-
-    public void Cancel() => cancel();
-
-    public void Terminate() => terminate();
-}
-
 /// <summary>The answer to a cancel request.</summary>
 [Encoded]
 internal sealed record SqlCancelAnswer(bool WasRunning);

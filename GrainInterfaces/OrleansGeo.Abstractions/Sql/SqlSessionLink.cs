@@ -1,29 +1,88 @@
 namespace OrleansGeo.Sql;
 
-/// <summary>Connects a session with the node in its process, for what happens between its batches.</summary>
-/// <param name="onEnded">Called when the node has ended the session. It must not wait.</param>
-internal sealed class SqlSessionLink(Action onEnded)
+/// <summary>Connects a connection of the SQL port with the node in its process. Their threads share it.</summary>
+/// <param name="secret">The secret of a cancel request for that connection.</param>
+/// <param name="onCancel">Cancels the token of its running call. It does not wait.</param>
+/// <param name="onEnd">Ends the connection after its running batch, and rolls its transaction back. It does not wait.</param>
+internal sealed class SqlSessionLink(int secret, Action onCancel, Action onEnd)
 {
-    private volatile bool _isClosed;
-    private volatile bool _hasAdvisoryLocks;
     private volatile GeoError? _ending;
+    private volatile bool _isCancelled;
+    private volatile bool _isTransferring;
+    private volatile bool _hasTransferred;
+    private long _transferSeenAt = long.MinValue;
 
-    /// <summary>True when the client has left. The node then releases its locks, also if no further batch arrives.</summary>
-    public bool IsClosed { get => _isClosed; set => _isClosed = value; }
+    /// <summary>Its process id. The node sets it in the first batch.</summary>
+    public int Pid { get; set; }
+
+    public int Secret => secret;
+
+    /// <summary>The process id and the secret.</summary>
+    public long Key => KeyOf(Pid, secret);
+
+    public int? ClientPort { get; init; }
+
+    /// <summary>True once no further statement follows. The node then releases its locks, also if the rollback does not arrive.</summary>
+    public bool IsClosing { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>True after that rollback. The node forgets the connection later.</summary>
+    public bool IsClosed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>True while the node has a <see cref="SqlAdvisoryClaim.Session"/> for it.</summary>
-    public bool HasAdvisoryLocks { get => _hasAdvisoryLocks; set => _hasAdvisoryLocks = value; }
+    public bool HasAdvisoryLocks { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>True from a cancellation until the next statement. It may arrive between two calls of one statement.</summary>
+    public bool IsCancelled => _isCancelled;
+
+    /// <summary>True while a statement continues after its batch, because the port writes its rows or collects its data.</summary>
+    public bool IsTransferring => _isTransferring;
 
     /// <summary>The reason why the node has ended the session; null if it has not.</summary>
     public GeoError? Ending => _ending;
 
-    /// <summary>Ends the session. Only the node's thread calls it.</summary>
+    public static long KeyOf(int pid, int secret) => ((long)pid << 32) | (uint)secret;
+
+    public void Cancel()
+    {
+        _isCancelled = true;
+        onCancel();
+    }
+
+    /// <summary>Drops a cancellation that arrived while the connection was idle.</summary>
+    public void ForgetCancel() => _isCancelled = false;
+
+    public void BeginTransfer() => _isTransferring = true;
+
+    public void EndTransfer()
+    {
+        if (_isTransferring)
+        {
+            _hasTransferred = true;
+            _isTransferring = false;
+        }
+    }
+
+    /// <summary>
+    /// Returns the time of the last call that has found a running or new transfer; the lowest value if none has. Only the node's thread
+    /// calls it, because no other may read the node's clock.
+    /// </summary>
+    public long ObserveTransfer(long now)
+    {
+        if (_isTransferring || _hasTransferred)
+        {
+            (_hasTransferred, _transferSeenAt) = (false, now);
+        }
+
+        return _transferSeenAt;
+    }
+
+    /// <summary>Ends the connection, but does not stop its running statement. Only the node's thread calls it.</summary>
     public void End(GeoError reason)
     {
         if (_ending is null)
         {
             _ending = reason;
-            onEnded();
+            onEnd();
         }
     }
 }

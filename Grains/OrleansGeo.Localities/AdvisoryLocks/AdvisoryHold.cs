@@ -23,6 +23,9 @@ internal sealed class AdvisoryHold(AdvisoryId id, bool isShared)
     /// <summary>See <see cref="AdvisoryQueue.BlockersOf"/>. Empty unless it waits.</summary>
     public ImmutableArray<AdvisoryEntry> Blockers { get; set; } = [];
 
+    /// <summary>The monotonic time at which it got its entry.</summary>
+    public long AskedAt { get; set; }
+
     /// <summary>The last request for its entry. The release follows it, so that the entry is not added again.</summary>
     public Task Request { get; set; } = Task.CompletedTask;
 

@@ -17,6 +17,9 @@ internal sealed class AdvisorySession(GatewayServices core, SqlSessionLink link,
     /// <summary>Test builds only: a commit with an unknown outcome may still succeed after its locks were released.</summary>
     public const string BugConfirmsLateCommits = "advisory.confirms-late-commits";
 
+    /// <summary>Test builds only: a change of the schema with an unknown outcome may take effect after its locks were released.</summary>
+    public const string BugReleasesBeforeDraft = "advisory.releases-before-draft";
+
     public const int LocksMax = 10_000;
 
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(15);
@@ -25,6 +28,7 @@ internal sealed class AdvisorySession(GatewayServices core, SqlSessionLink link,
     private readonly List<AdvisoryHold> _changed = [];
     private readonly List<(int Part, AdvisoryHold Hold, long Count, int Level)> _before = [];
     private AdvisoryLease? _lease;
+    private Task _beforeRelease = Task.CompletedTask;
     private int _epoch;
     private long _statement;
     private int _level;
@@ -41,6 +45,12 @@ internal sealed class AdvisorySession(GatewayServices core, SqlSessionLink link,
     /// <summary>The locks that it holds or awaits, in the order of their ids.</summary>
     public IEnumerable<AdvisoryHold> Holds => _holds.Values.Where(static hold => hold.Entry is not null);
 
+    /// <summary>The lock for which its running statement waits; null for none.</summary>
+    public AdvisoryHold? Awaited => _changed.FindLast(static hold => !hold.Blockers.IsEmpty);
+
+    /// <summary>The <see cref="AdvisoryCall.Draft"/> whose commit it has confirmed for the running statement; null for none.</summary>
+    public string? ConfirmedDraft { get; private set; }
+
     public bool IsEmpty => _holds.Count == 0;
 
     /// <summary>The node that executes its statements now.</summary>
@@ -51,8 +61,11 @@ internal sealed class AdvisorySession(GatewayServices core, SqlSessionLink link,
 
     /// <summary>The reason why it must end now; null if there is none.</summary>
     public GeoError? Fault => _lease is { IsValid: false } && _holds.Values.Any(static hold => hold.IsGranted) ? AdvisoryErrors.Lost
-        : _highestLevel > 0 && Idle is var (since, timeout) && core.Host.Time.GetElapsedTime(since) > timeout ? AdvisoryErrors.Idle
+        : _highestLevel > 0 && IsIdleTooLong ? AdvisoryErrors.Idle
         : null;
+
+    private bool IsIdleTooLong => Idle is var (since, timeout)
+        && core.Host.Time.GetElapsedTime(Math.Max(since, link.ObserveTransfer(core.Host.Time.GetTimestamp()))) > timeout;
 
     public bool Uses(AdvisoryLease lease) => _lease == lease && !IsEmpty;
 
@@ -60,12 +73,16 @@ internal sealed class AdvisorySession(GatewayServices core, SqlSessionLink link,
     /// <param name="level">The <see cref="AdvisoryHold.TransactionLevel"/> of the locks that it takes for its transaction.</param>
     public SqlAdvisoryClaim BeginStatement(int level)
     {
-        _level = level;
+        (_level, ConfirmedDraft) = (level, null);
         return new(core.Host.Self.Id.Value, Id, _epoch, ++_statement);
     }
 
     /// <summary>Lets no commit that was sent so far succeed, unless it is confirmed already.</summary>
     public void ForbidSentCommits() => _epoch += PlantedBug.Is(BugConfirmsLateCommits) ? 0 : 1;
+
+    /// <summary>Lets no other session get one of its locks before some work has ended.</summary>
+    public void DelayReleases(Task work) =>
+        _beforeRelease = PlantedBug.Is(BugReleasesBeforeDraft) ? _beforeRelease : Task.WhenAll(_beforeRelease, work);
 
     /// <summary>Ends the running statement, and releases the locks that are no longer used.</summary>
     /// <param name="keepsLocks">False if its client cannot know which locks it has taken.</param>
@@ -142,6 +159,9 @@ internal sealed class AdvisorySession(GatewayServices core, SqlSessionLink link,
                 break;
             case AdvisoryAction.Restart when !PlantedBug.Is(BugStacksRepeats):
                 TakeBack(call.Part);
+                break;
+            case AdvisoryAction.Confirm:
+                ConfirmedDraft = call.Draft;
                 break;
         }
 
@@ -252,6 +272,7 @@ internal sealed class AdvisorySession(GatewayServices core, SqlSessionLink link,
 
             _ = ReleaseAsync([hold]);
             hold.Entry = (new(AdvisoryKeys.Lock(renewed.Table, hold.Id), core.Advisory.AddEntry(this)), _lease = renewed);
+            hold.AskedAt = core.Host.Time.GetTimestamp();
         }
 
         var (name, lease) = hold.Entry.Value;
@@ -282,12 +303,13 @@ internal sealed class AdvisorySession(GatewayServices core, SqlSessionLink link,
     {
         var entries = holds.Where(static hold => hold.Entry is not null).Select(static hold => (hold.Entry!.Value, hold.Request)).ToList();
         holds.ForEach(static hold => (hold.Entry, hold.IsGranted, hold.Blockers) = (null, false, []));
-        entries.ForEach(one => core.Advisory.RemoveEntry(one.Value.Name.Owner));
         return entries.Count == 0 ? Task.CompletedTask : SendAsync();
 
         // The entries of a lease that has ended are removed with it.
         async Task SendAsync()
         {
+            await _beforeRelease;
+            entries.ForEach(one => core.Advisory.RemoveEntry(one.Value.Name.Owner));
             await Task.WhenAll(entries.Select(static one => one.Request));
             while (entries.FindAll(static one => one.Value.Lease.IsValid) is [_, ..] left && !await core.Advisory.Records.ReleaseAsync(
                 core.Host.NewRequest(s_callTimeout), left.Select(static one => one.Value.Name)))

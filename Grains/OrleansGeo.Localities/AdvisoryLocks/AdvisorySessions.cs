@@ -19,6 +19,9 @@ internal sealed class AdvisorySessions(GatewayServices core)
     /// <summary>Creates the <see cref="AdvisoryTable"/> of a database. The catalog sets it.</summary>
     public Func<RequestState, string, Task<GeoResult<TableInfo>>>? CreateTable { get; set; }
 
+    /// <summary>Ends a connection with an error, and stops its running statement. SQL sets it.</summary>
+    public Action<SqlSessionLink, GeoError>? EndConnection { get; set; }
+
     /// <summary>The sessions, in the order of their ids.</summary>
     public IEnumerable<AdvisorySession> All => _byId.Values;
 
@@ -44,7 +47,7 @@ internal sealed class AdvisorySessions(GatewayServices core)
     {
         if (reason is not null)
         {
-            session.Link.End(reason);
+            EndConnection!(session.Link, reason);
         }
 
         if (_byId.Remove(session.Id))
@@ -154,7 +157,7 @@ internal sealed class AdvisorySessions(GatewayServices core)
             await lease.RenewAsync();
             isValid = lease.IsValid;
             var users = _byId.Values.Where(session => session.Uses(lease)).ToList();
-            foreach (var session in users.Where(session => Check(session) && session.Link.IsClosed))
+            foreach (var session in users.Where(session => Check(session) && session.Link.IsClosing))
             {
                 _ = EndAsync(session, reason: null);
             }

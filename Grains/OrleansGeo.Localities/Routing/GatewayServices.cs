@@ -261,13 +261,13 @@ internal sealed class GatewayServices
         {
             var isLast = remaining <= LongWait;
             using var timer = new CancellationTokenSource(isLast ? remaining : LongWait, Host.Time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, scope.Cancellation);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, scope.Cancellation, scope.Whole.Cancelled);
             try
             {
                 await Host.AwaitSystemAsync(index, either.Token);
                 return null;
             }
-            catch (OperationCanceledException) when (isLast || scope.Cancellation.IsCancellationRequested)
+            catch (OperationCanceledException) when (isLast || scope.IsCancelled || scope.Cancellation.IsCancellationRequested)
             {
                 break;
             }

@@ -24,7 +24,7 @@ internal sealed class RequestState
         var arrived = host.Time.GetTimestamp() - (long)(waited.TotalSeconds * host.Time.TimestampFrequency);
         (_whole, _timeout, Seen, Cancellation) = (new(host, options, session, arrived), options.Timeout, session, cancellation);
         RestartAge();
-        var pid = options.CancelTarget is { Pid: not 0 } connection ? connection.Pid : WorkOrigin.PidOf(host.Self.Id.Value, 0);
+        var pid = options.Link is { Pid: not 0 } connection ? connection.Pid : WorkOrigin.PidOf(host.Self.Id.Value, 0);
         Origin = options.Origin.IsSome ? options.Origin : new(pid, Began);
     }
 

@@ -14,6 +14,9 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
     private NamedStatement? _slowestStatement;
     private float _slowestStatementMs;
 
+    // It has no timer and no wait handle, so it needs no disposal.
+    private CancellationTokenSource? _cancelled;
+
     public IGatewayHost Host => host;
 
     public RequestOptions Options => options;
@@ -37,7 +40,10 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
     /// <summary>Its place in that list.</summary>
     public int Position { get; set; }
 
-    public bool IsCancelled { get; set; }
+    public bool IsCancelled { get; private set; }
+
+    /// <summary>Ends a long wait at <see cref="Cancel"/>. A wait that begins later has no time anyway.</summary>
+    public CancellationToken Cancelled => (_cancelled ??= new()).Token;
 
     public TimeSpan Pauses { get; set; }
 
@@ -57,6 +63,13 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
 
     /// <inheritdoc cref="RequestState.FirstNames"/>
     public ImmutableSortedDictionary<(string Database, string Table), TableRecord>? FirstNames { get; set; }
+
+    /// <summary>Lets its deadline pass now.</summary>
+    public void Cancel()
+    {
+        IsCancelled = true;
+        _cancelled?.Cancel();
+    }
 
     /// <inheritdoc cref="RequestState.SetSubject"/>
     public void SetSubject(TableInfo table)

@@ -55,7 +55,7 @@ internal sealed class ActiveRequests
     public ImmutableArray<WorkOrigin> Cancel(Func<WorkOrigin, bool> isMeant)
     {
         var meant = _running.FindAll(request => isMeant(request.Origin));
-        meant.ForEach(static request => request.IsCancelled = true);
+        meant.ForEach(static request => request.Cancel());
         return [.. meant.Select(static request => request.Origin).Distinct()];
     }
 

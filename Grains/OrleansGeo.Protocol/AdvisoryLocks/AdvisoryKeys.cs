@@ -19,4 +19,9 @@ internal static class AdvisoryKeys
 
     public static Key Lock(long table, AdvisoryId id) =>
         TableKeys.Row(table, Index, OfLock, Datum.FromInt64(id.Number), Datum.FromInt64(id.IsPair ? 1 : 0));
+
+    /// <summary>Returns the key for which a transaction waits in the search for deadlocks.</summary>
+    public static Key Awaited(AdvisoryId id) => Lock(table: 0, id);
+
+    public static bool IsAwaited(Key key) => Locks(table: 0).Contains(key);
 }

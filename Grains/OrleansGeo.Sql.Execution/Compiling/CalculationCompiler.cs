@@ -34,8 +34,9 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
 
     private static bool IsEffect(Expression node) => Effects.IsCall(node) || (node is Subquery query && query.Plan.HasEffects());
 
-    private static IDeferredValues RunnerOf(WaitingCall call) =>
-        call is GatewayCall { Function: var function } ? new GatewayRunner(function) : new SequenceRunner((SequenceCall)call);
+    private static IDeferredValues RunnerOf(WaitingCall call, StatementRun statement) => call is GatewayCall { Function: var function }
+        ? new GatewayRunner(function, function.HasEffects ? null : statement.Track(new RecentOutcomes()))
+        : new SequenceRunner((SequenceCall)call);
 
     // Rows are evaluated column by column, and their subqueries side by side. Two calls for one sequence would then get their values in
     // another order than in PostgreSQL, and a row would get its lock although an earlier row fails.
@@ -57,7 +58,7 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
         ColumnRef column when scope.SlotOf(column.Column) < 0 => new OuterValue(run, FindOuter(column, scope), column.Type),
         Subquery query => LowerSubquery(query, scope, takeSlot!),
         WaitingCall call => new SubqueryValue(
-            run, RunnerOf(call), [.. call.Arguments.Select(value => Lower(value, scope, takeSlot))], takeSlot!(), call.Type),
+            run, RunnerOf(call, run), [.. call.Arguments.Select(value => Lower(value, scope, takeSlot))], takeSlot!(), call.Type),
         { OwnVolatility: Volatility.Volatile } when takeSlot is not null =>
             new RememberedValue(run, node.WithChildren([.. node.Children.Select(child => Lower(child, scope, takeSlot))]), takeSlot()),
         _ => null,

@@ -1,17 +1,26 @@
 namespace OrleansGeo.Sql.Execution;
 
 /// <summary>Answers one call of a function of the gateway for the rows that need it, one after the other.</summary>
-internal sealed class GatewayRunner(GatewayFunction function) : IDeferredValues
+/// <param name="function">The function.</param>
+/// <param name="recent">Its results; null if it has effects. Each call changes the thread, and a join may need one for each pair.</param>
+internal sealed class GatewayRunner(GatewayFunction function, RecentOutcomes? recent) : IDeferredValues
 {
     public Outcome? Shared => null;
 
-    public Outcome? Recall(SqlValue[] arguments) => Array.Exists(arguments, argument => argument.IsNull) ? new(SqlValue.Null) : null;
+    public Outcome? Recall(SqlValue[] arguments) =>
+        Array.Exists(arguments, argument => argument.IsNull) ? new(SqlValue.Null) : recent?.Find(arguments);
 
     public async ValueTask AnswerAsync(Frame frame, List<SubqueryRequest> requests, MemoryBudget.Reservation memory)
     {
         foreach (var request in requests)
         {
-            request.Row.Known[request.Slot] = await CallAsync(frame.Run, request.Arguments);
+            if (recent?.Find(request.Arguments) is not { } outcome)
+            {
+                outcome = await CallAsync(frame.Run, request.Arguments);
+                recent?.Add(request.Arguments, outcome, frame.Run.Memory);
+            }
+
+            request.Row.Known[request.Slot] = outcome;
         }
     }
 

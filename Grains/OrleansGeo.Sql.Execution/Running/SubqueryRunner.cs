@@ -33,11 +33,8 @@ internal interface IDeferredValues
 /// <summary>Runs one subquery for the rows that need it.</summary>
 internal sealed class SubqueryRunner(Operator plan, Reduction reduce, Repetition repetition) : IDeferredValues, IRunState
 {
-    private const long RecentBytesMax = 256 << 10;
-
     // A subquery that gives a span is needed again by the filter. Without recent results, each level of nesting would double the reads.
-    private readonly Dictionary<SqlValue[], Outcome> _recent = new(IdenticalRows.Comparer);
-    private MemoryBudget.Reservation? _recentMemory;
+    private readonly RecentOutcomes _recent = new();
 
     /// <summary>The result of a subquery that runs once, after it ran.</summary>
     public Outcome? Shared { get; private set; }
@@ -62,11 +59,11 @@ internal sealed class SubqueryRunner(Operator plan, Reduction reduce, Repetition
 
     public void Reset()
     {
-        (Shared, _recentMemory) = (null, null);
-        _recent.Clear();
+        Shared = null;
+        _recent.Reset();
     }
 
-    public Outcome? Recall(SqlValue[] arguments) => _recent.TryGetValue(arguments, out var outcome) ? outcome : null;
+    public Outcome? Recall(SqlValue[] arguments) => _recent.Find(arguments);
 
     public async ValueTask AnswerAsync(Frame frame, List<SubqueryRequest> requests, MemoryBudget.Reservation memory)
     {
@@ -86,23 +83,7 @@ internal sealed class SubqueryRunner(Operator plan, Reduction reduce, Repetition
 
         for (var i = 0; repetition == Repetition.PerArguments && i < distinct.Count; i++)
         {
-            Remember(distinct[i], outcomes[i], frame.Run.Memory);
-        }
-    }
-
-    private void Remember(SqlValue[] arguments, Outcome outcome, MemoryBudget budget)
-    {
-        var bytes = KeyComparer.EntryBytes + MemoryBudget.BytesOf(arguments) + outcome.Value.Bytes;
-        _recentMemory ??= budget.Reserve();
-        if (_recentMemory.Bytes + bytes > RecentBytesMax)
-        {
-            _recent.Clear();
-            _recentMemory.Clear();
-        }
-
-        if (bytes <= RecentBytesMax && !budget.IsHalfUsed && _recent.TryAdd(arguments, outcome))
-        {
-            _recentMemory.Add(bytes);
+            _recent.Add(distinct[i], outcomes[i], frame.Run.Memory);
         }
     }
 

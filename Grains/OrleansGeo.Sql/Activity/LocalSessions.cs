@@ -11,6 +11,8 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class LocalSessions(GatewayServices core, OpenConnections connections, ProcessIds pids)
 {
+    private const int TextsPerPiece = 64;
+
     private readonly LockReports _locks = new(core);
 
     private long Now => core.Host.WallTime.WallMillis;
@@ -20,8 +22,14 @@ internal sealed class LocalSessions(GatewayServices core, OpenConnections connec
         var sessions = request.Only is { } only ? Find(only) : Capture(connections.List());
         NodeSessions locks = request.Only is null ? new([], _locks.List(), [.. _locks.ListHolders(), .. HoldersOfRecords()])
             : new([], [], []);
-        return scope.Ok(await core.Host.RunBesideAsync(() =>
-            locks with { Sessions = [.. sessions.Select(static one => one.Report with { Query = one.Text() })] }));
+        var reports = ImmutableArray.CreateBuilder<SessionReport>(sessions.Count);
+        foreach (var piece in sessions.Chunk(TextsPerPiece))
+        {
+            reports.AddRange(await core.Host.RunBesideAsync(
+                () => Array.ConvertAll(piece, static one => one.Report with { Query = one.Text() })));
+        }
+
+        return scope.Ok(locks with { Sessions = reports.DrainToImmutable() });
     }
 
     // A step that this node only passes on is shown by the node of its transaction.
@@ -51,7 +59,7 @@ internal sealed class LocalSessions(GatewayServices core, OpenConnections connec
         pids.KeepOnly(open.Union(busy.Keys).ToHashSet());
 
         List<(SessionReport, Func<string>)> sessions =
-            [.. listed.Select(one => (Describe(one, busy.ContainsKey(new(one.Port.Pid, default))), one.CaptureText()))];
+            [.. listed.Select(one => (Describe(one, busy.ContainsKey(new(one.Link.Pid, default))), one.CaptureText()))];
         var requests = Array.FindAll(running, static one => !one.Origin.IsConnection && IsSession(one));
         foreach (var request in requests)
         {
@@ -73,15 +81,15 @@ internal sealed class LocalSessions(GatewayServices core, OpenConnections connec
         from connection in connections.List()
         let locks = connection.State.Session.Block?.TableLocks
         where locks is not null
-        select new HolderReport(TableLocks.IdOf(locks.Owner), new(connection.Port.Pid, HlcTimestamp.Zero));
+        select new HolderReport(TableLocks.IdOf(locks.Owner), new(connection.Link.Pid, HlcTimestamp.Zero));
 
     // Between its batches, a connection may describe a statement or fetch rows.
     private SessionReport Describe(OpenConnection connection, bool isBusy)
     {
-        var (session, pid) = (connection.State.Session, connection.Port.Pid);
+        var (session, pid) = (connection.State.Session, connection.Link.Pid);
         var status = session.Block switch
         {
-            _ when isBusy => SessionStatus.Active,
+            _ when isBusy || connection.IsActive => SessionStatus.Active,
             null => SessionStatus.Idle,
             { HasFailed: true } => SessionStatus.IdleInFailedTransaction,
             _ => SessionStatus.IdleInTransaction,
@@ -92,7 +100,7 @@ internal sealed class LocalSessions(GatewayServices core, OpenConnections connec
             Application = new SessionState(session)[SessionSettings.Application]!,
             Key = connection.Source?.Key,
             Address = connection.Source?.Address?.ToString(),
-            Port = connection.Port.ClientPort,
+            Port = connection.Link.ClientPort,
             TransactionBegan = session.Block?.BeganUnixMs,
             TransactionNode = session.Block?.Transaction is { } handle ? core.View.NameOf(new(handle.Node)) : null,
             QueryBegan = connection.QueryBeganUnixMs,

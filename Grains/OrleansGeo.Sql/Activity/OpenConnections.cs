@@ -7,8 +7,11 @@ internal sealed class OpenConnections(GatewayServices core, ProcessIds pids)
 {
     private const int SweptMin = 16;
 
+    private static readonly TimeSpan s_watchInterval = TimeSpan.FromSeconds(1);
+
     private readonly Dictionary<int, OpenConnection> _byPid = [];
     private int _sweepAt = SweptMin;
+    private bool _isWatching;
 
     /// <summary>Returns those that are not closed.</summary>
     public IEnumerable<OpenConnection> List()
@@ -17,40 +20,41 @@ internal sealed class OpenConnections(GatewayServices core, ProcessIds pids)
         return _byPid.Values;
     }
 
-    public OpenConnection? Find(int pid) => _byPid.GetValueOrDefault(pid) is { Port.IsClosed: false } found ? found : null;
+    public OpenConnection? Find(int pid) => _byPid.GetValueOrDefault(pid) is { Link.IsClosed: false } found ? found : null;
 
     /// <summary>
     /// True if another connection than the sender of a request executes a batch or is in a block, in the database with an id. Only here is
     /// a block known that has not used a table yet. One that is idle for longer than any transaction may be does not count.
     /// </summary>
     public bool AreAnyIn(RequestState scope, long database) => List().Any(one =>
-        one.DatabaseId == database && one.Port != scope.Options.CancelTarget
-        && (one.Running is not null
+        one.DatabaseId == database && one.Link != scope.Options.Link
+        && (one.IsActive
             || (one.State.Session.Block is not null && core.Host.Time.GetElapsedTime(one.IdleSince) <= GeoLimits.IdleTimeoutMax)));
 
     /// <summary>Records that a batch begins. Returns null if its connection is in another process.</summary>
     public OpenConnection? Begin(RequestState scope, ExecuteSqlBatch request, SessionState state, long nowUnixMs)
     {
-        if (scope.Options.CancelTarget is not { } port)
+        if (scope.Options.Link is not { } link)
         {
             return null;
         }
 
-        var connection = _byPid.TryGetValue(port.Pid, out var known) && known.Port == port ? known
-            : Add(scope, new(port, request.Database, scope.Options.Source, nowUnixMs));
+        var connection = _byPid.TryGetValue(link.Pid, out var known) && known.Link == link ? known
+            : Add(scope, new(core.Host, link, request.Database, scope.Options.Source, nowUnixMs));
         connection?.DatabaseId = core.DatabaseUse.IdOf(request.Database);
         connection?.Begin(request.Batch, state, nowUnixMs);
         return connection;
     }
 
-    /// <summary>Answers a cancel request of the protocol: cancels a request of this node, or asks the node that the request names.</summary>
+    /// <summary>Answers a cancel request of the protocol: cancels a statement of this node, or asks the node that it names.</summary>
     public async Task<GeoResult<SqlCancelAnswer>> CancelAsync(RequestState scope, CancelSql request)
     {
         if (request.Node == core.Host.Self.Id.Value)
         {
-            var port = core.Requests.All.Select(static one => one.Options.CancelTarget).FirstOrDefault(one => one?.Key == request.Key);
-            port?.Cancel();
-            return scope.Ok(new SqlCancelAnswer(port is not null));
+            var link = _byPid.Values.Where(static one => one.Link.IsTransferring).Select(static one => one.Link)
+                .Concat(core.Requests.All.Select(static one => one.Options.Link)).FirstOrDefault(one => one?.Key == request.Key);
+            link?.Cancel();
+            return scope.Ok(new SqlCancelAnswer(link is not null));
         }
 
         if (core.View.Version < ClusterVersion.TaggedFields || scope.IsOver
@@ -72,19 +76,42 @@ internal sealed class OpenConnections(GatewayServices core, ProcessIds pids)
             RemoveClosed();
         }
 
-        var pid = connection.Port.Pid = pids.Take(connection.Port.Pid);
+        var pid = connection.Link.Pid = pids.Take(connection.Link.Pid);
         if (pid == 0)
         {
             return null;
+        }
+
+        if (!_isWatching)
+        {
+            _isWatching = true;
+            core.Host.StartShared(this, static self => self.WatchAsync());
         }
 
         scope.Origin = scope.Origin with { Pid = pid };
         return _byPid[pid] = connection;
     }
 
+    // A transfer ends without a call to the node.
+    private async Task WatchAsync()
+    {
+        do
+        {
+            await Task.Delay(s_watchInterval, core.Host.Time);
+            var now = core.Host.Time.GetTimestamp();
+            foreach (var connection in List())
+            {
+                connection.Link.ObserveTransfer(now);
+            }
+        }
+        while (_byPid.Count > 0);
+
+        _isWatching = false;
+    }
+
     private void RemoveClosed()
     {
-        foreach (var (pid, _) in _byPid.Where(static one => one.Value.Port.IsClosed).ToArray())
+        foreach (var (pid, _) in _byPid.Where(static one => one.Value.Link.IsClosed).ToArray())
         {
             _byPid.Remove(pid);
             pids.Release(pid);

@@ -37,7 +37,10 @@ internal sealed class SessionGraph
         var sessions = _sessions.Select(one => new ClusterSession(
             one.Report, one.Node.Name, one.Node.Region, waits[one.Report.Origin].MaxBy(static wait => wait.Wait!.Ms),
             [.. waits[one.Report.Origin].SelectMany(BlockersOf).Select(held => PidOf(held.Session)).OfType<int>().Distinct().Order()]));
-        var locks = _locks.Concat(_locks.Where(static one => one.Wait is not null).SelectMany(BlockersOf))
+
+        // A holder of an advisory lock reports it itself, and a blocker may be a waiter.
+        var locks = _locks.Concat(_locks.Where(static one => one is { Wait: not null, Target.Kind: not LockKind.Advisory })
+                .SelectMany(BlockersOf))
             .Select(one => new ClusterLock(PidOf(one.Session), one))
             .DistinctBy(static one => (one.Lock.Session, one.Lock.Target, one.Lock.Mode, one.Lock.Wait is null))
             .OrderBy(static one => (one.Pid, one.Lock.Target.TableIdentity, one.Lock.Target.Kind, one.Lock.Target.Number))
@@ -45,7 +48,7 @@ internal sealed class SessionGraph
         return new([.. sessions], [.. locks], missing);
     }
 
-    // Returns the granted locks that are in the way. A waiter may have got its lock since it last asked.
+    // Returns the locks that are in the way. A waiter may have got its lock since it last asked.
     private IEnumerable<LockReport> BlockersOf(LockReport wait) =>
         wait.Wait!.Blockers.Select(one => new LockReport(_holders[one.Id].FirstOrDefault(), wait.Target, one.Mode, null))
             .Concat(_uses[wait.Target].Where(use => use.SchemaVersion < wait.SchemaVersion))

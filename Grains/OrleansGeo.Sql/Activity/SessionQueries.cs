@@ -11,6 +11,7 @@ internal sealed class SessionQueries(GatewayServices core, NodePoll nodes)
     public static void AddTo(RequestHandlers handlers, GatewayServices core, OpenConnections connections, ProcessIds pids)
     {
         var signals = new SessionSignals(core, connections);
+        core.Advisory.EndConnection = signals.End;
         handlers.Add<GetNodeSessions, NodeSessions>("node-sessions", new LocalSessions(core, connections, pids).ReportAsync);
         handlers.AddLocal<SignalSession, SqlCancelAnswer>("signal-session", signals.Signal);
         handlers.AddLocal<CancelRequests, SqlCancelAnswer>("cancel-requests", signals.Cancel);

@@ -17,9 +17,24 @@ internal sealed class SessionSignals(GatewayServices core, OpenConnections conne
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Answers with whether the session exists.</summary>
-    public SqlCancelAnswer Signal(SignalSession signal)
+    public SqlCancelAnswer Signal(SignalSession signal) =>
+        new(Stop(signal.Session, signal.Terminates ? SessionErrors.ConnectionTerminated : null));
+
+    /// <summary>Ends a connection as pg_terminate_backend does, but with another error.</summary>
+    public void End(SqlSessionLink link, GeoError reason)
     {
-        var (session, terminates) = (signal.Session, signal.Terminates);
+        link.End(reason);
+        if (connections.Find(link.Pid)?.Link == link)
+        {
+            Stop(new(link.Pid, HlcTimestamp.Zero), reason);
+        }
+    }
+
+    public SqlCancelAnswer Cancel(CancelRequests request) => new(!core.Requests.Cancel(request.Origins.Contains).IsEmpty);
+
+    // Without an ending, it only cancels what runs. Returns true if the session exists.
+    private bool Stop(WorkOrigin session, GeoError? ending)
+    {
         var connection = session.IsConnection ? connections.Find(session.Pid) : null;
         var transactions = core.Transactions.All.Where(one => !session.IsConnection && one.Origin == session).ToList();
         var cancelled = core.Requests.Cancel(origin => origin.Session == session);
@@ -28,31 +43,29 @@ internal sealed class SessionSignals(GatewayServices core, OpenConnections conne
             _ = new NodePoll(core, core.Host.NewRequest(s_timeout)).AskAllAsync(new CancelRequests(cancelled), ClusterVersion.Third);
         }
 
-        if (terminates)
+        if (ending is not null)
         {
-            connection?.Port.Terminate();
+            connection?.Link.End(ending);
             transactions.ForEach(static one => one.Terminate());
         }
 
-        _ = connection is null ? Task.CompletedTask : InterruptAsync(connection, terminates);
-        return new(connection is not null || transactions.Count > 0 || !cancelled.IsEmpty);
+        _ = connection is null ? Task.CompletedTask : InterruptAsync(connection);
+        return connection is not null || transactions.Count > 0 || !cancelled.IsEmpty;
     }
 
-    public SqlCancelAnswer Cancel(CancelRequests request) => new(!core.Requests.Cancel(request.Origins.Contains).IsEmpty);
-
-    // Only the token of the connection ends a stream of rows, or a wait for a silent node. A batch may also be on its way to this node.
-    private async Task InterruptAsync(OpenConnection connection, bool terminates)
+    // Only the link ends a transfer, or a wait for a silent node. A batch may also be on its way to this node.
+    private async Task InterruptAsync(OpenConnection connection)
     {
-        var batch = connection.Running;
-        if (batch is null)
+        var running = connection.Running is null ? null : connection.State;
+        if (running is null)
         {
-            connection.Port.Cancel();
+            connection.Link.Cancel();
         }
 
         await Task.Delay(s_patience, core.Host.Time);
-        if (terminates || (batch is not null && ReferenceEquals(connection.Running, batch)))
+        if (connection.Link.Ending is not null || (connection.State == running && connection.IsActive))
         {
-            connection.Port.Cancel();
+            connection.Link.Cancel();
         }
     }
 }

@@ -4,24 +4,22 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>Lets the <see cref="AdvisorySession"/> of a connection follow one batch: its statements, savepoints and transactions.</summary>
-internal sealed class AdvisoryBatch(GatewayServices core, RequestState scope, ExecuteSqlBatch request, SessionState state)
+internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, ExecuteSqlBatch request, SessionState state)
 {
     // A release that takes longer continues in the background.
     private static readonly TimeSpan s_releaseTime = TimeSpan.FromSeconds(3);
 
+    private readonly GatewayServices _core = sql.Core;
     private readonly SqlSessionLink _link = request.Batch.Session.Link!;
+
+    private NodeId NodeOfBlock => new(state.Session.Block?.Transaction?.Node ?? _core.Host.Self.Id.Value);
 
     // Null while the session continues.
     private GeoError? Ending
     {
         get
         {
-            // A link with locks that this node does not know was made before a restart.
-            if (_link.HasAdvisoryLocks && !(core.Advisory.Find(_link) is { } session && core.Advisory.Check(session)))
-            {
-                _link.End(AdvisoryErrors.Lost);
-            }
-
+            FindSession();
             return _link.Ending;
         }
     }
@@ -31,21 +29,21 @@ internal sealed class AdvisoryBatch(GatewayServices core, RequestState scope, Ex
     public async ValueTask BeforeAsync(SessionAction action)
     {
         await FollowAsync();
-        StepErrors.Require(action is SessionAction.Parse or SessionAction.Define && !_link.IsClosed ? Ending : null);
+        StepErrors.Require(action is SessionAction.Parse or SessionAction.Define && !_link.IsClosing ? Ending : null);
     }
 
     /// <summary>Call it after the last action.</summary>
     public async ValueTask EndAsync()
     {
         await FollowAsync();
-        core.Advisory.Find(_link)?.Idle = SessionSettings.DurationOf(state.Changed, SessionSettings.IdleTimeout) is { } timeout
-            ? (core.Host.Time.GetTimestamp(), timeout)
+        _core.Advisory.Find(_link)?.Idle = SessionSettings.DurationOf(state.Changed, SessionSettings.IdleTimeout) is { } timeout
+            ? (_core.Host.Time.GetTimestamp(), timeout)
             : null;
     }
 
     /// <summary>Returns a LOCK TABLE whose wait counts as one of the session in the search for deadlocks.</summary>
     public SessionQuery WithClaim(SessionQuery locking) =>
-        core.Advisory.Find(_link) is { } session ? With(locking, session.BeginStatement(level: 0)) : locking;
+        _core.Advisory.Find(_link) is { } session ? With(locking, session.BeginStatement(level: 0)) : locking;
 
     /// <summary>Executes statements with the locks of the session. One that calls their functions is the only one.</summary>
     public async ValueTask<QueryOutcomes> RunAsync(SessionAction.Run run, SessionTransaction transaction)
@@ -56,14 +54,15 @@ internal sealed class AdvisoryBatch(GatewayServices core, RequestState scope, Ex
             return new([], ending);
         }
 
-        if ((core.Advisory.Find(_link) ?? await BeginAsync(run)) is not { } session)
+        if ((_core.Advisory.Find(_link) ?? await BeginAsync(run)) is not { } session)
         {
             return await transaction.RunAsync(run);
         }
 
         var (block, remaining) = (state.Block, scope.Remaining);
         var commitsWrites = run.Commit != CommitCause.None && (block.HasWritten || Array.Exists(run.Queries, static query => query.Writes));
-        var isHere = session.RunsOn == core.Host.Self.Id;
+        session.RunsOn = NodeOfBlock;
+        var isHere = session.RunsOn == _core.Host.Self.Id;
 
         // A tool for migrations waits for as long as the migration of another takes.
         var mayWaitLong = calls && isHere && !commitsWrites
@@ -80,6 +79,7 @@ internal sealed class AdvisoryBatch(GatewayServices core, RequestState scope, Ex
             if (run.Commit != CommitCause.None && outcomes.Error is { Kind: GeoErrorKind.OutcomeUnknown })
             {
                 session.ForbidSentCommits();
+                session.DelayReleases(session.ConfirmedDraft is { } draft ? EndDraftAsync(draft) : Task.CompletedTask);
             }
 
             scope.SetRemaining(mayWaitLong ? remaining : scope.Remaining);
@@ -98,20 +98,50 @@ internal sealed class AdvisoryBatch(GatewayServices core, RequestState scope, Ex
     private static SessionQuery With(SessionQuery query, SqlAdvisoryClaim claim) =>
         query with { Sql = query.Sql with { Connection = query.Sql.Connection! with { Advisory = claim } } };
 
+    // A session whose locks are lost is ended, and so is a link with locks that this node had before a restart.
+    private AdvisorySession? FindSession()
+    {
+        if (_core.Advisory.Find(_link) is { } session)
+        {
+            return _core.Advisory.Check(session) ? session : null;
+        }
+
+        if (_link.HasAdvisoryLocks)
+        {
+            _link.End(AdvisoryErrors.Lost);
+        }
+
+        return null;
+    }
+
+    // Without rows, a draft is published after its confirmation, and no intent makes the next holder wait for that.
+    private async Task EndDraftAsync(string id)
+    {
+        while (await _core.RefreshSystemAsync(_core.Host.NewRequest(s_releaseTime)) is not null)
+        {
+            await Task.Delay(s_releaseTime, _core.Host.Time);
+        }
+
+        while (_core.View.Drafts.ContainsKey(id))
+        {
+            await sql.Drafts.Recovery.EndAsync(id);
+        }
+    }
+
     // Releases the locks of the transactions and savepoints that have ended.
     private async ValueTask FollowAsync()
     {
         var hasDiscarded = state.TakeHasDiscarded();
-        if (Ending is not null || core.Advisory.Find(_link) is not { } session)
+        if (FindSession() is not { } session)
         {
             return;
         }
 
-        (session.Idle, session.RunsOn) = (null, new(state.Session.Block?.Transaction?.Node ?? core.Host.Self.Id.Value));
-        await AwaitAsync(hasDiscarded || _link.IsClosed ? session.ReleaseAllAsync() : session.ReturnToAsync(state.AdvisoryLevel));
-        if (session.IsEmpty && (state.Session.Block is null || _link.IsClosed))
+        (session.Idle, session.RunsOn) = (null, NodeOfBlock);
+        await AwaitAsync(hasDiscarded || _link.IsClosing ? session.ReleaseAllAsync() : session.ReturnToAsync(state.AdvisoryLevel));
+        if (session.IsEmpty && (state.Session.Block is null || _link.IsClosing))
         {
-            await core.Advisory.EndAsync(session, reason: null);
+            await _core.Advisory.EndAsync(session, reason: null);
         }
     }
 
@@ -123,10 +153,12 @@ internal sealed class AdvisoryBatch(GatewayServices core, RequestState scope, Ex
             return null;
         }
 
-        await core.RequireVersionAsync(scope, ClusterVersion.Third, "a statement takes an advisory lock", "sql");
-        return core.View.Version < ClusterVersion.Third ? null : core.Advisory.Add(_link, request.Database);
+        await _core.RequireVersionAsync(scope, ClusterVersion.Third, "a statement takes an advisory lock", "sql");
+        return _core.View.Version < ClusterVersion.Third ? null : _core.Advisory.Add(_link, request.Database);
     }
 
-    private Task AwaitAsync(Task release) =>
-        release.IsCompleted ? release : Task.WhenAny(release, Task.Delay(s_releaseTime, core.Host.Time));
+    // A terminated connection has little time for its last answers. Only its rollback waits.
+    private Task AwaitAsync(Task release) => release.IsCompleted ? release
+        : _link is { Ending: not null, IsClosing: false } ? Task.CompletedTask
+        : Task.WhenAny(release, Task.Delay(s_releaseTime, _core.Host.Time));
 }

@@ -33,6 +33,9 @@ internal sealed class AdvisoryClient : IDisposable
     /// <summary>The row locks of the transaction.</summary>
     public LockHolder Holder { get; set; }
 
+    /// <inheritdoc cref="AdvisoryCall.Draft"/>
+    public string? Draft { get; set; }
+
     /// <summary>True if the statement has made a call, which must be taken back before it runs again.</summary>
     public bool HasCalled { get; private set; }
 
@@ -55,29 +58,40 @@ internal sealed class AdvisoryClient : IDisposable
 
     /// <inheritdoc cref="OpenTransaction.Fence"/>
     public async Task<GeoError?> ConfirmAsync(RequestState scope) =>
-        PlantedBug.Is(BugCommitsUnconfirmed) ? null : (await AskAsync(scope, new(AdvisoryAction.Confirm))).Error;
+        PlantedBug.Is(BugCommitsUnconfirmed) ? null : (await AskAsync(scope, new(AdvisoryAction.Confirm) { Draft = Draft })).Error;
 
     /// <summary>Makes a call, and waits if it asks for that. Returns <see cref="RangeOutcome.AdvisoryAnswer.IsDone"/>.</summary>
     /// <exception cref="StoreFailedException">The call has failed, or may not wait any longer.</exception>
     public async Task<bool> CallAsync(RequestState scope, AdvisoryCall call, TimeSpan? waitMax = null)
     {
-        HasCalled = true;
+        (HasCalled, Holder.Origin) = (true, scope.Origin);
         call = call with { Part = _part };
+        var isDone = true;
         if (call.Wait == AdvisoryWait.None)
         {
-            return Require(await AskAsync(scope, call)).IsDone;
+            isDone = Require(await AskAsync(scope, call)).IsDone;
+        }
+        else
+        {
+            try
+            {
+                await WaitAsync(scope, call, waitMax);
+            }
+            finally
+            {
+                Holder.NoteWaiting(null);
+                Holder.IsRepeatable = false;
+            }
         }
 
-        try
+        // The statement was cancelled before it got the lock, so its client will not release it.
+        if (isDone && scope.IsOver && call is { Action: AdvisoryAction.Lock, IsOfTransaction: false })
         {
-            await WaitAsync(scope, call, waitMax);
-            return true;
+            await AskAsync(_core.Host.NewRequest(s_callTimeout), call with { Action = AdvisoryAction.Unlock });
+            throw new StoreFailedException(SqlErrors.OutOfTime);
         }
-        finally
-        {
-            Holder.NoteWaiting(null);
-            Holder.IsRepeatable = false;
-        }
+
+        return isDone;
     }
 
     // A lock that may have been taken is released, so its outcome is never unknown to the client.
@@ -125,7 +139,7 @@ internal sealed class AdvisoryClient : IDisposable
     private async Task<AdvisoryEntry?> SearchAsync(AdvisoryId id, ImmutableArray<AdvisoryEntry> blockers)
     {
         var blocker = blockers[_core.Host.Prng.Below(blockers.Length)];
-        var awaited = new RowLock(AdvisoryKeys.Lock(table: 0, id), blocker.Owner);
+        var awaited = new RowLock(AdvisoryKeys.Awaited(id), blocker.Owner);
 
         // A waiter that only other waiters keep back is the preferred victim, because it can overtake them instead of failing.
         Holder.IsRepeatable = !blocker.IsGranted;

@@ -304,6 +304,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         }
         else
         {
+            _advisory?.Draft = Draft.Record.Id;
             (at, error) = await new DraftRun(sql, Draft).CommitAsync(scope, commit);
         }
 

@@ -17,12 +17,19 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
     private const string Partly = "the statement was executed in part";
 
     private static readonly TimeSpan s_announceTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_cancelTimeout = TimeSpan.FromSeconds(2);
+
+    // An undoing that takes longer continues in the background.
+    private static readonly TimeSpan s_undoTime = TimeSpan.FromSeconds(10);
 
     private readonly GatewayServices _core = sql.Core;
     private readonly RequestState _scope = request.Scope;
     private readonly StoreCalls _calls = new(sql.Core, request);
     private bool _hasChanged;
     private bool _isInLastStep;
+
+    // A timeout, a closed connection or a stopping node leaves an operation running.
+    private bool IsCancelled => _scope.IsCancelled || (_scope.Options.Link is { IsCancelled: true } && _scope.IsOver);
 
     /// <summary>Returns the notices; null if nothing was done, and the statement must be planned again.</summary>
     public async Task<List<string>?> TryRunAsync()
@@ -61,7 +68,8 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
             }
             catch (StoreFailedException failure) when (_hasChanged && failure.Error.Kind != GeoErrorKind.OutcomeUnknown)
             {
-                throw StepErrors.Unknown($"{Partly}, and then a step ended with this error: {failure.Error.Detail}");
+                throw IsCancelled ? new SqlException(SqlStates.QueryCanceled, $"{SessionErrors.Cancelled}; {Partly}")
+                    : StepErrors.Unknown($"{Partly}, and then a step ended with this error: {failure.Error.Detail}");
             }
 
             first += Math.Max(1, drafted.Length);
@@ -148,10 +156,10 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
 
             if (await _core.AwaitViewAsync(_scope, _core.View.Applied.Next) is not null)
             {
-                throw StepErrors.Unknown(
-                    $"the request has ended, but the operation {begun.Id} continues ({begun.What}); "
-                    + (_isInLastStep ? "watch the operation" : $"{Partly}, and its later steps will not run; check the table")
-                    + (_scope.IdempotencyKey is null ? "" : ", or repeat the request with the same idempotency key"), begun.Id);
+                // To undo the drop of an index would be to build it again.
+                return IsCancelled && step.Call is not WorkOnIndex { Work: IndexWork.Drop }
+                    ? await CancelAsync(step, begun)
+                    : throw Continues(begun);
             }
         }
 
@@ -162,6 +170,31 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
             + "failed, or the table was changed again; check the table, and send the missing statements with a new idempotency key",
             step.Offset);
     }
+
+    // It waits for the end of the operation, so that the client can repeat its statement at once.
+    private async Task<SqlException?> CancelAsync(DefinitionStep.Operation step, OperationInfo begun)
+    {
+        var cancelled = await sql.CancelOperationAsync(begun.Id, new(s_cancelTimeout) { Source = _scope.Options.Source });
+        var isDecided = cancelled.IsOk || StepErrors.IsRefusal(cancelled.Error);
+        var own = _core.Host.NewRequest(isDecided && _scope.Options.Link?.Ending is null ? s_undoTime : TimeSpan.Zero);
+        do
+        {
+            if (_core.View.Operations.GetValueOrDefault(begun.Id) is { HasEnded: true } ended)
+            {
+                return step.ErrorOf(ended);
+            }
+        }
+        while (await _core.AwaitViewAsync(own, _core.View.Applied.Next) is null);
+
+        return cancelled.IsOk
+            ? new(SqlStates.QueryCanceled, $"{SessionErrors.Cancelled}; the operation {begun.Id} is being undone", step.Offset)
+            : throw Continues(begun);
+    }
+
+    private StoreFailedException Continues(OperationInfo begun) => StepErrors.Unknown(
+        $"the request has ended, but the operation {begun.Id} continues ({begun.What}); "
+        + (_isInLastStep ? "watch the operation" : $"{Partly}, and its later steps will not run; check the table")
+        + (_scope.IdempotencyKey is null ? "" : ", or repeat the request with the same idempotency key"), begun.Id);
 
     // The next request may go to another node, which must know the end of the operation too. A node that is late finds it out itself.
     private async Task AnnounceAsync()

@@ -39,7 +39,7 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
 
     private async ValueTask<GeoResult<SqlResults>> RunWithClaimAsync(PartRequest request, SqlAdvisoryClaim claim)
     {
-        var holder = new LockHolder(core, request.Scope.Began);
+        var holder = new LockHolder(core, request.Scope.Began) { Origin = request.Scope.Origin };
         using var advisory = new AdvisoryClient(core, claim, holder);
         try
         {

@@ -48,13 +48,15 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         }
         finally
         {
-            connection?.End(sql.Core.Host.Time, now);
+            connection?.End(now);
         }
 
         // Only a failed statement leaves such rows. An error of their removal would replace the answer with the session.
         scope.RowsToRemove = null;
         var answer = _machine.ToAnswer(sql.Core.Host.Self.Id.Value);
-        return scope.Ok(scope.IsCancelled && answer.Error is { } late ? answer with { Error = SessionErrors.OfCancelled(late) } : answer);
+        return scope.Ok(scope.IsCancelled && answer.Error is { } late
+            ? answer with { Error = SessionErrors.OfCancelled(late, request.Batch.Session.Link?.Ending) }
+            : answer);
     }
 
     private async Task<GeoError?> RefusalOfStartAsync()
@@ -228,7 +230,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private AdvisoryBatch NewAdvisory()
     {
         _machine.State.TakeHasDiscarded();
-        return new(sql.Core, scope, request, _machine.State);
+        return new(sql, scope, request, _machine.State);
     }
 
     private ExecuteSql RequestOf(SqlText text) => new(request.Database, text, ReadBound.Strong);

@@ -50,17 +50,23 @@ internal static class SessionViews
             """)
             .With("locktype", static one => TypeOf(one.Lock.Target))
             .WithCatalog("database", static (one, catalog) => OidOf(one.Lock.Target.Database, catalog))
-            .With("relation", static one => ObjectOids.Of(one.Lock.Target.TableIdentity))
+            .With("relation", static one => AdvisoryOf(one) is null ? ObjectOids.Of(one.Lock.Target.TableIdentity) : (long?)null)
             .With("page", static one => one.Lock.Target is { Kind: LockKind.Row } row ? row.Number >>> 33 : null)
             .With("tuple", static one => one.Lock.Target is { Kind: LockKind.Row } row ? row.Number & short.MaxValue : null)
+            .With("classid", static one => AdvisoryOf(one)?.Number >>> 32)
+            .With("objid", static one => AdvisoryOf(one)?.Number & uint.MaxValue)
+            .With("objsubid", static one => AdvisoryOf(one) is { } advisory ? advisory.IsPair ? 2 : 1 : (long?)null)
             .With("pid", static one => one.Pid)
             .With("mode", static one => one.Lock.Mode)
             .With("granted", static one => one.Lock.Wait is null)
             .With("waitstart", static one => one.Lock.Wait?.Began * 1_000)
-            .WithConstant(null, "transactionid", "classid", "objid", "objsubid")
+            .WithConstant(null, "transactionid")
             .OfLive(SessionCalls.ListAsync, static all => all.Locks);
 
-    private static string TypeOf(LockTarget target) => target.Kind == LockKind.Row ? "tuple" : "relation";
+    private static LockTarget? AdvisoryOf(ClusterLock one) => one.Lock.Target.Kind == LockKind.Advisory ? one.Lock.Target : null;
+
+    private static string TypeOf(LockTarget target) =>
+        target.Kind switch { LockKind.Row => "tuple", LockKind.Table => "relation", _ => "advisory" };
 
     private static (string? Type, string? Event) WaitOf(ClusterSession session) => session switch
     {

@@ -57,10 +57,18 @@ internal sealed class SimSqlConnection(IGeoStore store, string database, bool is
         new("tester", isOptimistic ? SqlSession.NoSettings.Add(SessionSettings.Optimistic, "on") : SqlSession.NoSettings)
         {
             IsInProcess = true,
-            Link = new(static () => { }),
+            Link = new(0, static () => { }, static () => { }),
         };
 
-    public RequestOptions Options { get; init; } = new(TimeSpan.FromSeconds(30));
+    /// <summary>With a <see cref="RequestOptions.Link"/>, its node lists it as a connection.</summary>
+    public RequestOptions Options
+    {
+        get;
+        init => (field, Session) = (value, Session with { Link = value.Link ?? Session.Link });
+    } = new(TimeSpan.FromSeconds(30));
+
+    /// <summary>The last batch.</summary>
+    public Task Sent { get; private set; } = Task.CompletedTask;
 
     /// <summary>Returns a statement with parameters in the text format, whose types are inferred.</summary>
     public static SqlCommand Command(string text, params string?[] values) =>
@@ -71,14 +79,23 @@ internal sealed class SimSqlConnection(IGeoStore store, string database, bool is
         SendAsync(new(Session, [Command(text) with { IsSimple = true }]), cancellation);
 
     /// <summary>Ends the connection, as the SQL port does when its client has left.</summary>
-    public Task<SimSqlAnswer> CloseAsync()
+    public async Task<SimSqlAnswer> CloseAsync()
     {
-        Session.Link!.IsClosed = true;
-        return QueryAsync("ROLLBACK");
+        Session.Link!.IsClosing = true;
+        var answer = await QueryAsync("ROLLBACK");
+        Session.Link.IsClosed = true;
+        return answer;
     }
 
     /// <summary>Sends a batch. If the request itself fails, its error is that of the answer, and the session stays as it is.</summary>
-    public async Task<SimSqlAnswer> SendAsync(SqlBatch batch, CancellationToken cancellation = default)
+    public Task<SimSqlAnswer> SendAsync(SqlBatch batch, CancellationToken cancellation = default)
+    {
+        var answer = AskAsync(batch, cancellation);
+        Sent = answer;
+        return answer;
+    }
+
+    private async Task<SimSqlAnswer> AskAsync(SqlBatch batch, CancellationToken cancellation)
     {
         var sent = await store.ExecuteSqlBatchAsync(database, batch, Options, cancellation);
         Session = sent.Value?.Session ?? Session;

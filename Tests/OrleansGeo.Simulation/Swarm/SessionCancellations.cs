@@ -79,8 +79,8 @@ internal sealed class SessionCancellations : SwarmFeature
 
     private async Task<GeoError?> SendAsync(IGeoStore store, string[] queries)
     {
-        var port = new SqlCancelTarget(0, static () => { }, static () => { });
-        var connection = new SimSqlConnection(store, Database) { Options = s_options with { CancelTarget = port } };
+        var link = new SqlSessionLink(0, static () => { }, static () => { });
+        var connection = new SimSqlConnection(store, Database) { Options = s_options with { Link = link } };
         GeoError? error = null;
         foreach (var query in queries)
         {
@@ -88,8 +88,7 @@ internal sealed class SessionCancellations : SwarmFeature
             await DelayAsync(1, 100);
         }
 
-        await connection.QueryAsync("ROLLBACK");
-        port.IsClosed = true;
+        await connection.CloseAsync();
         return error;
     }
 

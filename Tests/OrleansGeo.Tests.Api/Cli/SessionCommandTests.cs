@@ -9,6 +9,7 @@ namespace OrleansGeo.Tests.Api.Cli;
 public sealed class SessionCommandTests(ShopCluster shop) : IClassFixture<ShopCluster>
 {
     [Fact]
+    [Long]
     public async Task Idle_transaction_shows_in_the_status_and_is_terminated()
     {
         var table = await shop.NewTableAsync();
@@ -38,5 +39,20 @@ public sealed class SessionCommandTests(ShopCluster shop) : IClassFixture<ShopCl
         await geo.OkAsync("sessions", "terminate", pid, "--database", "shop");
         Assert.Equal("FATAL 57P01, closed", await holder.ReadAsync());
         await geo.OkAsync("status");
+    }
+
+    [Fact]
+    [Long]
+    public async Task Advisory_locks_are_listed_with_their_numbers()
+    {
+        await using var node = await LoopbackNode.StartAsync(shop.Cluster.StoreOf(1));
+        await using var host = await PostgresHost.StartAsync(shop, node: 2);
+        await using var holder = await host.ConnectAsync();
+        using var geo = new Geo(node.Address);
+        await holder.Query("SELECT pg_advisory_lock(-5), pg_advisory_lock_shared(1, -2)").ReadAsync();
+
+        var locks = await geo.OkAsync("sessions", "locks");
+        Assert.Matches($"\n{holder.Key.ProcessId} +shop +-5 +advisory +ExclusiveLock +granted", locks);
+        Assert.Matches($"\n{holder.Key.ProcessId} +shop +1, -2 +advisory +ShareLock +granted", locks);
     }
 }

@@ -19,6 +19,7 @@ public sealed class AdvisoryLockProtocolTests(ShopCluster shop) : IClassFixture<
     }
 
     [Fact]
+    [Long]
     public async Task An_idle_connection_learns_that_it_has_lost_its_lock()
     {
         await using var host = await PostgresHost.StartAsync(shop);

@@ -27,6 +27,7 @@ public sealed class TerminationTests(ShopCluster shop) : IClassFixture<ShopClust
     }
 
     [Fact]
+    [Long]
     public async Task Connection_that_terminates_itself_gets_the_earlier_results_and_one_error()
     {
         await using var host = await PostgresHost.StartAsync(shop);

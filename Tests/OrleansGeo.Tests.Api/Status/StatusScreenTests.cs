@@ -66,7 +66,8 @@ public sealed class StatusScreenTests(ITestOutputHelper output)
         }).ToView();
 
         Assert.Equal(
-            ["lock-waits n2 n3", "idle-transactions n3"], status.Problems.Select(static one => $"{one.Code} {string.Join(' ', one.Nodes)}"));
+            ["lock-waits n2 n3", "idle-transactions n3"],
+            status.Problems.Select(static one => $"{one.Code} {string.Join(' ', one.Nodes)}"));
         Assert.Equal(("warning", "a request has been waiting for a lock for 14 s"), (status.State, status.Problems[0].Text));
     }
 

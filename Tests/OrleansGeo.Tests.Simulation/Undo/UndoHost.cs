@@ -20,7 +20,7 @@ internal static class UndoHost
     {
         var connection = new SimSqlConnection(host.StoreOf(new(node))!, database)
         {
-            Options = SqlHost.Patient with { CancelTarget = new(0, static () => { }, static () => { }) },
+            Options = SqlHost.Patient with { Link = new(0, static () => { }, static () => { }) },
         };
         return sql => host.Ask(node, _ => connection.QueryAsync(sql)).ToString();
     }

@@ -7,7 +7,7 @@ using OrleansGeo.Sql;
 namespace OrleansGeo.Tests.Simulation.Sql.Activity;
 
 /// <summary>A connection that its node knows, like one of the SQL port.</summary>
-internal sealed record PortConnection(SimSqlConnection Sql, SqlCancelTarget Port)
+internal sealed record PortConnection(SimSqlConnection Sql, SqlSessionLink Port)
 {
     public int Pid => Port.Pid;
 }
@@ -37,12 +37,13 @@ internal sealed class ActivityStory : IRequestLog
     public PortConnection Connect(int node, string name, string first = "", string? key = null)
     {
         PortConnection? connection = null;
-        var port = new SqlCancelTarget(0, static () => { }, () => Host.Begin(async () =>
+        var port = new SqlSessionLink(0, static () => { }, () => Host.Begin(async () =>
         {
-            await connection!.Sql.QueryAsync("ROLLBACK");
-            connection.Port.IsClosed = true;
+            await Task.Yield();
+            await connection!.Sql.Sent;
+            await connection.Sql.CloseAsync();
         }));
-        var options = SqlHost.Patient with { CancelTarget = port, Source = new(key, null, null, null) };
+        var options = SqlHost.Patient with { Link = port, Source = new(key, null, null, null) };
         connection = new(new(Host.StoreOf(new(node))!, SqlHost.Database) { Options = options }, port);
         Assert.Null(Locks.Finish(Locks.Start(connection.Sql, $"SET application_name = '{name}'")).Error);
         Assert.Null(Locks.Finish(Locks.Start(connection.Sql, first)).Error);

@@ -19,6 +19,7 @@ public sealed class SessionEndTests
     private readonly ActivityStory _story = new();
 
     [Fact]
+    [Long]
     public void A_terminated_holder_in_another_region_frees_its_waiter()
     {
         var holder = _story.Connect(Europe, "holder", Hold);

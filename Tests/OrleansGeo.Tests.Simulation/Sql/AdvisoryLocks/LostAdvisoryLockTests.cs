@@ -137,7 +137,7 @@ public sealed class LostAdvisoryLockTests
     {
         var holder = _story.Connect(2);
         _story.Send(holder, text);
-        holder.Session.Link!.IsClosed = isClosed;
+        holder.Session.Link!.IsClosing = isClosed;
         Host.RunFor(6_000);
         Assert.Equal(("t", state), (_story.Send(_story.Connect(1), Try), holder.Session.Link.Ending?.Facts![SqlFacts.State]));
     }
