@@ -47,7 +47,7 @@ internal sealed class SharedCall(NodeRecord to, RangeId range, RequestKind kind)
 
         if (request.Operation.Unwrapped is RangeOperation.WriteIntents intents)
         {
-            AddKeys(intents.Stage?.Keys ?? []);
+            AddKeys(intents.Stage?.Keys ?? intents.UnstagedKeys);
             _bytes += (intents.Cleanup?.Count ?? 0) * WriteOverheadBytes;
             foreach (var commit in intents.Cleanup?.Commits ?? [])
             {

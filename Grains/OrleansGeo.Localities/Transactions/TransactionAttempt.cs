@@ -108,13 +108,15 @@ internal sealed class TransactionAttempt(
         RangeOperation Ask(KeyPart part)
         {
             Cover(part);
-            var stage = stages && _spans is null && part.Positions.Contains(0) ? new Staging(Listed, mayMove, request) : null;
+            var listsKeys = _spans is null && part.Positions.Contains(0);
+            var stage = stages && listsKeys ? new Staging(Listed, mayMove, request) : null;
             return new RangeOperation.WriteIntents(tag, at, part.Of(plan.Writes), plan.ChecksOf(part), stage)
             {
                 IsHeavy = part.IsHeavy,
                 IsSizeChecked = plan.IsSizeChecked,
                 Requests = plan.RequestsOf(part),
                 Cleanup = Carry(part)?.Operation(),
+                UnstagedKeys = !stages && listsKeys && part.Positions.Count < plan.Keys.Length ? Listed : [],
             };
         }
     }

@@ -48,14 +48,15 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
     public async Task<(TransactionRecord? Record, HlcTimestamp? Above)> PushAsync(TransactionTag tag, TimeSpan timeout)
     {
         var scope = core.Host.NewRequest(timeout);
-        if ((await AskAsync(scope, tag, mustEnd: false)).Outcome is not RangeOutcome.CurrentRecord { Record: var record })
+        if ((await AskAsync(scope, tag, mustEnd: false)).Outcome is not RangeOutcome.CurrentRecord { Record: var record } current)
         {
             return default;
         }
 
         // The search counts as a read, so an intent that is missing gets a later timestamp. The commit is at or above each intent.
         var at = HlcTimestamp.Later(core.Host.Clock, record?.Timestamp ?? HlcTimestamp.Zero);
-        if (IsDecided(record) || await IsCompleteAsync(scope, tag, record?.Keys ?? [tag.Anchor], at) is not false)
+        var keys = record?.Keys ?? (current.UnstagedKeys.IsEmpty ? [tag.Anchor] : current.UnstagedKeys);
+        if (IsDecided(record) || await IsCompleteAsync(scope, tag, keys, at) is not false)
         {
             return (record, null);
         }

@@ -31,7 +31,12 @@ internal abstract partial record RangeOutcome
 
     /// <summary>The current transaction record; null when there is none.</summary>
     [Encoded(18)]
-    public sealed record CurrentRecord(TransactionRecord? Record, WanPath? QuorumPath) : RangeOutcome;
+    public sealed record CurrentRecord(TransactionRecord? Record, WanPath? QuorumPath) : RangeOutcome
+    {
+        /// <summary>Without a record, the keys that it would have listed if it had been staged; empty if they are not known.</summary>
+        [Since(3)]
+        internal ImmutableArray<Key> UnstagedKeys { get; init; } = [];
+    }
 
     /// <summary>The cleanup is done.</summary>
     /// <param name="CommittedAt">For each record to commit, its commit timestamp; null when it was aborted instead.</param>
@@ -91,6 +96,14 @@ internal abstract partial record RangeOutcome
         /// <summary>For a refresh that does not hold, a key that another transaction has written or is writing, if one is known.</summary>
         [Since(2)]
         internal Key? Changed { get; init; }
+
+        /// <summary>The timestamp of that commit; zero if it is not known.</summary>
+        [Since(3)]
+        internal HlcTimestamp ChangedAt { get; init; }
+
+        /// <summary>The coordinator of that transaction, if it still has its intent.</summary>
+        [Since(3)]
+        internal NodeId ChangedBy { get; init; }
     }
 
     /// <summary>Other transactions have locked these keys. This copy of the operation has read and written nothing.</summary>

@@ -39,6 +39,10 @@ internal abstract partial record RangeOperation
         /// </summary>
         [Since(3)]
         internal Finish? Cleanup { get; init; }
+
+        /// <summary>For the range of the anchor, the keys of a transaction that stages no record. A scan needs them to push it.</summary>
+        [Since(3)]
+        internal ImmutableArray<Key> UnstagedKeys { get; init; } = [];
     }
 
     /// <summary>

@@ -156,7 +156,8 @@ internal sealed class RecordEvaluator(
 
         if (!decision.IsNew)
         {
-            return new NextStep.Answer(new RangeOutcome.CurrentRecord(decision.Record, null));
+            var unstaged = decision.Record is null ? data.Intents.UnstagedKeysOf(tag.Id) : [];
+            return new NextStep.Answer(new RangeOutcome.CurrentRecord(decision.Record, null) { UnstagedKeys = unstaged });
         }
 
         // A transaction that has staged nothing learns only here how its request has ended meanwhile.

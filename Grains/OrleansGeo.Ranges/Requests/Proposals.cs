@@ -97,6 +97,12 @@ internal sealed class Proposals(Node node, RangeReplica replica)
                 turn.AfterWrite(replica, write, isOwnEntry ? Made(write, entry.Index, path) : replica.Lease.NotLeaseholder());
                 break;
             case PendingIntentWrite intentWrite:
+                var operation = intentWrite.Operation;
+                if (!intentWrite.Staged && (operation.Stage?.Keys ?? operation.UnstagedKeys) is [_, ..] keys)
+                {
+                    replica.Data.Intents.NoteUnstaged(operation.Transaction.Id, keys);
+                }
+
                 turn.AfterWrite(
                     replica, intentWrite, intentWrite.Term == entry.Term ? intentWrite.Outcome(path) : replica.Lease.NotLeaseholder());
                 break;

@@ -3,8 +3,8 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// Pushes the transactions that keep a scan waiting while they wait for a lock in another range. Otherwise a scan would wait for the slowest
-/// of all that it meets. They continue, and commit above the scan. One that has written all its intents is left to finish.
+/// Pushes the transactions that keep a scan waiting while they wait for a lock in another range. Otherwise a scan would wait for the
+/// slowest of all that it meets. They continue, and commit above the scan. One that has written all its intents is left to finish.
 /// </summary>
 internal sealed class ImpatientScans(IReplicaHost host, RangeData data, WaitingReads reads, IRequestRunner runner)
 {

@@ -198,6 +198,12 @@ internal sealed class IntentTable
         }
     }
 
+    /// <inheritdoc cref="TransactionKeys.Unstaged"/>
+    public ImmutableArray<Key> UnstagedKeysOf(TransactionId id) => _byTransaction.GetValueOrDefault(id)?.Unstaged ?? [];
+
+    /// <summary>Notes the <see cref="TransactionKeys.Unstaged"/> keys in memory, so that a scan can push the transaction.</summary>
+    public void NoteUnstaged(TransactionId id, ImmutableArray<Key> keys) => _byTransaction.GetValueOrDefault(id)?.Unstaged = keys;
+
     /// <summary>Notes that the range refuses the schema versions with which the present intents may have been written.</summary>
     public void NoteFence()
     {

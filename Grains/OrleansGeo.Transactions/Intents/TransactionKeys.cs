@@ -28,6 +28,9 @@ internal sealed class TransactionKeys(MonoTime since) : IReadOnlyCollection<Key>
     /// <summary>True if its first intent was written after the last schema fence of the range. False if that is not known.</summary>
     public bool HasCurrentSchema { get; set; }
 
+    /// <summary>All its keys, if its anchor is here and was written without a record; empty if they are not known.</summary>
+    public ImmutableArray<Key> Unstaged { get; set; } = [];
+
     public int Count { get; private set; }
 
     public void Add(Key key)
