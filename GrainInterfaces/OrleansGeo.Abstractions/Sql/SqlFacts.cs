@@ -27,6 +27,9 @@ internal static class SqlFacts
     /// <summary>The timestamp of the commit that has caused a conflict.</summary>
     public const string Writer = "writer";
 
+    /// <summary>The name of the node on which that transaction runs.</summary>
+    public const string WriterNode = "writerNode";
+
     /// <summary>The number of statements from the beginning of the text whose changes stay, if there are any.</summary>
     public const string Completed = "completed";
 

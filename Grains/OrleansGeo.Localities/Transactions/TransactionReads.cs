@@ -168,7 +168,7 @@ internal sealed class TransactionReads(GatewayServices core)
     public static Refreshed Summed(List<CallEnd> ends, GeoError? error)
     {
         var (holds, mayHoldLater) = (true, true);
-        Key? changed = null;
+        RangeOutcome.ConditionChecked? cause = null;
         foreach (var end in ends)
         {
             if (end.Outcome is not RangeOutcome.ConditionChecked check)
@@ -178,10 +178,10 @@ internal sealed class TransactionReads(GatewayServices core)
 
             holds &= check.Holds;
             mayHoldLater &= check.Holds || check.MayHoldLater;
-            changed = check.MayHoldLater ? changed ?? check.Changed : check.Changed ?? changed;
+            cause = check.Changed is null ? cause : check.MayHoldLater ? cause ?? check : check;
         }
 
-        return new(holds, mayHoldLater, error, changed);
+        return new(holds, mayHoldLater, error, cause?.Changed, cause is null ? default : new(cause.ChangedAt, cause.ChangedBy));
     }
 
     /// <summary>
@@ -233,17 +233,24 @@ internal readonly record struct RangeReads(
     Dictionary<Key, FoundValue> Found, HlcTimestamp[] ReadAt, HlcTimestamp[] Clocks, List<(KeySpan Held, HlcTimestamp Clock)> Ranges,
     GeoError? Error);
 
+/// <summary>The transaction that has caused a conflict.</summary>
+/// <param name="CommittedAt">The timestamp of its commit; zero if it is not known.</param>
+/// <param name="Node">Its coordinator; none if it is not known.</param>
+internal readonly record struct OtherWriter(HlcTimestamp CommittedAt, NodeId Node);
+
 /// <summary>The result of a refresh.</summary>
 /// <param name="Holds">All reads are valid at the later timestamp.</param>
 /// <param name="MayHoldLater">They are valid, or may still be: only undecided transactions are in the way.</param>
 /// <param name="Error">The reason why this is not known.</param>
 /// <param name="Changed">A key that is in the way, if one is known.</param>
-internal readonly record struct Refreshed(bool Holds, bool MayHoldLater, GeoError? Error, Key? Changed = null)
+/// <param name="Writer">The transaction that has written that key.</param>
+internal readonly record struct Refreshed(bool Holds, bool MayHoldLater, GeoError? Error, Key? Changed = null, OtherWriter Writer = default)
 {
     /// <summary>Adds the result for other reads.</summary>
     public Refreshed And(Refreshed other) => new(
         Holds && other.Holds,
         (Holds || MayHoldLater) && (other.Holds || other.MayHoldLater),
         Error ?? other.Error,
-        Changed ?? other.Changed);
+        Changed ?? other.Changed,
+        Changed is null ? other.Writer : Writer);
 }

@@ -31,17 +31,26 @@ internal sealed record TableRecord(TableInfo Info, HlcTimestamp Version)
     /// <summary>From this timestamp on, the table and its columns are known to have their present names. It is not stored.</summary>
     public HlcTimestamp NamedSince { get; init; } = Version;
 
+    /// <summary>From this timestamp on, the table is known to have its rows in its present partitions. It is not stored.</summary>
+    public HlcTimestamp PlacedSince { get; init; } = Version;
+
     /// <summary>Returns this record as the successor of the one that had its key.</summary>
-    public TableRecord After(TableRecord? before) =>
-        before is not null && before.Info.Id == Info.Id && before.Info.ColumnIds.SequenceEqual(Info.ColumnIds)
-        && before.Info.Spec.Columns.Zip(Info.Spec.Columns).All(static pair => pair.First.Name == pair.Second.Name)
-            ? this with { NamedSince = before.NamedSince }
-            : this;
+    public TableRecord After(TableRecord? before) => before is null || before.Info.Id != Info.Id ? this : this with
+    {
+        NamedSince = HasNamesOf(before.Info) ? before.NamedSince : NamedSince,
+        PlacedSince = HasPlacesOf(before.Info) ? before.PlacedSince : PlacedSince,
+    };
 
     /// <summary>Returns the table with the limits that a cluster version sets for its values.</summary>
     public TableRecord Under(ClusterVersion cluster) => (cluster < ClusterVersion.Third) is var isOld && isOld != Info.HasOlderReaders
         ? this with { Info = Info with { HasOlderReaders = isOld } }
         : this;
+
+    private bool HasNamesOf(TableInfo other) => other.ColumnIds.SequenceEqual(Info.ColumnIds)
+        && other.Spec.Columns.Zip(Info.Spec.Columns).All(static pair => pair.First.Name == pair.Second.Name);
+
+    private bool HasPlacesOf(TableInfo other) => other.Partitions.SequenceEqual(Info.Partitions)
+        && other.Spec.Locality == Info.Spec.Locality && other.Becomes == Info.Becomes;
 }
 
 /// <summary>

@@ -72,6 +72,6 @@ internal sealed class LongRefresh(RangeDescriptor range, ChangeSearch search, Ra
     public override void Continue(MvccReader reader, IOrderedCursor cursor, int workMax) => search.Continue(reader, cursor, workMax);
 
     public override RangeOutcome Answer() => search.Changed is { } changed && !PlantedBug.Is(BugEndsEarly)
-        ? new RangeOutcome.ConditionChecked(false) { Changed = changed }
+        ? new RangeOutcome.ConditionChecked(false) { Changed = changed, ChangedAt = search.ChangedAt }
         : unchanged;
 }

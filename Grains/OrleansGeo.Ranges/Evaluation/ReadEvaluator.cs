@@ -339,7 +339,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         search.Continue(data.Rows.Mvcc, data.Storage, limits.FirstWork + Math.Min(limits.KeysWork, refresh.Keys.Length * KeyWork));
         if (search.Changed is { } changed)
         {
-            return new RangeOutcome.ConditionChecked(false) { Changed = changed };
+            return new RangeOutcome.ConditionChecked(false) { Changed = changed, ChangedAt = search.ChangedAt };
         }
 
         var unchanged = Reserve(refresh, spans, upTo);
@@ -370,7 +370,13 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
             .Concat(spans.SelectMany(data.Intents.In))
             .FirstOrDefault(intent => intent is not null && MayChange(intent, refresh, upTo)) is { } locked)
         {
-            return new(false, MayHoldLater: data.Intents.VersionOf(locked) is null) { Changed = locked.Key };
+            var version = data.Intents.VersionOf(locked);
+            return new(false, MayHoldLater: version is null)
+            {
+                Changed = locked.Key,
+                ChangedAt = version ?? HlcTimestamp.Zero,
+                ChangedBy = locked.By.Coordinator,
+            };
         }
 
         foreach (var span in refresh.Spans)

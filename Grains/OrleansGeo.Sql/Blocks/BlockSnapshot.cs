@@ -6,7 +6,7 @@ namespace OrleansGeo.Sql;
 /// <summary>
 /// Keeps writers from ending the queries of an <see cref="OpenBlock"/>. A block begins at a <see cref="SnapshotTimestamp"/>, and is then
 /// pinned to it: at once if it is READ ONLY, and otherwise when it has only read and can no longer move up. Without such a timestamp it
-/// reads as <see cref="OpenReads"/> explains.
+/// reads as <see cref="OpenReads"/> explains. At READ COMMITTED, only a statement that keeps meeting conflicts is pinned.
 /// <para>
 /// Under snapshot isolation, queries read in a second transaction that is pinned and never commits. The transaction of the block locks and
 /// writes as at READ COMMITTED, and <see cref="SnapshotReads"/> lets the first updater win. See docs/adr/0058.
@@ -23,15 +23,23 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     /// <summary>Test builds only: a table is read at the snapshot although it was changed since.</summary>
     public const string BugPinsChangedTable = "snapshots.pins-changed-table";
 
+    // One restart is usual after a wait for a lock, and must not cost a call to other regions.
+    private const int RestartsBeforePin = 2;
+
     private SnapshotTimestamp? _timestamp;
     private HashSet<long>? _pinned;
     private bool _isTaken;
+    private bool _isOfStatement;
+    private int _restarts;
 
     /// <summary>The transaction in which the queries read under snapshot isolation; null at other levels.</summary>
     public OpenTransaction? Queries { get; private set; }
 
     /// <summary>True if <see cref="Queries"/> must move up before the statement runs again.</summary>
     public bool HasConflict { get; set; }
+
+    /// <summary>Only under snapshot isolation.</summary>
+    public NewKeys NewKeys => field ??= new(Reads, block.State, Queries!);
 
     /// <summary>The estimated memory of the reads of <see cref="Queries"/>.</summary>
     public long Bytes => Queries is null ? 0 : Queries.Bytes - Queries.Writes.HeapBytes;
@@ -42,12 +50,18 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         ? !_isTaken && block is { State.ReadAt: null, IsReadCommitted: false, HasTriedToChange: false, Draft: null }
         : !_isTaken || PlantedBug.Is(BugRenews);
 
+    /// <summary>Returns the partitions of some tables that can be read at a timestamp, or at a later one, without newer versions.</summary>
+    public static IEnumerable<long> PinnableOf(SystemView view, ImmutableArray<TableInfo> tables, SnapshotTimestamp timestamp) => tables
+        .Where(table => view.TableOf(table.Id)?.PlacedSince <= timestamp.At || PlantedBug.Is(BugPinsChangedTable))
+        .SelectMany(static table => table.Partitions).Select(static one => one.Id).Where(timestamp.Partitions.Contains);
+
     /// <summary>Chooses snapshot isolation. No statement may have used a table.</summary>
     public void Isolate() => Queries ??= new(block.State.Handle, block.Database, new())
     {
         Limits = block.State.Limits,
         Tables = block.State.Tables,
         RandomKeys = block.State.RandomKeys,
+        NamesWriters = true,
     };
 
     /// <summary>Prepares one run of a statement. The first that reads rows takes the snapshot.</summary>
@@ -59,13 +73,49 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
             await TakeAsync(scope, isReadOnly);
         }
 
-        if (_pinned is not null)
+        if (_restarts >= RestartsBeforePin && !_isTaken && !_isOfStatement && Queries is null && block.IsReadCommitted)
         {
-            Pin(plan.Tables, _pinned, _timestamp!.Value);
+            await TakeForStatementAsync(scope);
         }
 
+        _pinned?.UnionWith(PinnableOf(sql.Core.View, plan.Tables, _timestamp!.Value));
         await (Queries is null ? Task.CompletedTask : BeginQueriesAsync(scope, plan, Queries));
     }
+
+    /// <summary>Returns the timestamp of a pinned block if a plan should be made again without the younger indexes; else null.</summary>
+    public HlcTimestamp? FindTimeBeforeIndex(PartPlan plan)
+    {
+        if (_pinned is null || _isOfStatement)
+        {
+            return null;
+        }
+
+        // ON CONFLICT needs every unique index.
+        var at = (Queries ?? block.State).ReadAt;
+        var younger = plan.Tables.SelectMany(static table => table.Spec.Indexes.Zip(table.IndexStates))
+            .Where(index => index.Second.ReadableFrom > at).ToList();
+        return younger.Count == 0 || (plan.FirstWritten is not null && younger.Exists(static index => index.First.Unique)) ? null : at;
+    }
+
+    /// <summary>True if the block has created, rewritten or truncated a table. It then has only rows that the block must see.</summary>
+    public bool ReadsNewest(TableInfo table) =>
+        block.State.Truncated.Contains(table.Id) || (block.Draft is { } draft && draft.Has(table.Id) && draft.IsNew(table.Id));
+
+    /// <summary>Returns one timestamp at which a query that has just run reads the same rows again.</summary>
+    /// <exception cref="StoreFailedException">There is none.</exception>
+    public async Task<HlcTimestamp?> FindTimeOfRepetitionAsync(RequestState scope, PartPlan plan)
+    {
+        if (Queries is null || plan.Tables.All(ReadsNewest))
+        {
+            return block.State.ReadAt;
+        }
+
+        await (plan.Tables.Any(ReadsNewest) ? MoveQueriesAsync(scope, Queries, block.State.ReadAt ?? default) : Task.CompletedTask);
+        return Queries.ReadAt;
+    }
+
+    /// <summary>Notes that the running statement begins again.</summary>
+    public void NoteRestart() => _restarts++;
 
     /// <summary>Lets the commit follow all that the queries have seen.</summary>
     /// <exception cref="StoreFailedException">The block has met a conflict.</exception>
@@ -81,7 +131,11 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     public void EndStatement()
     {
         Queries?.Statement = null;
-        HasConflict = false;
+        (HasConflict, _restarts) = (false, 0);
+        if (_isOfStatement)
+        {
+            (block.State.Pinned, _pinned, _timestamp, _isOfStatement) = (null, null, null, false);
+        }
     }
 
     /// <summary>Pins a block that could not move up. Returns false if it must fail instead.</summary>
@@ -104,38 +158,48 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         (_isTaken, _timestamp) = (true, await sql.Snapshots.TryFindAsync(scope, block.Database, mustBeCheap: !isPinned));
         reader.ReadAt = _timestamp?.At;
         reader.Pinned = _pinned = isPinned && _timestamp is not null ? [] : null;
-        Queries?.ReadAt ??= HlcTimestamp.Later(sql.Core.Host.Clock, scope.Session);
+        Queries?.ReadAt = HlcTimestamp.Later(
+            Queries.ReadAt ?? HlcTimestamp.Later(sql.Core.Host.Clock, scope.Session), block.Draft?.SettledAt ?? HlcTimestamp.Zero);
     }
 
-    // A later change of a table may have moved its rows, so its present record need not lead to those of the snapshot.
-    private void Pin(ImmutableArray<TableInfo> tables, HashSet<long> pinned, SnapshotTimestamp timestamp)
+    private async Task TakeForStatementAsync(RequestState scope)
     {
-        foreach (var table in tables)
+        _isOfStatement = true;
+        if (await sql.Snapshots.TryFindAsync(scope, block.Database, mustBeCheap: false) is { } timestamp)
         {
-            if (sql.Core.View.TableOf(table.Id)?.Version <= timestamp.At || PlantedBug.Is(BugPinsChangedTable))
-            {
-                pinned.UnionWith(table.Partitions.Select(static one => one.Id).Where(timestamp.Partitions.Contains));
-            }
+            scope.UseTablesOf(block.State);
+            var at = HlcTimestamp.Later(timestamp.At, block.State.ReadAt ?? HlcTimestamp.Zero);
+            StepErrors.Require(await Reads.MoveTimestampAsync(scope, block.State, at));
+            block.State.Pinned = _pinned = [];
+            _timestamp = timestamp;
         }
     }
 
     private async Task BeginQueriesAsync(RequestState scope, PartPlan plan, OpenTransaction queries)
     {
-        var needed = block.Draft is { } draft && plan.Tables.Any(table => draft.Has(table.Id))
-            ? HlcTimestamp.Later(plan.FilledAt, draft.SettledAt)
-            : plan.FilledAt;
-        needed = HasConflict ? HlcTimestamp.Later(needed, sql.Core.Host.Clock) : needed;
+        block.State.Truncated = block.State.Truncated.Union(plan.Truncated.Select(static table => table.Id));
+        var needed = plan.Tables.Where(table => !ReadsNewest(table)).Select(CompleteFrom)
+            .Append(HasConflict ? sql.Core.Host.Clock : HlcTimestamp.Zero).Max();
         (queries.Draft, queries.Writes, HasConflict) = (block.State.Draft, block.State.Writes, false);
         queries.Statement?.ForgetAll();
         queries.Statement = null;
+        await MoveQueriesAsync(scope, queries, needed);
+        new StatementReads(queries).Begin(forgetsQueries: false);
+    }
+
+    // The indexes of a draft do not yet say since when they have their entries.
+    private HlcTimestamp CompleteFrom(TableInfo table) => HlcTimestamp.Later(
+        table.Lineage?.FilledAt ?? HlcTimestamp.Zero,
+        block.Draft is { } draft && !draft.IndexesAddedTo(table.Id).IsEmpty ? draft.SettledAt : HlcTimestamp.Zero);
+
+    private async Task MoveQueriesAsync(RequestState scope, OpenTransaction queries, HlcTimestamp to)
+    {
         scope.UseTablesOf(queries);
-        if (needed > queries.ReadAt && await Reads.MoveTimestampAsync(scope, queries, needed) is { } error)
+        if (to > queries.ReadAt && await Reads.MoveTimestampAsync(scope, queries, to) is { } error)
         {
             // No further run of the statement can help after this conflict.
             throw new StoreFailedException(
                 SqlTransaction.IsConflict(error) ? SqlErrors.SerializationFailure(error.Detail, error.Facts) : error);
         }
-
-        new StatementReads(queries).Begin(forgetsQueries: false);
     }
 }

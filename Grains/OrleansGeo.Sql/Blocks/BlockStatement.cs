@@ -139,6 +139,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
                 : await sql.Core.FollowSchemaAsync(scope, error) && block.State.Tables.All.Take(tables).All(IsCurrent))
             {
                 scope.AddRetry();
+                block.Snapshot.NoteRestart();
                 block.State.Tables.KeepFirst(tables);
                 await RemoveExpiredAsync();
                 await (round < RoundsWithoutPause ? Task.CompletedTask : sql.Core.BackOffAsync(scope, round - RoundsWithoutPause));
@@ -192,6 +193,11 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         }
 
         await block.Snapshot.BeginRunAsync(scope, plan, request.Part.IsReadOnly);
+        if (request.IndexedAt is null && block.Snapshot.FindTimeBeforeIndex(plan) is { } at)
+        {
+            return await AttemptAsync(request with { IndexedAt = at });
+        }
+
         await (plan.FilledAt > block.State.ReadAt ? new BlockTables(sql, block, scope).ReachAsync(plan) : Task.CompletedTask);
         if (LargeTruncation.MayApply(sql.Core, request.Part)
             && await new LargeTruncation(sql, request, plan).TryInBlockAsync(block) is { } done)

@@ -52,7 +52,7 @@ internal static class LargeResult
         }
 
         var copy = SqlTransaction.Begin(sql.Core, block.Database, mayAssume: false);
-        var readAt = (block.Snapshot.Queries ?? state).ReadAt;
+        var readAt = await block.Snapshot.FindTimeOfRepetitionAsync(run.Scope, plan);
         (copy.ReadAt, copy.Writes, copy.Stamp, copy.Draft) = (readAt, state.Writes, state.Stamp, state.Draft);
         copy.Nearby = new(sql.Core, sql.Rows, state.Nearby?.Kept ?? KeptWrites.None) { IsRepetition = true };
         var timeout = SessionSettings.DurationOf(run.Request.Whole.Sql.Connection!.Settings, SessionSettings.StatementTimeout);

@@ -141,11 +141,11 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
         if (error is not null || isPaused || request.Step.End == SqlStepEnd.None)
         {
-            return AnswerOf(request.Step, results.DrainToImmutable(), await ExplainAsync(scope, error), changes);
+            return AnswerOf(request.Step, results.DrainToImmutable(), error, changes);
         }
 
         // A commit with an unknown outcome may still be on its way, so its random keys must stay secret.
-        error = request.Step.End == SqlStepEnd.Discard ? null : await ExplainAsync(scope, await CommitAsync(scope));
+        error = request.Step.End == SqlStepEnd.Discard ? null : await CommitAsync(scope);
         var isSecret = error is { Kind: GeoErrorKind.OutcomeUnknown } && random.HasSecrets;
         return new(isSecret ? [] : results.DrainToImmutable(), error, IsOpen: false)
         {
@@ -227,10 +227,6 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             (State.ReadAt, State.Nearby) = (at, new(sql.Core, sql.Rows, kept));
         }
     }
-
-    // The client sees no conflict of a transaction that its node repeats.
-    private ValueTask<GeoError?> ExplainAsync(RequestState scope, GeoError? error) =>
-        error is null || Holder.IsRepeatable ? new(error) : new(ConflictHints.FindWriterAsync(sql.Core, scope, State, error)!);
 
     private SqlStepAnswer AnswerOf(SqlStep step, ImmutableArray<SqlResult> results, GeoError? error, ImmutableArray<AuditName> changes) =>
         new(results, Draft is null ? error : BlockErrors.InDraft(error), IsOpen: step.Number > 0 || !IsEmpty)

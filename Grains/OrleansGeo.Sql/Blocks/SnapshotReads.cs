@@ -14,8 +14,19 @@ internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, OpenTra
     private readonly OpenTransaction _queries = snapshot.Queries!;
     private readonly SqlTransaction _reads = new(run, snapshot.Queries!);
 
-    /// <summary>Returns the calls for one read of a plan. Only ON CONFLICT uses the given ones, which read the newest rows.</summary>
-    public IStoreReads ReadsOf(TableRead read, IStoreReads newest) => read.IsArbiter ? new ArbiterReads(this, newest) : this;
+    /// <summary>Returns the calls for one read of a plan. The given ones read the newest rows.</summary>
+    public IStoreReads ReadsOf(TableRead read, IStoreReads newest) => snapshot.ReadsNewest(StoreCatalog.InfoOf(read.Table)) ? newest
+        : read.IsArbiter ? new ArbiterReads(this, newest)
+        : this;
+
+    /// <summary>Notes applied writes to one table.</summary>
+    public void NoteWritten(StepWrite[] writes)
+    {
+        if (!snapshot.ReadsNewest(writes[0].Row.Table))
+        {
+            snapshot.NewKeys.Add(writes);
+        }
+    }
 
     /// <summary>Checks the newest state of a row that the statement has seen in the snapshot, and has locked.</summary>
     public void RequireUnchanged(RowLocations row, FoundValue? newest)
@@ -42,18 +53,19 @@ internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, OpenTra
 
     public bool FindsStoredRows(TableInfo table, bool isOnlyCall) => _reads.FindsStoredRows(table, isOnlyCall);
 
-    public async ValueTask<FoundValue?> FindAsync(RowSearch search) => await CallAsync(() => _reads.FindAsync(search).AsTask());
+    public async ValueTask<FoundValue?> FindAsync(RowSearch search) =>
+        await CallAsync(search.Table, () => _reads.FindAsync(search).AsTask());
 
     public Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall) =>
-        CallAsync(() => _reads.ReadAsync(table, keys, isOnlyCall));
+        CallAsync(table, () => _reads.ReadAsync(table, keys, isOnlyCall));
 
     public Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall) =>
-        CallAsync(() => _reads.ScanAsync(table, scans, isOnlyCall));
+        CallAsync(table, () => _reads.ScanAsync(table, scans, isOnlyCall));
 
     public Task<bool> TryBeginAsync(FragmentScan scan, ScanRequest first, bool isOnlyCall) =>
-        CallAsync(() => _reads.TryBeginAsync(scan, first, isOnlyCall));
+        CallAsync(scan.Table, () => _reads.TryBeginAsync(scan, first, isOnlyCall));
 
-    public Task ContinueAsync(FragmentScan scan) => CallAsync(async () =>
+    public Task ContinueAsync(FragmentScan scan) => CallAsync(scan.Table, async () =>
     {
         await _reads.ContinueAsync(scan);
         return true;
@@ -68,18 +80,20 @@ internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, OpenTra
 
     private void RequireSeen(TableInfo table, HlcTimestamp? version)
     {
-        if (version > _queries.ReadAt && !PlantedBug.Is(BugLastUpdaterWins))
+        if (version > _queries.ReadAt && !snapshot.ReadsNewest(table) && !PlantedBug.Is(BugLastUpdaterWins))
         {
             throw Lost(table, "update", version);
         }
     }
 
-    private async Task<T> CallAsync<T>(Func<Task<T>> call)
+    private async Task<T> CallAsync<T>(TableInfo table, Func<Task<T>> call)
     {
         _queries.Writes = state.Writes;
         try
         {
-            return await call();
+            return await snapshot.NewKeys.IsAnyInSnapshotAsync(run.Scope, table)
+                ? throw Lost(table, "delete", version: null)
+                : await call();
         }
         catch (StoreFailedException failure) when (SqlTransaction.IsConflict(failure.Error))
         {

@@ -23,6 +23,9 @@ internal readonly record struct NodeFacts(
 
     /// <inheritdoc cref="PartRequest.StatementBegan"/>
     public HlcTimestamp? StatementBegan { get; init; }
+
+    /// <inheritdoc cref="PartRequest.IndexedAt"/>
+    public HlcTimestamp? IndexedAt { get; init; }
 }
 
 /// <summary>Binds the statements of a transaction to the tables and the parameters of one request. Pure.</summary>
@@ -228,5 +231,5 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     };
 
     private StoreCatalog CatalogAt(ReadBound bound, PastDefinitions? past = null) =>
-        new(node.View, request.Database, OldestOf(bound) ?? HlcTimestamp.Max, node.CallerRegion, Path) { Past = past };
+        new(node.View, request.Database, OldestOf(bound) ?? node.IndexedAt ?? HlcTimestamp.Max, node.CallerRegion, Path) { Past = past };
 }

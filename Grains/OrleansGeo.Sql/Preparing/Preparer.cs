@@ -88,7 +88,7 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
     {
         Bound: ReadBound.StrongRead or ReadBound.Bounded,
         Sql: { Text.Length: <= KeptScripts.CharsMax, Parameters.Length: <= KeptParametersMax },
-    } && request.Scope.Draft is null
+    } && request is { Scope.Draft: null, IndexedAt: null }
         && request.Part.Statements.All(static one => one is not ExplainStatement && SystemTimeClause.Of(one) is null);
 
     // No range checks the schema version for a system table, so the node must first learn of all changes that have returned.
@@ -123,6 +123,7 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
             Block = request.Block,
             BlockBegan = request.Now,
             StatementBegan = request.StatementBegan,
+            IndexedAt = request.IndexedAt,
         };
         return new(whole, part, node);
     }

@@ -146,6 +146,7 @@ internal sealed class Script
             throw SqlErrors.ReadOnly(statement.Offset);
         }
 
+        CheckSystemTime(statement);
         if (definition is not null)
         {
             Define(definition);
@@ -156,6 +157,22 @@ internal sealed class Script
         if (statement is TransactionStatement control)
         {
             Control(control);
+        }
+    }
+
+    // The time of BEGIN holds for its whole part, and only for queries.
+    private void CheckSystemTime(SqlStatement statement)
+    {
+        if (statement is TransactionStatement { Modes.AsOfSystemTime: not null } && (_open.Count + _pieces.Count > 0 || _begin is not null))
+        {
+            throw new SqlException(
+                SqlStates.ActiveTransaction, "BEGIN with AS OF SYSTEM TIME must be the first statement of its transaction",
+                statement.Offset);
+        }
+
+        if (statement is DefinitionStatement && _begin is { Modes.AsOfSystemTime: not null })
+        {
+            throw SqlException.Unsupported("this statement in a transaction with AS OF SYSTEM TIME", statement.Offset);
         }
     }
 

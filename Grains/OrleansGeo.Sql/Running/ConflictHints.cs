@@ -5,28 +5,15 @@ namespace OrleansGeo.Sql;
 /// <summary>Adds a hint to the errors with 40001: the table, the other transaction as far as it is known, and what helps.</summary>
 internal static class ConflictHints
 {
-    private static readonly TimeSpan s_lookupMax = TimeSpan.FromMilliseconds(100);
+    private static readonly string[] s_causes = [SqlFacts.Table, SqlFacts.Writer, SqlFacts.WriterNode];
 
     /// <summary>Adds the timestamp of the commit that has won, if it is known.</summary>
     public static GeoError WithWriter(GeoError error, HlcTimestamp? version) =>
         version > HlcTimestamp.Zero ? SqlErrors.With(error, SqlFacts.Writer, version.Value.ToString()) : error;
 
-    /// <summary>Adds the last commit that has written the key of a conflict, unless that would need a call to another region.</summary>
-    public static async Task<GeoError> FindWriterAsync(GatewayServices core, RequestState scope, OpenTransaction failed, GeoError error)
-    {
-        if (!SqlTransaction.IsConflict(error) || error.Facts?.ContainsKey(SqlFacts.Table) != true || failed.ConflictKey is not { } key
-            || core.Homes.OfKeys([key]) is not null)
-        {
-            return error;
-        }
-
-        var part = scope.Fork(s_lookupMax);
-        part.ForgetTables();
-        var end = await core.AskAsync(part, key, new RangeOperation.Get([key], null));
-        scope.Join([part]);
-        var version = (end.Outcome as RangeOutcome.Found)?.Values[0].Version;
-        return WithWriter(error, version > failed.ReadAt ? version : null);
-    }
+    /// <summary>Adds the table and the other transaction that an earlier conflict names.</summary>
+    public static GeoError WithCause(GeoError error, GeoError? conflict) => s_causes.Aggregate(
+        error, (all, name) => conflict?.Facts?.GetValueOrDefault(name) is { } value ? SqlErrors.With(all, name, value) : all);
 
     /// <summary>Returns other errors as they are.</summary>
     /// <param name="error">The error.</param>
@@ -46,13 +33,14 @@ internal static class ConflictHints
 
     private static string WriterOf(GeoError error)
     {
+        var place = error.Facts!.GetValueOrDefault(SqlFacts.WriterNode) is { } node ? $" on node {node}" : "";
         if (!HlcTimestamp.TryParse(error.Facts!.GetValueOrDefault(SqlFacts.Writer) ?? "", out var version))
         {
-            return "Another transaction";
+            return $"Another transaction{place}";
         }
 
         var time = DateTimeOffset.FromUnixTimeMilliseconds(version.WallMillis);
-        return string.Create(CultureInfo.InvariantCulture, $"The transaction that committed at {time:yyyy-MM-dd HH:mm:ss.fff}+00");
+        return string.Create(CultureInfo.InvariantCulture, $"The transaction that committed at {time:yyyy-MM-dd HH:mm:ss.fff}+00{place}");
     }
 
     private static string AdviceFor(ImmutableSortedDictionary<string, string> settings)

@@ -36,6 +36,9 @@ internal sealed record PartRequest(RequestState Scope, ExecuteSql Whole, ScriptP
     /// <summary>The result of statement_timestamp() for a statement within another; else null.</summary>
     public HlcTimestamp? StatementBegan { get; init; }
 
+    /// <summary>The plans use no index that is younger than this timestamp; null for all indexes.</summary>
+    public HlcTimestamp? IndexedAt { get; init; }
+
     /// <summary>True if the request has no statement but the queries and writes of this part.</summary>
     public bool IsWholeText => Part.First == 0 && Part.Queries.Length == Part.Statements.Length
         && Whole.Sql.Text.AsSpan(Part.Offset + Part.Length).TrimEnd().TrimEnd(';').IsWhiteSpace();

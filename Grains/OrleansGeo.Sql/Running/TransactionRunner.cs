@@ -158,7 +158,7 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
             var meter = new WorkMeter(core, request.Scope);
             var done = request.Part.FirstWritten is null && !part.Plan.LocksRows && !(request.Name.IsSome && part.Plan.SetsSequences)
                 ? await new QueryAttempts(run).RunAsync()
-                : await new WriteAttempts(run, _records).RunAsync(this);
+                : await new WriteAttempts(run, _records) { Snapshots = sql.Snapshots }.RunAsync(this);
             if (done.IsOk)
             {
                 meter.CountTables(request, part);

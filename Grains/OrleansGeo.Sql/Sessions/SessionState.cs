@@ -320,15 +320,8 @@ internal sealed class SessionState(SqlSession session)
                 throw new SqlException(SqlStates.ActiveTransaction, "DISCARD ALL cannot run inside a transaction block");
             case SessionStatement.ResetAll or SessionStatement.DiscardAll:
                 _hasDiscarded |= statement is SessionStatement.DiscardAll;
-                Session = Session with
-                {
-                    Settings = SqlSession.NoSettings,
-                    Sequences = statement is SessionStatement.DiscardAll ? null : Session.Sequences,
-                };
-                Block = Block with
-                {
-                    LocalSettings = Block.LocalSettings.RemoveRange(Block.LocalSettings.Keys.Where(static name => !IsMode(name))),
-                };
+                Session = statement is SessionStatement.DiscardAll ? Session with { Sequences = null } : Session;
+                ResetAll();
                 return Done(statement.Tag);
             case SessionStatement.Cleanup cleanup:
                 Session = cleanup.Tag == "DISCARD SEQUENCES" ? Session with { Sequences = null } : Session;
@@ -378,6 +371,21 @@ internal sealed class SessionState(SqlSession session)
         }
 
         return Done(tag);
+    }
+
+    // A block that has begun to work keeps the settings that have chosen its kind, until it ends.
+    private void ResetAll()
+    {
+        string[] kept = Block.IsExplicit && (Block.HasQueried || !Block.Savepoints.IsEmpty)
+            ? [SessionSettings.Levels, SessionSettings.Optimistic]
+            : [];
+        var (before, local) = (Changed, Block.LocalSettings);
+        Session = Session with { Settings = SqlSession.NoSettings };
+        Block = Block with { LocalSettings = local.RemoveRange(local.Keys.Where(static name => !IsMode(name))) };
+        foreach (var name in kept.Where(name => this[name] != SessionSettings.ValueOf(before, name)))
+        {
+            SetLocal(name, SessionSettings.ValueOf(before, name));
+        }
     }
 
     // Most blocks have the modes of the previous one. With the same object, Changed need not merge the settings again.

@@ -86,7 +86,12 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
 
     /// <summary>Returns a transaction that has read and written nothing.</summary>
     public static OpenTransaction Begin(GatewayServices core, string database, bool mayAssume) =>
-        new(new(core.Host.Self.Id, 0, []), database, new()) { Limits = TransactionLimits.OfStatements, MayAssume = mayAssume };
+        new(new(core.Host.Self.Id, 0, []), database, new())
+        {
+            Limits = TransactionLimits.OfStatements,
+            MayAssume = mayAssume,
+            NamesWriters = true,
+        };
 
     /// <summary>True if an error has ended only this attempt.</summary>
     public static bool IsConflict(GeoError error) => error.Code == OpenTransactionErrors.ConflictCode;
@@ -217,6 +222,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
 
         var fault = error is null ? await new OpenWriter(_core, _reads, _rows.Reads).WriteAsync(_scope, _state, writes, _caller) : null;
         error ??= fault?.Error ?? _state.Limits.Check(_state.Writes) ?? (Locks is null ? null : await Locks.LockEntriesAsync(_scope));
+        (error is null ? Snapshot : null)?.NoteWritten(writes);
         return error is null ? true : throw RefusalOf(error, fault?.WriteIn(writes));
     }
 

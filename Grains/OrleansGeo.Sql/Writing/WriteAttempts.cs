@@ -5,7 +5,7 @@ namespace OrleansGeo.Sql;
 /// <summary>
 /// Executes statements that write or lock, again and again until they commit without a conflict, fail, or the deadline passes. The attempts
 /// keep the age of the request, so the oldest of several writers of a row goes first. An attempt locks its rows if its plan asks for that,
-/// if an earlier one has taken locks or has found a child in its way, or if two have lost. The locks then stay from one attempt to the next.
+/// if an earlier one has taken locks or has found a child in its way, or if two have lost. The locks then stay for the next attempts.
 /// <para>
 /// <b>Exactly once.</b> The commit of a named request also records its results, beside a key that follows from the name and the text
 /// (<see cref="RequestRecords"/>). A repetition runs the statements again, but its commit finds that record instead of writing. It may
@@ -35,12 +35,15 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     private bool _mayAssume = !run.Request.Part.IsRolledBack;
     private bool _needsLocks;
     private GeoError? _conflict;
+    private SnapshotTimestamp? _snapshot;
+
+    /// <summary>If set, a statement that is not serializable ignores newer versions once it has also lost with locks.</summary>
+    public SnapshotTimestamps? Snapshots { get; init; }
 
     private ImmutableSortedDictionary<string, string> Settings => run.Request.Whole.Sql.Connection?.Settings ?? SqlSession.NoSettings;
 
     // A single statement that runs again after a conflict has snapshot isolation already at READ COMMITTED.
-    private bool ForgetsQueries =>
-        SessionSettings.HasPostgresLevels(Settings) && SessionSettings.ValueOf(Settings, SessionSettings.Isolation) != "serializable";
+    private bool ForgetsQueries => SessionSettings.IsReadCommitted(Settings) || SessionSettings.IsSnapshotIsolation(Settings);
 
     /// <summary>Returns the results, or the error that the statements have caused.</summary>
     /// <exception cref="StoreFailedException">The store could not execute the statements in time.</exception>
@@ -90,6 +93,11 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
             return run.Scope.Fail<SqlResults>(round == 0 ? SqlErrors.OutOfTime : ConflictsUntilDeadline());
         }
 
+        if (round == RoundsWithoutLocks + 1 && Snapshots is not null && ForgetsQueries)
+        {
+            _snapshot = await Snapshots.TryFindAsync(run.Scope, run.Request.Whole.Database, mustBeCheap: false);
+        }
+
         var takesLocks = run.Prepared.Plan is { LocksRows: true } or { LocksFirst: true }
             || round >= RoundsWithoutLocks || _holder.Count > 0 || _needsLocks;
         if (await AttemptAsync(takesLocks) is { } ended)
@@ -101,17 +109,21 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         return await run.Rows.Removal.RemoveFoundAsync(run.Scope) is { } unremoved ? run.Scope.Fail<SqlResults>(unremoved) : null;
     }
 
-    private GeoError ConflictsUntilDeadline() => ConflictHints.AddTo(
-        _conflict?.Facts?.GetValueOrDefault(SqlFacts.Table) is { } table
-            ? SqlErrors.With(SqlErrors.ConflictsUntilDeadline, SqlFacts.Table, table)
-            : SqlErrors.ConflictsUntilDeadline,
-        Settings);
+    private GeoError ConflictsUntilDeadline() =>
+        ConflictHints.AddTo(ConflictHints.WithCause(SqlErrors.ConflictsUntilDeadline, _conflict), Settings);
 
     // Null if another attempt is needed.
     private async Task<GeoResult<SqlResults>?> AttemptAsync(bool takesLocks)
     {
         var state = SqlTransaction.Begin(run.Core, run.Request.Whole.Database, _mayAssume);
         state.EndsWithRequest = true;
+        if (_snapshot is { } snapshot)
+        {
+            // The clock is above all that the earlier attempts have met.
+            state.ReadAt = HlcTimestamp.Later(HlcTimestamp.Later(snapshot.At, run.Core.Host.Clock), run.Prepared.Plan.FilledAt);
+            state.Pinned = BlockSnapshot.PinnableOf(run.Core.View, run.Prepared.Plan.Tables, snapshot).ToHashSet();
+        }
+
         var transaction = new SqlTransaction(run, state) { Locks = takesLocks ? new(run.Core, run.Rows, state, _holder) : null };
         var locking = transaction.Locks?.Transaction;
         locking?.BeginStatement(ForgetsQueries);
@@ -121,6 +133,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         try
         {
             results = await statements.RunAsync();
+            state.Pinned = null;
             await (locking?.EndStatementAsync(hasFailed: false) ?? default);
         }
         catch (StoreFailedException failure) when (LockErrors.IsDeadlock(failure.Error))

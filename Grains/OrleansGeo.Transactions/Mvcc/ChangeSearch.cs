@@ -10,6 +10,9 @@ internal sealed class ChangeSearch(List<KeySpan> spans, HlcTimestamp above, HlcT
 
     public Key? Changed { get; private set; }
 
+    /// <summary>The timestamp of the version of <see cref="Changed"/>.</summary>
+    public HlcTimestamp ChangedAt { get; private set; }
+
     public bool IsDone => Changed is not null || _next == spans.Count;
 
     /// <summary>Does the next piece, with a cursor for each span. That is faster for single keys.</summary>
@@ -35,6 +38,7 @@ internal sealed class ChangeSearch(List<KeySpan> spans, HlcTimestamp above, HlcT
     {
         var rest = spans[_next];
         Changed = reader.SeekChanged(cursor, ref rest, above, upTo, ref work);
+        ChangedAt = Changed is null ? default : MvccKey.TimestampOf(cursor.Key);
         spans[_next] = rest;
         _next += rest.IsEmpty ? 1 : 0;
     }

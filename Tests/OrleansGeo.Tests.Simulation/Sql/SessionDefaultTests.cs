@@ -112,6 +112,19 @@ public sealed class SessionDefaultTests
         Assert.Equal("0", Send(Connect(), "SHOW lock_timeout"));
     }
 
+    [Fact]
+    [Long]
+    public void Each_setting_that_a_connection_can_change_can_have_a_default()
+    {
+        var connection = Connect();
+        var settings = SessionSettings.All.Concat(PostgresSettings.Tuning)
+            .ExceptBy([SessionSettings.Isolation, SessionSettings.ReadOnly], static one => one.Name)
+            .Select(static one => (one.Name, Set: $"SET {one.Name} = '{one.Default.Replace("'", "''", StringComparison.Ordinal)}'"));
+
+        Assert.All(settings, one => Assert.Equal(
+            (one.Name, Send(connection, one.Set)), (one.Name, Send(connection, $"{Alter} {one.Set}; {Alter} RESET {one.Name}"))));
+    }
+
     private SimSqlConnection Connect(ImmutableSortedDictionary<string, string>? options = null, string database = SqlHost.Database)
     {
         var connection = new SimSqlConnection(_host.StoreOf(new(Europe))!, database);

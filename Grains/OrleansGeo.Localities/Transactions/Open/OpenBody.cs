@@ -105,7 +105,7 @@ internal sealed class OpenBody : ITransactionBody
         var key = Plan.Checks[refused.Position].Key;
         return _transaction.LockedRows.Contains(key) || LockedKeys.Contains(key)
             ? LockErrors.Lost(_core.View, key)
-            : OpenTransactionErrors.RowChanged(_core.View, _transaction, key);
+            : OpenTransactionErrors.RowChanged(_core.View, _transaction, key, new(refused.Current, NodeId.None));
     }
 
     public TransactionResult Result(HlcTimestamp at, IReadOnlyDictionary<Key, FoundValue> before, IReadOnlyList<bool> created) =>

@@ -88,7 +88,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     public async Task<GeoError?> RefreshAsync(
         RequestState scope, OpenTransaction transaction, ReadSet reads, HlcTimestamp from, HlcTimestamp to, bool isNewest)
     {
-        Key? changed = null;
+        var (changed, writer) = (default(Key?), default(OtherWriter));
         for (var round = 0; round < RoundsMax && !scope.IsOver; round++)
         {
             var refresh = await (transaction.Nearby is { } nearby
@@ -99,7 +99,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
                 return refresh.Error;
             }
 
-            changed = refresh.Changed;
+            (changed, writer) = (refresh.Changed, refresh.Writer);
             if (!refresh.MayHoldLater)
             {
                 break;
@@ -110,7 +110,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
 
         return changed is null && Outlived(reads, from) is { } table
             ? OpenTransactionErrors.Conflict($"the reads of the transaction are too old to check: {TooOldErrors.Setting(table, core.Host)}")
-            : OpenTransactionErrors.RowChanged(core.View, transaction, changed);
+            : OpenTransactionErrors.RowChanged(core.View, transaction, changed, writer);
     }
 
     /// <summary>Moves the timestamp of a transaction up. Returns null, or the error that ends the transaction.</summary>

@@ -25,6 +25,9 @@ internal readonly record struct WriteMark(
 {
     /// <summary>The searches for children on which the writes rely.</summary>
     public ImmutableList<AbsentChildren> ChildSearches { get; init; } = [];
+
+    /// <inheritdoc cref="OpenTransaction.Truncated"/>
+    public ImmutableHashSet<long> Truncated { get; init; } = [];
 }
 
 /// <summary>
@@ -83,8 +86,11 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>The partitions in which it ignores all newer versions, or null; see <see cref="SnapshotTimestamps"/>.</summary>
     public IReadOnlySet<long>? Pinned { get; set; }
 
-    /// <summary>The stored key that its last conflict has named.</summary>
-    public Key? ConflictKey { get; set; }
+    /// <summary>The tables that it has truncated under snapshot isolation.</summary>
+    public ImmutableHashSet<long> Truncated { get; set; } = [];
+
+    /// <summary>True if its conflicts have the facts of SQL about the other transaction.</summary>
+    public bool NamesWriters { get; init; }
 
     /// <summary>The time at which the first of the rows that it has seen expires. Its reads are valid only below that.</summary>
     public HlcTimestamp ExpiresAt { get; set; } = HlcTimestamp.Max;
@@ -169,12 +175,13 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     public List<(string Name, WriteMark Mark, int Locks)> Savepoints { get; } = [];
 
     /// <summary>The moment to which <see cref="ReturnTo"/> can return.</summary>
-    public WriteMark Mark => new(Writes, Parents.Count, Definitions, Schemas) { ChildSearches = ChildSearches };
+    public WriteMark Mark => new(Writes, Parents.Count, Definitions, Schemas) { ChildSearches = ChildSearches, Truncated = Truncated };
 
     /// <summary>Undoes the writes since a moment. The reads stay.</summary>
     public void ReturnTo(WriteMark mark)
     {
         (Writes, Definitions, Schemas, ChildSearches) = (mark.Writes, mark.Definitions, mark.Schemas, mark.ChildSearches);
+        Truncated = mark.Truncated;
         Parents.KeepFirst(mark.Parents);
     }
 

@@ -1,3 +1,5 @@
+using OrleansGeo.Sql;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>Errors of open transactions.</summary>
@@ -12,12 +14,12 @@ internal static class OpenTransactionErrors
         GeoErrorKind.Conflict, ConflictCode, $"{what}; nothing was written, and the transaction has ended: begin it again");
 
     /// <summary>Others have written what the transaction has read. The key is null if it is not known.</summary>
-    public static GeoError RowChanged(SystemView view, OpenTransaction transaction, Key? key) =>
-        ConflictAt(view, transaction, key, "was changed by others since it was read")
+    public static GeoError RowChanged(SystemView view, OpenTransaction transaction, Key? key, OtherWriter writer = default) =>
+        ConflictAt(view, transaction, key, "was changed by others since it was read", writer)
         ?? Conflict("rows that the transaction has read were changed by others");
 
     public static GeoError RowExpired(SystemView view, OpenTransaction transaction, Key? key) =>
-        ConflictAt(view, transaction, key, "has expired since it was read")
+        ConflictAt(view, transaction, key, "has expired since it was read", writer: default)
         ?? Conflict("a row that the transaction has read has expired since");
 
     public static GeoError Lost(string node, string why) => new(
@@ -49,9 +51,8 @@ internal static class OpenTransactionErrors
         GeoErrorKind.TooLarge, "too-many-steps", $"{what}; the limit is {limit}", field);
 
     // A key in a scanned span may be that of a row, or of an entry of an index, which the transaction has never seen.
-    private static GeoError? ConflictAt(SystemView view, OpenTransaction transaction, Key? stored, string what)
+    private static GeoError? ConflictAt(SystemView view, OpenTransaction transaction, Key? stored, string what, OtherWriter writer)
     {
-        transaction.ConflictKey = stored;
         if (stored is not { } key || !TableKeys.TryDecodeRow(key.Span, out var partition, out var indexId, out var columns)
             || view.TableOf(partition)?.Info is not { } table)
         {
@@ -59,6 +60,7 @@ internal static class OpenTransactionErrors
         }
 
         var facts = ImmutableSortedDictionary<string, string>.Empty.Add("table", table.Spec.Name);
+        facts = transaction.NamesWriters ? WithWriter(facts, view, writer) : facts;
         if (indexId == TableKeys.PrimaryIndex || transaction.Rows.ContainsKey(key))
         {
             var row = string.Join('/', transaction.Rows.TryGetValue(key, out var read) ? read.Key : [.. columns]);
@@ -75,5 +77,12 @@ internal static class OpenTransactionErrors
         {
             Facts = facts.Add("index", index.Name).Add("values", values),
         };
+    }
+
+    private static ImmutableSortedDictionary<string, string> WithWriter(
+        ImmutableSortedDictionary<string, string> facts, SystemView view, OtherWriter writer)
+    {
+        facts = writer.CommittedAt > HlcTimestamp.Zero ? facts.Add(SqlFacts.Writer, writer.CommittedAt.ToString()) : facts;
+        return writer.Node.IsSome ? facts.Add(SqlFacts.WriterNode, view.NameOf(writer.Node)) : facts;
     }
 }

@@ -10,6 +10,7 @@ internal static class OperationWeights
     public const int ScanStart = 8;
 
     private const int BytesPerLookup = 1 << 10;
+    private const int LeasesPerLookup = 16;
 
     public static int Of(RangeOperation operation) => operation switch
     {
@@ -27,6 +28,7 @@ internal static class OperationWeights
         RangeOperation.WriteIntents intents => Of(intents.Writes) + intents.Checks.Length + (intents.IsHeavy ? LightMax : 0),
         RangeOperation.LatestTimestamp => 1,
         RangeOperation.LatestTimestamps latest => latest.Parts.Length,
+        RangeOperation.ConfirmLeases leases => leases.Parts.Length / LeasesPerLookup,
         _ => 0,
     };
 

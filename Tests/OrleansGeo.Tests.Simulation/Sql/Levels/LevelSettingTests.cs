@@ -51,6 +51,30 @@ public sealed class LevelSettingTests
     }
 
     [Fact]
+    public void A_snapshot_of_a_global_table_outlasts_reset_all()
+    {
+        var story = new LevelStory("GLOBAL");
+        var connection = story.Begin(Europe, $"{BeginSnapshot}; {Sales}");
+        story.Sell();
+        story.Host.RunFor(3_000);
+        Assert.Equal("10", story.Send(connection, $"RESET ALL; INSERT INTO sales VALUES (2, 0); {Sales}"));
+
+        Assert.Equal("10", story.Send(connection, Stock));
+        Assert.Equal("serializable", story.Send(connection, $"COMMIT; SHOW {SessionSettings.Levels}"));
+    }
+
+    [Fact]
+    public void A_large_result_under_a_snapshot_has_the_rows_of_a_truncated_table()
+    {
+        var connection = _story.Begin(2, $"{BeginSnapshot}; {Sales}");
+        Ok(_story.Host.Query(1, "UPDATE stock SET id = 2"));
+        Assert.Equal("", _story.Send(connection, "TRUNCATE stock; INSERT INTO stock VALUES (3, 7)"));
+
+        var large = _story.Ask(connection, "SELECT stock.v, repeat('x', 100000) FROM stock, sales, generate_series(1, 200)");
+        Assert.Equal("7", large.Rows.First()[0]);
+    }
+
+    [Fact]
     public void A_statement_without_begin_commits_although_the_rows_that_it_reads_keep_changing()
     {
         var isDone = false;
@@ -117,5 +141,19 @@ public sealed class LevelSettingTests
         Assert.StartsWith("The transaction that committed at 2026-01-01 00:00:", facts[SqlFacts.Hint], StringComparison.Ordinal);
         Assert.Contains("has changed or locked rows of sales", facts[SqlFacts.Hint], StringComparison.Ordinal);
         Assert.Contains(advice, facts[SqlFacts.Hint], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("DELETE FROM stock", "INSERT INTO sales VALUES (2, 0); COMMIT")]
+    [InlineData("UPDATE stock SET v = 0", "INSERT INTO sales VALUES (2, 0); COMMIT")]
+    [InlineData("UPDATE stock SET v = 0", "UPDATE stock SET v = 1")]
+    public void The_hint_names_the_writer_of_a_table_in_another_region(string winning, string losing)
+    {
+        var story = new LevelStory(InEurope);
+        Ok(story.Host.Define("CREATE INDEX ON stock (v)"));
+        var connection = story.Begin(1, $"BEGIN; {Sales}; {Stock}");
+        var winner = story.Host.Query(Europe, winning).Meta.ReadTimestamp;
+
+        Assert.Equal($"{winner}", story.Ask(connection, losing).Error!.Facts!.GetValueOrDefault(SqlFacts.Writer));
     }
 }

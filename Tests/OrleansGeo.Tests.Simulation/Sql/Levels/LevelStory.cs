@@ -23,6 +23,8 @@ internal sealed class LevelStory
         Host.RunFor(3_000);
     }
 
+    public static TableRef SalesTable { get; } = new(SqlHost.Database, "sales");
+
     public static TableRef StockTable { get; } = new(SqlHost.Database, "stock");
 
     public ScenarioHost Host => _story.Host;

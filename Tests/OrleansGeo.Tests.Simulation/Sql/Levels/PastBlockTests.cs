@@ -40,6 +40,13 @@ public sealed class PastBlockTests
         Assert.Equal(("10; 10", "10; 10"), (_story.Send(_story.Begin(Europe, ""), text), _story.Host.Query(Europe, text).Text()));
     }
 
+    [Theory]
+    [InlineData($"CREATE TABLE x (a int); BEGIN {Past}; {Sales}; COMMIT", "25001")]
+    [InlineData($"{Stock}; BEGIN {Past}; {Sales}; COMMIT", "25001")]
+    [InlineData($"BEGIN {Past}; SHOW TABLES; COMMIT", "0A000")]
+    public void A_request_is_refused_if_it_would_ignore_the_time_of_its_block(string text, string state) =>
+        Assert.Equal(state, _story.Host.Query(1, text).State());
+
     [Fact]
     public void A_block_in_the_past_refuses_all_that_needs_the_present()
     {

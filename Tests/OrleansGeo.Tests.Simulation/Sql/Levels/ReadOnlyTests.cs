@@ -103,6 +103,63 @@ public sealed class ReadOnlyTests
         Assert.Equal("20", story.Send(report, Stock));
     }
 
+    [Theory]
+    [InlineData(ReadOnly, "BEGIN; LOCK TABLE stock; UPDATE stock SET v = 5; COMMIT")]
+    [InlineData(ReadOnly, "ALTER TABLE stock ADD w int")]
+    [InlineData(ReadOnly, "CREATE INDEX ON stock (v)")]
+    [InlineData(BeginSnapshot, "CREATE UNIQUE INDEX ON stock (v)")]
+    [InlineData("BEGIN", "CREATE INDEX ON stock (v)")]
+    public void A_report_keeps_its_state_when_its_next_table_is_locked_or_altered(string begin, string change)
+    {
+        var story = new LevelStory();
+        var report = story.Begin(2, $"{begin}; {Sales}");
+        story.Sell();
+        story.Begin(1, change);
+        story.Host.RunFor(5_000);
+
+        Assert.Equal("1; 10", story.Send(report, $"SELECT id FROM stock WHERE v = 10; {Stock}; COMMIT"));
+    }
+
+    [Fact]
+    public void A_report_has_its_snapshot_after_the_lease_of_an_altered_table_has_moved()
+    {
+        var story = new LevelStory(InEurope);
+        var host = story.Host;
+        Ok(host.Define("CREATE INDEX ON stock (v)"));
+        host.RunFor(5_000);
+        story.Begin(1, $"{ReadOnly}; {Sales}; {Stock}; COMMIT");
+        var next = host.NodeOf(ScenarioHost.NodesOf("europe-west1").First(node => node != host.LeaseholderOf(StockTable)));
+        host.Cluster.Net.Loses = static (envelope, message) => envelope is { To.Value: 1, From.Value: > 3 } && message is not RangeReply;
+        var range = host.RangeOf(StockTable).Id.Value;
+        Ok(host.Ask(Europe, store => store.TransferLeaderAsync(range, next.Self.Name, SqlHost.Patient, default)));
+        var report = story.Begin(1, $"{ReadOnly}; {Sales}");
+        host.Cluster.Net.Loses = null;
+        story.Sell();
+
+        Assert.Equal("10", story.Send(report, Stock));
+    }
+
+    // The first has too late a timestamp to stage its record, and the second must check a lock before it commits.
+    [Theory]
+    [InlineData("")]
+    [InlineData("SELECT FROM items WHERE id = 1 FOR UPDATE")]
+    public void A_scan_does_not_wait_long_for_a_blocked_commit_without_a_record(string locking)
+    {
+        var story = new LevelStory(InEurope);
+        var (host, far) = (story.Host, story.Host.RangeOf(StockTable).Id);
+        var writer = story.Begin(1, $"BEGIN; {locking}; UPDATE sales SET v = ({Stock} WHERE id > 0) + 1; INSERT INTO stock VALUES (2, 0)");
+        host.Cluster.Net.Loses =
+            (_, message) => message is RangeRequest { Operation.Unwrapped: RangeOperation.WriteIntents } request && request.Range == far;
+        var commit = host.Ask(1, _ => Task.FromResult(writer.QueryAsync("COMMIT")));
+        host.RunFor(300);
+
+        var (sum, ms) = host.Measure(() => host.Query(2, Sales).Text());
+        Assert.True(sum == "10" && ms < 1_000, $"the scan returned {sum} after {ms} ms");
+        host.Cluster.Net.Loses = null;
+        Assert.Null(host.Ask(1, _ => commit).Error);
+        Assert.Equal("11", host.Query(2, Sales).Text());
+    }
+
     [Fact]
     public void A_report_begins_at_once_while_the_region_of_another_table_is_lost()
     {
