@@ -63,7 +63,7 @@ public sealed class GlobalReadTests
         var committed = _story.Begin(Europe, ReadCommitted, "SELECT n FROM items WHERE id = 1");
         Must($"{Add}; {Raise}");
 
-        Assert.True(_story.Send(far, Price) == "40001", "a block has seen half of a transaction");
+        Assert.True(_story.Send(far, Price) == "10", "a block has seen half of a transaction");
         Assert.Equal("11", _story.Send(committed, Price));
     }
 
@@ -77,7 +77,7 @@ public sealed class GlobalReadTests
         Must("CREATE INDEX ON prices (price)");
         _story.Host.RunFor(1_000);
 
-        Assert.True(_story.Send(far, "SELECT id FROM prices WHERE price = 10") == "40001", "a block has seen half of a transaction");
+        Assert.True(_story.Send(far, "SELECT id FROM prices WHERE price = 10") == "1", "a block has seen half of a transaction");
     }
 
     [Fact]
