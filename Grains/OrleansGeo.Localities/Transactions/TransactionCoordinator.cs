@@ -345,7 +345,7 @@ internal sealed class TransactionCoordinator(
             if (end.Outcome is not RangeOutcome.CurrentRecord { Record: { Status: TransactionStatus.Committed } record })
             {
                 attempt.NoteUncommitted(end);
-                return await EndFailedAttemptAsync(attempt);
+                return await EndFailedAttemptAsync(attempt, isCommitSent: true);
             }
 
             commitAt = record.Timestamp;
@@ -361,7 +361,7 @@ internal sealed class TransactionCoordinator(
     }
 
     // Ends an attempt that has not written all its intents, or whose record was not committed.
-    private async Task<GeoResult<TransactionResult>?> EndFailedAttemptAsync(TransactionAttempt attempt)
+    private async Task<GeoResult<TransactionResult>?> EndFailedAttemptAsync(TransactionAttempt attempt, bool isCommitSent = false)
     {
         _atLeast = attempt.Latest;
         if (!attempt.IsIntentMissing)
@@ -373,6 +373,10 @@ internal sealed class TransactionCoordinator(
                     await resolver.ResolveAsync(scope, attempt, record.Timestamp);
                     return await ReplayAsync(record.Timestamp, name.Answer);
                 case TransactionStatus.Aborted:
+                    break;
+
+                // Without a staged record, only this node could have committed it.
+                case null when !MayStage && !isCommitSent:
                     break;
                 default:
                     resolver.Abandon(attempt);
