@@ -12,6 +12,7 @@ public sealed partial class TierTests
         ["Conformance/Storage/StorageChild.cs"] = "only a process can be killed; it is the test program itself",
         ["Orleans/SmokeTests.cs"] = "the one test on real silos",
         ["Simulation/Seeds/SeedTests.cs"] = "a seed must give the same run in another process",
+        ["Simulation/Sql/Locks/ReferenceSchedule.cs"] = "it waits for PostgreSQL, and only the long tier uses it",
         ["Simulation/World/SimWorldTests.cs"] = "a seed must give the same run in another process",
     };
 

@@ -32,7 +32,7 @@ namespace OrleansGeo.Localities;
 /// <para>
 /// <b>The outcome of an attempt.</b> An attempt is certainly not committed if a range answered a request to write intents with anything
 /// else, and no earlier copy of that request can still be in flight: then an intent is permanently missing. In every other case the record
-/// decides. If the record cannot be reached, the outcome is unknown and is reported as unknown.
+/// decides. If it cannot be reached, and may have been staged or committed, the outcome is reported as unknown.
 /// </para>
 /// <para>
 /// <b>Exactly once.</b> A request with an idempotency key is recorded beside the anchor, which is its first write: with its outcome once
@@ -118,7 +118,7 @@ internal sealed class TransactionCoordinator(
             await core.BackOffAsync(scope, round);
         }
 
-        return Fail(Unknown());
+        return Fail(TransactionRefusals.Unknown);
     }
 
     // Null when another attempt is needed.
@@ -373,14 +373,11 @@ internal sealed class TransactionCoordinator(
                     await resolver.ResolveAsync(scope, attempt, record.Timestamp);
                     return await ReplayAsync(record.Timestamp, name.Answer);
                 case TransactionStatus.Aborted:
-                    break;
-
-                // Without a staged record, only this node could have committed it.
                 case null when !MayStage && !isCommitSent:
                     break;
                 default:
                     resolver.Abandon(attempt);
-                    return Fail(Unknown());
+                    return Fail(TransactionRefusals.Unknown);
             }
         }
 
@@ -480,7 +477,7 @@ internal sealed class TransactionCoordinator(
 
     // An error of a lock says that nothing was written, which is not known while an earlier write may still be executed.
     private GeoResult<TransactionResult> Fail(GeoError error) => scope.Fail<TransactionResult>(
-        scope.HasOpenWrite && (LockErrors.IsDeadlock(error) || LockErrors.IsUnavailable(error)) ? Unknown() : error);
+        scope.HasOpenWrite && (LockErrors.IsDeadlock(error) || LockErrors.IsUnavailable(error)) ? TransactionRefusals.Unknown : error);
 
     // The caller may make a new body from the current rows, and run it with the same age.
     private GeoResult<TransactionResult> Refused(RangeOutcome.Refused refusal)
@@ -495,9 +492,4 @@ internal sealed class TransactionCoordinator(
         // Without an idempotency key, a refusal is recorded only to stop earlier attempts at this plan. The request may get another plan.
         return Fail(body.Refusal(isNamed ? refusal : refusal with { IsRecorded = false }));
     }
-
-    private static GeoError Unknown() => new(
-        GeoErrorKind.OutcomeUnknown,
-        "outcome-unknown",
-        "the outcome of the transaction is not known; retry with the same idempotency key to find out");
 }

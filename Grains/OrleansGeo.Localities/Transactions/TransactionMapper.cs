@@ -310,6 +310,11 @@ internal static class TransactionRefusals
     public static GeoError OutOfRange() =>
         new(GeoErrorKind.Unprocessable, "out-of-range", "the sum does not fit the column's type; nothing was written");
 
+    public static GeoError Unknown => new(
+        GeoErrorKind.OutcomeUnknown,
+        "outcome-unknown",
+        "the outcome of the transaction is not known; retry with the same idempotency key to find out");
+
     /// <summary>The answer to a repeated request that has taken effect, but whose rows cannot be reached or are no longer kept.</summary>
     public static GeoError CommittedWithoutResult(HlcTimestamp at) => new(
         GeoErrorKind.OutcomeUnknown,

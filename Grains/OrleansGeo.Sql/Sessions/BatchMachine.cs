@@ -181,6 +181,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
             SessionStatement.LockTable locking => _at.Alone is { } alone
                 ? new SessionAction.LockTables(TextOf(_at.Command.Text), new(_at.Index, _at.Start, TextOf(_at.Text), alone), locking)
                 : new SessionAction.Parse(_at.Text),
+            SessionStatement.RollBackTo back => RollBackTo(back),
             var other => Complete(ConnectionRows.Of(State.Execute((SessionStatement)other), _at.Command.BinaryColumns)),
         };
     }
@@ -246,6 +247,17 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
 
         _ending = commits;
         return null;
+    }
+
+    // Others may wait for the later locks, so the transaction must not keep them until its next statement. An error has already released
+    // those after the last savepoint.
+    private SessionAction? RollBackTo(SessionStatement.RollBackTo statement)
+    {
+        var failedAfter = Block.HasFailed ? Block.Savepoints.Length : 0;
+        var result = State.Execute(statement);
+        var hasLaterLocks = Block is { Transaction: not null, HasOnlyRead: false, IsOptimistic: false, HasDroppedKeys: false }
+            && Block.RollBackTo < Block.Steps && Block.Savepoints.Length != failedAfter && Version >= ClusterVersion.Third;
+        return hasLaterLocks ? new SessionAction.ReleaseRows(result) : Complete(result);
     }
 
     // A statement that cannot run must not commit the writes before it.

@@ -84,6 +84,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         SessionAction.Define define => DefineAsync(define),
         SessionAction.LockTables locking => LockTablesAsync(locking),
         SessionAction.RollBack => new(Transaction.RollBackAsync()),
+        SessionAction.ReleaseRows release => ReleaseRowsAsync(release.Result),
         SessionAction.ReleaseTables release => new(sql.TableLocks.ReleaseAsync(release.Locks)),
         _ => throw new ArgumentOutOfRangeException(nameof(action)),
     };
@@ -229,6 +230,12 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         locking = locking with { Query = _advisory?.WithClaim(locking.Query) ?? locking.Query };
         var run = new LockTableRun(sql, _machine.State, Transaction, RequestOf(locking.Sql));
         _machine.Completed(await CountAsync(locking.Statement, part => run.RunAsync(part, locking)));
+    }
+
+    private async ValueTask ReleaseRowsAsync(SqlResult result)
+    {
+        StepErrors.Require((await Transaction.RunAsync(new([], CommitCause.None, MayStream: false))).Error);
+        _machine.Completed(result);
     }
 
     // The session had no locks when DISCARD ALL was executed before.

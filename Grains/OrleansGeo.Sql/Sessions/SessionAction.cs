@@ -56,6 +56,9 @@ internal abstract record SessionAction
     /// <summary>Discard the open transaction; see <see cref="SessionState.NoteRollback"/>.</summary>
     public sealed record RollBack : SessionAction;
 
+    /// <summary>Release the locks after a savepoint, and then pass the result to <see cref="BatchMachine.Completed"/>.</summary>
+    public sealed record ReleaseRows(SqlResult Result) : SessionAction;
+
     /// <summary>Release the locks of tables. It has no outcome.</summary>
     public sealed record ReleaseTables(SqlTableLocks Locks) : SessionAction;
 }

@@ -427,7 +427,7 @@ internal sealed class SessionState(SqlSession session)
         }
     }
 
-    // The open transaction learns of savepoints with its next step, so these statements cost no round trip.
+    // The open transaction learns of savepoints with its next step.
     private SqlResult ChangeSavepoints(SessionStatement statement)
     {
         if (!Block.IsExplicit)

@@ -72,8 +72,8 @@ internal sealed class AdvisoryBookings : SwarmFeature
         var mode = isShared ? "_shared" : "";
         var locking = Pick(
         [
-            $"SELECT true FROM pg_advisory_lock{mode}({room}); {Begin}",
-            $"SELECT pg_try_advisory_lock{mode}({room}); {Begin}",
+            $"SELECT true FROM pg_advisory_lock{mode}({room}); COMMIT; {Begin}",
+            $"SELECT pg_try_advisory_lock{mode}({room}); COMMIT; {Begin}",
             $"{Begin}; SELECT true FROM pg_advisory_xact_lock{mode}({room})",
             $"{Begin}; SELECT FROM bookings WHERE id = 0 FOR UPDATE; SELECT true FROM pg_advisory_xact_lock{mode}({room})",
             $"{Begin}; SELECT pg_try_advisory_xact_lock{mode}({room}) FROM ({CountOf(0)}) none",
