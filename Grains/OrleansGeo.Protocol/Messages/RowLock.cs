@@ -30,10 +30,12 @@ internal sealed record RowLock(Key Key, LockOwner Owner)
 /// <param name="Range">The range.</param>
 /// <param name="Index">The last entry that the leaseholder had applied.</param>
 /// <param name="Number">Counts the grants of the leaseholder's node.</param>
-/// <param name="Strength">The strength of the locks.</param>
 [Encoded]
-internal sealed record LockGrant(RangeId Range, LogIndex Index, long Number, LockStrength Strength = LockStrength.Update)
+internal sealed record LockGrant(RangeId Range, LogIndex Index, long Number)
 {
+    [Since(3)]
+    internal LockStrength Strength { get; init => field = value.OrStrongest(); } = LockStrength.Update;
+
     public bool IsAtOrBefore(LockGrant other) =>
         Range == other.Range && (Index < other.Index || (Index == other.Index && Number <= other.Number));
 }

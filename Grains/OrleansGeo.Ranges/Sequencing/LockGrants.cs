@@ -29,7 +29,7 @@ internal sealed class LockGrants(RowLockTable table)
     /// <summary>Grants keys that one transaction has in the table.</summary>
     public LockGrant Grant(RangeOperation.LockRows request, LockHistory history, RangeId range, LogIndex applied)
     {
-        var grant = new LockGrant(range, applied, ++Number, request.Strength);
+        var grant = new LockGrant(range, applied, ++Number) { Strength = request.Strength };
         var proof = new LockProof(grant, grant);
         foreach (var key in request.Keys)
         {
