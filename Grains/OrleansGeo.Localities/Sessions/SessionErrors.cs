@@ -33,15 +33,15 @@ internal static class SessionErrors
     /// <summary>Converts all errors in the answer to a cancelled request, also those of the single writes of a batch.</summary>
     public static GeoResult<T> OfCancelled<T>(GeoResult<T> result)
         where T : class => result.Error is { } error ? result with { Error = OfCancelled(error) } : result with
-    {
-        Value = (T?)(result.Value switch
         {
-            Listing<GeoResult<WriteResult>> batch => batch with { Items = [.. batch.Items.Select(static one => OfCancelled(one))] },
-            ImportedRows rows => rows with
+            Value = (T?)(result.Value switch
             {
-                Failures = [.. rows.Failures.Select(static one => one with { Error = OfCancelled(one.Error) })],
-            },
-            var other => (object?)other,
-        }),
-    };
+                Listing<GeoResult<WriteResult>> batch => batch with { Items = [.. batch.Items.Select(static one => OfCancelled(one))] },
+                ImportedRows rows => rows with
+                {
+                    Failures = [.. rows.Failures.Select(static one => one with { Error = OfCancelled(one.Error) })],
+                },
+                var other => (object?)other,
+            }),
+        };
 }

@@ -53,15 +53,15 @@ public sealed class TerminationTests(ShopCluster shop) : IClassFixture<ShopClust
     [Fact]
     public void No_client_can_send_a_signal_or_name_a_session_as_its_own()
     {
-        var origin = new WorkOrigin(WorkOrigin.PidOf(1, 1), default);
+        var (origin, cancellation) = (new WorkOrigin(WorkOrigin.PidOf(1, 1), default), TestContext.Current.CancellationToken);
         var signal = StoreWire.EncodeRequest(new SignalSession(origin, Terminates: true), RequestOptions.Default);
-        Assert.Throws<Primitives.CodecException>(() => StoreWire.ReadRequest(null, signal, default));
-        Assert.IsType<SignalSession>(StoreWire.ReadRequest(null, signal, default, isFromNode: true).Request);
+        Assert.Throws<Primitives.CodecException>(() => StoreWire.ReadRequest(null, signal, cancellation));
+        Assert.IsType<SignalSession>(StoreWire.ReadRequest(null, signal, cancellation, isFromNode: true).Request);
 
         var request = StoreWire.EncodeRequest(new GetCluster(), RequestOptions.Default with { Origin = origin });
         var store = new OriginStore();
-        _ = StoreWire.ReadRequest(null, request, default).AnswerAsync(store);
-        _ = StoreWire.ReadRequest(null, request, default, isFromNode: true).AnswerAsync(store);
+        _ = StoreWire.ReadRequest(null, request, cancellation).AnswerAsync(store);
+        _ = StoreWire.ReadRequest(null, request, cancellation, isFromNode: true).AnswerAsync(store);
         Assert.Equal([default, origin], store.Origins);
     }
 

@@ -95,7 +95,7 @@ internal sealed class KeyLocks(
         }
 
         // Once the row is held, later changes of other columns must not restart the statement.
-        var isFirst = keys.Count(key => Ask(key)) > 0;
+        var isFirst = keys.FindAll(key => Ask(key)).Count > 0;
         var request = new LockRequest(LockStrength.KeyShare, waiting) { ReadAt = transaction.ReadAt ?? core.TimeToRead(keys) };
         var (answers, error) = await TakeAsync(scope, keys, request);
         var found = answers.SelectMany(static answer => answer.Rows, static (answer, row) => (Row: row, answer.ReadAt)).ToList();

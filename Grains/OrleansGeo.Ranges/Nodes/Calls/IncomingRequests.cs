@@ -78,23 +78,13 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         {
             _ = NodeTimestamps.AnswerAsync(node, caller, latest.Parts);
         }
-        else if (operation is RangeOperation.LockRows { IsForNode: true } rows)
-        {
-            (PlantedBug.Is(BugMixesLocks) ? RowLocks : ParentLocks).LockForNode(range, caller, rows);
-        }
         else if (operation is RangeOperation.ConfirmLeases leases)
         {
             Reply(caller, NodeTimestamps.Confirm(node, leases.Parts));
         }
-        else if (operation is RangeOperation.UnlockRows or RangeOperation.AdoptLocks)
+        else if (operation is RangeOperation.LockRows { IsForNode: true } or RangeOperation.UnlockRows or RangeOperation.AdoptLocks)
         {
-            RowLocks.Receive(operation);
-            if (operation is RangeOperation.UnlockRows)
-            {
-                ParentLocks.Receive(operation);
-            }
-
-            Reply(caller, new RangeOutcome.ConditionChecked(true));
+            HandleLocks(range, caller, operation);
         }
         else if (operation is RangeOperation.AnnounceCommit commit)
         {
@@ -193,6 +183,23 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         RangeOperation.Routed routed => Unwrap(caller with { Generation = routed.Generation }, routed.Operation),
         _ => (caller, operation),
     };
+
+    private void HandleLocks(RangeId range, Caller caller, RangeOperation operation)
+    {
+        if (operation is RangeOperation.LockRows rows)
+        {
+            (PlantedBug.Is(BugMixesLocks) ? RowLocks : ParentLocks).LockForNode(range, caller, rows);
+            return;
+        }
+
+        RowLocks.Receive(operation);
+        if (operation is RangeOperation.UnlockRows)
+        {
+            ParentLocks.Receive(operation);
+        }
+
+        Reply(caller, new RangeOutcome.ConditionChecked(true));
+    }
 
     // After an exception the request may have been executed, so it gets no answer. The scheduler reports the exception.
     private Task ExecuteAsync(RangeId range, Caller caller, RangeOperation.Forward forward) =>

@@ -33,8 +33,8 @@ public sealed class ListedLockTests
     {
         _story.Connect(1, "a", "SELECT pg_advisory_lock_shared(1)");
         _story.Connect(Europe, "b", "SELECT pg_advisory_lock_shared(1)");
-        _story.Locks.StartWaiting(_story.Connect(West, "c", "BEGIN; SELECT FROM items").Sql, "SELECT pg_advisory_xact_lock(1)");
-        _story.Locks.StartWaiting(_story.Connect(2, "d").Sql, "SELECT pg_advisory_lock_shared(1)");
+        _ = _story.Locks.StartWaiting(_story.Connect(West, "c", "BEGIN; SELECT FROM items").Sql, "SELECT pg_advisory_xact_lock(1)");
+        _ = _story.Locks.StartWaiting(_story.Connect(2, "d").Sql, "SELECT pg_advisory_lock_shared(1)");
 
         var nodes = Ok(_story.Host.Ask(1, static store => store.ListNodeReportsAsync(false, SqlHost.Patient, default))).Items;
         Assert.InRange(nodes.Max(static node => node.Report!.Usage.Sessions!.LongestWait.TotalMilliseconds), 1_500, 3_000);
@@ -50,8 +50,8 @@ public sealed class ListedLockTests
         _story.Connect(1, "a", "BEGIN; SELECT FROM items WHERE id = 1 FOR KEY SHARE");
         _story.Connect(Europe, "b", "BEGIN; SELECT FROM items WHERE id = 1 FOR SHARE");
         _story.Connect(3, "c", "BEGIN; UPDATE items SET n = 1 WHERE id = 2");
-        _story.Locks.StartWaiting(_story.Connect(West, "d", "BEGIN").Sql, "SELECT FROM items WHERE id = 1 FOR UPDATE");
-        _story.Locks.StartWaiting(_story.Connect(2, "e", "BEGIN").Sql, "SELECT FROM items WHERE id = 2 FOR SHARE");
+        _ = _story.Locks.StartWaiting(_story.Connect(West, "d", "BEGIN").Sql, "SELECT FROM items WHERE id = 1 FOR UPDATE");
+        _ = _story.Locks.StartWaiting(_story.Connect(2, "e", "BEGIN").Sql, "SELECT FROM items WHERE id = 2 FOR SHARE");
 
         Assert.Equal("d tuple a; d tuple b; e tuple c", _story.Waits());
         Assert.Equal(

@@ -23,8 +23,8 @@ public sealed class SessionListTests
     public void Waiters_in_three_regions_are_shown_with_their_holder()
     {
         var holder = _story.Connect(Europe, "holder", Hold);
-        _story.Locks.StartWaiting(_story.Connect(West, "alone").Sql, "UPDATE items SET n = 78 WHERE id = 1 AND 'secret' <> ''");
-        _story.Locks.StartWaiting(_story.Connect(2, "block", "BEGIN").Sql, "DELETE FROM items WHERE id = 1");
+        _ = _story.Locks.StartWaiting(_story.Connect(West, "alone").Sql, "UPDATE items SET n = 78 WHERE id = 1 AND 'secret' <> ''");
+        _ = _story.Locks.StartWaiting(_story.Connect(2, "block", "BEGIN").Sql, "DELETE FROM items WHERE id = 1");
         _ = _story.Locks.Start(() => _story.Host.StoreOf(new(8))!.WriteRowAsync(
             Items, new(WriteKind.Delete, [Datum.FromInt64(1)], [], Precondition.None), SqlHost.Patient, default));
         _story.Host.RunFor(1_000);
@@ -60,8 +60,8 @@ public sealed class SessionListTests
 
         Assert.Equal(("", ""), (_story.Send(reader, "COMMIT"), _story.Send(writer, "COMMIT")));
         Assert.Null(_story.Locks.Finish(locking).Error);
-        _story.Locks.StartWaiting(reader.Sql, "SELECT n FROM items");
-        _story.Locks.StartWaiting(writer.Sql, "ALTER TABLE items ADD note text");
+        _ = _story.Locks.StartWaiting(reader.Sql, "SELECT n FROM items");
+        _ = _story.Locks.StartWaiting(writer.Sql, "ALTER TABLE items ADD note text");
         Assert.Equal("reader relation migration; writer relation migration", _story.Waits());
         Assert.Equal("AccessExclusiveLock true", _story.Ask($"SELECT mode, granted FROM pg_locks WHERE pid = {migration.Pid}"));
     }
@@ -71,7 +71,7 @@ public sealed class SessionListTests
     public void A_migration_that_has_committed_still_shows_as_the_holder_of_its_table()
     {
         _story.Connect(1, "first", "SET autocommit_before_ddl = on; BEGIN; LOCK items; CREATE TABLE later ()");
-        _story.Locks.StartWaiting(_story.Connect(2, "second", "BEGIN").Sql, "LOCK items");
+        _ = _story.Locks.StartWaiting(_story.Connect(2, "second", "BEGIN").Sql, "LOCK items");
         _story.Host.RunFor(5_000);
         Assert.Equal("second relation first", _story.Waits());
     }
@@ -83,7 +83,7 @@ public sealed class SessionListTests
         _story.Connect(1, "a");
         _story.Connect(1, "b", "BEGIN");
         Assert.Equal("22012", _story.Send(_story.Connect(1, "c", "BEGIN"), "SELECT 1 / 0"));
-        _story.Locks.StartWaiting(_story.Connect(1, "d").Sql, "SELECT pg_sleep(20)");
+        _ = _story.Locks.StartWaiting(_story.Connect(1, "d").Sql, "SELECT pg_sleep(20)");
         _story.Connect(1, "e").Port.IsClosed = true;
         _story.Connect(1, "f", $"SELECT '{new string('x', 100_000)}'");
 
