@@ -1,5 +1,4 @@
 using OrleansGeo.Expressions;
-using OrleansGeo.Localities;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Sql;
 
@@ -71,7 +70,7 @@ internal sealed class SessionCancellations : SwarmFeature
         var text = $"UPDATE counter SET n = n + 1 WHERE id = 1; INSERT INTO ledger VALUES ({id}, 1)";
         var error = Prng.Chance(0.3) ? (await store.ExecuteSqlAsync(Database, new(text, []), ReadBound.Strong, s_options, default)).Error
             : await SendAsync(store, Prng.Chance(0.3) ? [text] : [$"BEGIN; {text}", "COMMIT"]);
-        if (error?.Facts?.GetValueOrDefault(SqlFacts.State) != SqlStates.OutcomeUnknown && !TransactionRefusals.IsCommitted(error))
+        if (error?.Kind != GeoErrorKind.OutcomeUnknown && error?.Facts?.GetValueOrDefault(SqlFacts.State) != SqlStates.OutcomeUnknown)
         {
             _outcomes[id] = error;
         }
