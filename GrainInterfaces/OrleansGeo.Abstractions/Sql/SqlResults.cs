@@ -49,7 +49,7 @@ internal sealed record SqlResult(ImmutableArray<SqlResultColumn> Columns, Immuta
     [Since(3)]
     public ImmutableArray<string> Warnings { get; init; } = [];
 
-    /// <summary>What the node that has executed the statement has measured. The called node counts it.</summary>
+    /// <summary>The measurements of the node that has executed the statement. The called node counts it.</summary>
     [Since(3)]
     public SqlWork Work { get; init; }
 }

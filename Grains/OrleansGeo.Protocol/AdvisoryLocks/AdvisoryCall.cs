@@ -1,6 +1,6 @@
 namespace OrleansGeo.Protocol;
 
-/// <summary>What a statement asks of the advisory locks of its session.</summary>
+/// <summary>The request of a statement to the advisory locks of its session.</summary>
 internal enum AdvisoryAction : byte
 {
     Lock = 1,

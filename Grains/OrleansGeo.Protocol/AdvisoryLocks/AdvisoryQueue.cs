@@ -24,7 +24,7 @@ internal sealed record AdvisoryEntry(LockOwner Owner, long Session, long Lease, 
     public bool ConflictsWith(AdvisoryEntry other) => Session != other.Session && !(IsShared && other.IsShared);
 }
 
-/// <summary>What a request for an advisory lock does if others are in its way.</summary>
+/// <summary>The reaction of a request for an advisory lock to others that are in its way.</summary>
 internal enum AdvisoryWait : byte
 {
     None = 1,

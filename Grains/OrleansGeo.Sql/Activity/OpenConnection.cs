@@ -3,7 +3,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>What a connection of this node does. A batch only stores a few fields here.</summary>
+/// <summary>The activity of a connection of this node. A batch only stores a few fields here.</summary>
 /// <param name="host">The node.</param>
 /// <param name="link">The connection in the SQL port.</param>
 /// <param name="database">Its database.</param>

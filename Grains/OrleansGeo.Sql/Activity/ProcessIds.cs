@@ -37,7 +37,7 @@ internal sealed class ProcessIds(GatewayServices core)
 
     public void Release(int pid) => _taken.Remove(pid);
 
-    /// <summary>Returns the id of a session that is no connection.</summary>
+    /// <summary>Returns the id of a session that is not a connection.</summary>
     public int Of(WorkOrigin session) => _listed.TryGetValue(session, out var pid) ? pid : _listed[session] = Take();
 
     /// <summary>Releases the ids of all such sessions but some.</summary>

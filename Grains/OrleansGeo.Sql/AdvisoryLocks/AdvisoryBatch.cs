@@ -86,7 +86,7 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
             await AwaitAsync(session.EndStatementAsync(keepsLocks: !outcomes.Results.IsEmpty || KeepsLocks(outcomes.Error, isHere)));
         }
 
-        // The client must learn what has become of its writes. Its connection ends after that.
+        // The client must learn the outcome of its writes. Its connection ends after that.
         var isDecided = commitsWrites && outcomes.Error is null or { Kind: GeoErrorKind.OutcomeUnknown };
         return !isDecided && Ending is { } lost ? new([], lost) : outcomes;
     }

@@ -66,7 +66,7 @@ internal sealed class StatementStatistics(string region)
 
     private static int WeightOf(StatementEntry entry) => Math.Max(entry.Name.Text.Length, WeightMin);
 
-    // The others age, so that a statement that is no longer sent goes in the end.
+    // The others age, so that a statement that is no longer sent is dropped in the end.
     private void DropTenth()
     {
         foreach (var (key, entry) in _entries.OrderBy(static one => (one.Value.Usage, one.Key.Database, one.Key.Id)).ToArray())

@@ -8,7 +8,7 @@ namespace OrleansGeo.Sql;
 internal sealed record LiveTable(Func<LiveReads, Task<SystemTable>> LoadAsync) : ILiveTable;
 
 /// <summary>
-/// What one statement learns from running nodes. Each source is read once, so all its scans and functions see the same state. Used on the
+/// The answers of running nodes to one statement. Each source is read once, so all its scans and functions see the same state. Used on the
 /// node's thread.
 /// </summary>
 internal sealed class LiveReads(PartRun run)
