@@ -98,7 +98,7 @@ public sealed class StrongScanTests
 
     [Fact]
     [Long]
-    [ShowsPlantedBug(TransactionRecovery.BugPushesResolved, "missed")]
+    [ShowsPlantedBug(TransactionRecovery.BugPushesResolved, "resolution.Commit > replica.Data.Intents.CommitsAbove")]
     public void Scan_does_not_pass_a_transaction_whose_other_intents_are_resolved()
     {
         var (near, isSearching) = (Host.RangeOf(Near).Id, false);
@@ -132,12 +132,19 @@ public sealed class StrongScanTests
     {
         var far = Host.RangeOf(Far).Id;
         _story.Lose(passing => passing.Range == far && passing.Operation?.Unwrapped is RangeOperation.WriteIntents);
-        var blocked = _story.Begin(1, AddOne("k", Near, Far), timeoutMs: 15_000);
+        var blocked = _story.Begin(1, AddOne("k", Far, Near), timeoutMs: 15_000);
         Host.RunFor(100);
         GeoResult<SqlResults>? added = null;
         var check = new SqlText("ALTER TABLE near ADD CHECK (v = 0)", []);
         Host.Begin(async () => added = await Host.StoreOf(new(2))!.ExecuteSqlAsync("geo", check, ReadBound.Strong, s_patient, default));
-        Host.RunFor(5_000);
+
+        // The scan of the validation pushes no transaction, but would pass one that another scan has pushed.
+        for (var i = 0; i < 10; i++)
+        {
+            Host.Begin(() => Host.StoreOf(new(3))!.ScanAsync(Near, s_all, ReadBound.Strong, s_patient, default));
+            Host.RunFor(500);
+        }
+
         _story.LoseNothing();
         Host.RunUntil(() => blocked.Answer is not null && added is not null, 30_000, "the requests did not end");
 

@@ -113,7 +113,8 @@ public sealed class LostLockTests
         var holder = _story.Begin(_story.Followers[0], ReadCommitted, "SELECT FROM items WHERE id = 1 FOR UPDATE");
 
         // In one exchange, the release would share its envelope with the next lock, and its late copy would count as a duplicate.
-        Assert.Equal(("", ""), (_story.Send(holder, $"{Update} AND n = 5"), _story.Send(holder, Lock)));
+        var sameLock = Lock.Replace("FOR UPDATE", "FOR NO KEY UPDATE", StringComparison.Ordinal);
+        Assert.Equal(("", ""), (_story.Send(holder, $"{Update} AND n = 5"), _story.Send(holder, sameLock)));
         Host.RunFor(500);
         Assert.True(_story.Send(_story.Connect(Leaseholder), $"{Lock} NOWAIT") == "55P03", "a late release has ended a later lock");
     }

@@ -105,7 +105,9 @@ public sealed class SparedTransactionTests
     [ShowsPlantedBug(ForeignKeyValidations.BugAnswersWhileWaiting, "a child has no parent")]
     public void A_new_child_is_answered_only_when_no_earlier_transaction_can_delete_its_parents()
     {
-        var block = _story.Begin(1, Serializable, "DELETE FROM items WHERE id = 1");
+        // A child would wait for the lock of any other block.
+        Host.RunFor(3_000);
+        var block = _story.Begin(1, Serializable, "SET LOCAL geo.optimistic_transactions = on; DELETE FROM items WHERE id = 1");
         Assert.Null(_story.Finish(Start(ChildRoute)));
 
         Ok(Host.Query(1, "INSERT INTO notes VALUES (1, 1)"));

@@ -89,15 +89,17 @@ public sealed class ParentLockTests
         Assert.Equal(("", ""), (story.Send(worker, "UPDATE items SET n = 2 WHERE id = 2; COMMIT"), story.Send(child, "COMMIT")));
     }
 
-    [Fact]
+    [Theory]
     [Long]
-    [ShowsPlantedBug(KeyLocks.BugMissesNewChildren, "the deletion has a conflict")]
-    public void A_deletion_that_has_read_the_children_before_its_wait_finds_the_new_one()
+    [InlineData("regional")]
+    [InlineData("global")]
+    [ShowsPlantedBug(KeyLocks.BugMissesNewChildren, "the deletion has a conflict", "global")]
+    public void A_deletion_that_has_read_the_children_before_its_wait_finds_the_new_one(string locality)
     {
-        var story = Begin("regional", "u");
+        var story = Begin(locality, "u");
         var child = story.Begin(1, ReadCommitted, Insert);
         var deletion = story.StartWaiting(
-            story.Begin(2, ReadCommitted), $"{Delete} AND NOT EXISTS (SELECT FROM parts WHERE id = 99); COMMIT");
+            story.Begin(2, ReadCommitted, "SELECT FROM items"), $"{Delete} AND NOT EXISTS (SELECT FROM parts WHERE n = 99); COMMIT");
         Assert.Equal("", story.Send(child, "COMMIT"));
         Assert.True(story.Finish(deletion).Text == "", "the deletion has a conflict");
         Assert.Equal("", Parts(story));
