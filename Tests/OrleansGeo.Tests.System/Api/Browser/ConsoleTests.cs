@@ -162,7 +162,7 @@ public sealed class ConsoleTests(BrowserFixture browser)
 
         await page.EvaluateAsync("location.hash = '#/tables/movr'");
         await page.GetByLabel("New name").FillAsync("older-notes");
-        await page.GetByRole(AriaRole.Button, new() { Name = "Bring back" }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Bring back", Exact = true }).ClickAsync();
         await window.TitleAsync("older-notes");
     }
 
