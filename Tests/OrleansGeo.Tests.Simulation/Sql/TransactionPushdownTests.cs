@@ -93,9 +93,12 @@ public sealed class TransactionPushdownTests
         Ok(story.Host.Query(1, "UPDATE items SET n = 1 WHERE id = 1"));
         Assert.Equal("4 1", story.Send(reader, Totals));
 
-        reader = story.Begin(2, Serializable, Other);
+        // Only a block that has written nothing can stay at its timestamp.
+        var report = story.Begin(2, Serializable, Other);
+        reader = story.Begin(2, Serializable, $"{Other}; INSERT INTO zonal VALUES ('z', 'z')");
         Ok(story.Host.Query(1, "INSERT INTO zonal VALUES ('a', 'b'); UPDATE items SET n = 2 WHERE id = 1"));
         Assert.True(story.Send(reader, Totals) == "40001", "the transaction saw half of another");
+        Assert.Equal("4 1", story.Send(report, Totals));
     }
 
     [Fact]

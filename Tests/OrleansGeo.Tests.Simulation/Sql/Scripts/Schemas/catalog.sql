@@ -272,10 +272,25 @@ SELECT pg_size_pretty(n) FROM unnest(ARRAY[0, 10239, 10240, -10752, 10485247, 10
 > 10239 kB
 > 8192 PB
 SELECT n, pg_size_pretty(n) FROM unnest(ARRAY[0.50, 10239.9, 10240, -10752.5, 10485247.9, 10485248, 1e25, 'NaN', '-Infinity']) n;
+> n: numeric | pg_size_pretty: text
+> -10752.5 | -11 kB
+> -Infinity | -Infinity PB
+> 0.50 | 0.50 bytes
+> 10000000000000000000000000 | 8881784197 PB
+> 10239.9 | 10239.9 bytes
+> 10240 | 10 kB
+> 10485247.9 | 10239 kB
+> 10485248 | 10 MB
+> NaN | NaN PB
 SELECT pg_relation_size(1), pg_table_size(1), pg_indexes_size(1), pg_total_relation_size(NULL), pg_database_size(7::oid);
+> pg_relation_size: bigint | pg_table_size: bigint | pg_indexes_size: bigint | pg_total_relation_size: bigint | pg_database_size: bigint
+> NULL | NULL | NULL | NULL | NULL
 SELECT pg_relation_size('none');
+> ERROR 42P01
 SELECT pg_database_size('none');
+> ERROR 3D000
 SELECT pg_size_pretty(1);
+> ERROR 42725
 SELECT version() LIKE 'PostgreSQL 15.%', current_setting('no.such', true), format_type(1700, 329730), format_type(1, 1);
 > ?column?: boolean | current_setting: text | format_type: text | format_type: text
 > t | NULL | numeric(5,-2) | ???
