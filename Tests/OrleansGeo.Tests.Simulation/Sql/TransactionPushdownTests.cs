@@ -126,7 +126,9 @@ public sealed class TransactionPushdownTests
     public void Writes_after_the_first_scan_of_a_range_are_ignored(int rows)
     {
         var story = Filled("regional", rows);
-        var reader = story.Begin(2, Serializable, $"{Totals} WHERE id > 2");
+
+        // After a write, it has no snapshot at which it could stay.
+        var reader = story.Begin(2, Serializable, $"DELETE FROM zonal WHERE false; {Totals} WHERE id > 2");
         Ok(story.Host.Query(1, "UPDATE items SET n = 1 WHERE id IN (1, 4)"));
         Assert.True(story.Send(reader, $"{Totals} WHERE id <= 4; COMMIT") == "4 0", "a later write has disturbed the reader");
     }
