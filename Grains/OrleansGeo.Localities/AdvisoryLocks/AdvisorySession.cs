@@ -48,9 +48,6 @@ internal sealed class AdvisorySession(GatewayServices core, SqlSessionLink link,
     /// <summary>The lock for which its running statement waits; null for none.</summary>
     public AdvisoryHold? Awaited => _changed.FindLast(static hold => !hold.Blockers.IsEmpty);
 
-    /// <summary>The <see cref="AdvisoryCall.Draft"/> whose commit it has confirmed for the running statement; null for none.</summary>
-    public string? ConfirmedDraft { get; private set; }
-
     public bool IsEmpty => _holds.Count == 0;
 
     /// <summary>The node that executes its statements now.</summary>
@@ -73,7 +70,7 @@ internal sealed class AdvisorySession(GatewayServices core, SqlSessionLink link,
     /// <param name="level">The <see cref="AdvisoryHold.TransactionLevel"/> of the locks that it takes for its transaction.</param>
     public SqlAdvisoryClaim BeginStatement(int level)
     {
-        (_level, ConfirmedDraft) = (level, null);
+        _level = level;
         return new(core.Host.Self.Id.Value, Id, _epoch, ++_statement);
     }
 
@@ -160,8 +157,7 @@ internal sealed class AdvisorySession(GatewayServices core, SqlSessionLink link,
             case AdvisoryAction.Restart when !PlantedBug.Is(BugStacksRepeats):
                 TakeBack(call.Part);
                 break;
-            case AdvisoryAction.Confirm:
-                ConfirmedDraft = call.Draft;
+            default:
                 break;
         }
 

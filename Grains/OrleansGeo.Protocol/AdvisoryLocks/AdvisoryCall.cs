@@ -31,7 +31,4 @@ internal sealed record AdvisoryCall(AdvisoryAction Action, AdvisoryId Lock = def
 
     /// <summary>Tells the statements in one DO apart.</summary>
     public int Part { get; init; }
-
-    /// <summary>The id of the draft that the transaction publishes after its confirmation; null if it has none.</summary>
-    public string? Draft { get; init; }
 }

@@ -31,6 +31,9 @@ internal sealed record DraftRecord(string Id, string Database, LockOwner Owner)
     /// <summary>Null unless its publication is recorded under an idempotency key.</summary>
     public DraftReceipt? Receipt { get; init; }
 
+    /// <summary>The session whose advisory locks no other may get before this draft has ended; zero for none.</summary>
+    public long AdvisorySession { get; init; }
+
     /// <summary>The version of the record, for conditional changes.</summary>
     [NotEncoded]
     public HlcTimestamp Version { get; init; }

@@ -141,6 +141,8 @@ internal sealed class CatalogDraft : ICatalogDraft
     /// <summary>Sets <see cref="DraftRecord.Receipt"/>. The catalog gets it with the next write of the draft.</summary>
     public void NoteReceipt(DraftReceipt? receipt) => Record = Record with { Receipt = receipt };
 
+    public void NoteAdvisorySession(long session) => Record = Record with { AdvisorySession = session };
+
     public void NoteHeld(long table, HeldTable held)
     {
         (_held[table], _view) = (held, null);

@@ -14,6 +14,9 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
     /// <summary>Test builds only: the transaction commits at the timestamp of its reads, which may be older than the fences.</summary>
     public const string BugKeepsTimestamp = "drafts.commits-at-old-timestamp";
 
+    /// <summary>Test builds only: a draft does not name a session that takes its first advisory lock after the last change.</summary>
+    public const string BugOmitsLateSession = "advisory.draft-omits-late-session";
+
     private readonly DraftHolds _holds = new(core, services, draft);
 
     /// <summary>
@@ -35,7 +38,7 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
         var (result, hasChanges) = (draft.Result, draft.HasChanges || draft.Record.Receipt is not null);
         draft.UpdateTransaction();
         var preparing = !hasChanges ? ConfirmAsync(scope) : result.IsEmpty ? PrepareWithoutTablesAsync(scope) : PrepareAsync(scope, result);
-        if (await preparing is { } unprepared)
+        if ((await preparing ?? (hasChanges ? await StoreSessionAsync(scope) : null)) is { } unprepared)
         {
             return (default, unprepared);
         }
@@ -62,6 +65,12 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
     // Without a change, no write of the catalog would show that the locked tables were lost.
     private async Task<GeoError?> ConfirmAsync(RequestState scope) =>
         draft.IsStored ? await core.RefreshSystemAsync(scope) ?? draft.FindLoss() : null;
+
+    // The record must name the session before the commit asks it, so that whoever takes its locks away finds the draft.
+    private async Task<GeoError?> StoreSessionAsync(RequestState scope) =>
+        draft.Record.AdvisorySession == (core.View.Drafts.GetValueOrDefault(draft.Record.Id)?.AdvisorySession ?? 0)
+        || PlantedBug.Is(BugOmitsLateSession)
+            ? null : await _holds.StoreAsync(scope);
 
     // The draft publishes only schemas or a receipt. It needs its record, and with rows also a held table that records their outcome.
     private async Task<GeoError?> PrepareWithoutTablesAsync(RequestState scope)

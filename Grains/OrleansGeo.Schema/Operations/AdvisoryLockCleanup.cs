@@ -6,13 +6,18 @@ namespace OrleansGeo.Schema.Operations;
 /// Removes the leases of advisory locks that are not renewed, and then their entries. It also removes an entry that its own node has given
 /// up, such as one that a delayed request has added. The leaseholder of the leases does it, but any node could.
 /// </summary>
-internal sealed class AdvisoryLockCleanup(GatewayServices core) : IPeriodicTask
+/// <param name="core">The gateway.</param>
+/// <param name="endDraft">Tries to end the draft with an id.</param>
+internal sealed class AdvisoryLockCleanup(GatewayServices core, Func<string, Task> endDraft) : IPeriodicTask
 {
     /// <summary>Test builds only: a lease is removed while its node still relies on it.</summary>
     public const string BugRevokesEarly = "advisory.revokes-early";
 
     /// <summary>Test builds only: an entry that a delayed request has added stays as long as its lease.</summary>
     public const string BugKeepsLateEntries = "advisory.keeps-late-entries";
+
+    /// <summary>Test builds only: the locks of a lost session are removed while its change of the schema can still take effect.</summary>
+    public const string BugIgnoresDrafts = "advisory.revokes-before-draft";
 
     private const int PageRows = 1_000;
     private const int PageBytes = 1 << 20;
@@ -104,27 +109,44 @@ internal sealed class AdvisoryLockCleanup(GatewayServices core) : IPeriodicTask
     private async Task<List<RowLock>> FindUnwantedAsync(long table, ImmutableArray<FoundValue> rows)
     {
         var byLease = rows.SelectMany(static row => AdvisoryQueue.Decode(row.Value).Entries
-            .Select(entry => (entry.Lease, Name: new RowLock(row.Key, entry.Owner))))
-            .GroupBy(static one => one.Lease, static one => one.Name);
+            .Select(entry => (entry.Lease, Stored: new StoredEntry(new(row.Key, entry.Owner), entry.Session))))
+            .GroupBy(static one => one.Lease, static one => one.Stored);
         var found = await Task.WhenAll(byLease.Select(entries => FindUnwantedAsync(AdvisoryKeys.Lease(table, entries.Key), [.. entries])));
         return [.. found.SelectMany(static entries => entries)];
     }
 
-    private async Task<List<RowLock>> FindUnwantedAsync(Key lease, List<RowLock> entries)
+    private async Task<List<RowLock>> FindUnwantedAsync(Key lease, List<StoredEntry> entries)
     {
         var read = await core.AskAsync(core.Host.NewRequest(s_timeout), lease, new RangeOperation.Get([lease], null));
         if (read.Outcome is RangeOutcome.Found { Values: [{ Value: null }] })
         {
-            return entries;
+            return await WithoutDraftsAsync(entries, isRevoked: true);
         }
 
-        var node = entries[0].Owner.Node;
-        var question = new RangeOperation.FindLockOwners([.. entries.Select(static entry => entry.Owner.Id)], null);
+        var node = entries[0].Name.Owner.Node;
+        var question = new RangeOperation.FindLockOwners([.. entries.Select(static entry => entry.Name.Owner.Id)], null);
         var call = core.Host.IsLive(node) && !PlantedBug.Is(BugKeepsLateEntries)
             ? await core.Host.CallAsync(node, SystemKeys.RangeId, question, s_timeout, CancellationToken.None)
             : default;
         var wanted = (call.Outcome as RangeOutcome.LockOwnersFound)?.Owners.Select(static owner => owner.Id).ToHashSet();
-        return wanted is null ? [] : entries.FindAll(entry => !wanted.Contains(entry.Owner.Id));
+        return wanted is null ? []
+            : await WithoutDraftsAsync(entries.FindAll(entry => !wanted.Contains(entry.Name.Owner.Id)), isRevoked: false);
+    }
+
+    // A draft without rows is published after its session has confirmed it, and has no intent for which the next holder would wait. The
+    // draft of a session that still has its lease is left alone, because that session may only have given up one of its locks.
+    private async Task<List<RowLock>> WithoutDraftsAsync(List<StoredEntry> unwanted, bool isRevoked)
+    {
+        if (unwanted.Count == 0 || await core.RefreshSystemAsync(core.Host.NewRequest(s_timeout)) is not null)
+        {
+            return [];
+        }
+
+        var sessions = PlantedBug.Is(BugIgnoresDrafts) ? [] : unwanted.Select(static entry => entry.Session).ToHashSet();
+        var lost = core.View.Drafts.Values.Where(draft => isRevoked && sessions.Contains(draft.AdvisorySession));
+        await Task.WhenAll(lost.Select(draft => endDraft(draft.Id)));
+        sessions.IntersectWith(core.View.Drafts.Values.Select(static draft => draft.AdvisorySession));
+        return [.. unwanted.Where(entry => !sessions.Contains(entry.Session)).Select(static entry => entry.Name)];
     }
 
     // Returns the first rows of a span and its rest, or null after a failure.
@@ -140,6 +162,8 @@ internal sealed class AdvisoryLockCleanup(GatewayServices core) : IPeriodicTask
         var next = page.Resume?.Start ?? end;
         return (page.Rows, next < span.End ? new(next, span.End) : null);
     }
+
+    private readonly record struct StoredEntry(RowLock Name, long Session);
 
     private sealed class Watch
     {

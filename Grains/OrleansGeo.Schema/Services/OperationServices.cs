@@ -34,19 +34,20 @@ internal sealed class OperationServices
             deletion,
         ];
         Differences = new(core);
+        var drafts = new DraftRecovery(core, commit);
         Runner = new(
         [
             _partitions,
             .. jobs.Select(job => new JobTurns(core, commit, job)),
             new QuorumRecoveryJob(core, reader, commit),
             Backups.Scheduler,
-            new DraftRecovery(core, commit),
+            drafts,
             new RewriteJob(core, commit),
             new DroppedDatabaseCleanup(core, commit),
             new DroppedTableCleanup(core, reader, commit, fences),
             new OperationCleanup(core, commit, progress),
             new ExpiredRowCleanup(core, rows.Removal),
-            new AdvisoryLockCleanup(core),
+            new AdvisoryLockCleanup(core, drafts.EndAsync),
             new BackgroundVerification(core, Differences),
         ]);
 

@@ -79,7 +79,7 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
             if (run.Commit != CommitCause.None && outcomes.Error is { Kind: GeoErrorKind.OutcomeUnknown })
             {
                 session.ForbidSentCommits();
-                session.DelayReleases(session.ConfirmedDraft is { } draft ? EndDraftAsync(draft) : Task.CompletedTask);
+                session.DelayReleases(block.HasDraft ? EndDraftsAsync(session.Id) : Task.CompletedTask);
             }
 
             scope.SetRemaining(mayWaitLong ? remaining : scope.Remaining);
@@ -115,16 +115,19 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
     }
 
     // Without rows, a draft is published after its confirmation, and no intent makes the next holder wait for that.
-    private async Task EndDraftAsync(string id)
+    private async Task EndDraftsAsync(long session)
     {
         while (await _core.RefreshSystemAsync(_core.Host.NewRequest(s_releaseTime)) is not null)
         {
             await Task.Delay(s_releaseTime, _core.Host.Time);
         }
 
-        while (_core.View.Drafts.ContainsKey(id))
+        foreach (var id in _core.View.Drafts.Values.Where(draft => draft.AdvisorySession == session).Select(static draft => draft.Id))
         {
-            await sql.Drafts.Recovery.EndAsync(id);
+            while (_core.View.Drafts.ContainsKey(id))
+            {
+                await sql.Drafts.Recovery.EndAsync(id);
+            }
         }
     }
 

@@ -9,10 +9,6 @@ internal sealed class AdvisoryClient : IDisposable
     /// <summary>Test builds only: a commit does not ask whether its session still has its advisory locks.</summary>
     public const string BugCommitsUnconfirmed = "advisory.commits-unconfirmed";
 
-    // A search for a deadlock follows each answer.
-    private const int FirstWaitMs = 100;
-    private const int LaterWaitMs = 250;
-
     private static readonly TimeSpan s_lockTimeout = TimeSpan.FromSeconds(20);
 
     // Readers wait for the intents of a commit while it asks.
@@ -33,8 +29,8 @@ internal sealed class AdvisoryClient : IDisposable
     /// <summary>The row locks of the transaction.</summary>
     public LockHolder Holder { get; set; }
 
-    /// <inheritdoc cref="AdvisoryCall.Draft"/>
-    public string? Draft { get; set; }
+    /// <inheritdoc cref="AdvisorySession.Id"/>
+    public long Session => _claim.Session;
 
     /// <summary>True if the statement has made a call, which must be taken back before it runs again.</summary>
     public bool HasCalled { get; private set; }
@@ -58,7 +54,7 @@ internal sealed class AdvisoryClient : IDisposable
 
     /// <inheritdoc cref="OpenTransaction.Fence"/>
     public async Task<GeoError?> ConfirmAsync(RequestState scope) =>
-        PlantedBug.Is(BugCommitsUnconfirmed) ? null : (await AskAsync(scope, new(AdvisoryAction.Confirm) { Draft = Draft })).Error;
+        PlantedBug.Is(BugCommitsUnconfirmed) ? null : (await AskAsync(scope, new(AdvisoryAction.Confirm))).Error;
 
     /// <summary>Makes a call, and waits if it asks for that. Returns <see cref="RangeOutcome.AdvisoryAnswer.IsDone"/>.</summary>
     /// <exception cref="StoreFailedException">The call has failed, or may not wait any longer.</exception>
@@ -109,10 +105,10 @@ internal sealed class AdvisoryClient : IDisposable
     {
         var began = _core.Host.Time.GetTimestamp();
         var search = Task.FromResult<AdvisoryEntry?>(null);
-        for (var waitMs = FirstWaitMs; ; waitMs = LaterWaitMs)
+        for (var isFirst = true; ; isFirst = false)
         {
-            var leftMs = (waitMax - _core.Host.Time.GetElapsedTime(began))?.TotalMilliseconds ?? int.MaxValue;
-            var answer = Require(await AskAsync(scope, call with { WaitMs = (int)Math.Clamp(Math.Ceiling(leftMs), 1, waitMs) }));
+            var waitMs = LockWaits.NextMs(isFirst, waitMax - _core.Host.Time.GetElapsedTime(began));
+            var answer = Require(await AskAsync(scope, call with { WaitMs = waitMs }));
             if (answer.IsDone)
             {
                 return;

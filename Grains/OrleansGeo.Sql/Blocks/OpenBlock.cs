@@ -179,6 +179,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             var record = core.View.Databases.GetValueOrDefault(database)
                 ?? throw new StoreFailedException(CatalogReader.NoDatabase(database));
             scope.Draft = Draft = new(core, record, State, Holder);
+            Draft.NoteAdvisorySession(_advisory?.Session ?? 0);
         }
 
         return Draft;
@@ -189,6 +190,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     {
         (_advisory ??= new(sql.Core, claim, Holder)).BeginStatement(claim);
         State.Fence = _advisory.ConfirmAsync;
+        Draft?.NoteAdvisorySession(claim.Session);
         Holder.IsRepeatable = false;
         return _advisory;
     }
@@ -303,7 +305,6 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         }
         else
         {
-            _advisory?.Draft = Draft.Record.Id;
             (at, error) = await new DraftRun(sql, Draft).CommitAsync(scope, commit);
         }
 

@@ -23,6 +23,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     private bool _hasRunLast;
     private bool _hadWritten;
     private bool _hasDrafts;
+    private bool _hasAdvisoryLocks;
 
     /// <summary>The version of the cluster when the batch began.</summary>
     public ClusterVersion Version { get; init; }
@@ -78,9 +79,9 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         (_at.IsAdmitted, _failure) = (true, State.IsReadOnly ? ErrorOf(SqlErrors.ReadOnly(_at.Statement.Offset)) : refusal);
 
     /// <summary>Does the same for a change of the schema, and takes whether the cluster can make it part of a transaction.</summary>
-    public void AdmittedDefinition(GeoError? refusal, bool hasDrafts)
+    public void AdmittedDefinition(GeoError? refusal, bool hasDrafts, bool hasAdvisoryLocks)
     {
-        _hasDrafts = hasDrafts;
+        (_hasDrafts, _hasAdvisoryLocks) = (hasDrafts, hasAdvisoryLocks);
         Admitted(refusal);
     }
 
@@ -306,11 +307,11 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         return define;
     }
 
-    // A statement that is a whole transaction needs no block.
+    // A statement that is a whole transaction needs no block, unless its commit must depend on advisory locks.
     private bool JoinsBlock(DefinitionStatement definition) =>
         _hasDrafts && State[SessionSettings.CommitsBeforeDefinition] == "off" && DefinitionRunner.IsTransactional(definition)
         && (Block.IsExplicit || HasWorkToCommit() || !_at.IsLast || batch is not { EndsImplicitBlock: true, EndsWithError: false }
-            || definition.NeedsBlock);
+            || definition.NeedsBlock || (_hasAdvisoryLocks && !definition.IsConcurrent));
 
     private SessionAction.Run DefineInBlock(ScriptPart part)
     {

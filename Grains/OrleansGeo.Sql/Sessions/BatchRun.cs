@@ -193,7 +193,8 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     {
         var refusal = DefinitionRunner.RefusalOf(sql.DefinitionOf(PartOf(define.Sql, define.Part)), define.Statement);
         refusal ??= _machine.State.IsReadOnly ? null : await sql.RefusalOfVersionAsync(scope);
-        _machine.AdmittedDefinition(refusal, refusal is null && !_machine.State.IsReadOnly && await sql.HasDraftsAsync(scope));
+        var hasDrafts = refusal is null && !_machine.State.IsReadOnly && await sql.HasDraftsAsync(scope);
+        _machine.AdmittedDefinition(refusal, hasDrafts, request.Batch.Session.Link is { HasAdvisoryLocks: true });
     }
 
     private async ValueTask DescribeAsync(SessionQuery copy)

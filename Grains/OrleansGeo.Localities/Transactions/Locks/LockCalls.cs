@@ -32,10 +32,6 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
     /// <summary>The maximum number of keys in one call.</summary>
     public const int KeysPerCall = 1_000;
 
-    // A search for a deadlock follows each answer. Both times are shorter than the time after which a call counts as lost.
-    private const int FirstWaitMs = 100;
-    private const int LaterWaitMs = 250;
-
     private static readonly TimeSpan s_nodeTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Asks one range after the other, in the order of the keys. So two calls for the same rows never deadlock.</summary>
@@ -206,8 +202,7 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
         {
             while (true)
             {
-                var leftMs = (holder.Timeout - core.Host.Time.GetElapsedTime(started))?.TotalMilliseconds ?? int.MaxValue;
-                var waitMs = waits ? (int)Math.Clamp(Math.Ceiling(leftMs), 1, met is null ? FirstWaitMs : LaterWaitMs) : 0;
+                var waitMs = waits ? LockWaits.NextMs(isFirst: met is null, holder.Timeout - core.Host.Time.GetElapsedTime(started)) : 0;
                 var call = holder.NextCall(keys, request, waitMs);
                 var end = grantor.Node.IsSome
                     ? await SendToNodeAsync(scope, grantor.Node, call)

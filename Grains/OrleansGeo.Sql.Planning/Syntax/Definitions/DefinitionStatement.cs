@@ -10,6 +10,9 @@ internal abstract record DefinitionStatement(string Command) : SqlStatement(0, 0
     /// <summary>True if it both changes the schema and uses rows, which only one transaction with a draft can do.</summary>
     public virtual bool NeedsBlock => false;
 
+    /// <summary>True with CONCURRENTLY, which asks that no writer of the table waits for it.</summary>
+    public bool IsConcurrent { get; init; }
+
     /// <summary>The statement as it was written.</summary>
     public string Text { get; init; } = "";
 }

@@ -7,7 +7,7 @@ internal static class IndexParser
     {
         var offset = tokens.Offset;
         var form = ParseForm(tokens);
-        tokens.Accept("concurrently");
+        var isConcurrent = tokens.Accept("concurrently");
         var ifNotExists = tokens.Accept("if", "not", "exists");
         Identifier? name = ifNotExists || !tokens.At("on") ? tokens.TakeName() : null;
         tokens.Expect("on");
@@ -18,7 +18,7 @@ internal static class IndexParser
                 ? SqlException.Unsupported($"the index method {method.Text}", method.Offset)
                 : new SqlException(SqlStates.UndefinedObject, $"access method \"{method.Text}\" does not exist", method.Offset);
         }
-        return new(table, ifNotExists, ParseBody(tokens, name, form, offset));
+        return new(table, ifNotExists, ParseBody(tokens, name, form, offset)) { IsConcurrent = isConcurrent };
     }
 
     public static RenameIndexStatement ParseAlter(TokenCursor tokens)
@@ -33,10 +33,10 @@ internal static class IndexParser
 
     public static DropIndexStatement ParseDrop(TokenCursor tokens)
     {
-        tokens.Accept("concurrently");
+        var isConcurrent = tokens.Accept("concurrently");
         var ifExists = tokens.Accept("if", "exists");
         var indexes = tokens.TakeList(ParseIndexName);
-        return new(indexes, ifExists, DefinitionParser.ParseCascade(tokens));
+        return new(indexes, ifExists, DefinitionParser.ParseCascade(tokens)) { IsConcurrent = isConcurrent };
     }
 
     /// <summary>Tells an index from a column with the name "index": the modifiers of its type would begin with a number.</summary>

@@ -1,4 +1,6 @@
+using OrleansGeo.Hosting;
 using OrleansGeo.Localities;
+using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Schema.Operations;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
@@ -13,6 +15,7 @@ namespace OrleansGeo.Tests.Simulation.Sql.AdvisoryLocks;
 [Long]
 public sealed class LostAdvisoryLockTests
 {
+    private const int West = 4;
     private const string Lock = "SELECT pg_advisory_lock(1)";
     private const string Try = "SELECT pg_try_advisory_xact_lock(1)";
     private const string Violation = "two sessions have had one lock";
@@ -71,10 +74,12 @@ public sealed class LostAdvisoryLockTests
     public void A_session_that_is_cut_off_is_ended_before_another_gets_its_lock()
     {
         var (holder, next) = (Holder(Europe), _story.Start(_story.Connect(1), Lock));
-        Host.Cluster.Net.Loses = static (envelope, _) => envelope.From.Value == Europe;
+        var (alone, others) = (WanSide.Nodes(new NodeId(Europe)), WanSide.Nodes([.. Host.Nodes.Where(static one => one.Value != Europe)]));
+        Host.Cluster.Network.Cut(alone, others);
+        Host.Cluster.Network.Cut(others, alone);
         Host.RunUntil(() => next.IsCompleted, 20_000, "the lock is not free");
         Assert.True(holder.Session.Link!.Ending is not null, Violation);
-        Host.Cluster.Net.Loses = null;
+        Host.Cluster.Network.HealAll();
         Assert.Equal(("57P01", "57P01"), (_story.Send(holder, "UPDATE items SET n = 1"), _story.Send(holder, "COMMIT")));
     }
 
@@ -87,6 +92,32 @@ public sealed class LostAdvisoryLockTests
     [Fact]
     [ShowsPlantedBug(AdvisoryClient.BugCommitsUnconfirmed, Violation)]
     public void A_commit_asks_for_its_locks_after_its_writes() => PauseInCommit("INSERT INTO items (id, n) VALUES (5, 5)");
+
+    [Fact]
+    [ShowsPlantedBug(AdvisoryLockCleanup.BugIgnoresDrafts, Violation)]
+    public void A_draft_is_ended_before_the_locks_of_its_session_are_removed() =>
+        PauseInPublication($"{Lock}; BEGIN; SELECT n FROM items WHERE id = 1; CREATE TABLE made ()");
+
+    [Fact]
+    [ShowsPlantedBug(DraftCommitter.BugOmitsLateSession, Violation)]
+    public void A_draft_names_a_session_that_takes_its_lock_after_the_change() =>
+        PauseInPublication($"BEGIN; SELECT n FROM items WHERE id = 1; CREATE TABLE made (n int); SELECT count(*) FROM made; {Lock}");
+
+    [Theory]
+    [InlineData("CREATE TABLE made ()", true)]
+    [InlineData("CREATE INDEX made ON items (n)", true)]
+    [InlineData("CREATE INDEX CONCURRENTLY made ON items (n)", false)]
+    public void A_single_change_by_a_holder_is_a_draft_of_its_session(string change, bool isGuarded)
+    {
+        var (holder, wasGuarded) = (Holder(West), false);
+        var changing = _story.Start(holder, change);
+        Host.RunUntil(
+            () => (wasGuarded |= Host.NodeOf(new(West)).System.Drafts.Values.Any(static draft => draft.AdvisorySession != 0))
+                || changing.IsCompleted,
+            60_000, "the change did not end");
+        Assert.Equal((null, isGuarded), (_story.Finish(changing).Error, wasGuarded));
+        Assert.Equal("1", _story.Send(holder, "SELECT count(*) FROM pg_class WHERE relname = 'made'"));
+    }
 
     [Fact]
     [ShowsPlantedBug(AdvisorySession.BugConfirmsLateCommits, Violation)]
@@ -147,6 +178,29 @@ public sealed class LostAdvisoryLockTests
         var connection = _story.Connect(node, timeoutSeconds: 60);
         Assert.Equal("", _story.Send(connection, Lock));
         return connection;
+    }
+
+    // The transaction is in the home region. Its node goes on sending the publication, which the paused session has confirmed.
+    private void PauseInPublication(string block)
+    {
+        const string Count = "SELECT count(*) FROM pg_tables WHERE tablename = 'made'";
+        var (holder, isLost) = (_story.Connect(West, timeoutSeconds: 60), false);
+        _story.Send(holder, block);
+        Host.Cluster.Net.Loses = (_, message) => IsPublication(message) && (isLost = true);
+        _ = _story.Start(holder, "COMMIT");
+        Host.RunUntil(() => isLost, 10_000, "no publication began");
+        Assert.NotEqual(West, Assert.Single(Host.NodeOf(new(1)).System.Drafts.Values).Owner.Node.Value);
+        Host.Cluster.Pause(new(West), 60_000_000);
+        var waiting = _story.Start(_story.Connect(1), Lock);
+        Host.RunFor(9_000);
+        (Host.Cluster.Net.Loses, Host.Cluster.Net.Delays) = (null, static message => IsPublication(message) ? 6_000_000 : 0);
+        Host.RunUntil(() => waiting.IsCompleted, 10_000, "the lock is not free");
+        Assert.Equal("0", _story.Send(_story.Connect(1), Count));
+        Host.RunFor(10_000);
+        Assert.True(_story.Send(_story.Connect(1), Count) == "0", Violation);
+
+        static bool IsPublication(object message) =>
+            message is RangeRequest { Operation.Unwrapped: RangeOperation.Write write } && write.Writes[0].Key == SystemKeys.Definition;
     }
 
     private void PauseInCommit(string write)
