@@ -52,11 +52,11 @@ internal sealed class PreparedQuery
         Columns = _explain is null ? bound.Columns : [new(0, _explain.IsJson ? SqlType.Json : SqlType.Text, "QUERY PLAN")];
         Copy = query.Copy is not { } copy ? null
             : copy.IsFrom ? nodes.OfType<CopyNode>().Single().Layout : CopyBinder.LayoutOf(copy, Columns);
-        Plan = options.Optimizes ? Optimizer.Optimize(bound) : Optimizer.AddResultProjection(bound);
+        Plan = options.Optimizes ? Optimizer.Optimize(bound, context.Times) : Optimizer.AddResultProjection(bound);
         ReadsDefinitions = bound.ReadsDefinitions || (nodes.Exists(node => node is SystemScanNode)
             && SystemTable.NeedDefinitions([.. Plan.Descendants().OfType<SystemScanNode>().Select(scan => scan.Table)]));
         _pushed = options is { Optimizes: true, PushesDown: true }
-            ? Pushdown.Find(Plan, scan => options.TakesFragments(scan, written.Count > 0 || bound.LocksRows))
+            ? Pushdown.Find(Plan, context.Times, scan => options.TakesFragments(scan, written.Count > 0 || bound.LocksRows))
             : null;
         _compiled = new(ReturnsRows ? Plan : WithoutProjections(Plan), _pushed, options.Limits);
     }

@@ -12,9 +12,11 @@ internal sealed class SystemTimeZones : ITimeZones
 
     public static SystemTimeZones Instance { get; } = new(Environment.GetEnvironmentVariable("TZDIR") ?? "/usr/share/zoneinfo");
 
-    public int? OffsetSeconds(string zone, long unixSeconds) => _zones.Value.Count == 0
+    public bool IsEmpty => _zones.Value.Count == 0;
+
+    public ZoneRules? Find(string name) => IsEmpty
         ? throw SqlException.Unsupported("a named time zone on a node without the tz database (the package tzdata)")
-        : _zones.Value.GetValueOrDefault(zone)?.Value?.OffsetSeconds(unixSeconds);
+        : _zones.Value.GetValueOrDefault(name)?.Value;
 
     private static Dictionary<string, Lazy<ZoneRules?>> List(string folder)
     {
@@ -26,18 +28,18 @@ internal sealed class SystemTimeZones : ITimeZones
             var name = Path.GetRelativePath(folder, path).Replace('\\', '/');
             if (char.IsAsciiLetterUpper(name[0]))
             {
-                zones[name] = new(() => Read(path));
+                zones[name] = new(() => Read(name, path));
             }
         }
 
         return zones;
     }
 
-    private static ZoneRules? Read(string path)
+    private static ZoneRules? Read(string name, string path)
     {
         try
         {
-            return ZoneRules.Read(File.ReadAllBytes(path));
+            return ZoneRules.Read(name, File.ReadAllBytes(path));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -10,6 +10,9 @@ internal sealed class AggregateFunction(
 /// <summary>An aggregate with its arguments, which have their casts, and the type of its result. count(*) has no arguments.</summary>
 internal sealed record AggregateCall(AggregateFunction Function, ImmutableArray<Expression> Arguments, SqlType Type)
 {
+    /// <summary>The settings of its plan, for an aggregate that prints its arguments.</summary>
+    public TimeSettings Times { get; init; } = TimeSettings.Default;
+
     /// <summary>Whether states of parts of the rows give the exact result. A sum of floats depends on the order of its terms.</summary>
     public bool CanMerge => Function.Name is "count" or "min" or "max" or "bool_and" or "bool_or" or "every"
         || (Function.Name is "sum" or "avg" && Function.Parameters[0] is { IsInteger: true } or { Kind: TypeKind.Numeric });

@@ -10,6 +10,9 @@ internal sealed class Resolver(EvaluationContext context)
     /// <summary>The traits of all functions that were resolved. A cast to regclass reads definitions too.</summary>
     public FunctionTraits UsedTraits { get; private set; }
 
+    /// <summary>If it is set, it reads the literals. Those in the definition of a table have one meaning for all sessions.</summary>
+    public EvaluationContext? LiteralContext { get; set; }
+
     /// <summary>Tells if the name is that of an aggregate.</summary>
     public static bool IsAggregate(string name) => FunctionCatalog.BuiltIn.Find(name).Any(routine => routine is AggregateFunction);
 
@@ -48,7 +51,7 @@ internal sealed class Resolver(EvaluationContext context)
         {
             var plain = type.WithoutModifiers;
             return literal.Value.IsNull ? new Constant(SqlValue.Null, type)
-                : Cast(new Constant(literal.ReadAs(plain, context), plain), type, castContext);
+                : Cast(new Constant(literal.ReadAs(plain, LiteralContext ?? context), plain), type, castContext);
         }
 
         if (operand is Parameter { Type.Kind: TypeKind.Unknown } unknown)
@@ -58,7 +61,10 @@ internal sealed class Resolver(EvaluationContext context)
         }
 
         // An implicit cast of an integer cannot fail, and the planner needs constants to find spans.
-        var cast = new Cast(operand, type, castContext == CastContext.Explicit && (type.Element ?? type).Length is not null);
+        var cast = new Cast(operand, type, castContext == CastContext.Explicit && (type.Element ?? type).Length is not null)
+        {
+            ShiftsUnevenly = type.Kind == TypeKind.TimestampTz && operand.Type.Kind != type.Kind && !context.Times.Zone.IsFixed,
+        };
         return operand is Constant { Type.IsInteger: true } && !type.HasModifiers
             && Conversions.Exists(operand.Type, type, CastContext.Implicit)
             ? new Constant(ExpressionCompiler.Evaluate(cast, context), type) : cast;
@@ -114,7 +120,8 @@ internal sealed class Resolver(EvaluationContext context)
 
     /// <summary>Resolves an aggregate. count(*) has no arguments.</summary>
     public AggregateCall Aggregate(string name, params ImmutableArray<Expression> arguments) =>
-        Resolve(name, arguments) is (AggregateFunction function, var passed, var result) ? new(function, passed, result)
+        Resolve(name, arguments) is (AggregateFunction function, var passed, var result)
+            ? new(function, passed, result) { Times = context.Times }
             : throw new SqlException(SqlStates.WrongObjectType, $"{name} is not an aggregate function");
 
     /// <summary>Resolves a function in FROM. A scalar function gives one row.</summary>
@@ -197,6 +204,13 @@ internal sealed class Resolver(EvaluationContext context)
     {
         var (_, parameters, _) = Overloads.Choose("=", [left.Type, right.Type], isOperator: true);
         var operands = Pass([left, right], parameters);
+
+        // A local time that the clocks skip would not come back from its instant.
+        if (operands[0] is Cast { ShiftsUnevenly: true } && !left.IsVolatile)
+        {
+            return Case(null, [new(Equal(left, right), Constant.Null)], left);
+        }
+
         var call = new Call(SpecialForms.NullIf, operands, operands[0].Type);
 
         // PostgreSQL compares dates and timestamps without a cast, so the result keeps the type of the first.

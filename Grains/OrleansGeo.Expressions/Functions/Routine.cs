@@ -17,6 +17,9 @@ internal enum FunctionTraits
 
     /// <summary>The function is stable, and its result changes with the definitions of tables or databases.</summary>
     ReadsDefinitions = 32,
+
+    /// <summary>The result depends on the time zone of the session; see <see cref="TimeUses"/>.</summary>
+    ReadsZone = 256,
 }
 
 /// <summary>The arguments of one call. The caller reuses the array, so a body must not keep it.</summary>

@@ -1,250 +1,301 @@
 namespace OrleansGeo.Expressions;
 
-/// <summary>
-/// Reads dates and times: the forms of ISO 8601, and dates with the name of their month. It refuses <c>01/02/2024</c> and years of two
-/// digits, whose meaning depends on a setting.
-/// </summary>
+/// <summary>Reads dates and times in the forms of appendix B of PostgreSQL's manual. The fields may come in almost any order.</summary>
 internal sealed class DateTimeParser
 {
+    private const string TimeLabel = "t";
+    private const int OffsetHoursMax = 15;
+
     private readonly TimeScanner _scanner;
     private readonly EvaluationContext _context;
+    private readonly DateTimeFields _fields;
+    private readonly List<TimeToken> _tokens;
+    private readonly bool _isTimeOfDay;
+    private string? _label;
+    private string? _halfOfDay;
+    private long? _special;
     private long? _date;
-    private long? _time;
     private Zone? _zone;
+    private bool _isBeforeChrist;
+    private bool _zoneNeedsDate;
+    private bool _zoneTakesSummer;
 
     private DateTimeParser(string text, string type, EvaluationContext context)
     {
         (_scanner, _context) = (new(text, type), context);
-        _scanner.SkipSpaces();
-        if (type != "time" || !IsAtPackedClock())
+        (_fields, _tokens) = (new(_scanner, context.Times.DateOrder), TimeTokens.Split(_scanner));
+
+        // A time may also be taken from a whole timestamp.
+        _isTimeOfDay = type == "time" && _tokens is not [{ Kind: not TimeTokenKind.Clock }, { Text: TimeLabel }, ..]
+            && !_tokens.Exists(static token => TimeWords.MonthOf(token.Text) > 0);
+        for (var i = 0; i < _tokens.Count; i++)
         {
-            ReadDateOrWord();
+            Read(i);
         }
 
-        ReadTime();
-        ReadZone();
-        if (!_scanner.IsAtEnd)
-        {
-            throw _scanner.Invalid();
-        }
+        Finish();
     }
 
-    private long Date => _date ?? throw _scanner.Invalid();
+    private long Date => _special ?? _date ?? throw _scanner.Invalid();
 
-    private long Local => Calendar.IsInfinite(Date) ? Date : Calendar.CheckedTimestamp(Calendar.MidnightOf(Date) + (_time ?? 0));
+    private Int128 Local => ((Int128)Date * Calendar.Day) + _fields.Time;
 
-    private long Now => _context.NowUnixMicroseconds;
+    private long LocalNow => _context.Times.Zone.ToLocal(_context.NowUnixMicroseconds);
 
-    public static long ParseDate(string text, EvaluationContext context) => Read(text, "date", context).Date;
+    public static long ParseDate(string text, EvaluationContext context) =>
+        IsoTimes.TryReadDate(text) ?? Calendar.AddDays(new DateTimeParser(text, "date", context).Date, 0);
 
     public static long ParseTime(string text, EvaluationContext context)
     {
-        var parser = Read(text, "time", context);
-        return parser._time ?? throw parser._scanner.Invalid();
+        if (IsoTimes.TryReadTime(text) is { } time)
+        {
+            return time;
+        }
+
+        var parser = new DateTimeParser(text, "time", context);
+        parser._fields.CheckTime();
+        var lacksDate = parser._date is null && (parser._zoneNeedsDate || (parser._zone is null && parser._fields.HasAny(TimeParts.Date)));
+        return parser._fields.Has(TimeParts.Time) && !lacksDate ? parser._fields.Time : throw parser._scanner.Invalid();
     }
 
     /// <summary>Parses a timestamp without time zone. It ignores a zone, as PostgreSQL does.</summary>
-    public static long ParseTimestamp(string text, EvaluationContext context) => Read(text, "timestamp", context).Local;
+    public static long ParseTimestamp(string text, EvaluationContext context)
+    {
+        if (IsoTimes.TryReadTimestamp(text) is var (local, _))
+        {
+            return local;
+        }
+
+        var parser = new DateTimeParser(text, "timestamp", context);
+        return parser._special ?? Calendar.CheckedTimestamp(parser.Local);
+    }
 
     public static long ParseInstant(string text, EvaluationContext context)
     {
-        var parser = Read(text, "timestamp with time zone", context);
-        return (parser._zone ?? Zone.Utc).ToInstant(parser.Local);
+        if (IsoTimes.TryReadTimestamp(text) is var (local, given))
+        {
+            return (given ?? context.Times.Zone).ToInstant(local);
+        }
+
+        var parser = new DateTimeParser(text, "timestamp with time zone", context);
+        var summer = parser._fields.Has(TimeParts.Summer) ? Calendar.Hour : 0;
+        return parser._special
+            ?? Calendar.CheckedTimestamp((parser._zone ?? context.Times.Zone).ToInstantWithoutBounds(parser.Local) - summer);
     }
 
-    /// <summary>Returns the number of the month that a word in lower case names, or 0.</summary>
-    public static int MonthOf(string word) => word == "sept" ? 9 : IndexOfName(Calendar.MonthNames, word) + 1;
-
-    public static bool IsDayOfWeek(string word) => IndexOfName(Calendar.DayNames, word) >= 0;
-
-    private static DateTimeParser Read(string text, string type, EvaluationContext context)
+    /// <summary>Reads <c>+h</c>, <c>+hhmm</c> or <c>+h:m:s</c>, and returns microseconds east of Greenwich; null for other texts.</summary>
+    public static long? TryReadOffset(TimeScanner field)
     {
-        try
+        if (field.Peek() is not ('+' or '-'))
         {
-            return new(text, type, context);
-        }
-        catch (SqlException error)
-            when (error.State == SqlStates.InvalidDatetimeFormat && OtherTimeForms.MayBeValid(text, needsDate: type != "time"))
-        {
-            throw new TimeScanner(text, type).Unsupported();
-        }
-    }
-
-    private static int IndexOfName(ImmutableArray<string> names, string word)
-    {
-        for (var index = 0; index < names.Length; index++)
-        {
-            if (word.Equals(word.Length == 3 ? names[index][..3] : names[index], StringComparison.OrdinalIgnoreCase))
-            {
-                return index;
-            }
+            return null;
         }
 
-        return -1;
-    }
-
-    private void ReadDateOrWord()
-    {
-        var start = _scanner.Position;
-        var word = (_scanner.Take('-') ? "-" : "") + ReadWord();
-        (_date, _time) = word switch
+        var sign = field.Sign();
+        var isPacked = field.DigitCount > 2;
+        var (hours, minutes, seconds) = (Next(), 0L, 0L);
+        if (field.Take(':'))
         {
-            "infinity" => (Calendar.Infinity, null),
-            "-infinity" => (Calendar.MinusInfinity, null),
-            "epoch" => (0, null),
-            "now" => (Calendar.DateOf(Now), Calendar.TimeOf(Now)),
-            "today" => (Calendar.DateOf(Now), null),
-            "tomorrow" => (Calendar.DateOf(Now) + 1, null),
-            "yesterday" => (Calendar.DateOf(Now) - 1, null),
-            "allballs" => (null, 0),
-            _ => default((long?, long?)),
-        };
-        _scanner.SkipSpacesAndCommas();
-        if (_date is null && _time is null)
-        {
-            _scanner.Position = IsDayOfWeek(word) ? _scanner.Position : start;
-            _date = IsAtClock() ? null : ReadDate();
+            (minutes, seconds) = (Next(), field.Take(':') ? Next() : 0);
         }
-        else if (!_scanner.IsAtEnd && word is not ("today" or "tomorrow" or "yesterday"))
-        {
-            throw _scanner.Unsupported();
-        }
-    }
-
-    // PostgreSQL reads a word with a hyphen after it as a date or a zone. So "pm-03" is three hours east, and leaves the hour as it is.
-    private string ReadWord()
-    {
-        var word = _scanner.Word();
-        return _scanner.Peek() == '-' && MonthOf(word) == 0 && OtherTimeForms.IsKeyword(word) ? throw _scanner.Unsupported() : word;
-    }
-
-    private bool IsAtClock() => _scanner.IsAtDigit && _scanner.Peek(_scanner.DigitCount) == ':';
-
-    private bool IsAtPackedClock() => _scanner.DigitCount is 4 or 6 && _scanner.Peek(_scanner.DigitCount) is '\0' or 'Z' or '+' or ' ';
-
-    private long ReadDate()
-    {
-        if (_scanner.DigitCount == 8)
-        {
-            var packed = _scanner.Number();
-            return Calendar.CheckedDate(packed / 10_000, packed / 100 % 100, packed % 100);
-        }
-
-        if (_scanner.DigitCount >= 6)
-        {
-            throw _scanner.Unsupported();
-        }
-
-        var first = ReadDatePart();
-        var separator = ReadSeparator();
-        var second = ReadDatePart();
-        var isRegular = ReadSeparator() == separator;
-        var third = ReadDatePart();
-        return (isRegular, first.Digits, second.Digits, third.Digits) switch
-        {
-            (true, >= 4, <= 2, 1 or 2) => Calendar.CheckedDate(first.Value, second.Value, third.Value),
-            (true, 1 or 2, 0, >= 4) => Calendar.CheckedDate(third.Value, second.Value, first.Value),
-            (true, 0, 1 or 2, >= 4) => Calendar.CheckedDate(third.Value, first.Value, second.Value),
-            _ => throw _scanner.Unsupported(),
-        };
-    }
-
-    // The name of a month has no digits.
-    private (long Value, int Digits) ReadDatePart()
-    {
-        var digits = _scanner.DigitCount;
-        return digits > 0 ? (_scanner.Number(), digits)
-            : MonthOf(_scanner.Word()) is > 0 and var month ? (month, 0)
-            : throw _scanner.Invalid();
-    }
-
-    private char ReadSeparator() =>
-        _scanner.Take('-') ? '-' : _scanner.Take('/') ? '/' : _scanner.Take('.') ? '.'
-        : _scanner.SkipSpacesAndCommas() ? ' ' : throw _scanner.Invalid();
-
-    private void ReadTime()
-    {
-        _scanner.SkipSpacesAndCommas();
-        if (_scanner.Peek() is 'T' or 't' && char.IsAsciiDigit(_scanner.Peek(1)))
-        {
-            _scanner.Position++;
-        }
-
-        long hours, minutes, microseconds;
-        if (IsAtClock())
-        {
-            var first = _scanner.Number();
-            _scanner.Take(':');
-            (hours, minutes, microseconds) = _scanner.Clock(first);
-        }
-        else if (IsAtPackedClock())
-        {
-            var packed = _scanner.DigitCount == 4 ? _scanner.Number() * 100 : _scanner.Number();
-            (hours, minutes, microseconds) = (packed / 10_000, packed / 100 % 100, packed % 100 * Calendar.Second);
-        }
-        else
-        {
-            return;
-        }
-
-        _scanner.SkipSpaces();
-        var start = _scanner.Position;
-        if (ReadWord() is ("am" or "pm") and var half)
-        {
-            hours = hours > 12
-                ? throw _scanner.OutOfRange(SqlStates.DatetimeOverflow, "date/time field value")
-                : (hours % 12) + (half == "pm" ? 12 : 0);
-        }
-        else
-        {
-            _scanner.Position = start;
-        }
-
-        _time = Calendar.CheckedTime(hours, minutes, microseconds);
-    }
-
-    private void ReadZone()
-    {
-        _scanner.SkipSpaces();
-        if (_scanner.Peek() is '+' or '-')
-        {
-            _zone = Zone.Fixed(_scanner.Sign() * ReadOffset());
-        }
-        else if (_scanner.IsAtLetter)
-        {
-            var name = _scanner.TakeWhile(static c => char.IsAsciiLetterOrDigit(c) || c is '/' or '_' or '+' or '-' or ':');
-            if (OtherTimeForms.IsKeyword(string.Concat(name.TakeWhile(char.IsAsciiLetter))) && !name.All(char.IsAsciiLetter))
-            {
-                // "BC+03" is an era and an offset, and not a zone of POSIX.
-                throw _scanner.Unsupported();
-            }
-
-            _zone = Zone.Abbreviated(name)
-                ?? (_date is null || (name.All(char.IsAsciiLetter) && _context.TimeZones?.OffsetSeconds(name, 0) is null)
-                    ? throw _scanner.Invalid()
-                    : Zone.Of(name, _context.TimeZones));
-        }
-
-        _scanner.SkipSpaces();
-    }
-
-    private long ReadOffset()
-    {
-        _scanner.SkipSpaces();
-        var isPacked = _scanner.DigitCount > 2;
-        var (hours, minutes, seconds) = (_scanner.Number(), 0L, 0L);
-        if (_scanner.Take(':'))
-        {
-            minutes = _scanner.Number();
-            seconds = _scanner.Take(':') ? _scanner.Number() : 0;
-        }
-        else if (isPacked)
+        else if (isPacked && field.IsAtEnd)
         {
             (hours, minutes) = Math.DivRem(hours, 100);
         }
 
-        return hours > 15 || minutes > 59 || seconds > 59
-            ? throw _scanner.OutOfRange(SqlStates.InvalidTimeZoneOffset, "time zone displacement")
-            : ((hours * 3600) + (minutes * 60) + seconds) * Calendar.Second;
+        return hours > OffsetHoursMax || minutes is < 0 or > 59 || seconds is < 0 or > 59
+            ? throw field.OutOfRange(SqlStates.InvalidTimeZoneOffset, "time zone displacement")
+            : field.IsAtEnd ? sign * ((hours * 3600) + (minutes * 60) + seconds) * Calendar.Second : null;
+
+        long Next() => field.IsAtDigit || (field.Peek() == '-' && char.IsAsciiDigit(field.Peek(1))) ? field.Sign() * field.Number() : 0;
+    }
+
+    private void Read(int index)
+    {
+        var (kind, text) = _tokens[index];
+        var mayBeDate = !_isTimeOfDay || (index == 0 && _tokens is [_, .., { Kind: TimeTokenKind.Compound }]);
+        switch (kind)
+        {
+            case TimeTokenKind.Compound:
+                ReadCompound(text, mayBeDate || (index == 0 && _tokens is [_, { Kind: TimeTokenKind.Clock }, ..]));
+                break;
+            case TimeTokenKind.Clock:
+                EndTimeLabel();
+                _fields.ReadClock(text);
+                _fields.CheckTime();
+                break;
+            case TimeTokenKind.Offset:
+                ReadOffset(text);
+                break;
+            case TimeTokenKind.Number:
+                ReadNumber(text, mayBeDate);
+                break;
+            case TimeTokenKind.Word when text == TimeLabel:
+                var precedesTime = index + 1 < _tokens.Count && _tokens[index + 1].Kind is not (TimeTokenKind.Word or TimeTokenKind.Offset);
+                _label = precedesTime && (_isTimeOfDay || _fields.Has(TimeParts.Date)) ? text : throw _scanner.Invalid();
+                break;
+            default:
+                ReadWord(text);
+                break;
+        }
+    }
+
+    private void EndTimeLabel() => _label = _label is null or TimeLabel || _isTimeOfDay ? null : throw _scanner.Invalid();
+
+    private void ReadCompound(string text, bool mayBeDate)
+    {
+        if (mayBeDate && _label is null && !_fields.Has(TimeParts.Month | TimeParts.Day))
+        {
+            _fields.ReadDate(text);
+        }
+        else if (char.IsAsciiDigit(text[0]) || (_label is not null && !_isTimeOfDay))
+        {
+            // A Julian day or a packed time, and an offset to the west.
+            var sign = text.IndexOf('-', StringComparison.Ordinal) is > 0 and var found ? found : throw _scanner.Invalid();
+            ReadOffset(_fields.Has(TimeParts.Time) ? throw _scanner.Invalid() : text[sign..]);
+            if (_label is ['j', ..])
+            {
+                _fields.ReadLabelled(_label, text[..sign]);
+                _fields.SetTime(0);
+                _label = null;
+            }
+            else
+            {
+                EndTimeLabel();
+                _fields.ReadPacked(text[..sign], mayBeDate: !_isTimeOfDay);
+            }
+        }
+        else
+        {
+            SetNamedZone(Zone.Named(text, _context.TimeZones));
+        }
+    }
+
+    private void ReadNumber(string text, bool mayBeDate)
+    {
+        var point = text.IndexOf('.', StringComparison.Ordinal);
+        (var label, _label) = (_label, null);
+        if (label is not (null or TimeLabel))
+        {
+            _fields.ReadLabelled(label, text);
+        }
+        else if (label is null && point >= 0 && mayBeDate && !_fields.HasAny(TimeParts.Date))
+        {
+            _fields.ReadDate(text);
+        }
+        else if (label is not null || _isTimeOfDay || point > 2 || (text.Length >= 6 && !_fields.Has(TimeParts.Date | TimeParts.Time)))
+        {
+            _fields.ReadPacked(text, mayBeDate: label is null && !_isTimeOfDay);
+        }
+        else
+        {
+            _fields.ReadNumber(text);
+        }
+    }
+
+    private void ReadOffset(string text)
+    {
+        SetZone(Zone.Fixed(TryReadOffset(_scanner.Part(text)) ?? throw _scanner.Invalid()));
+        _zoneTakesSummer = true;
+    }
+
+    private void ReadWord(string word)
+    {
+        if (ZoneAbbreviations.Find(word, _context.TimeZones) is { } abbreviated)
+        {
+            SetZone(abbreviated);
+            _zoneTakesSummer = ZoneAbbreviations.IsStandardTime(word);
+        }
+        else if (TimeWords.MonthOf(word) is > 0 and var month)
+        {
+            _fields.SetMonthName(month);
+        }
+        else if (TimeWords.IsDayOfWeek(word))
+        {
+            _fields.Add(_isTimeOfDay ? throw _scanner.Invalid() : TimeParts.DayOfWeek);
+        }
+        else if (TimeWords.IsLabel(word))
+        {
+            _label = word;
+        }
+        else if (!TryReadModifier(word) && !TryReadMoment(word))
+        {
+            SetNamedZone(Zone.Of(Zone.FindRules(word, _context.TimeZones) ?? throw _scanner.Invalid()));
+        }
+    }
+
+    private bool TryReadModifier(string word)
+    {
+        switch (word)
+        {
+            case "am" or "pm":
+                _fields.Add(TimeParts.HalfOfDay);
+                _halfOfDay = word;
+                return true;
+            case "ad" or "bc":
+                _fields.Add(TimeParts.Era);
+                _isBeforeChrist = word == "bc";
+                return true;
+            case "dst":
+                _fields.Add(TimeParts.Summer);
+                return true;
+            default:
+                return word is "at" or "on";
+        }
+    }
+
+    private bool TryReadMoment(string word)
+    {
+        switch (word)
+        {
+            case "now":
+                _fields.SetTime(Calendar.TimeOf(LocalNow));
+                if (!_isTimeOfDay)
+                {
+                    _fields.SetDate(Calendar.DateOf(LocalNow));
+                    SetZone(Zone.Fixed(LocalNow - _context.NowUnixMicroseconds));
+                }
+
+                return true;
+            case "allballs":
+                _fields.SetTime(0);
+                SetZone(Zone.Utc);
+                return true;
+            case "today" or "tomorrow" or "yesterday" when !_isTimeOfDay:
+                _fields.SetDate(Calendar.DateOf(LocalNow) + word switch { "today" => 0, "tomorrow" => 1, _ => -1 });
+                return true;
+            case "epoch" or "infinity" or "-infinity" when !_isTimeOfDay:
+                _fields.Add(TimeParts.Special);
+                _special = word switch { "epoch" => 0, "infinity" => Calendar.Infinity, _ => Calendar.MinusInfinity };
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    private void SetNamedZone(Zone zone)
+    {
+        SetZone(zone);
+        _zoneNeedsDate = !zone.IsFixed;
+    }
+
+    private void SetZone(Zone zone)
+    {
+        _fields.Add(TimeParts.Zone);
+        _zone = zone;
+    }
+
+    private void Finish()
+    {
+        _date = _fields.ToDate(_isBeforeChrist);
+        if (_halfOfDay is not null)
+        {
+            _fields.Hour = _fields.Hour > 12 ? throw _fields.Overflow() : (_fields.Hour % 12) + (_halfOfDay == "pm" ? 12 : 0);
+        }
+
+        if (_fields.Has(TimeParts.Summer) && !_zoneTakesSummer && _special is null)
+        {
+            throw _scanner.Invalid();
+        }
     }
 }

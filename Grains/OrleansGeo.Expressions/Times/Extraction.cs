@@ -15,7 +15,7 @@ internal static class Extraction
     private const long SecondsPerYear = 31_557_600;
     private const long SecondsPerDay = 86_400;
 
-    public static FieldValue? Of(string name, SqlValue source, SqlType type)
+    public static FieldValue? Of(string name, SqlValue source, SqlType type, Zone zone)
     {
         var field = TimeFields.Find(name) ?? throw TimeFields.Unknown(name, type.Name);
         var value = source.AsInt64;
@@ -31,9 +31,10 @@ internal static class Extraction
             TypeKind.Date => OfDate(field, value),
             _ when field == TimeField.Epoch => new FieldValue(new(value, 6), value / 1e6),
             TypeKind.Time => OfTime(field, value),
-            _ when field <= TimeField.Hour => OfTime(field, Calendar.TimeOf(value)),
+            _ when field is >= TimeField.Timezone and <= TimeField.TimezoneMinute => OfOffset(field, zone.OffsetAt(value)),
+            _ when field <= TimeField.Hour => OfTime(field, Calendar.TimeOf(value + zone.OffsetAt(value))),
             _ when field == TimeField.Julian => throw TimeFields.Unsupported(name, type.Name),
-            _ => OfDate(field, Calendar.DateOf(value)),
+            _ => OfDate(field, Calendar.DateOf(zone.ToLocal(value))),
         };
     }
 
@@ -50,6 +51,13 @@ internal static class Extraction
         field is (>= TimeField.Year and <= TimeField.Millennium) or TimeField.IsoYear or TimeField.Julian or TimeField.Epoch
             ? new FieldValue(new(0, 0, sign > 0 ? NumericKind.Infinity : NumericKind.NegativeInfinity), sign * double.PositiveInfinity)
             : null;
+
+    private static long OfOffset(TimeField field, long offset) => field switch
+    {
+        TimeField.Timezone => offset / Calendar.Second,
+        TimeField.TimezoneHour => offset / Calendar.Hour,
+        _ => offset / Calendar.Minute % 60,
+    };
 
     private static FieldValue OfTime(TimeField field, long time)
     {
@@ -82,10 +90,7 @@ internal static class Extraction
             TimeField.IsoDayOfWeek => Calendar.IsoDayOfWeek(date),
             TimeField.DayOfYear => Calendar.DayOfYear(date),
             TimeField.IsoYear => Calendar.IsoWeek(date).Year,
-            TimeField.Julian => date + Calendar.JulianEpoch,
-
-            // The fields of the time zone, which is UTC.
-            _ => 0,
+            _ => date + Calendar.JulianEpoch,
         };
     }
 

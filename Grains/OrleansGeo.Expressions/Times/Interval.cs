@@ -23,7 +23,7 @@ internal readonly record struct Interval(int Months, int Days, long Microseconds
             : new(0, (int)((later - earlier) / Calendar.Day), (later - earlier) % Calendar.Day);
 
     /// <summary>Returns the difference of two timestamps, field by field. It borrows the days of the earlier timestamp's month.</summary>
-    public static Interval Age(long later, long earlier)
+    public static Interval Age(long later, long earlier, Zone zone)
     {
         if (Calendar.IsInfinite(later) || Calendar.IsInfinite(earlier))
         {
@@ -32,9 +32,10 @@ internal readonly record struct Interval(int Months, int Days, long Microseconds
 
         if (later < earlier)
         {
-            return Age(later: earlier, earlier: later).Negate();
+            return Age(later: earlier, earlier: later, zone).Negate();
         }
 
+        (later, earlier) = (zone.ToLocal(later), zone.ToLocal(earlier));
         var to = Calendar.Split(Calendar.DateOf(later));
         var from = Calendar.Split(Calendar.DateOf(earlier));
         var time = Calendar.TimeOf(later) - Calendar.TimeOf(earlier);

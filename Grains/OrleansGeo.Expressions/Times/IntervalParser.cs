@@ -9,12 +9,13 @@ internal sealed class IntervalParser
     private Int128 _days;
     private Int128 _microseconds;
     private int _seenUnits;
+    private bool _isAllNegative;
 
     private IntervalParser(string text) => _scanner = new(text, "interval");
 
-    public static Interval Parse(string text)
+    public static Interval Parse(string text, IntervalForm form)
     {
-        var parser = new IntervalParser(text);
+        var parser = new IntervalParser(text) { _isAllNegative = form == IntervalForm.SqlStandard && HasOnlyLeadingMinus(text) };
         if (parser._scanner.Take('P'))
         {
             parser.ReadIso();
@@ -26,6 +27,10 @@ internal sealed class IntervalParser
 
         return Interval.Checked((parser._years * 12) + parser._months, parser._days, parser._microseconds);
     }
+
+    // In the standard of SQL, such a sign belongs to all fields. A hyphen after a digit separates years and months.
+    private static bool HasOnlyLeadingMinus(string text) => text.TrimStart(' ', '\t', '\n', '\r', '@') is ['-', .. var rest]
+        && !rest.Where((next, i) => next == '+' || (next == '-' && (i == 0 || !char.IsAsciiDigit(rest[i - 1])))).Any();
 
     private void ReadIso()
     {
@@ -91,7 +96,7 @@ internal sealed class IntervalParser
 
     private void ReadField()
     {
-        var sign = _scanner.Sign();
+        var sign = _scanner.Sign() < 0 || _isAllNegative ? -1 : 1;
         _scanner.SkipSpaces();
         if (_scanner.IsAtDigit && _scanner.Peek(_scanner.DigitCount) is ':' or '-')
         {

@@ -20,7 +20,7 @@ internal static class Series
         foreach (var type in new[] { SqlType.Timestamp, SqlType.TimestampTz })
         {
             catalog.AddTable(Name, [type, type, SqlType.Interval], type,
-                call => Timestamps(call[0].AsInt64, call[1].AsInt64, Interval.Of(call[2])));
+                call => Timestamps(call[0].AsInt64, call[1].AsInt64, Interval.Of(call[2]), TimeFunctions.ZoneFor(type, call)));
         }
     }
 
@@ -45,10 +45,10 @@ internal static class Series
         }
     }
 
-    private static IEnumerable<SqlValue> Timestamps(long first, long last, Interval step)
+    private static IEnumerable<SqlValue> Timestamps(long first, long last, Interval step, Zone zone)
     {
         var direction = Direction(Int128.Sign(step.Length));
-        for (Int128 value = first; direction > 0 ? value <= last : value >= last; value = Calendar.AddWithoutBounds((long)value, step))
+        for (Int128 value = first; direction > 0 ? value <= last : value >= last; value = zone.AddWithoutBounds((long)value, step))
         {
             yield return SqlValue.Int64(Calendar.CheckedTimestamp(value));
         }

@@ -31,7 +31,7 @@ internal sealed class DateBehavior : CountingBehavior
 
     public override SqlValue Parse(string text, EvaluationContext context) => SqlValue.Int64(DateTimeParser.ParseDate(text, context));
 
-    public override string Format(SqlValue value, EvaluationContext context) => TimeText.Date(value.AsInt64);
+    public override string Format(SqlValue value, EvaluationContext context) => TimeText.Date(value.AsInt64, context.Times);
 
     public override SqlValue ReadBinary(ref WireReader reader, EvaluationContext context) =>
         SqlValue.Int64(reader.Read<int>() switch
@@ -82,7 +82,7 @@ internal sealed class TimeBehavior : CountingBehavior
     }
 }
 
-/// <summary>The time zone of a session is always UTC, so both types of timestamps have the same values.</summary>
+/// <summary>A timestamp with time zone is an instant, which counts in UTC. One without counts in a local time.</summary>
 internal sealed class TimestampBehavior(bool hasZone) : CountingBehavior
 {
     public override DatumType Storage => hasZone ? DatumType.Timestamp : DatumType.DateTime;
@@ -93,7 +93,7 @@ internal sealed class TimestampBehavior(bool hasZone) : CountingBehavior
         SqlValue.Int64(hasZone ? DateTimeParser.ParseInstant(text, context) : DateTimeParser.ParseTimestamp(text, context));
 
     public override string Format(SqlValue value, EvaluationContext context) =>
-        TimeText.Timestamp(value.AsInt64, ' ', hasZone ? "+00" : "");
+        TimeText.Timestamp(value.AsInt64, hasZone, context.Times);
 
     public override SqlValue Fit(SqlValue value, SqlType type, bool truncates) => Calendar.IsInfinite(value.AsInt64)
         ? value
@@ -150,9 +150,14 @@ internal sealed class IntervalBehavior : TypeBehavior
 
     public override int Hash(SqlValue value) => Interval.Of(value).Length.GetHashCode();
 
-    public override SqlValue Parse(string text, EvaluationContext context) => IntervalParser.Parse(text).ToValue();
+    public override SqlValue Parse(string text, EvaluationContext context) =>
+        IntervalParser.Parse(text, context.Times.IntervalForm).ToValue();
 
-    public override string Format(SqlValue value, EvaluationContext context) => TimeText.Interval(Interval.Of(value));
+    public override string Format(SqlValue value, EvaluationContext context) =>
+        IntervalText.Of(Interval.Of(value), context.Times.IntervalForm);
+
+    public override SqlValue FromStored(Datum value, StoredType column, EvaluationContext context) =>
+        IntervalParser.Parse(value.AsString(), IntervalForm.Postgres).ToValue();
 
     public override SqlValue Fit(SqlValue value, SqlType type, bool truncates)
     {

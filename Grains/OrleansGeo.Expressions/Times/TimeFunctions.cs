@@ -5,6 +5,8 @@ namespace OrleansGeo.Expressions;
 /// </summary>
 internal static class TimeFunctions
 {
+    private const FunctionTraits StableInZone = FunctionTraits.Stable | FunctionTraits.ReadsZone;
+
     private static readonly SqlType[] s_timestamps = [SqlType.Timestamp, SqlType.TimestampTz];
 
     public static void AddTo(FunctionCatalog catalog)
@@ -15,16 +17,16 @@ internal static class TimeFunctions
         AddConstructors(catalog);
         foreach (var type in s_timestamps)
         {
-            var hasZone = type == SqlType.TimestampTz;
-            catalog.Add("to_char", type, SqlType.Text, SqlType.Text,
-                (a, b) => SqlValue.Text(TimePattern.Format(a.AsInt64, b.AsText, hasZone)));
+            catalog.Add("to_char", [type, SqlType.Text], SqlType.Text,
+                call => SqlValue.Text(
+                    TimePattern.Format(call[0].AsInt64, call[1].AsText, type == SqlType.TimestampTz ? call.Context.Times.Zone : null)),
+                TraitsOf(type));
             catalog.Add("date_bin", SqlType.Interval, type, type, type,
                 (a, b, c) => SqlValue.Int64(Bin(Interval.Of(a), b.AsInt64, c.AsInt64)));
             catalog.Add("isfinite", type, SqlType.Boolean, a => SqlValue.Boolean(!Calendar.IsInfinite(a.AsInt64)));
-            catalog.Add("age", type, type, SqlType.Interval, (a, b) => Interval.Age(a.AsInt64, b.AsInt64).ToValue());
-            catalog.Add("age", [type], SqlType.Interval,
-                call => Interval.Age(Calendar.MidnightOf(Calendar.DateOf(call.Context.NowUnixMicroseconds)), call[0].AsInt64).ToValue(),
-                FunctionTraits.Stable);
+            catalog.Add("age", [type, type], SqlType.Interval,
+                call => Interval.Age(call[0].AsInt64, call[1].AsInt64, ZoneFor(type, call)).ToValue(), TraitsOf(type));
+            catalog.Add("age", [type], SqlType.Interval, call => AgeAtMidnight(call, ZoneFor(type, call)).ToValue(), StableInZone);
         }
 
         var interval = SqlType.Interval;
@@ -40,22 +42,37 @@ internal static class TimeFunctions
         }
     }
 
+    /// <summary>Returns the zone in which the values of a type have their fields.</summary>
+    public static Zone ZoneFor(SqlType type, Invocation call) => type.Kind == TypeKind.TimestampTz ? call.Context.Times.Zone : Zone.Utc;
+
+    private static FunctionTraits TraitsOf(SqlType type) =>
+        type.Kind == TypeKind.TimestampTz ? FunctionTraits.ReadsZone : FunctionTraits.None;
+
+    private static long LocalNow(Invocation call) => call.Context.Times.Zone.ToLocal(call.Context.NowUnixMicroseconds);
+
+    private static Interval AgeAtMidnight(Invocation call, Zone zone) =>
+        Interval.Age(zone.ToInstant(Calendar.MidnightOf(Calendar.DateOf(LocalNow(call)))), call[0].AsInt64, zone);
+
     private static void AddClock(FunctionCatalog catalog)
     {
         foreach (var name in new[] { "now", "current_timestamp", "transaction_timestamp" })
         {
-            Add(name, SqlType.TimestampTz, now => now);
+            catalog.Add(name, [], SqlType.TimestampTz, call => SqlValue.Int64(call.Context.NowUnixMicroseconds), FunctionTraits.Stable);
         }
 
-        catalog.Add("statement_timestamp", [], SqlType.TimestampTz,
-            call => SqlValue.Int64(Math.Max(call.Context.NowUnixMicroseconds, call.Context.StatementUnixMicroseconds ?? long.MinValue)),
-            FunctionTraits.Stable);
+        catalog.Add("statement_timestamp", [], SqlType.TimestampTz, call => SqlValue.Int64(StatementTime(call)), FunctionTraits.Stable);
+        catalog.Add("clock_timestamp", [], SqlType.TimestampTz,
+            call => SqlValue.Int64(Math.Max(StatementTime(call), call.Context.Session?.ClockUnixMicroseconds ?? long.MinValue)),
+            FunctionTraits.Volatile);
         Add("localtimestamp", SqlType.Timestamp, now => now);
         Add("current_date", SqlType.Date, Calendar.DateOf);
         Add("localtime", SqlType.Time, Calendar.TimeOf);
 
         void Add(string name, SqlType type, Func<long, long> part) =>
-            catalog.Add(name, [], type, call => SqlValue.Int64(part(call.Context.NowUnixMicroseconds)), FunctionTraits.Stable);
+            catalog.Add(name, [], type, call => SqlValue.Int64(part(LocalNow(call))), StableInZone);
+
+        static long StatementTime(Invocation call) =>
+            Math.Max(call.Context.NowUnixMicroseconds, call.Context.StatementUnixMicroseconds ?? long.MinValue);
     }
 
     private static void AddFields(FunctionCatalog catalog)
@@ -63,23 +80,25 @@ internal static class TimeFunctions
         var text = SqlType.Text;
         foreach (var type in new[] { SqlType.Date, SqlType.Time, SqlType.Timestamp, SqlType.TimestampTz, SqlType.Interval })
         {
-            catalog.Add("extract", text, type, SqlType.Numeric, (a, b) => Extraction.Of(a.AsText, b, type)?.Exact.ToValue() ?? default);
-            catalog.Add("date_part", text, type, SqlType.Double, type == SqlType.Date
-                ? (a, b) => DatePart(a, SqlValue.Int64(Calendar.MidnightOf(b.AsInt64)), SqlType.Timestamp)
-                : (a, b) => DatePart(a, b, type));
+            catalog.Add("extract", [text, type], SqlType.Numeric,
+                call => Extraction.Of(call[0].AsText, call[1], type, ZoneFor(type, call))?.Exact.ToValue() ?? default, TraitsOf(type));
+            catalog.Add("date_part", [text, type], SqlType.Double, type == SqlType.Date
+                ? call => DatePart(call, SqlValue.Int64(Calendar.MidnightOf(call[1].AsInt64)), SqlType.Timestamp)
+                : call => DatePart(call, call[1], type), TraitsOf(type));
         }
 
         catalog.Add("date_trunc", text, SqlType.Timestamp, SqlType.Timestamp,
             (a, b) => SqlValue.Int64(Truncation.OfTimestamp(a.AsText, b.AsInt64)));
-        catalog.Add("date_trunc", text, SqlType.TimestampTz, SqlType.TimestampTz,
-            (a, b) => SqlValue.Int64(Truncation.OfInstant(a.AsText, b.AsInt64, Zone.Utc)));
+        catalog.Add("date_trunc", [text, SqlType.TimestampTz], SqlType.TimestampTz,
+            call => SqlValue.Int64(Truncation.OfInstant(call[0].AsText, call[1].AsInt64, call.Context.Times.Zone)),
+            FunctionTraits.ReadsZone);
         catalog.Add("date_trunc", text, SqlType.Interval, SqlType.Interval,
             (a, b) => Truncation.OfInterval(a.AsText, Interval.Of(b)).ToValue());
         catalog.Add("date_trunc", [text, SqlType.TimestampTz, text], SqlType.TimestampTz,
             call => SqlValue.Int64(Truncation.OfInstant(call[0].AsText, call[1].AsInt64, ZoneOf(call, 2))), FunctionTraits.Stable);
 
-        static SqlValue DatePart(SqlValue name, SqlValue source, SqlType type) =>
-            Extraction.Of(name.AsText, source, type) is { } field ? SqlValue.Double(field.Approximate) : default;
+        static SqlValue DatePart(Invocation call, SqlValue source, SqlType type) =>
+            Extraction.Of(call[0].AsText, source, type, ZoneFor(type, call)) is { } field ? SqlValue.Double(field.Approximate) : default;
     }
 
     private static void AddZones(FunctionCatalog catalog)
@@ -101,10 +120,15 @@ internal static class TimeFunctions
         catalog.Add("make_date", fields[..3], SqlType.Date, call => SqlValue.Int64(DateOf(call)));
         catalog.Add("make_time", fields[3..], SqlType.Time, call => SqlValue.Int64(TimeOf(call, 0)));
         catalog.Add("make_timestamp", fields, SqlType.Timestamp, call => SqlValue.Int64(TimestampOf(call)));
-        catalog.Add("make_timestamptz", fields, SqlType.TimestampTz, call => SqlValue.Int64(TimestampOf(call)));
-        catalog.AddUnsupported("make_timestamptz", [.. fields, SqlType.Text]);
+        catalog.Add("make_timestamptz", fields, SqlType.TimestampTz,
+            call => SqlValue.Int64(call.Context.Times.Zone.ToInstant(TimestampOf(call))), FunctionTraits.ReadsZone);
+        catalog.Add("make_timestamptz", [.. fields, SqlType.Text], SqlType.TimestampTz,
+            call => SqlValue.Int64(InGivenZone(TimestampOf(call), call[6].AsText, call.Context)), FunctionTraits.Stable);
         catalog.Add("to_timestamp", SqlType.Double, SqlType.TimestampTz, seconds => SqlValue.Int64(FromEpoch(seconds.AsDouble)));
-        catalog.AddUnsupported("to_timestamp", SqlType.Text, SqlType.Text);
+        catalog.Add("to_timestamp", [SqlType.Text, SqlType.Text], SqlType.TimestampTz,
+            call => SqlValue.Int64(PatternReader.Read(call[0].AsText, call[1].AsText).ToInstant(call.Context.Times.Zone)), StableInZone);
+        catalog.Add("to_date", [SqlType.Text, SqlType.Text], SqlType.Date,
+            call => SqlValue.Int64(PatternReader.Read(call[0].AsText, call[1].AsText).ToDate()), FunctionTraits.Stable);
 
         static long DateOf(Invocation call) => Calendar.CheckedDate(call[0].AsInt64, call[1].AsInt64, call[2].AsInt64);
 
@@ -112,6 +136,24 @@ internal static class TimeFunctions
             Math.Round(call[first + 2].AsDouble * Calendar.Second) is >= 0 and <= Calendar.Minute and var seconds ? (long)seconds : -1);
 
         static long TimestampOf(Invocation call) => Calendar.CheckedTimestamp(Calendar.MidnightOf(DateOf(call)) + TimeOf(call, 3));
+    }
+
+    // Unlike in AT TIME ZONE, an offset counts eastwards here.
+    private static long InGivenZone(long local, string zone, EvaluationContext context)
+    {
+        long? offset;
+        try
+        {
+            offset = zone is [>= '0' and <= '9', ..] ? throw Invalid() : DateTimeParser.TryReadOffset(new(zone, "time zone"));
+        }
+        catch (SqlException)
+        {
+            throw Invalid();
+        }
+
+        return (offset is { } east ? Zone.Fixed(east) : Zone.Of(zone, context.TimeZones)).ToInstant(local);
+
+        SqlException Invalid() => new(SqlStates.InvalidParameterValue, $"invalid numeric time zone: \"{ValueLimits.Excerpt(zone)}\"");
     }
 
     private static Zone ZoneOf(Invocation call, int index) =>

@@ -10,10 +10,11 @@ internal static class TimeOperators
         AddIntervals(catalog);
         foreach (var type in new[] { SqlType.Timestamp, SqlType.TimestampTz })
         {
-            AddShifts(catalog, type, type, Calendar.Add);
             catalog.Add("-", type, type, SqlType.Interval, (a, b) => Interval.Between(a.AsInt64, b.AsInt64).ToValue());
         }
 
+        AddShifts(catalog, SqlType.Timestamp, SqlType.Timestamp, Calendar.Add);
+        AddShiftsInZone(catalog);
         AddShifts(catalog, SqlType.Time, SqlType.Time, (time, by) => Calendar.TimeOf(time + (by.Microseconds % Calendar.Day)));
         catalog.Add("-", SqlType.Time, SqlType.Time, SqlType.Interval, (a, b) => new Interval(0, 0, a.AsInt64 - b.AsInt64).ToValue());
         catalog.AddAggregate("sum", [SqlType.Interval], SqlType.Interval, _ => new IntervalSum(isAverage: false));
@@ -22,16 +23,22 @@ internal static class TimeOperators
 
     private static void AddCasts(FunctionCatalog catalog)
     {
-        foreach (var type in new[] { SqlType.Timestamp, SqlType.TimestampTz })
-        {
-            catalog.AddCast(SqlType.Date, type, CastContext.Implicit, (date, _) => SqlValue.Int64(Calendar.MidnightOf(date.AsInt64)));
-            catalog.AddCast(type, SqlType.Date, CastContext.Assignment, (value, _) => SqlValue.Int64(Calendar.DateOf(value.AsInt64)));
-            catalog.AddCast(type, SqlType.Time, CastContext.Assignment,
-                (value, _) => Calendar.IsInfinite(value.AsInt64) ? default : SqlValue.Int64(Calendar.TimeOf(value.AsInt64)));
-        }
-
-        catalog.AddCast(SqlType.Timestamp, SqlType.TimestampTz, CastContext.Implicit, null);
-        catalog.AddCast(SqlType.TimestampTz, SqlType.Timestamp, CastContext.Assignment, null);
+        var (local, instant) = (SqlType.Timestamp, SqlType.TimestampTz);
+        catalog.AddCast(SqlType.Date, local, CastContext.Implicit, (date, _) => SqlValue.Int64(Calendar.MidnightOf(date.AsInt64)));
+        catalog.AddCast(local, SqlType.Date, CastContext.Assignment, (value, _) => SqlValue.Int64(Calendar.DateOf(value.AsInt64)));
+        catalog.AddCast(local, SqlType.Time, CastContext.Assignment,
+            (value, _) => Calendar.IsInfinite(value.AsInt64) ? default : SqlValue.Int64(Calendar.TimeOf(value.AsInt64)));
+        catalog.AddCast(SqlType.Date, instant, CastContext.Implicit,
+            (date, context) => SqlValue.Int64(context.Times.Zone.ToInstant(Calendar.MidnightOf(date.AsInt64))));
+        catalog.AddCast(instant, SqlType.Date, CastContext.Assignment,
+            (value, context) => SqlValue.Int64(Calendar.DateOf(context.Times.Zone.ToLocal(value.AsInt64))));
+        catalog.AddCast(instant, SqlType.Time, CastContext.Assignment, (value, context) => Calendar.IsInfinite(value.AsInt64)
+            ? default
+            : SqlValue.Int64(Calendar.TimeOf(value.AsInt64 + context.Times.Zone.OffsetAt(value.AsInt64))));
+        catalog.AddCast(local, instant, CastContext.Implicit,
+            (value, context) => SqlValue.Int64(context.Times.Zone.ToInstant(value.AsInt64)));
+        catalog.AddCast(instant, local, CastContext.Assignment,
+            (value, context) => SqlValue.Int64(context.Times.Zone.ToLocal(value.AsInt64)));
         catalog.AddCast(SqlType.Time, SqlType.Interval, CastContext.Implicit, (time, _) => new Interval(0, 0, time.AsInt64).ToValue());
         catalog.AddCast(SqlType.Interval, SqlType.Time, CastContext.Assignment,
             (interval, _) => SqlValue.Int64(Calendar.TimeOf(Interval.Of(interval).Microseconds)));
@@ -64,6 +71,17 @@ internal static class TimeOperators
     {
         AddBothOrders(catalog, "+", type, SqlType.Interval, result, (a, by) => SqlValue.Int64(add(a.AsInt64, Interval.Of(by))));
         catalog.Add("-", type, SqlType.Interval, result, (a, by) => SqlValue.Int64(add(a.AsInt64, Interval.Of(by).Negate())));
+    }
+
+    private static void AddShiftsInZone(FunctionCatalog catalog)
+    {
+        var (instant, interval) = (SqlType.TimestampTz, SqlType.Interval);
+        catalog.Add("+", [instant, interval], instant, call => Shift(call, 0, Interval.Of(call[1])), FunctionTraits.ReadsZone);
+        catalog.Add("+", [interval, instant], instant, call => Shift(call, 1, Interval.Of(call[0])), FunctionTraits.ReadsZone);
+        catalog.Add("-", [instant, interval], instant, call => Shift(call, 0, Interval.Of(call[1]).Negate()), FunctionTraits.ReadsZone);
+
+        static SqlValue Shift(Invocation call, int index, Interval by) =>
+            SqlValue.Int64(call.Context.Times.Zone.Add(call[index].AsInt64, by));
     }
 
     private static void AddBothOrders(

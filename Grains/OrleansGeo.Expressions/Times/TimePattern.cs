@@ -2,6 +2,29 @@ using System.Text;
 
 namespace OrleansGeo.Expressions;
 
+/// <summary>A keyword of a pattern with its modifiers, or one character that stands for itself.</summary>
+/// <param name="Keyword">In upper case; null for a character.</param>
+/// <param name="Spelling">The keyword as it is written, or the character.</param>
+internal readonly record struct PatternPart(string? Keyword, string Spelling)
+{
+    public bool IsQuoted { get; init; }
+
+    public bool IsCompact { get; init; }
+
+    public bool IsTranslated { get; init; }
+
+    public string? Suffix { get; init; }
+
+    public bool HasOrdinal => Suffix is "TH" or "th";
+
+    public bool BeginsWithDigit => Keyword switch
+    {
+        null => char.IsAsciiDigit(Spelling[0]),
+        ['A' or 'B' or 'F' or 'O' or 'P' or 'R', ..] or "DAY" or "DY" or "MON" or "MONTH" or "TZ" or "TZH" => false,
+        _ => true,
+    };
+}
+
 /// <summary>The function <c>to_char</c> for timestamps and intervals.</summary>
 internal static class TimePattern
 {
@@ -19,22 +42,30 @@ internal static class TimePattern
 
     private static readonly string[] s_romanMonths = ["I", "II", "III", "IV", "V", "VI", "VII", "VIII", "IX", "X", "XI", "XII"];
 
-    public static string? Format(long timestamp, string pattern, bool hasZone) => Calendar.IsInfinite(timestamp)
-        ? null
-        : Format(pattern, field => OfTime(field, Calendar.TimeOf(timestamp)) ?? OfZone(field, hasZone)
-            ?? OfDate(field, Calendar.DateOf(timestamp)));
+    /// <summary>Formats an instant in a zone, or a local time without one.</summary>
+    public static string? Format(long timestamp, string pattern, Zone? zone)
+    {
+        if (Calendar.IsInfinite(timestamp))
+        {
+            return null;
+        }
+
+        var local = zone?.ToLocal(timestamp) ?? timestamp;
+        return Format(pattern, field => OfTime(field, Calendar.TimeOf(local)) ?? OfOffset(field, local - timestamp)
+            ?? (field.Keyword == "TZ" ? field.Abbreviation(zone?.AbbreviationAt(timestamp) ?? "") : OfDate(field, Calendar.DateOf(local))));
+    }
 
     public static string? Format(Interval interval, string pattern) =>
         Format(pattern, field => OfTime(field, interval.Microseconds) ?? OfInterval(field, interval));
 
-    private static string? Format(string pattern, Func<Field, string> print)
+    public static List<PatternPart> Split(string pattern)
     {
         if (pattern.Length > PatternLengthMax)
         {
-            throw new SqlException(SqlStates.LimitExceeded, $"the pattern of to_char has more than {PatternLengthMax} characters");
+            throw new SqlException(SqlStates.LimitExceeded, $"the pattern has more than {PatternLengthMax} characters");
         }
 
-        var text = new StringBuilder();
+        var parts = new List<PatternPart>();
         for (var rest = pattern.AsSpan(); !rest.IsEmpty;)
         {
             var isCompact = rest.StartsWith("FM") || rest.StartsWith("fm");
@@ -42,17 +73,35 @@ internal static class TimePattern
             rest = isCompact || isTranslated ? rest[2..] : rest;
             if (KeywordAt(rest) is not { } keyword)
             {
-                rest = AppendLiteral(text, rest);
+                rest = AddLiteral(parts, rest);
                 continue;
             }
 
-            var field = new Field(keyword.ToUpperInvariant(), rest[..keyword.Length].ToString(), isCompact, isTranslated);
+            var spelling = rest[..keyword.Length].ToString();
             rest = rest[keyword.Length..];
-            var suffix = rest.StartsWith("TH") || rest.StartsWith("th") || rest.StartsWith("SP") ? rest[..2] : [];
+            var suffix = rest.StartsWith("TH") || rest.StartsWith("th") || rest.StartsWith("SP") ? rest[..2].ToString() : "";
             rest = rest[suffix.Length..];
+            parts.Add(new(keyword.ToUpperInvariant(), spelling) { IsCompact = isCompact, IsTranslated = isTranslated, Suffix = suffix });
+        }
+
+        return parts;
+    }
+
+    private static string? Format(string pattern, Func<Field, string> print)
+    {
+        var text = new StringBuilder();
+        foreach (var part in Split(pattern))
+        {
+            if (part.Keyword is null)
+            {
+                text.Append(part.Spelling);
+                continue;
+            }
+
+            var field = new Field(part.Keyword, part.Spelling, part.IsCompact, part.IsTranslated);
             var value = print(field);
-            var ordinal = suffix is "TH" or "th" ? Ordinal(field, value) : "";
-            text.Append(value).Append(suffix is "TH" ? ordinal.ToUpperInvariant() : ordinal);
+            var ordinal = part.HasOrdinal ? Ordinal(field, value) : "";
+            text.Append(value).Append(part.Suffix is "TH" ? ordinal.ToUpperInvariant() : ordinal);
         }
 
         return pattern.Length == 0 ? null : text.ToString();
@@ -72,26 +121,30 @@ internal static class TimePattern
         return null;
     }
 
-    private static ReadOnlySpan<char> AppendLiteral(StringBuilder text, ReadOnlySpan<char> rest)
+    private static ReadOnlySpan<char> AddLiteral(List<PatternPart> parts, ReadOnlySpan<char> rest)
     {
         if (rest is not ['"', ..])
         {
-            rest = rest.StartsWith("\\\"") ? rest[1..] : rest;
-            text.Append(rest[..Math.Min(1, rest.Length)]);
-            return rest.IsEmpty ? rest : rest[1..];
+            return rest.IsEmpty ? rest : AddCharacter(parts, rest.StartsWith("\\\"") ? rest[1..] : rest, isQuoted: false);
         }
 
-        for (rest = rest[1..]; rest is [not '"', ..]; rest = rest[1..])
+        for (rest = rest[1..]; rest is [not '"', ..];)
         {
-            rest = rest is ['\\', _, ..] ? rest[1..] : rest;
-            text.Append(rest[0]);
+            rest = AddCharacter(parts, rest is ['\\', _, ..] ? rest[1..] : rest, isQuoted: true);
         }
 
         return rest.IsEmpty ? rest : rest[1..];
     }
 
+    private static ReadOnlySpan<char> AddCharacter(List<PatternPart> parts, ReadOnlySpan<char> rest, bool isQuoted)
+    {
+        var length = rest.Length > 1 && char.IsHighSurrogate(rest[0]) ? 2 : 1;
+        parts.Add(new(null, rest[..length].ToString()) { IsQuoted = isQuoted });
+        return rest[length..];
+    }
+
     private static string Ordinal(Field field, string number) =>
-        number.Length == 0 || !char.IsAsciiDigit(number[^1]) || field.Keyword is "OF" or "TZH" or "TZM" ? ""
+        number.Length == 0 || !char.IsAsciiDigit(number[^1]) || field.Keyword is "OF" or "TZ" or "TZH" or "TZM" ? ""
         : number is [.., '1', _] ? "th"
         : number[^1] switch { '1' => "st", '2' => "nd", '3' => "rd", _ => "th" };
 
@@ -117,12 +170,12 @@ internal static class TimePattern
             ? "-" + (-value).ToString().PadLeft(digits - 1, '0')
             : value.ToString().PadLeft(digits, '0');
 
-    private static string? OfZone(Field field, bool hasZone) => field.Keyword switch
+    private static string? OfOffset(Field field, long offset) => field.Keyword switch
     {
-        "TZ" => hasZone ? field.Word("UTC") : "",
-        "TZH" => "+00",
-        "TZM" => "00",
-        "OF" => "+" + field.Number(0, 2),
+        "TZH" => $"{(offset < 0 ? '-' : '+')}{Math.Abs(offset) / Calendar.Hour:00}",
+        "TZM" => $"{Math.Abs(offset) / Calendar.Minute % 60:00}",
+        "OF" => (offset < 0 ? "-" : "+") + field.Number(Math.Abs(offset) / Calendar.Hour, 2)
+            + (offset % Calendar.Hour == 0 ? "" : $":{Math.Abs(offset) / Calendar.Minute % 60:00}"),
         _ => null,
     };
 
@@ -178,6 +231,8 @@ internal static class TimePattern
         /// <summary>Returns a word in the case in which the keyword is spelled.</summary>
         public string Word(string word) =>
             Spelling == Keyword ? word.ToUpperInvariant() : char.IsLower(Spelling[0]) ? word.ToLowerInvariant() : word;
+
+        public string Abbreviation(string name) => Spelling == Keyword ? name : name.ToLowerInvariant();
 
         public string Name(string name) => Word(name).PadRight(IsCompact || IsTranslated ? 0 : NameWidth);
     }

@@ -11,6 +11,7 @@ internal sealed class TimeScanner
 
     private readonly string _text;
     private readonly string _type;
+    private readonly string? _whole;
 
     public TimeScanner(string text, string type)
     {
@@ -22,6 +23,8 @@ internal sealed class TimeScanner
         }
     }
 
+    private TimeScanner(string part, TimeScanner whole) => (_text, _type, _whole) = (part, whole._type, whole._text);
+
     public int Position { get; set; }
 
     public bool IsAtEnd => Position == _text.Length;
@@ -32,6 +35,9 @@ internal sealed class TimeScanner
 
     /// <summary>The number of digits that follow.</summary>
     public int DigitCount => _text.AsSpan(Position).IndexOfAnyExceptInRange('0', '9') is >= 0 and var end ? end : _text.Length - Position;
+
+    /// <summary>Returns a scanner for a field of the text. Its errors show the whole text.</summary>
+    public TimeScanner Part(string field) => new(field, this);
 
     public char Peek(int ahead = 0) => Position + ahead < _text.Length ? _text[Position + ahead] : '\0';
 
@@ -85,9 +91,9 @@ internal sealed class TimeScanner
     /// <summary>Reads the fraction of whole seconds, and returns both as microseconds.</summary>
     public long Seconds(long whole) => (whole * Calendar.Second) + (long)Math.Round(Fraction() * Calendar.Second);
 
-    public SqlException Invalid() => new(SqlStates.InvalidDatetimeFormat, $"invalid input syntax for type {_type}: \"{_text}\"");
+    public SqlException Invalid() => new(SqlStates.InvalidDatetimeFormat, $"invalid input syntax for type {_type}: \"{_whole ?? _text}\"");
 
-    public SqlException OutOfRange(string state, string part) => new(state, $"{part} out of range: \"{_text}\"");
+    public SqlException OutOfRange(string state, string part) => new(state, $"{part} out of range: \"{_whole ?? _text}\"");
 
     public SqlException Unsupported() =>
         new(SqlStates.FeatureNotSupported, $"this form of type {_type} is not supported: \"{_text}\"; use the form of ISO 8601");

@@ -1,101 +1,104 @@
 namespace OrleansGeo.Expressions;
 
-/// <summary>A time zone: a fixed offset, or rules that the host knows by their name.</summary>
-internal readonly struct Zone
+/// <summary>A time zone: a fixed offset, rules, or the offsets that an abbreviation has had in some rules. The default is UTC.</summary>
+internal readonly record struct Zone
 {
-    private readonly long _offset;
-    private readonly string? _name;
-    private readonly ITimeZones? _zones;
+    private const string UtcName = "UTC";
 
-    private Zone(long offset, string? name, ITimeZones? zones) => (_offset, _name, _zones) = (offset, name, zones);
+    private readonly long _offset;
+    private readonly ZoneRules? _rules;
+    private readonly string? _abbreviation;
+
+    private Zone(long offset, ZoneRules? rules, string? abbreviation) => (_offset, _rules, _abbreviation) = (offset, rules, abbreviation);
 
     public static Zone Utc => default;
+
+    /// <summary>True if it has the offset and the abbreviation of UTC.</summary>
+    public bool IsUtc => this == Utc;
+
+    /// <summary>True if it has had only one offset.</summary>
+    public bool IsFixed => _rules?.IsFixed != false;
 
     /// <summary>Returns the zone that is this many microseconds east of Greenwich.</summary>
     public static Zone Fixed(long offset) => new(offset, null, null);
 
-    /// <summary>Returns the zone of <c>AT TIME ZONE</c>.</summary>
-    public static Zone Of(string name, ITimeZones? zones) => Abbreviated(name) ?? Posix(name) ?? Named(name, zones);
+    public static Zone Of(ZoneRules rules, string? abbreviation = null) =>
+        rules.IsFixed && rules.PeriodAt(0) == new ZonePeriod(0, UtcName) ? Utc : new(0, rules, abbreviation);
 
-    /// <summary>An abbreviation has one offset all year, even if a zone with summer time has the same name.</summary>
-    public static Zone? Abbreviated(string name) => name[..Math.Min(name.Length, 5)].ToUpperInvariant() switch
-    {
-        "Z" or "ZULU" or "UT" or "UTC" or "UCT" or "GMT" or "WET" => 0,
-        "CET" or "MET" or "MEZ" or "BST" => 1,
-        "CEST" or "MEST" or "MESZ" or "EET" => 2,
-        "EEST" => 3,
-        "JST" or "KST" => 9,
-        "AEST" => 10,
-        "AEDT" => 11,
-        "EDT" => -4,
-        "EST" or "CDT" => -5,
-        "CST" or "MDT" => -6,
-        "MST" or "PDT" => -7,
-        "PST" => -8,
-        "HST" => -10,
-        _ => default(int?),
-    } is { } hours ? Fixed(hours * Calendar.Hour) : null;
+    /// <summary>Returns the zone of <c>AT TIME ZONE</c>. An abbreviation hides a zone with summer time that has the same name.</summary>
+    public static Zone Of(string name, ITimeZones? zones) => ZoneAbbreviations.Find(name, zones) ?? Named(name, zones);
+
+    /// <summary>Returns the zone that has a name of the tz database or a rule of POSIX.</summary>
+    public static Zone Named(string name, ITimeZones? zones) =>
+        FindRules(name, zones) is { } rules ? Of(rules)
+        : zones is null ? throw SqlException.Unsupported("a named time zone in this place")
+        : throw new SqlException(SqlStates.InvalidParameterValue, $"time zone \"{ValueLimits.Excerpt(name)}\" not recognized");
+
+    /// <summary>Does the same, but returns null for an unknown name.</summary>
+    public static ZoneRules? FindRules(string name, ITimeZones? zones) =>
+        ZoneRules.OfPosix(name) is var posix && posix is not null && zones is not { IsEmpty: false } ? posix : zones?.Find(name) ?? posix;
 
     /// <summary>Returns the offset east of Greenwich at an instant, in microseconds.</summary>
-    public long OffsetAt(long instant) =>
-        _zones?.OffsetSeconds(_name!, Calendar.FloorDivide(instant, Calendar.Second)) * Calendar.Second ?? _offset;
+    public long OffsetAt(long instant)
+    {
+        if (_rules is null)
+        {
+            return _offset;
+        }
+
+        var seconds = Calendar.FloorDivide(instant, Calendar.Second);
+        return Calendar.Second
+            * ((_abbreviation is null ? null : _rules.OffsetOf(_abbreviation, seconds)) ?? _rules.PeriodAt(seconds).OffsetSeconds);
+    }
+
+    /// <summary>Returns the abbreviation with which a session prints an instant.</summary>
+    public string AbbreviationAt(long instant) => _rules?.PeriodAt(Calendar.FloorDivide(instant, Calendar.Second)).Abbreviation ?? UtcName;
 
     public long ToLocal(long instant) =>
         Calendar.IsInfinite(instant) ? instant : Calendar.CheckedTimestamp((Int128)instant + OffsetAt(instant));
 
     /// <summary>A local time that occurs twice is the later one. One that the clocks skip has the offset from before the change.</summary>
-    public long ToInstant(long local)
+    public long ToInstant(long local) => Calendar.IsInfinite(local) ? local : Calendar.CheckedTimestamp(ToInstantWithoutBounds(local));
+
+    public Int128 ToInstantWithoutBounds(Int128 local)
     {
-        if (Calendar.IsInfinite(local))
+        // A time far outside of the supported years fails with any offset.
+        if (_rules is null || Int128.Abs(local) > long.MaxValue / 2)
         {
-            return local;
+            return local - _offset;
         }
 
-        var after = OffsetAt(local + Calendar.Day);
-        var offset = OffsetAt(local - after) == after ? after : OffsetAt(local - Calendar.Day);
-        return Calendar.CheckedTimestamp((Int128)local - offset);
+        var (plain, time) = (new Zone(0, _rules, null), (long)local);
+        var after = plain.OffsetAt(time + Calendar.Day);
+        var offset = plain.OffsetAt(time - after) == after ? after : plain.OffsetAt(time - Calendar.Day);
+        return local - (_abbreviation is null ? offset : OffsetAt(time - offset));
     }
 
-    private static Zone Named(string name, ITimeZones? zones)
+    /// <summary>Adds the months and then the days to the local time, and the rest to the instant.</summary>
+    public long Add(long instant, Interval interval) =>
+        Calendar.IsInfinite(instant) ? instant : Calendar.CheckedTimestamp(AddWithoutBounds(instant, interval));
+
+    public Int128 AddWithoutBounds(long instant, Interval interval) => _rules is null && _offset == 0
+        ? Calendar.AddWithoutBounds(instant, interval)
+        : AddLocally(AddLocally(instant, new(interval.Months, 0, 0)), new(0, interval.Days, 0)) + interval.Microseconds;
+
+    /// <summary>
+    /// Returns a local time that is at or before those of all later instants, or at or after those of all earlier ones. Around a change of
+    /// the offset, local times have another order than their instants.
+    /// </summary>
+    public long LocalBound(long instant, bool isUpper)
     {
-        if (zones is null)
+        if (Calendar.IsInfinite(instant))
         {
-            throw SqlException.Unsupported("a named time zone in this place");
+            return instant;
         }
 
-        if (zones.OffsetSeconds(name, 0) is not null)
-        {
-            return new(0, name, zones);
-        }
-
-        throw OtherTimeForms.IsZone(name)
-            ? new SqlException(
-                SqlStates.FeatureNotSupported, $"the time zone \"{name}\" is not supported; use an offset, or a name such as Europe/Paris")
-            : new SqlException(SqlStates.InvalidParameterValue, $"time zone \"{ValueLimits.Excerpt(name)}\" not recognized");
+        var (before, now, after) = (OffsetAt(instant - Calendar.Day), OffsetAt(instant), OffsetAt(instant + Calendar.Day));
+        return Calendar.CheckedTimestamp(
+            (Int128)instant + (isUpper ? Math.Max(now, Math.Max(before, after)) : Math.Min(now, Math.Min(before, after))));
     }
 
-    // POSIX counts westwards: UTC+2 is two hours behind Greenwich.
-    private static Zone? Posix(string name)
-    {
-        if (name.Length > 32)
-        {
-            return null;
-        }
-
-        var scanner = new TimeScanner(name, "time zone");
-        scanner.Word();
-        var sign = scanner.Sign();
-        var offset = 0L;
-        for (var unit = Calendar.Hour; unit >= Calendar.Second && (unit == Calendar.Hour || scanner.Take(':')); unit /= 60)
-        {
-            if (!scanner.IsAtDigit || scanner.Number() is var count && count > (unit == Calendar.Hour ? 167 : 59))
-            {
-                return null;
-            }
-
-            offset += count * unit;
-        }
-
-        return scanner.IsAtEnd ? Fixed(-sign * offset) : null;
-    }
+    private Int128 AddLocally(Int128 instant, Interval step) => step == default ? instant
+        : Int128.Abs(instant) > long.MaxValue / 2 ? throw Calendar.OutOfRange("timestamp")
+        : ToInstantWithoutBounds(Calendar.AddWithoutBounds((long)instant + OffsetAt((long)instant), step));
 }

@@ -57,6 +57,9 @@ internal sealed record Cast(Expression Operand, SqlType Type, bool Truncates = f
 {
     public override ImmutableArray<Expression> Children => [Operand];
 
+    /// <summary>True if it turns local times into instants in a zone whose offset changes. Two of them may then become one.</summary>
+    public bool ShiftsUnevenly { get; init; }
+
     /// <summary>The text of a time can be "now", and a regclass has the present name of its relation.</summary>
     public override Volatility OwnVolatility => (Type.Element ?? Type).Kind is var kind
         && (kind is TypeKind.RegClass or TypeKind.RegNamespace

@@ -3,14 +3,21 @@ namespace OrleansGeo.Expressions;
 /// <summary>The named time zones of the host.</summary>
 internal interface ITimeZones
 {
-    /// <summary>Returns the seconds by which the zone is ahead of UTC at an instant, or null if no zone has this name.</summary>
-    int? OffsetSeconds(string zone, long unixSeconds);
+    /// <summary>True if the host has no tz database.</summary>
+    bool IsEmpty { get; }
+
+    /// <summary>Returns the zone that has a name in any letter case, or null.</summary>
+    /// <exception cref="SqlException">The host has no tz database.</exception>
+    ZoneRules? Find(string name);
 }
 
 /// <summary>The parts of a session that few statements need. They are made only when a function asks for them.</summary>
 internal interface ISessionFacts
 {
     ISystemCatalog Catalog { get; }
+
+    /// <summary>The present time, in microseconds since 1970; null without a clock.</summary>
+    long? ClockUnixMicroseconds => null;
 
     /// <summary>Returns the value of a setting for current_setting, or null if there is no such setting.</summary>
     string? SettingOf(string name);
@@ -67,8 +74,10 @@ internal sealed class EvaluationContext
     /// <summary>Returns the <see cref="RowVersion"/> of the rows that the transaction writes. Null without a transaction.</summary>
     public Func<uint>? OwnRowVersion { get; set; }
 
-    /// <summary>Without them, only UTC and offsets are known.</summary>
-    public ITimeZones? TimeZones { get; init; }
+    public TimeSettings Times { get; set; } = TimeSettings.Default;
+
+    /// <summary>The named zones of <see cref="Times"/>.</summary>
+    public ITimeZones? TimeZones { get => Times.Zones; init => Times = Times with { Zones = value }; }
 
     public string GatewayRegion { get; init; } = "";
 

@@ -17,12 +17,14 @@ internal sealed class KeyValues : IRunState
     private readonly Conversion? _fromColumn;
     private readonly RowOrder _order;
     private readonly bool _isConstant;
+    private readonly bool _isDate;
     private ColumnCondition[]? _constant;
 
     public KeyValues(KeyCondition condition, SqlType column, Calculation values)
     {
         (_condition, _values, _order) = (condition, values, new([new(0, column.Behavior, Descending: false, NullsFirst: true)]));
         _isConstant = !condition.Values.Any(value => value.Contains(node => node is ColumnRef or Subquery));
+        _isDate = column.Kind == TypeKind.Date;
         _valueType = condition.Form switch
         {
             KeyForm.Values => condition.Values[0].Type.WithoutModifiers,
@@ -116,13 +118,20 @@ internal sealed class KeyValues : IRunState
         try
         {
             var isUpper = _condition.Comparison is KeyComparison.Less or KeyComparison.LessOrEqual;
-            return [Create(isUpper ? KeyComparison.LessOrEqual : KeyComparison.GreaterOrEqual, _toColumn(value, context))];
+            var bound = _valueType.Kind == TypeKind.TimestampTz ? LocalBound(value, isUpper, context) : _toColumn(value, context);
+            return [Create(isUpper ? KeyComparison.LessOrEqual : KeyComparison.GreaterOrEqual, bound)];
         }
         catch (SqlException)
         {
             // The column has no neighbor of this value, such as NaN for an integer. The filter can still compare the two.
             return [];
         }
+    }
+
+    private SqlValue LocalBound(SqlValue instant, bool isUpper, EvaluationContext context)
+    {
+        var local = context.Times.Zone.LocalBound(instant.AsInt64, isUpper);
+        return SqlValue.Int64(_isDate ? Calendar.DateOf(local) : local);
     }
 
     private ColumnCondition[] BoundPattern(string pattern)

@@ -5,13 +5,14 @@ namespace OrleansGeo.Sql.Planning.Optimizing;
 /// <summary>
 /// Computes immutable expressions of constants, and simplifies logic. An expression that fails stays, and fails if it is reached.
 /// </summary>
-internal sealed class ConstantFolding
+/// <param name="times">The settings of the sessions that may use the plan.</param>
+internal sealed class ConstantFolding(TimeSettings times)
 {
     private const long WorkBytesMax = 4 << 20;
     private const long ResultBytesMax = 64 << 10;
     private const long FailureWorkBytes = 16 << 10;
 
-    private readonly EvaluationContext _context = new();
+    private readonly EvaluationContext _context = new() { Times = times };
 
     public PlanNode Apply(PlanNode node)
     {

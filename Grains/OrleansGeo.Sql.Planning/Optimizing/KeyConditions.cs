@@ -52,6 +52,7 @@ internal sealed class KeyConditions(ScanNode scan)
     };
 
     /// <summary>Removes a cast that keeps the order of all values, and keeps different values apart.</summary>
+    /// <remarks>A cast that shifts unevenly nearly does so. Its bounds are widened when they are evaluated.</remarks>
     private static Expression Uncast(Expression operand) =>
         operand is Cast { Type.HasModifiers: false, Operand: ColumnRef column } cast && (column.Type.Kind, cast.Type.Kind) is
             (TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt, TypeKind.BigInt or TypeKind.Numeric)
@@ -71,6 +72,15 @@ internal sealed class KeyConditions(ScanNode scan)
 
     private List<KeyCondition> Create(Expression operand, KeyComparison comparison, KeyForm form, ImmutableArray<Expression> values)
     {
+        // Several local times may equal one instant, and all lie between its two bounds.
+        if (comparison == KeyComparison.Equal && operand is Cast { ShiftsUnevenly: true })
+        {
+            KeyComparison[] bounds = [KeyComparison.GreaterOrEqual, KeyComparison.LessOrEqual];
+            return form == KeyForm.Values && values.Length == 1
+                ? [.. bounds.SelectMany(bound => Create(operand, bound, form, values))]
+                : [];
+        }
+
         var (value, cases) = comparison == KeyComparison.Equal ? WithoutCase(operand) : (operand, [TextCase.Kept]);
         var column = Uncast(value);
         return PositionOf(column) is { } position && column.Type.Kind is not (TypeKind.Jsonb or TypeKind.Json or TypeKind.Array)

@@ -16,7 +16,7 @@ internal static class Optimizer
         query.Root,
         [.. query.Columns.Select((column, index) => new Projection(column with { Id = query.ColumnCount + index }, column.Reference))]);
 
-    public static PlanNode Optimize(BoundQuery query)
+    public static PlanNode Optimize(BoundQuery query, TimeSettings times)
     {
         var plan = CteInlining.Apply(AddResultProjection(query));
         if (Measure(plan, depth: 1).Work > WorkMax)
@@ -24,7 +24,7 @@ internal static class Optimizer
             throw new SqlException(SqlStates.TooComplex, "the statement is too complex to plan; make it shorter, or nest it less deeply");
         }
 
-        plan = new ConstantFolding().Apply(plan);
+        plan = new ConstantFolding(times).Apply(plan);
         plan = RewriteBottomUp(plan, node => LateProjection.Apply(SemiJoins.Apply(JoinForms.Apply(CompositeTypeJoins.Apply(node)))));
         plan = RewriteBottomUp(plan, FilterPushdown.Apply);
         plan = new ColumnPruning().Apply(plan);

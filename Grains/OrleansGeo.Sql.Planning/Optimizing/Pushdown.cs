@@ -31,12 +31,13 @@ internal sealed class Pushdown
 
     private readonly ScanNode _scan;
     private readonly ImmutableArray<Projection> _items;
+    private readonly TimeSettings _times;
     private readonly PushedWork _filtered;
     private int _nodesLeft = NodesMax;
 
-    private Pushdown(ScanNode scan, Expression? condition, ImmutableArray<Projection> items)
+    private Pushdown(ScanNode scan, Expression? condition, ImmutableArray<Projection> items, TimeSettings times)
     {
-        (_scan, _items) = (scan, items);
+        (_scan, _items, _times) = (scan, items, times);
 
         // A replica lets a row pass if a condition fails for it, as a prefilter does.
         var conjuncts = Conjuncts.Of(condition).ConvertAll(Prefilter.Unwrap);
@@ -57,8 +58,9 @@ internal sealed class Pushdown
 
     /// <summary>Returns the work for each scan that has some.</summary>
     /// <param name="plan">An optimised plan.</param>
+    /// <param name="times">The settings of the plan. A replica computes with the defaults.</param>
     /// <param name="accepts">Tells if the replicas of a scan have all its columns.</param>
-    public static Dictionary<PlanNode, PushedWork> Find(PlanNode plan, Func<ScanNode, bool> accepts)
+    public static Dictionary<PlanNode, PushedWork> Find(PlanNode plan, TimeSettings times, Func<ScanNode, bool> accepts)
     {
         // Parents come first, so a scan gets the work of the highest node that fits.
         var found = new Dictionary<PlanNode, PushedWork>(ReferenceEqualityComparer.Instance);
@@ -87,7 +89,7 @@ internal sealed class Pushdown
             var project = node as ProjectNode;
             var filter = (project?.Input ?? node) as FilterNode;
             return (filter?.Input ?? project?.Input ?? node) is ScanNode scan && !found.ContainsKey(scan) && !scan.IsByKey && accepts(scan)
-                ? new(scan, filter?.Condition, project?.Items ?? [])
+                ? new(scan, filter?.Condition, project?.Items ?? [], times)
                 : null;
         }
     }
@@ -148,6 +150,6 @@ internal sealed class Pushdown
             most = most == Dependence.Query ? most : (Dependence)Math.Max((int)most, (int)Classify(child, depth + 1));
         }
 
-        return most == Dependence.Row && !ExpressionCodec.CanWrite(node) ? Dependence.Query : most;
+        return most == Dependence.Row && (!ExpressionCodec.CanWrite(node) || _times.Affects(node)) ? Dependence.Query : most;
     }
 }

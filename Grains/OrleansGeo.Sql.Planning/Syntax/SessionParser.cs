@@ -69,13 +69,30 @@ internal static class SessionParser
                 tokens.Expect("=");
         }
 
-        if (name == "timezone")
-            tokens.Refuse("an interval as the time zone", "interval");
+        if (name == "timezone" && tokens.Accept("interval"))
+            return new Set("SET", name, ParseZoneInterval(tokens), isLocal);
         var isDefault = tokens.Accept("default") || (name == "timezone" && tokens.Accept("local"))
             || (isNames && (tokens.At(";") || tokens.Current.Kind == TokenKind.End));
         var values = isDefault ? null
             : tokens.TakeList(ParseValue).Select(one => name == SearchPath.Setting ? Identifiers.Quote(one) : one);
         return new Set("SET", name, values is null ? null : string.Join(", ", values), isLocal);
+    }
+
+    // The last field is the unit of a plain number, and cuts off smaller units.
+    private static string ParseZoneInterval(TokenCursor tokens)
+    {
+        if (tokens.Accept("("))
+        {
+            ParseValue(tokens);
+            tokens.Expect(")");
+        }
+
+        var text = tokens.Current.Kind == TokenKind.String ? tokens.Take().Text : throw tokens.Unexpected();
+        var unit = tokens.Accept("hour", "to", "minute") ? TimeField.Minute : tokens.Accept("hour") ? TimeField.Hour : TimeField.Second;
+        var isNumber = text.Trim().TrimStart('+', '-').All(static next => char.IsAsciiDigit(next) || next == '.');
+        var interval = IntervalParser.Parse(isNumber ? $"{text} {unit}" : text, IntervalForm.Postgres);
+        interval = interval with { Microseconds = interval.Microseconds - (interval.Microseconds % TimeFields.MicrosecondsOf(unit)) };
+        return $"INTERVAL '{IntervalText.Of(interval, IntervalForm.Postgres)}'";
     }
 
     private static string ParseNameAfter(TokenCursor tokens, string verb)

@@ -27,7 +27,8 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
         }
 
         var draft = await BeginAsync(statement);
-        var context = DefinitionRunner.ContextOf(core.Host.WallTime, text.GatewayRegion ?? core.Host.Self.Region);
+        var context = DefinitionRunner.ContextOf(
+            core.Host.WallTime, text.GatewayRegion ?? core.Host.Self.Region, SessionTimes.Of(text.Connection));
         _run = new(sql, draft);
         var notices = await _run.RunAsync(
             request.Scope,

@@ -1,7 +1,6 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Rights;
 using OrleansGeo.Schema.Drafts;
-using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -40,10 +39,10 @@ internal sealed class DefinitionRunner(SqlServices sql)
     }
 
     /// <summary>Returns the context in which the expressions of a definition are evaluated.</summary>
-    public static EvaluationContext ContextOf(HlcTimestamp now, string region, Prng? random = null) => new()
+    public static EvaluationContext ContextOf(HlcTimestamp now, string region, TimeSettings times, Prng? random = null) => new()
     {
         NowUnixMicroseconds = now.WallMillis * 1_000,
-        TimeZones = SystemTimeZones.Instance,
+        Times = times,
         GatewayRegion = region,
         Random = random ?? new(0),
     };
@@ -70,7 +69,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
         StepErrors.Require(RefusalOf(request, statement));
         var hasDrafts = statement is not DatabaseStatement && await sql.HasDraftsAsync(request.Scope);
         var origin = await new StatementOrigins(core, request).FindAsync(statement, DatabaseOf(request, statement), hasDrafts);
-        var context = ContextOf(origin.At, origin.Region);
+        var context = ContextOf(origin.At, origin.Region, SessionTimes.Of(request.Connection));
         var version = origin.MayDraft || core.View.Version < ClusterVersion.Third ? core.View.Version : ClusterVersion.TaggedFields;
         var plan = await core.Host.ScanBesideAsync(
             () => DefinitionPlanner.Plan(statement, origin.Database, origin.View, context, version, request.Connection));

@@ -15,6 +15,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
 
     private readonly GatewayServices _core = sql.Core;
     private readonly DraftHolds _holds = new(sql.Core, sql.Drafts, draft);
+    private TimeSettings _times = SessionTimes.Default;
 
     /// <summary>The steps of the last plan, as the audit log names them.</summary>
     public ImmutableArray<AuditName> Changes { get; private set; } = [];
@@ -32,7 +33,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
     /// <inheritdoc cref="RunAsync" path="/exception"/>
     public async Task<List<string>> RemoveDroppedKeysAsync(RequestState scope)
     {
-        var (notices, context) = (new List<string>(), DefinitionRunner.ContextOf(_core.Host.WallTime, _core.Host.Self.Region));
+        var (notices, context) = (new List<string>(), DefinitionRunner.ContextOf(_core.Host.WallTime, _core.Host.Self.Region, _times));
         while (!PlantedBug.Is(BugKeepsDroppedKey) && WithDroppedKeys(draft).FirstOrDefault() is { Id: var id })
         {
             notices.AddRange(await RunAsync(
@@ -56,7 +57,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             StepErrors.Require(draft.FindLoss() ?? DraftPublication.FindTakenName(_core.View, draft.Transaction.Definitions));
             var view = draft.View;
             var plan = await _core.Host.ScanBesideAsync(() => makePlan(view));
-            Changes = [.. plan.Steps.Select(static step => step.Audited)];
+            (Changes, _times) = ([.. plan.Steps.Select(static step => step.Audited)], plan.Times);
 
             var (firstId, error) = await _holds.TakeIdsAsync(scope, plan.Steps.Sum(step => step.Edit.IdsIn(draft.Database.Spec)));
             StepErrors.Require(error);
@@ -125,7 +126,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
         var along = IsLastStatement ? edits.Changed.Keys
             : edits.Work.OfType<RowWork.Replace>().Where(static other => !other.CopiesRows).Select(static other => other.Former.Id);
         return new DraftReplacement(_core, sql.Drafts, draft, work)
-            .RunAsync(scope, along, random => DefinitionRunner.ContextOf(now, region, random));
+            .RunAsync(scope, along, random => DefinitionRunner.ContextOf(now, region, _times, random));
     }
 
     // Returns the step of each piece of work.

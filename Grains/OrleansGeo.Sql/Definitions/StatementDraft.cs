@@ -85,7 +85,8 @@ internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request,
         try
         {
             var run = new DraftRun(sql, draft) { IsLastStatement = true };
-            _notices = await run.RunAsync(part, _ => new DefinitionPlan { Steps = [.. steps] });
+            var times = SessionTimes.Of(request.Connection);
+            _notices = await run.RunAsync(part, _ => new DefinitionPlan { Steps = [.. steps], Times = times });
             _notices.AddRange(await run.RemoveDroppedKeysAsync(part));
             await run.MakeExclusiveAsync(part, draft.Result.Keys);
 

@@ -4,11 +4,12 @@ namespace OrleansGeo.Sql;
 
 /// <summary>Identifies the plans that hold for all values of their parameters. The statements are compared by reference.</summary>
 internal readonly record struct PlanKey(
-    ImmutableArray<SqlStatement> Statements, string Database, string CallerRegion, SqlType[] Types, bool IsOfConnection, string Path)
+    ImmutableArray<SqlStatement> Statements, string Database, string CallerRegion, SqlType[] Types, bool IsOfConnection, string Path,
+    TimeSettings Times)
 {
     public bool Equals(PlanKey other) =>
         (Statements, Database, CallerRegion, IsOfConnection) == (other.Statements, other.Database, other.CallerRegion, other.IsOfConnection)
-        && Path == other.Path && Types.AsSpan().SequenceEqual(other.Types);
+        && Path == other.Path && Times == other.Times && Types.AsSpan().SequenceEqual(other.Types);
 
     public override int GetHashCode() => HashCode.Combine(Statements, Database, CallerRegion, Path);
 }

@@ -15,6 +15,9 @@ namespace OrleansGeo.Sql;
 internal readonly record struct NodeFacts(
     SystemView View, HlcTimestamp Now, Prng Random, ImmutableArray<byte> UuidSecret, string GatewayRegion, string CallerRegion)
 {
+    /// <summary>The source of clock_timestamp().</summary>
+    public required TimeProvider Clock { get; init; }
+
     /// <inheritdoc cref="PartRequest.Block"/>
     public BlockKind Block { get; init; }
 
@@ -38,11 +41,15 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     public SystemView View => node.View;
 
     public PlanKey Key =>
-        new(part.Statements, request.Database, node.CallerRegion, ParameterTypes, request.Sql.Connection is not null, Path.Key);
+        new(part.Statements, request.Database, node.CallerRegion, ParameterTypes, request.Sql.Connection is not null, Path.Key, Times);
 
     public ISystemCatalog Catalog => field ??= new CatalogSnapshot(node.View, request.Database, request.Sql.Rights) { Path = Path };
 
+    public long? ClockUnixMicroseconds => (node.Clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+
     private SearchPath Path => field ??= SessionSettings.PathOf(request.Sql.Connection, DatabaseSchemas.In(node.View, request.Database));
+
+    private TimeSettings Times => SessionTimes.Of(request.Sql.Connection);
 
     private string User => request.Sql.Connection?.User ?? EvaluationContext.DefaultUser;
 
@@ -80,7 +87,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     {
         var context = new EvaluationContext
         {
-            TimeZones = SystemTimeZones.Instance,
+            Times = Times,
             ParameterCasts = new(ParameterTypes.Length),
             DeducedTypes = FindSharedTypes(),
         };
@@ -188,7 +195,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     {
         var context = new EvaluationContext
         {
-            TimeZones = SystemTimeZones.Instance,
+            Times = Times,
             ParameterCasts = new(types.Length),
             Deduction = deduction,
             Session = this,
@@ -208,7 +215,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             StatementUnixMicroseconds = node.Block == BlockKind.None ? null : (node.StatementBegan ?? node.Now).WallMillis * 1_000,
             Random = node.Random,
             UuidSecret = node.UuidSecret,
-            TimeZones = SystemTimeZones.Instance,
+            Times = Times,
             GatewayRegion = node.GatewayRegion,
             DeducedTypes = deducedTypes,
             ArrayParameters = request.Sql.Arrays,

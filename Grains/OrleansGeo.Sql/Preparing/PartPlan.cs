@@ -37,7 +37,8 @@ internal sealed class PartPlan
         NeedsPresent = FirstWritten is not null || UsesSequences || LocksRows;
         ReadsDefinitions = Queries.Any(static query => query.ReadsDefinitions);
         IsLight = !ReadsDefinitions && PlanWeight.AreLight(Queries);
-        IsBlindUpdate = IsLight && BlindUpdate.Fits(Queries);
+        IsBlindUpdate = IsLight && BlindUpdate.Fits(Queries)
+            && !Tables.Any(table => RowLayout.Of(table).Constraints.DependOn(context.Times));
         LocksFirst = IsLight && !IsBlindUpdate && Queries is [{ Command: "UPDATE" }]
             && Tables is [{ Spec.Locality: TableLocality.Regional }];
         NamedTables = ReadsDefinitions || !Truncated.IsEmpty || catalog.MissesSequence ? null : catalog.Named;

@@ -120,6 +120,7 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
         var called = whole.Sql.GatewayRegion ?? core.Host.Self.Region;
         var node = new NodeFacts(scope.View, core.Host.WallTime, core.Host.Prng.Fork(0), DrawUuidSecret(), called, scope.Region ?? called)
         {
+            Clock = core.Host.Time,
             Block = request.Block,
             BlockBegan = request.Now,
             StatementBegan = request.StatementBegan,

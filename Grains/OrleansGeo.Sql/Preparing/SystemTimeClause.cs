@@ -60,9 +60,10 @@ internal sealed class SystemTimeClause(IReadOnlyList<SqlType> parameterTypes, Ev
         },
     };
 
-    private static ReadBound MomentOf(ExpressionSyntax time, (SqlType Type, SqlValue Value) moment) => moment.Type.Kind switch
+    private ReadBound MomentOf(ExpressionSyntax time, (SqlType Type, SqlValue Value) moment) => moment.Type.Kind switch
     {
-        TypeKind.TimestampTz or TypeKind.Timestamp => new ReadBound.At(HlcTimestamp.FromMillis(moment.Value.AsInt64 / 1_000)),
+        TypeKind.TimestampTz => new ReadBound.At(HlcTimestamp.FromMillis(moment.Value.AsInt64 / 1_000)),
+        TypeKind.Timestamp => new ReadBound.At(HlcTimestamp.FromMillis(context.Times.Zone.ToInstant(moment.Value.AsInt64) / 1_000)),
         TypeKind.Interval when Interval.Of(moment.Value) is var interval && interval.Length < 0 =>
             ReadBound.ExactStaleness(LengthOf(interval)),
         _ => throw Invalid(time),

@@ -182,6 +182,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
                 ? new SessionAction.LockTables(TextOf(_at.Command.Text), new(_at.Index, _at.Start, TextOf(_at.Text), alone), locking)
                 : new SessionAction.Parse(_at.Text),
             SessionStatement.RollBackTo back => RollBackTo(back),
+            SessionStatement.Set set when Version < ClusterVersion.Third => SetBesideOlderNodes(set),
             var other => Complete(ConnectionRows.Of(State.Execute((SessionStatement)other), _at.Command.BinaryColumns)),
         };
     }
@@ -319,6 +320,12 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         _at.Advance();
         return Run(CommitCause.None);
     }
+
+    // A SQL port without a node may send the next batch to an older node, which would ignore the setting. The error undoes it.
+    private SessionAction? SetBesideOlderNodes(SessionStatement.Set set) =>
+        State.Execute(set) is var result && SessionTimes.AreNew(State.Changed)
+            ? throw new SqlException(SqlStates.WrongObjectState, $"this value of {set.Name} needs the newest build on all nodes")
+            : Complete(result);
 
     private SessionQuery WithCurrentValues(SessionQuery query) =>
         query with { Sql = query.Sql with { Connection = CurrentValues.With(query.Sql.Connection!, State.Session, Version) } };

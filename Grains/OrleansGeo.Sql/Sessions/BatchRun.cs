@@ -65,7 +65,8 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         {
             var (database, refusal) = await sql.Preparer.FindDatabaseAsync(scope, request.Database);
             _machine.State.Start(database?.Spec.SessionDefaults ?? SqlSession.NoSettings);
-            return refusal;
+            return refusal ?? (SessionTimes.AreNew(_machine.State.Changed)
+                ? await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, SessionTimes.VersionNeed, "sql") : null);
         }
         catch (SqlException failure)
         {
@@ -144,12 +145,17 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         }
     }
 
-    // An older node may execute the statements. It would find the tables of public, and ignore the levels.
+    // An older node may execute the statements. It would find the tables of public, and ignore the levels and the zone.
     private static string? NewSettingOf(SessionQuery[] queries)
     {
         if (Array.Exists(queries, LacksPublic))
         {
             return "search_path does not have the schema public";
+        }
+
+        if (Array.Exists(queries, static query => SessionTimes.AreNew(query.Sql.Connection!.Settings)))
+        {
+            return SessionTimes.VersionNeed;
         }
 
         var hasLevels = Array.Exists(queries, static query => SessionSettings.HasPostgresLevels(query.Sql.Connection!.Settings));

@@ -1,5 +1,4 @@
 using System.Collections.Frozen;
-using OrleansGeo.Sql.Execution;
 using static OrleansGeo.Sql.SettingForms;
 
 namespace OrleansGeo.Sql;
@@ -31,9 +30,6 @@ internal static class SessionSettings
     private const int CharsMax = 1_000;
 
     private static readonly string[] s_levels = ["serializable", "repeatable read", "read committed", "read uncommitted"];
-    private static readonly string[] s_dateStyles =
-        ["ISO", "SQL", "Postgres", "German", "YMD", "DMY", "MDY", "Euro", "European", "US", "NonEuro", "NonEuropean", "Default"];
-    private static readonly string[] s_utc = ["UTC", "Etc/UTC", "GMT", "Etc/GMT", "Z", "Zulu", "0", "+00", "+00:00"];
 
     public static ImmutableArray<Setting> All { get; } =
     [
@@ -43,7 +39,8 @@ internal static class SessionSettings
         new("client_encoding", "UTF8", ReadEncoding, "UTF8 or SQL_ASCII") { IsReported = true, IsValidInPostgres = IsEncoding },
         OneOf(MessageLevel, "notice", "warning", "error", "log", "debug1", "debug2", "debug3", "debug4", "debug5")
             .Lacking("debug", "info"),
-        new("DateStyle", "ISO, MDY", ReadDateStyle, "ISO") { IsReported = true, IsValidInPostgres = IsDateStyle },
+        new("DateStyle", SessionTimes.DefaultDateStyle, static value => SessionTimes.ReadDateStyle(value),
+            "ISO, SQL, Postgres or German, and MDY, DMY or YMD") { IsReported = true },
         OneOf(DefaultIsolation, s_levels),
         Flag(DefaultReadOnly, "off") with { IsReported = true },
         OneOf("extra_float_digits", "1", "2", "3") with { IsValidInPostgres = static value => NumberOf(value) is >= -15 and <= 3 },
@@ -54,7 +51,7 @@ internal static class SessionSettings
         Duration(IdleTimeout, "5min"),
         new("in_hot_standby", "off") { IsReported = true },
         new("integer_datetimes", "on") { IsReported = true },
-        OneOf("IntervalStyle", "postgres").Lacking("postgres_verbose", "sql_standard", "iso_8601") with { IsReported = true },
+        OneOf("IntervalStyle", [.. SessionTimes.IntervalStyles]) with { IsReported = true },
         new("is_superuser", "off") { IsReported = true },
         new("lc_collate", "C.utf8"),
         Duration(LockTimeout, "0"),
@@ -70,11 +67,7 @@ internal static class SessionSettings
             IsValidInPostgres = static value => ReadFlag(value) is not null,
         },
         Duration(StatementTimeout, "0"),
-        new("TimeZone", "UTC", static value => Find(s_utc, value) is null ? null : "UTC", "UTC")
-        {
-            IsReported = true,
-            IsValidInPostgres = IsTimeZone,
-        },
+        new("TimeZone", SessionTimes.DefaultZone, SessionTimes.ReadZone, "a name such as Europe/Paris, or an offset") { IsReported = true },
         OneOf(Isolation, s_levels),
         Flag(ReadOnly, "off"),
     ];
@@ -220,22 +213,7 @@ internal static class SessionSettings
         _ => null,
     };
 
-    // The order of the fields matters only for dates that are refused anyway.
-    private static string? ReadDateStyle(string value) => value.ToUpperInvariant().Split(',', StringSplitOptions.TrimEntries) switch
-    {
-        ["ISO"] => "ISO, MDY",
-        ["ISO", ("MDY" or "DMY" or "YMD") and var order] => $"ISO, {order}",
-        _ => null,
-    };
-
     private static bool IsEncoding(string value) =>
         string.Concat(value.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant() is var name
         && (name is "utf8" or "sqlascii" || PostgresSettings.Encodings.Contains(name));
-
-    private static bool IsDateStyle(string value) =>
-        Array.TrueForAll(value.Split(',', StringSplitOptions.TrimEntries), static part => Find(s_dateStyles, part) is not null);
-
-    // Offsets, intervals and the rules of POSIX all have a digit.
-    private static bool IsTimeZone(string value) =>
-        value.Any(char.IsAsciiDigit) || SystemTimeZones.Instance.OffsetSeconds(value, 0) is not null;
 }

@@ -353,7 +353,7 @@ internal sealed class SessionState(SqlSession session)
     {
         foreach (var (name, given) in changes)
         {
-            var value = SessionSettings.Read(name, given);
+            var value = SessionSettings.Read(name, name == SessionTimes.DateStyle ? WholeDateStyle(given) : given);
             if (name is SessionSettings.Optimistic or SessionSettings.Levels && Block.IsExplicit)
             {
                 CheckModeMayChange(name, value);
@@ -372,6 +372,9 @@ internal sealed class SessionState(SqlSession session)
 
         return Done(tag);
     }
+
+    private string? WholeDateStyle(string? given) => given is null ? null : SessionTimes.ReadDateStyle(
+        given, this[SessionTimes.DateStyle]!, SessionSettings.ValueOf(Session.StartSettings, SessionTimes.DateStyle)!) ?? given;
 
     // A block that has begun to work keeps the settings that have chosen its kind, until it ends.
     private void ResetAll()

@@ -28,7 +28,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         if (transaction!.IsBlind)
         {
             var update = (RowChange.Update)changes.Single();
-            transaction.Patch(new TableWrites(update.Table, run.Prepared.Plan.CallerRegion, isDivided: false).PatchOf(update));
+            transaction.Patch(new TableWrites(update.Table, run.Prepared, isDivided: false).PatchOf(update));
             return;
         }
 
@@ -51,7 +51,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     }
 
     public void Check(SqlTable table, SqlValue[] row) =>
-        new TableWrites(table, run.Prepared.Plan.CallerRegion, isDivided: false).Check(row);
+        new TableWrites(table, run.Prepared, isDivided: false).Check(row);
 
     public async ValueTask<long[]> NextValuesAsync(SqlTable table, int column, int count)
     {
@@ -105,7 +105,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     {
         var described = changes[0].Item.Table;
         var stepRows = StoreCatalog.InfoOf(described).Spec.Locality is TableLocality.RegionalByRow ? RegionalStepRows : StepRows;
-        var writes = new TableWrites(described, run.Prepared.Plan.CallerRegion, isDivided: changes.Length > stepRows / 2)
+        var writes = new TableWrites(described, run.Prepared, isDivided: changes.Length > stepRows / 2)
         {
             ShowsResults = transaction!.ShowsResults,
         };

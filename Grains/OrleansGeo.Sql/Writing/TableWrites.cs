@@ -8,9 +8,9 @@ namespace OrleansGeo.Sql;
 /// before they are taken. Columns that an UPDATE does not assign keep their stored values exactly. Pure.
 /// </summary>
 /// <param name="described">The table.</param>
-/// <param name="caller">The region of new rows that name none.</param>
+/// <param name="prepared">The statement.</param>
 /// <param name="isDivided">The writes may need several steps. Only within one step can two rows exchange unique values.</param>
-internal sealed class TableWrites(SqlTable described, string caller, bool isDivided)
+internal sealed class TableWrites(SqlTable described, PreparedPart prepared, bool isDivided)
 {
     private readonly RowLayout _layout = RowLayout.Of(StoreCatalog.InfoOf(described));
     private readonly List<StepWrite> _rows = new(1);
@@ -118,10 +118,13 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
     private void Remove(ImmutableArray<Datum> key) => (_removals ??= []).Add(Map(new(WriteKind.Delete, key, [], Precondition.None)));
 
     private StepWrite Map(WriteKind kind, Datum[] row, bool namesRegion) =>
-        Accept(StepWrite.TryMapRow(_layout, kind, row, namesRegion, out var write), write);
+        Accept(StepWrite.TryMapRow(_layout, kind, row, namesRegion, out var write) ?? CheckInSession(row), write);
+
+    private GeoError? CheckInSession(Datum[] row) =>
+        _layout.Constraints.DependOn(prepared.Context.Times) ? _layout.Constraints.CheckWith(prepared.Context.Times, row) : null;
 
     private StepWrite Map(RowWrite given) =>
-        Accept(StepWrite.TryMap(Table, given with { HasCheckedValues = true }, id: [], caller, out var write), write);
+        Accept(StepWrite.TryMap(Table, given with { HasCheckedValues = true }, id: [], prepared.Plan.CallerRegion, out var write), write);
 
     private StepWrite Accept(GeoError? error, StepWrite write)
     {

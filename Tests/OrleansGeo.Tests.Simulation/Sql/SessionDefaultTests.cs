@@ -77,7 +77,7 @@ public sealed class SessionDefaultTests
     [InlineData($"{Alter} SET no_such = 1", "42704")]
     [InlineData($"{Alter} SET lock_timeout = 'soon'", "22023")]
     [InlineData($"{Alter} SET server_version = '9'", "55P02")]
-    [InlineData($"{Alter} SET TIME ZONE 'Europe/Rome'", "0A000")]
+    [InlineData($"{Alter} SET TIME ZONE 'Europe/Atlantis'", "22023")]
     [InlineData($"{Alter} SET transaction_isolation = 'read committed'", "0A000")]
     [InlineData($"{Alter} SET LOCAL lock_timeout = 1", "42601")]
     [InlineData("ALTER DATABASE missing RESET ALL", "3D000")]

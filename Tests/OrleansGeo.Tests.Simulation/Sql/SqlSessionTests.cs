@@ -66,7 +66,7 @@ public sealed class SqlSessionTests
         Assert.Equal("ROLLBACK; a; 0", _far.Run("ROLLBACK; SHOW application_name; SHOW statement_timeout"));
         Assert.Equal(
             ["0A000", "42704", "55P02", "22023"],
-            new[] { "TIME ZONE 'Europe/Paris'", "nothing = 1", "server_version = 1", "lock_timeout = '1 week'" }
+            new[] { "session_replication_role = replica", "nothing = 1", "server_version = 1", "lock_timeout = '1 week'" }
                 .Select(one => _far.Run($"SET {one}")));
         Assert.Equal("BEGIN; 1; 25001", _far.Run("BEGIN; SELECT 1; SET TRANSACTION ISOLATION LEVEL READ COMMITTED"));
         Assert.Equal("ROLLBACK; SET", _far.Run("END; SET statement_timeout = '1s'"));

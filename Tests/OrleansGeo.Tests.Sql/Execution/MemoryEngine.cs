@@ -47,12 +47,13 @@ internal sealed class MemoryEngine(MemoryTables tables) : IQueryHost
         Sink.ResetCounts();
         Yields = 0;
         var result = new TextResult([.. query.Columns.Select(column => (column.Name, column.Type.Name))], []);
+        var output = new EvaluationContext { Times = CreateContext().Times };
         try
         {
             await foreach (var batch in query.RunAsync(tables, Sink, this))
             {
                 result.Rows.AddRange(batch.Select(row =>
-                    row.Select((value, index) => value.IsNull ? null : query.Columns[index].Type.Format(value)).ToArray()));
+                    row.Select((value, index) => value.IsNull ? null : query.Columns[index].Type.Format(value, output)).ToArray()));
             }
         }
         finally

@@ -7,7 +7,7 @@ public sealed class TextFormTests
     private static readonly EvaluationContext s_context = new() { TimeZones = SystemTimeZones.Instance };
 
     // The first name lists all zones. That memory must not count for a parser.
-    public TextFormTests() => Assert.Null(SystemTimeZones.Instance.OffsetSeconds("Mars/Olympus", 0));
+    public TextFormTests() => Assert.Null(SystemTimeZones.Instance.Find("Mars/Olympus"));
 
     [Theory]
     [InlineData("date", "2024-02-29", "Friday, Jan 8 1999", "20240229", "-infinity", "08-Jan-1999 10:00")]

@@ -11,9 +11,9 @@ public sealed class ZoneRulesTests
         var file = File.ReadAllBytes("/usr/share/zoneinfo/America/Santiago");
         ParserProperty.Holds("time zone", _ => file, bytes =>
         {
-            var rules = ZoneRules.Read(bytes) ?? throw new RefusedException("not a time zone");
-            rules.OffsetSeconds(Calendar.FirstDate * 86_400);
-            rules.OffsetSeconds(Calendar.LastDate * 86_400);
+            var rules = ZoneRules.Read("Changed", bytes) ?? throw new RefusedException("not a time zone");
+            rules.PeriodAt(Calendar.FirstDate * 86_400);
+            rules.PeriodAt(Calendar.LastDate * 86_400);
             return bytes;
         });
     }
@@ -22,6 +22,6 @@ public sealed class ZoneRulesTests
     public void A_node_without_the_tz_database_refuses_named_zones()
     {
         var zones = new SystemTimeZones(Path.Combine(AppContext.BaseDirectory, "no-zones"));
-        Assert.Equal(SqlStates.FeatureNotSupported, Assert.Throws<SqlException>(() => zones.OffsetSeconds("Europe/Berlin", 0)).State);
+        Assert.Equal(SqlStates.FeatureNotSupported, Assert.Throws<SqlException>(() => zones.Find("Europe/Berlin")).State);
     }
 }

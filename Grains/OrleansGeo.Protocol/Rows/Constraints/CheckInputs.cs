@@ -11,6 +11,8 @@ internal sealed class CheckInputs(int columns)
     private readonly (StoredType? Type, SqlValue Value)[] _converted = new (StoredType?, SqlValue)[columns];
     private long _workLeftBytes = CompiledCheck.WorkBytesMax;
 
+    public TimeSettings Times { get; init; } = TimeSettings.Default;
+
     /// <summary>Returns the value of a column as SQL sees it.</summary>
     /// <exception cref="SqlException">The value cannot be converted, or the row has needed too much work.</exception>
     public SqlValue ValueOf(int position, StoredType type, Datum stored, EvaluationContext context)

@@ -17,6 +17,7 @@ internal sealed class CompiledCheck
 
     private readonly Expression _condition;
     private readonly StoredType[] _types;
+    private readonly TimeUse _uses;
 
     // An evaluator keeps state, so a thread takes it out while it uses it. Another thread compiles its own meanwhile.
     private Instance? _idle;
@@ -29,7 +30,7 @@ internal sealed class CompiledCheck
         (Name, _condition) = (check.Name, expression.Bound);
         Positions = [.. expression.Columns.Select(name => table.Columns.Index().First(column => column.Item.Name == name).Index)];
         _types = [.. Positions.Select(position => RowLayout.TypeOf(table.Columns[position]))];
-        _idle = Compile();
+        (_idle, _uses) = (Compile(), UsesOf(_condition));
         HasFixedCost = !_condition.Contains(HasVariableCost);
     }
 
@@ -47,11 +48,15 @@ internal sealed class CompiledCheck
         check.Expression, table.Name,
         [.. table.Columns.Select(static column => new SqlColumn(column.Name, RowLayout.TypeOf(column).Sql, IsNullable: true))]);
 
+    /// <summary>Tells if the check may have another result with the settings of a session than with the defaults.</summary>
+    public bool DependsOn(TimeSettings times) => (_uses & times.Changed) != TimeUse.None;
+
     /// <summary>Returns null if the check is true or null for a row, which is given by position.</summary>
     public RowViolation? Test(ReadOnlySpan<Datum> row, CheckInputs inputs)
     {
         var instance = Interlocked.Exchange(ref _idle, null) ?? Compile();
         var (evaluate, values, context) = instance;
+        context.Times = inputs.Times;
         try
         {
             for (var i = 0; i < values.Length; i++)
@@ -78,6 +83,8 @@ internal sealed class CompiledCheck
             Volatile.Write(ref _idle, instance);
         }
     }
+
+    private static TimeUse UsesOf(Expression node) => node.Children.Aggregate(TimeUses.Of(node), static (all, one) => all | UsesOf(one));
 
     private static bool HasVariableCost(Expression node) => node is Constant constant ? constant.Value.WorkBytes > SmallConstantBytes
         : node.Type.Kind == TypeKind.Numeric ? node is Call

@@ -92,6 +92,28 @@ internal sealed class RowConstraints
         return Test(row, static _ => true)?.ToError(_layout.Table);
     }
 
+    /// <summary>Tells if a check may have another result with the settings of a session than with the defaults.</summary>
+    public bool DependOn(TimeSettings times)
+    {
+        foreach (var check in _checks)
+        {
+            if (check.DependsOn(times))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Tests a whole row for these checks again, with the settings of the session that writes it.</summary>
+    public GeoError? CheckWith(TimeSettings times, Datum[] row)
+    {
+        var inputs = new CheckInputs(row.Length) { Times = times };
+        return _checks.Where(check => check.DependsOn(times)).Select(check => check.Test(row, inputs)?.ToError(_layout.Table))
+            .FirstOrDefault(static error => error is not null);
+    }
+
     /// <summary>Tests an existing row for the type that a column is changing to, and for the checks of that column.</summary>
     public RowViolation? TestNextType(ReadOnlySpan<Datum> row) =>
         TestNextType(row[_changing]) ?? Test(row, check => check.Positions.Contains(_changing));

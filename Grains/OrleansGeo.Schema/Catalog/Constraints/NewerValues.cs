@@ -1,4 +1,5 @@
 using OrleansGeo.Expressions;
+using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Schema;
@@ -43,6 +44,12 @@ internal static class NewerValues
             return $"the check {found.Name} uses the type json";
         }
 
+        if (table.Checks.FirstOrDefault(check => !ReleasedTimeForms.Suffice(check.Expression, CompiledCheck.Bind(check, table).Bound))
+            is { } timed)
+        {
+            return $"the check {timed.Name} has a date or time in another form than that of ISO 8601";
+        }
+
         return table.Locality is TableLocality.RegionalByRow { As: { } rule } && !ValuesOf(rule).All(IsOlder)
             ? "the rule for the region of a row has NaN, an infinite number or minus zero"
             : null;
@@ -64,7 +71,7 @@ internal static class NewerValues
         if (column.DefaultFunction is not null)
         {
             var expression = RowDefaults.Bind(column);
-            if (UsesJson(expression))
+            if (UsesJson(expression) || !ReleasedTimeForms.Suffice(column.DefaultFunction, expression))
             {
                 return false;
             }

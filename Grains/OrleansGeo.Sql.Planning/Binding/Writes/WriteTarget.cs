@@ -133,6 +133,7 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
 
     private Expression BindDefinition(string text, int column, ImmutableArray<Relation> relations)
     {
+        scope.Resolver.LiteralContext = new();
         try
         {
             var inner = new Scope(scope.Statement, null, scope.Level) { Clause = s_definition, Relations = relations };
@@ -143,6 +144,10 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
             // The error's own offset is in the stored text, and not in the statement.
             throw new SqlException(
                 error.State, $"{error.Message}, in the definition of column \"{Table.Columns[column].Name}\"", syntax.Offset);
+        }
+        finally
+        {
+            scope.Resolver.LiteralContext = null;
         }
     }
 }

@@ -48,6 +48,10 @@ internal sealed class ColumnPlanner(TableSteps steps)
             steps.AddColumn(column with { Nullable = true });
             steps.ForbidNull(column.Name);
         }
+        else if (value?.Contains(_table.Context.Times.Affects) == true)
+        {
+            AddWithValueOfSession(column, ColumnSpecs.ValueOf(value, RowLayout.TypeOf(column), name.Offset, _table.Context));
+        }
         else
         {
             var isExcused = add.IfNotExists && add.Constraints.IsEmpty;
@@ -97,6 +101,13 @@ internal sealed class ColumnPlanner(TableSteps steps)
     }
 
     private static bool IsIdentity(ColumnSpec column) => column.Sequence is { Kind: not SequenceKind.Serial };
+
+    // The store would compute the value of the existing rows in UTC.
+    private void AddWithValueOfSession(ColumnSpec column, Datum value)
+    {
+        steps.AddColumn(column with { Default = value.IsNull ? null : value, DefaultFunction = null });
+        steps.SetDefault(column);
+    }
 
     // Each existing row would need a value of its own. The search for nulls shows that there is no such row.
     private void AddToEmptyTable(ColumnSpec column, SqlException ifFilled)

@@ -90,8 +90,16 @@ internal static class ColumnSpecs
         }
 
         var bound = SchemaExpressions.BindDefault(written.Syntax, type.Sql, context);
+
+        // A cast such as that from date to timestamptz takes the zone of the session that inserts.
+        var (isImmutable, usesSettings) = (IsImmutable(bound), bound.Contains(static node => TimeUses.Of(node) != TimeUse.None));
         return bound is Call { Function.Name: "gen_random_uuid" } ? column with { DefaultFunction = ColumnSpec.RandomUuid }
-            : !IsImmutable(bound) ? column with { DefaultFunction = written.Text }
+            : !isImmutable && context.Times.Changed == TimeUse.None ? column with { DefaultFunction = written.Text }
+            : !isImmutable || (usesSettings && table.Catalog.Version >= ClusterVersion.Third) ? column with
+            {
+                DefaultFunction = StoredLiterals.Fix(
+                    written, bound, context, (syntax, other) => SchemaExpressions.BindDefault(syntax, type.Sql, other)),
+            }
             : ValueOf(bound, type, written.Syntax.Offset, context) is { IsNull: false } value ? column with { Default = value }
             : column;
     }

@@ -16,6 +16,9 @@ internal sealed class DefinitionPlan
     /// <summary>The place in the text that the next steps come from.</summary>
     public int Offset { get; set; }
 
+    /// <summary>The settings with which a rewrite computes its rows.</summary>
+    public TimeSettings Times { get; init; } = SessionTimes.Default;
+
     /// <summary>True if it rewrites the rows wherever a new type may round a value.</summary>
     public bool PrefersRewrite { get; init; }
 

@@ -15,7 +15,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         DefinitionStatement statement, DatabaseRecord? database, SystemView view, EvaluationContext context, ClusterVersion version,
         SqlConnection? connection, bool prefersRewrite = false)
     {
-        var plan = new DefinitionPlan { Offset = statement.Offset, PrefersRewrite = prefersRewrite };
+        var plan = new DefinitionPlan { Offset = statement.Offset, PrefersRewrite = prefersRewrite, Times = context.Times };
         if (statement is DatabaseStatement ofDatabase)
         {
             new DatabasePlanner(database, view, plan).Add(ofDatabase, context.GatewayRegion);

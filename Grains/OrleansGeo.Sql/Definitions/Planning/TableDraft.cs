@@ -61,9 +61,11 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
         Spec.Locality is TableLocality.RegionalByRow { As: { } rule } && rule.Cases.Any(one => one.When.Any(test => test.Column == column));
 
     /// <summary>Binds a condition. The id of each column is its position.</summary>
-    public Expression Bind(ExpressionSyntax condition) => SchemaExpressions.BindCheck(
+    public Expression Bind(ExpressionSyntax condition) => Bind(condition, context);
+
+    public Expression Bind(ExpressionSyntax condition, EvaluationContext other) => SchemaExpressions.BindCheck(
         condition, Spec.Name, [.. Spec.Columns.Select(static one => new SqlColumn(one.Name, RowLayout.TypeOf(one).Sql, one.Nullable))],
-        context);
+        other);
 
     /// <summary>Returns an expression that the rows of the table are to get. They are computed with the path of a new session.</summary>
     public Expression ForExistingRows(Expression value, int offset) =>
@@ -107,7 +109,9 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
 
         var name = syntax.Name is { } given ? FreeConstraintName(given)
             : DefinitionNames.Generated(LocalName, ColumnsIn(condition) is [var only] ? [only] : [], "check", HasConstraint);
-        var check = new CheckSpec(name, syntax.Condition.Text);
+        var text = context.Times.Changed == TimeUse.None ? syntax.Condition.Text
+            : StoredLiterals.Fix(syntax.Condition, condition, context, Bind);
+        var check = new CheckSpec(name, text);
         Spec = Spec with { Checks = Spec.Checks.Add(check) };
         return check;
     }

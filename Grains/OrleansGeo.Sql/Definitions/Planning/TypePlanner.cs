@@ -43,12 +43,13 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
                 SqlStates.DatatypeMismatch, $"column \"{_column.Name}\" cannot be cast automatically to type {_to.Sql.Name}", Offset);
         }
 
-        if (!steps.Rewrite.TryNoteConversion(_column.Name, steps.Table.ForExistingRows(BindConversion(), Offset)))
+        var conversion = steps.Table.ForExistingRows(BindConversion(), Offset);
+        if (!steps.Rewrite.TryNoteConversion(_column.Name, conversion))
         {
             throw new SqlException(SqlStates.FeatureNotSupported, $"cannot alter type of column \"{_column.Name}\" twice", Offset);
         }
 
-        if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound))
+        if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound) && !conversion.Contains(steps.Table.Context.Times.Affects))
         {
             AddInPlace();
         }

@@ -1,0 +1,78 @@
+using OrleansGeo.Simulation.Cluster;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Scenarios;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+using static OrleansGeo.Tests.Simulation.Sql.LockStory;
+
+namespace OrleansGeo.Tests.Simulation.Sql;
+
+/// <summary>Tests the time zone of a connection where a script cannot: at its start, in parameters and COPY, and beside REST.</summary>
+public sealed class TimeSettingTests
+{
+    private const string Create = "CREATE TABLE visits (id int PRIMARY KEY, at timestamptz DEFAULT date '2024-07-01')";
+
+    private readonly ScenarioHost _host = new(880_071, syncMicros: 200);
+
+    [Fact]
+    public void Connections_in_different_zones_get_their_own_results_from_one_statement()
+    {
+        const string Select = "SELECT $1::timestamptz AT TIME ZONE 'UTC', timestamptz '2024-07-01 12:00Z'::text";
+        Ok(_host.Define($"ALTER DATABASE {SqlHost.Database} SET TIME ZONE 'asia/tokyo'"));
+        var (tokyo, berlin) = (Connect(), Connect());
+
+        Assert.Equal("Asia/Tokyo", Start(tokyo, SqlSession.NoSettings).Batch.Reported["TimeZone"]);
+        Assert.Equal("GMT-02:00", Start(berlin, SqlSession.NoSettings.Add("timezone", "GMT-02:00")).Batch.Reported["TimeZone"]);
+        Assert.Equal("2024-07-01 03:00:00 2024-07-01 21:00:00+09", Send(tokyo, SimSqlConnection.Command(Select, "2024-07-01 12:00")).Text);
+        Assert.Equal("2024-07-01 10:00:00 2024-07-01 14:00:00+02", Send(berlin, SimSqlConnection.Command(Select, "2024-07-01 12:00")).Text);
+        Assert.Equal("UTC", Send(tokyo, "BEGIN; SET LOCAL TIME ZONE 'utc'").Batch.Reported["TimeZone"]);
+        Assert.Equal("Asia/Tokyo", Send(tokyo, "COMMIT").Batch.Reported["TimeZone"]);
+    }
+
+    [Fact]
+    [Long]
+    public void COPY_uses_the_zone_of_its_session_and_REST_uses_UTC()
+    {
+        var connection = Connect();
+        Assert.Null(Send(connection, $"SET TIME ZONE 'Europe/Berlin'; {Create}").Error);
+
+        Ok(_host.Define("INSERT INTO visits (id) VALUES (1)"));
+        Send(connection, SimSqlConnection.Command("COPY visits (id) FROM STDIN") with { CopyData = new([.. "2\n"u8]) });
+        Send(connection, SimSqlConnection.Command("COPY visits FROM STDIN") with { CopyData = new([.. "3\t2024-01-01 12:00\n"u8]) });
+
+        var copied = Send(connection, "COPY visits TO STDOUT").Results.Single().Encoded!.Messages.SelectMany(static line => line);
+        Assert.Equal(
+            "1\t2024-07-01 02:00:00+02\n2\t2024-07-01 00:00:00+02\n3\t2024-01-01 12:00:00+01\n",
+            string.Concat(copied.Select(static one => (char)one)));
+    }
+
+    [Fact]
+    [Long]
+    public void The_clock_advances_within_a_statement() => Assert.Equal(
+        "t", Send(Connect(), "SELECT clock_timestamp() >= now() + interval '2 seconds' FROM pg_sleep(2)").Text);
+
+    [Fact]
+    [Long]
+    public void Settings_that_an_older_node_would_ignore_wait_for_the_upgrade()
+    {
+        OlderBuild.Keep(_host, ClusterVersion.TaggedFields);
+        var connection = Connect();
+
+        Assert.Equal("55000", Start(Connect(), SqlSession.NoSettings.Add("timezone", "Europe/Berlin")).State);
+        Assert.Equal("55000", Send(connection, "SET TIME ZONE 'Europe/Berlin'").State);
+        Assert.Equal("55000", Send(connection, "SET IntervalStyle = iso_8601").State);
+        Assert.Equal("UTC; 1", Send(connection, "SHOW TimeZone; SET TIME ZONE 'GMT'; SET DateStyle = ISO, DMY; SELECT 1").Text);
+        Assert.Equal("55000", Send(connection, "CREATE TABLE t (day date CHECK (day > 'J2451187'))").State);
+        Assert.Equal("55000", Send(connection, "CREATE TABLE t (at timestamptz DEFAULT clock_timestamp())").State);
+        Assert.Null(Send(connection, "CREATE TABLE t (at timestamptz CHECK (at > 'Jan 8, 1999 4:05 PM CET'))").State);
+    }
+
+    private SimSqlConnection Connect() => new(_host.StoreOf(new(Europe))!, SqlHost.Database);
+
+    private SimSqlAnswer Start(SimSqlConnection connection, ImmutableSortedDictionary<string, string> options) =>
+        _host.Ask(Europe, _ => connection.SendAsync(new(connection.Session with { StartSettings = options }, []) { IsStart = true }));
+
+    private SimSqlAnswer Send(SimSqlConnection connection, string text) => _host.Ask(Europe, _ => connection.QueryAsync(text));
+
+    private SimSqlAnswer Send(SimSqlConnection connection, SqlCommand command) =>
+        _host.Ask(Europe, _ => connection.SendAsync(new(connection.Session, [command])));
+}
