@@ -12,8 +12,11 @@ internal enum TimeParts
     Hour = 8,
     Minute = 16,
     Second = 32,
-    Time = Hour | Minute | Second,
+    Fraction = 4096,
+    Time = Hour | Minute | Second | Fraction,
     Zone = 64,
+
+    /// <summary>The word DST, or an abbreviation that decides about summer time.</summary>
     Summer = 128,
     HalfOfDay = 256,
     Era = 512,
@@ -76,7 +79,7 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
             throw whole.Invalid();
         }
 
-        SetTime(minute > 59 || seconds > 60 || hour > 24 ? throw Overflow() : hour, minute, microseconds);
+        SetTime(minute > 59 || seconds > 60 ? throw Overflow() : hour, minute, microseconds);
     }
 
     /// <summary>Reads a date whose parts have punctuation between them. The name of a month counts first, wherever it stands.</summary>
@@ -185,6 +188,7 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
         }
         else if (label == "s")
         {
+            Add(field.IsAtEnd ? TimeParts.None : TimeParts.Fraction);
             Set(TimeParts.Second, field.Seconds(value));
         }
         else

@@ -19,6 +19,7 @@ internal sealed class DateTimeParser
     private bool _isBeforeChrist;
     private bool _zoneNeedsDate;
     private bool _zoneTakesSummer;
+    private bool _addsSummer;
 
     private DateTimeParser(string text, string type, EvaluationContext context)
     {
@@ -78,7 +79,7 @@ internal sealed class DateTimeParser
         }
 
         var parser = new DateTimeParser(text, "timestamp with time zone", context);
-        var summer = parser._fields.Has(TimeParts.Summer) ? Calendar.Hour : 0;
+        var summer = parser._addsSummer ? Calendar.Hour : 0;
         return parser._special
             ?? Calendar.CheckedTimestamp((parser._zone ?? context.Times.Zone).ToInstantWithoutBounds(parser.Local) - summer);
     }
@@ -122,7 +123,11 @@ internal sealed class DateTimeParser
             case TimeTokenKind.Clock:
                 EndTimeLabel();
                 _fields.ReadClock(text);
-                _fields.CheckTime();
+                if (!_isTimeOfDay)
+                {
+                    _fields.CheckTime();
+                }
+
                 break;
             case TimeTokenKind.Offset:
                 ReadOffset(text);
@@ -175,6 +180,7 @@ internal sealed class DateTimeParser
     {
         var point = text.IndexOf('.', StringComparison.Ordinal);
         (var label, _label) = (_label, null);
+        _special = label is null ? _special : null;
         if (label is not (null or TimeLabel))
         {
             _fields.ReadLabelled(label, text);
@@ -205,6 +211,7 @@ internal sealed class DateTimeParser
         {
             SetZone(abbreviated);
             _zoneTakesSummer = ZoneAbbreviations.IsStandardTime(word);
+            _fields.Add(_zoneTakesSummer ? TimeParts.None : TimeParts.Summer);
         }
         else if (TimeWords.MonthOf(word) is > 0 and var month)
         {
@@ -238,6 +245,7 @@ internal sealed class DateTimeParser
                 return true;
             case "dst":
                 _fields.Add(TimeParts.Summer);
+                _addsSummer = true;
                 return true;
             default:
                 return word is "at" or "on";
@@ -246,6 +254,8 @@ internal sealed class DateTimeParser
 
     private bool TryReadMoment(string word)
     {
+        // Of "epoch today", the later word counts.
+        _special = TimeWords.IsKeyword(word) ? null : _special;
         switch (word)
         {
             case "now":
@@ -293,7 +303,7 @@ internal sealed class DateTimeParser
             _fields.Hour = _fields.Hour > 12 ? throw _fields.Overflow() : (_fields.Hour % 12) + (_halfOfDay == "pm" ? 12 : 0);
         }
 
-        if (_fields.Has(TimeParts.Summer) && !_zoneTakesSummer && _special is null)
+        if (_addsSummer && !_zoneTakesSummer && _special is null)
         {
             throw _scanner.Invalid();
         }

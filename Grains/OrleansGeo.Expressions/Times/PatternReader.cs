@@ -97,7 +97,8 @@ internal sealed class PatternReader
                 Set(PatternField.Month, 12 - ReadWord(s_romanMonths));
                 break;
             case "DAY" or "DY":
-                Set(PatternField.DayOfWeek, ReadWord(keyword == "DY" ? s_shortDays : s_days) + 1);
+                Set(PatternField.DayOfWeek, ReadWord(keyword == "DY" ? s_shortDays : s_days));
+                _values[PatternField.DayOfWeek]++;
                 break;
             case "TZH":
                 var isWest = Next is '+' or '-' or ' ' ? _text[_position++] == '-' : _spareSpaces > 0 && _text[_position - 1] == '-';
@@ -120,6 +121,7 @@ internal sealed class PatternReader
         switch (keyword)
         {
             case "Y,YYY":
+                SkipSpaces();
                 var thousands = ReadDigits(int.MaxValue) ?? throw WrongValue();
                 _position += Next == ',' ? 1 : throw WrongValue();
                 Set(PatternField.Year, (thousands * 1000) + (ReadDigits(3) ?? throw WrongValue()));
@@ -127,18 +129,21 @@ internal sealed class PatternReader
                 break;
             case ['Y', ..] or "IYYY" or "IYY" or "IY" or "I":
                 var (year, length) = ReadNumber(keyword.Length);
-                Set(PatternField.Year, keyword.Length == 4 || length >= 4 ? year : NearestTo2020(year));
+                Set(PatternField.Year, year);
+                _values[PatternField.Year] = keyword.Length == 4 || length >= 4 ? year : NearestTo2020(year);
                 _values.YearDigits = keyword.Length;
                 break;
             case "MS" or "US" or ['F', 'F', _]:
                 var width = keyword switch { "MS" => 3, "US" => 6, _ => keyword[2] - '0' };
                 var (fraction, digits) = ReadNumber(width);
-                var scale = (long)Math.Pow(10, Math.Max(0, (keyword == "MS" ? 3 : 6) - digits));
-                Set(keyword == "MS" ? PatternField.Millisecond : PatternField.Microsecond, fraction * scale);
+                var (unit, places) = keyword == "MS" ? (PatternField.Millisecond, 3) : (PatternField.Microsecond, 6);
+                Set(unit, fraction);
+                _values[unit] *= (long)Math.Pow(10, Math.Max(0, places - digits));
                 _values.SecondDigits = keyword[0] == 'F' ? width : _values.SecondDigits;
                 break;
             case "ID":
-                Set(PatternField.DayOfWeek, ReadNumber(1).Value + 1 is <= 7 and var day ? day : 1);
+                Set(PatternField.DayOfWeek, ReadNumber(1).Value);
+                _values[PatternField.DayOfWeek] = _values[PatternField.DayOfWeek] + 1 is <= 7 and var day ? day : 1;
                 break;
             case "Q":
                 ReadNumber(1);
@@ -171,6 +176,7 @@ internal sealed class PatternReader
         _ => (PatternField.Julian, 1),
     };
 
+    // As in PostgreSQL, a repeated field is compared as it is written, before it is scaled.
     private void Set(PatternField field, long value) => _values[field] = _values[field] == 0 || _values[field] == value
         ? value
         : throw Invalid($"conflicting values for \"{Part.Spelling}\" field in formatting string");

@@ -95,7 +95,8 @@ internal static class TimeFunctions
         catalog.Add("date_trunc", text, SqlType.Interval, SqlType.Interval,
             (a, b) => Truncation.OfInterval(a.AsText, Interval.Of(b)).ToValue());
         catalog.Add("date_trunc", [text, SqlType.TimestampTz, text], SqlType.TimestampTz,
-            call => SqlValue.Int64(Truncation.OfInstant(call[0].AsText, call[1].AsInt64, ZoneOf(call, 2))), FunctionTraits.Stable);
+            call => SqlValue.Int64(Truncation.OfInstant(call[0].AsText, call[1].AsInt64, ZoneOf(call, 2).WithoutAbbreviation)),
+            FunctionTraits.Stable);
 
         static SqlValue DatePart(Invocation call, SqlValue source, SqlType type) =>
             Extraction.Of(call[0].AsText, source, type, ZoneFor(type, call)) is { } field ? SqlValue.Double(field.Approximate) : default;

@@ -20,7 +20,7 @@ internal readonly record struct PatternPart(string? Keyword, string Spelling)
     public bool BeginsWithDigit => Keyword switch
     {
         null => char.IsAsciiDigit(Spelling[0]),
-        ['A' or 'B' or 'F' or 'O' or 'P' or 'R', ..] or "DAY" or "DY" or "MON" or "MONTH" or "TZ" or "TZH" => false,
+        ['A' or 'B' or 'O' or 'P' or 'R', ..] or "FX" or "DAY" or "DY" or "MON" or "MONTH" or "TZ" or "TZH" => false,
         _ => true,
     };
 }

@@ -19,6 +19,9 @@ internal readonly record struct Zone
     /// <summary>True if it has had only one offset.</summary>
     public bool IsFixed => _rules?.IsFixed != false;
 
+    /// <summary>The zone in which an abbreviation has its history.</summary>
+    public Zone WithoutAbbreviation => new(_offset, _rules, null);
+
     /// <summary>Returns the zone that is this many microseconds east of Greenwich.</summary>
     public static Zone Fixed(long offset) => new(offset, null, null);
 
@@ -39,17 +42,8 @@ internal readonly record struct Zone
         ZoneRules.OfPosix(name) is var posix && posix is not null && zones is not { IsEmpty: false } ? posix : zones?.Find(name) ?? posix;
 
     /// <summary>Returns the offset east of Greenwich at an instant, in microseconds.</summary>
-    public long OffsetAt(long instant)
-    {
-        if (_rules is null)
-        {
-            return _offset;
-        }
-
-        var seconds = Calendar.FloorDivide(instant, Calendar.Second);
-        return Calendar.Second
-            * ((_abbreviation is null ? null : _rules.OffsetOf(_abbreviation, seconds)) ?? _rules.PeriodAt(seconds).OffsetSeconds);
-    }
+    public long OffsetAt(long instant) => _rules is null ? _offset
+        : AbbreviatedOffsetAt(instant) ?? (_rules.PeriodAt(Calendar.FloorDivide(instant, Calendar.Second)).OffsetSeconds * Calendar.Second);
 
     /// <summary>Returns the abbreviation with which a session prints an instant.</summary>
     public string AbbreviationAt(long instant) => _rules?.PeriodAt(Calendar.FloorDivide(instant, Calendar.Second)).Abbreviation ?? UtcName;
@@ -68,10 +62,10 @@ internal readonly record struct Zone
             return local - _offset;
         }
 
-        var (plain, time) = (new Zone(0, _rules, null), (long)local);
+        var (plain, time) = (WithoutAbbreviation, (long)local);
         var after = plain.OffsetAt(time + Calendar.Day);
         var offset = plain.OffsetAt(time - after) == after ? after : plain.OffsetAt(time - Calendar.Day);
-        return local - (_abbreviation is null ? offset : OffsetAt(time - offset));
+        return local - (AbbreviatedOffsetAt(time - offset) ?? offset);
     }
 
     /// <summary>Adds the months and then the days to the local time, and the rest to the instant.</summary>
@@ -97,6 +91,9 @@ internal readonly record struct Zone
         return Calendar.CheckedTimestamp(
             (Int128)instant + (isUpper ? Math.Max(now, Math.Max(before, after)) : Math.Min(now, Math.Min(before, after))));
     }
+
+    private long? AbbreviatedOffsetAt(long instant) =>
+        _abbreviation is null ? null : _rules!.OffsetOf(_abbreviation, Calendar.FloorDivide(instant, Calendar.Second)) * Calendar.Second;
 
     private Int128 AddLocally(Int128 instant, Interval step) => step == default ? instant
         : Int128.Abs(instant) > long.MaxValue / 2 ? throw Calendar.OutOfRange("timestamp")

@@ -65,8 +65,10 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         {
             var (database, refusal) = await sql.Preparer.FindDatabaseAsync(scope, request.Database);
             _machine.State.Start(database?.Spec.SessionDefaults ?? SqlSession.NoSettings);
-            return refusal ?? (SessionTimes.AreNew(_machine.State.Changed)
-                ? await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, SessionTimes.VersionNeed, "sql") : null);
+            return refusal is null && SessionTimes.AreNew(_machine.State.Changed)
+                && await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, SessionTimes.VersionNeed, "sql") is { } early
+                    ? SqlErrors.WithState(early, SqlStates.WrongObjectState)
+                    : refusal;
         }
         catch (SqlException failure)
         {

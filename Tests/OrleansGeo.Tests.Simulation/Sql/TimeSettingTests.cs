@@ -1,5 +1,6 @@
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Sql;
 using OrleansGeo.Tests.Simulation.Scenarios;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 using static OrleansGeo.Tests.Simulation.Sql.LockStory;
@@ -43,6 +44,21 @@ public sealed class TimeSettingTests
         Assert.Equal(
             "1\t2024-07-01 02:00:00+02\n2\t2024-07-01 00:00:00+02\n3\t2024-01-01 12:00:00+01\n",
             string.Concat(copied.Select(static one => (char)one)));
+    }
+
+    [Fact]
+    [Long]
+    public void Replicas_get_only_expressions_that_the_zone_does_not_change()
+    {
+        const string ByDay = "EXPLAIN SELECT id FROM visits WHERE at::date = '2024-07-01'";
+        const string Pushed = "At replicas";
+        var connection = Connect();
+        Ok(_host.Define(Create));
+
+        Assert.Contains(Pushed, Send(connection, ByDay).Text, StringComparison.Ordinal);
+        Assert.Null(Send(connection, "SET TIME ZONE 'Europe/Berlin'").Error);
+        Assert.DoesNotContain(Pushed, Send(connection, ByDay).Text, StringComparison.Ordinal);
+        Assert.Contains(Pushed, Send(connection, "EXPLAIN SELECT id FROM visits WHERE at > current_date").Text, StringComparison.Ordinal);
     }
 
     [Fact]

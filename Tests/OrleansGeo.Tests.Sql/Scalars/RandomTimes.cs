@@ -70,6 +70,9 @@ internal sealed class RandomTimes(Prng random, DateTime[] changes)
         var (time, type) = (Local(), Pick(["date", "time", "timestamp", "timestamptz", "timestamptz"]));
         var date = type != "time" ? Print(time, Pick(s_dates)) : random.Chance(0.2) ? Print(time, "yyyy-MM-dd") : "";
         var clock = type == "time" || random.Chance(0.7) ? Print(time, Pick(s_clocks)) : "";
+
+        // PostgreSQL takes no time from a timestamp with a T, which OrleansGeo does.
+        date = type == "time" && clock.StartsWith('T') ? "" : date;
         var zone = random.Chance(0.5) ? "" : Pick(["", " ", " "]) + Pick(random.Chance(0.5) ? s_offsets : s_zones);
         var text = type != "time" && random.Chance(0.1) ? $"{clock}{zone} {date}" : $"{date} {clock}{zone}";
         return $"'{(random.Chance(0.05) ? $"({text})" : text)}'::{type}";
