@@ -12,16 +12,16 @@ internal enum TimeParts
     Hour = 8,
     Minute = 16,
     Second = 32,
-    Fraction = 4096,
+    Fraction = 64,
     Time = Hour | Minute | Second | Fraction,
-    Zone = 64,
+    Zone = 128,
 
     /// <summary>The word DST, or an abbreviation that decides about summer time.</summary>
-    Summer = 128,
-    HalfOfDay = 256,
-    Era = 512,
-    DayOfWeek = 1024,
-    Special = 2048,
+    Summer = 256,
+    HalfOfDay = 512,
+    Era = 1024,
+    DayOfWeek = 2048,
+    Special = 4096,
 }
 
 /// <summary>Collects the numbers of a date and a time. The meaning of a number follows from its length and from those before it.</summary>
@@ -66,7 +66,7 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
     public void SetTime(long time) => SetTime(time / Calendar.Hour, time / Calendar.Minute % 60, time % Calendar.Minute);
 
     /// <summary>Reads <c>h:m</c>, <c>h:m:s.f</c> or <c>m:s.f</c>.</summary>
-    public void ReadClock(string text)
+    public void ReadClock(string text, bool limitsHours)
     {
         var field = whole.Part(text);
         var first = Integer(field);
@@ -79,7 +79,12 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
             throw whole.Invalid();
         }
 
-        SetTime(minute > 59 || seconds > 60 ? throw Overflow() : hour, minute, microseconds);
+        if (minute > 59 || seconds > 60 || (limitsHours && Overflows(hour, minute, microseconds)))
+        {
+            throw Overflow();
+        }
+
+        SetTime(hour, minute, microseconds);
     }
 
     /// <summary>Reads a date whose parts have punctuation between them. The name of a month counts first, wherever it stands.</summary>
@@ -234,13 +239,17 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
     /// <summary>Fails unless the time is that of a day. It may be 24:00:00, and have a leap second.</summary>
     public void CheckTime()
     {
-        if (Hour > 24 || Minute > 59 || Microseconds > Calendar.Minute + Calendar.Second || Time > Calendar.Day)
+        if (Overflows(Hour, Minute, Microseconds))
         {
             throw Overflow();
         }
     }
 
     public SqlException Overflow() => whole.OutOfRange(SqlStates.DatetimeOverflow, "date/time field value");
+
+    private static bool Overflows(long hour, long minute, long microseconds) => hour > 24 || minute > 59
+        || microseconds > Calendar.Minute + Calendar.Second
+        || (hour * Calendar.Hour) + (minute * Calendar.Minute) + microseconds > Calendar.Day;
 
     // A field without digits is zero.
     private long Integer(TimeScanner field) =>

@@ -122,12 +122,7 @@ internal sealed class DateTimeParser
                 break;
             case TimeTokenKind.Clock:
                 EndTimeLabel();
-                _fields.ReadClock(text);
-                if (!_isTimeOfDay)
-                {
-                    _fields.CheckTime();
-                }
-
+                _fields.ReadClock(text, limitsHours: !_isTimeOfDay);
                 break;
             case TimeTokenKind.Offset:
                 ReadOffset(text);
