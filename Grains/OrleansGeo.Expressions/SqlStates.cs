@@ -15,7 +15,10 @@ internal static class SqlStates
     public const string InvalidTimeZoneOffset = "22009";
     public const string SubstringError = "22011";
     public const string DivisionByZero = "22012";
+    public const string InvalidFrameOffset = "22013";
+    public const string InvalidNtile = "22014";
     public const string IntervalFieldOverflow = "22015";
+    public const string InvalidNthValue = "22016";
     public const string SequenceExhausted = "2200H";
     public const string InvalidRegularExpression = "2201B";
     public const string InvalidLogarithmArgument = "2201E";
@@ -40,6 +43,7 @@ internal static class SqlStates
     public const string InFailedTransaction = "25P02";
     public const string IdleInTransaction = "25P03";
     public const string DependentObjects = "2BP01";
+    public const string ExternalRoutineFailed = "39000";
     public const string UndefinedSavepoint = "3B001";
     public const string InvalidCatalogName = "3D000";
     public const string UndefinedSchema = "3F000";

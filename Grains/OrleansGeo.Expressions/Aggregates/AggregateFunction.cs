@@ -32,6 +32,9 @@ internal abstract class AggregateState
     /// <summary>An estimate of the memory that the state holds now. It is cheap to read.</summary>
     public virtual long Bytes => 48;
 
+    /// <summary>Whether <see cref="Absorb"/> gives the exact result even without <see cref="AggregateCall.CanMerge"/>.</summary>
+    public virtual bool CanAbsorb => false;
+
     /// <summary>Adds a row. The state itself skips nulls, if its aggregate does.</summary>
     public abstract void Add(ReadOnlySpan<SqlValue> arguments);
 
@@ -43,4 +46,7 @@ internal abstract class AggregateState
 
     /// <summary>Adds the rows of a result of <see cref="Save"/>.</summary>
     public virtual void Merge(PartialState other) => Add([other.Value]);
+
+    /// <summary>Adds the rows of another state of the same call, which stays as it is.</summary>
+    public virtual void Absorb(AggregateState later) => Merge(later.Save());
 }

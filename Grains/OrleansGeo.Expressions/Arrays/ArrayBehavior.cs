@@ -9,6 +9,8 @@ internal class ArrayBehavior(SqlType arrayType, TypeBehavior element) : TypeBeha
 {
     public override TypeCategory Category => TypeCategory.Array;
 
+    public override char CategoryLetter => (arrayType.HasRecords ? TypeCategory.Record : Category).Letter();
+
     public override char Alignment => element.Alignment is 'd' ? 'd' : 'i';
 
     public override long CollationOid => element.CollationOid;

@@ -10,6 +10,7 @@ internal enum TypeCategory
     DateTime,
     Timespan,
     Array,
+    Record,
     Other,
     Pseudo,
 }
@@ -33,7 +34,7 @@ internal static class TypeCategories
         TypeCategory.DateTime => 'D',
         TypeCategory.Timespan => 'T',
         TypeCategory.Array => 'A',
-        TypeCategory.Pseudo => 'P',
+        TypeCategory.Record or TypeCategory.Pseudo => 'P',
         _ => 'U',
     };
 
@@ -55,6 +56,12 @@ internal static class TypeCategories
                 && !Conversions.Exists(type, common, CastContext.Implicit)))
             {
                 common = type;
+            }
+
+            // Records of different shapes have only the plain type in common.
+            if (common.HasRecords && type.HasRecords && common != type)
+            {
+                common = common.Element is null ? SqlType.Record : SqlType.Record.ToArray();
             }
         }
 

@@ -23,6 +23,11 @@ internal sealed class FunctionCatalog
         ByteaFunctions.AddTo(this);
         SystemFunctions.AddTo(this);
         ScalarAggregates.AddTo(this);
+        VarianceAggregates.AddTo(this);
+        FormatFunction.AddTo(this);
+        ByteFunctions.AddTo(this);
+        DigestFunctions.AddTo(this);
+        UuidFunctions.AddTo(this);
 
         // Times, JSON and arrays.
         TimeOperators.AddTo(this);
@@ -30,7 +35,9 @@ internal sealed class FunctionCatalog
         Series.AddTo(this);
         JsonFunctions.AddTo(this);
         VerbatimJsonFunctions.AddTo(this);
+        VerbatimJsonBuilding.AddTo(this);
         ArrayFunctions.AddTo(this);
+        RecordFunctions.AddTo(this);
 
         // The system tables.
         SystemCasts.AddTo(this);
@@ -50,10 +57,22 @@ internal sealed class FunctionCatalog
     public (CastContext Context, Conversion? Convert)? FindCast(TypeKind from, TypeKind to) =>
         _casts.TryGetValue((from, to), out var cast) ? cast : null;
 
-    public void Add(Routine routine)
+    public void Add(Routine routine) => Add(routine.Name, routine);
+
+    /// <summary>Declares a routine under a name that may differ from its own.</summary>
+    public void Add(string name, Routine routine)
     {
-        _routines.TryAdd(routine.Name, []);
-        _routines[routine.Name].Add(routine);
+        _routines.TryAdd(name, []);
+        _routines[name].Add(routine);
+    }
+
+    /// <summary>Declares a function of an extension. Dumps of PostgreSQL name it with the schema public.</summary>
+    public void AddOfExtension(
+        string name, ImmutableArray<SqlType> parameters, SqlType result, FunctionBody body, FunctionTraits traits = FunctionTraits.None)
+    {
+        var function = new ScalarFunction(name, parameters, result, traits | FunctionTraits.SinceThird, _ => body);
+        Add(function);
+        Add($"public.{name}", function);
     }
 
     public void Add(string name, SqlType a, SqlType result, Func<SqlValue, SqlValue> body) => Add(name, [a], result, call => body(call[0]));

@@ -104,7 +104,7 @@ internal static class Overloads
     private static bool IsUnknown(SqlType type) => type.Kind == TypeKind.Unknown;
 
     private static SqlException Missing(string name, SqlType[] arguments, bool isOperator) =>
-        FunctionCatalog.BuiltIn.Find(name).Count == 0 && PostgresNames.Contains(name)
+        FunctionCatalog.BuiltIn.Find(name).Count == 0 && (PostgresNames.Contains(name) || DigestFunctions.IsMissing(name))
             ? SqlException.Unsupported($"the {(isOperator ? "operator" : "function")} {name}")
             : new(SqlStates.UndefinedFunction, $"{Describe(name, arguments, isOperator)} does not exist");
 

@@ -37,6 +37,8 @@ internal sealed record PolymorphicBinding(SqlType? Element, SqlType Compatible)
         TypeKind.AnyArray => ArrayOf(KnownElement()),
         TypeKind.AnyCompatible => Compatible,
         TypeKind.AnyCompatibleArray => ArrayOf(Compatible),
+        TypeKind.Record when type.Shape is { } shape =>
+            new RecordShape([.. shape.Fields.Select(field => field with { Type = Replace(field.Type) })]).ToType(),
         _ => type,
     };
 

@@ -125,8 +125,7 @@ internal sealed class Resolver(EvaluationContext context)
             return new(function, passed, result);
         }
 
-        var scalar = Function(name, arguments);
-        return new(new(name, [scalar.Type], scalar.Type, FunctionTraits.AcceptsNulls, call => [call[0]]), [scalar], scalar.Type);
+        return TableCall.OfValue(Function(name, arguments));
     }
 
     /// <summary>IS DISTINCT FROM. With <see cref="Constant.True"/> it is IS NOT TRUE, after <see cref="Require"/>.</summary>

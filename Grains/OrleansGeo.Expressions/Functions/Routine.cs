@@ -12,6 +12,9 @@ internal enum FunctionTraits
     /// <summary>The last parameter takes one argument or more.</summary>
     Variadic = 8,
 
+    /// <summary>Nodes below the cluster version Third lack the function. No fragment has it, and no definition before then.</summary>
+    SinceThird = 1024,
+
     /// <summary>The function is stable, and needs the database, the user or the settings of a statement.</summary>
     ReadsSession = 16,
 
@@ -30,6 +33,9 @@ internal readonly struct Invocation(SqlValue[] values, ImmutableArray<Expression
     public EvaluationContext Context => context;
 
     public SqlValue this[int index] => values[index];
+
+    /// <summary>Returns a copy of the arguments.</summary>
+    public SqlValue[] ToArray() => [.. values];
 
     /// <summary>Returns the type of an argument after its implicit cast. It is never polymorphic.</summary>
     public SqlType TypeOf(int index) => arguments[index].Type;
@@ -87,12 +93,21 @@ internal sealed class TableFunction(
     /// <summary>The column's own name, such as "value". Without one, the column has the name of the alias or of the function.</summary>
     public string? ColumnName { get; init; }
 
+    /// <summary>Whether its only row is its only argument.</summary>
+    public bool IsIdentity { get; init; }
+
     public IEnumerable<SqlValue> Run(Invocation call) => body(call);
 }
 
 /// <summary>A table function with its arguments, which have their casts, and the type of its column.</summary>
 internal sealed record TableCall(TableFunction Function, ImmutableArray<Expression> Arguments, SqlType Type)
 {
+    private static readonly TableFunction s_identity =
+        new("value", [SqlType.AnyElement], SqlType.AnyElement, FunctionTraits.AcceptsNulls, static call => [call[0]]) { IsIdentity = true };
+
+    /// <summary>Returns a call that has one row with a value.</summary>
+    public static TableCall OfValue(Expression value) => new(s_identity, [value], value.Type);
+
     /// <summary>Returns the rows lazily. The values of the arguments must not change until they are read.</summary>
     public IEnumerable<SqlValue> Run(SqlValue[] arguments, EvaluationContext context) =>
         Function.IsStrict && Array.Exists(arguments, value => value.IsNull) ? [] : Function.Run(new(arguments, Arguments, Type, context));

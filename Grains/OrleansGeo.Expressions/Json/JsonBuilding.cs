@@ -23,6 +23,7 @@ internal static class JsonBuilding
         TypeKind.Json => JsonParser.Parse(value.AsText),
         TypeKind.Boolean => value.IsTrue ? Jsonb.True : Jsonb.False,
         TypeKind.Array => FromArray(value.AsArray, type.Element!),
+        TypeKind.Record => Jsonb.OfMembers(RecordValue.Of(value).Members.Select(one => (one.Field.Name, From(one.Value, one.Field.Type)))),
         _ when type.IsInteger => Jsonb.OfNumber(new(value.AsInt64, 0)),
         _ when type.IsFloat && double.IsFinite(value.AsDouble) => Jsonb.OfNumber(Numeric.Parse(type.Format(value))),
         TypeKind.Numeric when value.AsNumeric.IsFinite => Jsonb.OfNumber(value.AsNumeric),
@@ -40,7 +41,7 @@ internal static class JsonBuilding
         }));
     }
 
-    private static string TextOf(SqlValue value, SqlType type) => type.Kind switch
+    public static string TextOf(SqlValue value, SqlType type) => type.Kind switch
     {
         TypeKind.Boolean => value.IsTrue ? "true" : "false",
         TypeKind.Timestamp => TimeText.Timestamp(value.AsInt64, 'T'),
@@ -48,10 +49,10 @@ internal static class JsonBuilding
         _ => type.Format(value),
     };
 
-    private static string KeyOf(SqlValue value, SqlType type) =>
+    public static string KeyOf(SqlValue value, SqlType type) =>
         value.IsNull ? throw new SqlException(SqlStates.InvalidParameterValue, "the key of a JSON object must not be null")
-        : type.Kind == TypeKind.Array || type.IsJson
-            ? throw new SqlException(SqlStates.InvalidParameterValue, "the key of a JSON object must be a scalar, not an array or JSON")
+        : type.Kind is TypeKind.Array or TypeKind.Record || type.IsJson
+            ? throw new SqlException(SqlStates.InvalidParameterValue, "the key of a JSON object must not be an array, a row or JSON")
             : TextOf(value, type);
 
     private static SqlValue BuildArray(Invocation call) =>

@@ -20,6 +20,14 @@ internal static class JsonText
         _ => Format(value),
     };
 
+    /// <summary>Returns a text as a JSON string.</summary>
+    public static string Quote(string value)
+    {
+        var text = new StringBuilder(value.Length + 2);
+        AppendString(text, value);
+        return text.ToString();
+    }
+
     private static void Append(StringBuilder text, Jsonb value)
     {
         if (value.Kind == JsonKind.String)

@@ -46,7 +46,7 @@ internal static class VerbatimJsonFunctions
     private static Jsonb ToJsonb(SqlValue value) => JsonParser.Parse(value.AsText);
 
     // As in PostgreSQL, an escape that no text can hold is an error wherever it is.
-    private static JsonElement Read(SqlValue value)
+    public static JsonElement Read(SqlValue value)
     {
         var text = value.AsText;
         if (text.Contains(@"\u0000", StringComparison.Ordinal) || text.Contains(@"\ud", StringComparison.OrdinalIgnoreCase))

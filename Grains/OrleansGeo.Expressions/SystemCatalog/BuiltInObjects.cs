@@ -62,6 +62,7 @@ internal static class BuiltInObjects
         [
             (SqlType.Numeric, 2460), (SqlType.Uuid, 2961), (SqlType.Date, 2468), (SqlType.Time, 2470), (SqlType.Timestamp, 2474),
             (SqlType.TimestampTz, 2476), (SqlType.Interval, 2478), (SqlType.Jsonb, 3805), (SqlType.Json, 323), (SqlType.Void, 3120),
+            (SqlType.Record, 2402),
         ];
         return joined.Select(one => Describe(one.Type, one.Receive, "recv"))
             .Concat(separated.Select(one => Describe(one.Type, one.Receive, "_recv")));

@@ -87,6 +87,14 @@ internal static class TimeOperators
             }
         }
 
+        public override bool CanAbsorb => true;
+
+        public override void Absorb(AggregateState later)
+        {
+            var other = (IntervalSum)later;
+            (_sum, _count) = (_sum.Add(other._sum), _count + other._count);
+        }
+
         public override SqlValue Result() => _count == 0 ? default : (isAverage ? _sum.Divide(_count) : _sum).ToValue();
     }
 }

@@ -107,7 +107,9 @@ internal sealed record Quantified(ComparisonOperator Operator, Expression Left, 
     public override Evaluator CreateEvaluator(ExpressionCompiler compiler)
     {
         var (left, array, behavior) = (compiler.Compile(Left), compiler.Compile(Array), Left.Type.Behavior);
-        var isMembership = Operator == (IsAll ? ComparisonOperator.NotEqual : ComparisonOperator.Equal);
+
+        // A comparison of records can fail, and a sort would wrap that error.
+        var isMembership = Operator == (IsAll ? ComparisonOperator.NotEqual : ComparisonOperator.Equal) && !Left.Type.HasRecords;
         var comparer = Comparer<SqlValue>.Create(behavior.Compare);
         SqlValue[]? previous = null, sorted = null;
         return (row, context) =>

@@ -48,6 +48,9 @@ internal enum TypeKind
 
     /// <summary>The result of a function that returns nothing. The value is an empty text.</summary>
     Void,
+
+    /// <summary>A row as a value, which is a <see cref="RecordValue"/>. No column can have this kind.</summary>
+    Record,
     Array,
 
     // The kinds below occur only in the signatures of functions.
@@ -97,6 +100,7 @@ internal sealed record SqlType(TypeKind Kind)
     public static readonly SqlType Identifier = new(TypeKind.Name);
     public static readonly SqlType Letter = new(TypeKind.Letter);
     public static readonly SqlType Void = new(TypeKind.Void);
+    public static readonly SqlType Record = new(TypeKind.Record);
     public static readonly SqlType Int2Vector = new(TypeKind.Array) { Element = SmallInt, IsVector = true };
     public static readonly SqlType OidVector = new(TypeKind.Array) { Element = Oid, IsVector = true };
 
@@ -122,6 +126,9 @@ internal sealed record SqlType(TypeKind Kind)
     /// <summary>The type of an array's elements, with its modifiers.</summary>
     public SqlType? Element { get; init; }
 
+    /// <summary>The fields of a record; null if they can differ from value to value.</summary>
+    public RecordShape? Shape { get; init; }
+
     /// <summary>Whether this is int2vector or oidvector: an array that begins at 0, and whose text is like "1 2".</summary>
     public bool IsVector { get; init; }
 
@@ -135,6 +142,9 @@ internal sealed record SqlType(TypeKind Kind)
     public bool IsString => Kind is TypeKind.Text or TypeKind.VarChar or TypeKind.Char or TypeKind.Name;
 
     public bool IsJson => Kind is TypeKind.Jsonb or TypeKind.Json;
+
+    /// <summary>Whether this is a record, or an array of records.</summary>
+    public bool HasRecords => (Element ?? this).Kind == TypeKind.Record;
 
     public bool HasModifiers => Length is not null || Precision is not null || Element is { HasModifiers: true };
 

@@ -24,6 +24,7 @@ internal static class TypeBehaviors
         TypeKind.Numeric => new NumericBehavior(),
         TypeKind.Bytea => new ByteaBehavior(),
         TypeKind.Uuid => new UuidBehavior(),
+        TypeKind.Record => new RecordBehavior(),
 
         // Types of the system tables.
         TypeKind.RegType => new RegTypeBehavior(),

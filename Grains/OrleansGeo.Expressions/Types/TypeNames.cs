@@ -18,6 +18,7 @@ internal static class TypeNames
         ("json", "json", 114, 199), ("regtype", "regtype", 2206, 2211), ("oid", "oid", 26, 1028), ("xid", "xid", 28, 1011),
         ("regclass", "regclass", 2205, 2210), ("regnamespace", "regnamespace", 4089, 4090), ("regproc", "regproc", 24, 1008),
         ("name", "name", 19, 1003), ("\"char\"", "char", 18, 1002), ("void", "void", 2278, 0),
+        ("record", "record", 2249, 2287),
     ];
 
     private static readonly (SqlType Type, string Name, int Oid)[] s_vectors =
@@ -27,7 +28,7 @@ internal static class TypeNames
     [
         "aclitem", "bit", "bit varying", "box", "cid", "cidr", "circle", "cstring", "datemultirange", "daterange", "inet",
         "int4multirange", "int4range", "int8multirange", "int8range", "jsonpath", "line", "lseg", "macaddr", "macaddr8", "money",
-        "nummultirange", "numrange", "path", "point", "polygon", "record",
+        "nummultirange", "numrange", "path", "point", "polygon",
         "refcursor", "regcollation", "regconfig", "regdictionary", "regoper", "regoperator",
         "regprocedure", "regrole", "tid", "time with time zone", "timetz", "tsmultirange", "tsquery", "tsrange", "tstzmultirange",
         "tstzrange", "tsvector", "txid_snapshot", "unknown", "varbit", "xid8", "xml", "gtsvector", "_int2vector", "_json", "_oidvector",
@@ -65,7 +66,7 @@ internal static class TypeNames
                 : type.Element is { } element ? Display(element) + "[]" : type.Kind.ToString().ToLowerInvariant();
         }
 
-        var name = s_types[(int)type.Kind].Display;
+        var name = type.Shape?.Table is { } table ? Identifiers.Quote(table) : s_types[(int)type.Kind].Display;
         return type switch
         {
             { Length: { } length } => $"{name}({length})",

@@ -38,9 +38,11 @@ internal static class NumericPowers
             return x.Sign < 0 ? throw NegativeRoot() : x;
         }
 
-        var scale = NumericArithmetic.InexactScale((2 * NumericArithmetic.LeadingGroup(x).Position) + 1, x.Scale);
-        return new Numeric(Root(x.Truncate(2 * (scale + 1)).Unscaled), scale + 1).Round(scale);
+        return Sqrt(x, NumericArithmetic.InexactScale((2 * NumericArithmetic.LeadingGroup(x).Position) + 1, x.Scale));
     }
+
+    /// <summary>Returns the rounded root of a finite number that is not negative.</summary>
+    public static Numeric Sqrt(Numeric x, int scale) => new Numeric(Root(x.Truncate(2 * (scale + 1)).Unscaled), scale + 1).Round(scale);
 
     public static Numeric Exp(Numeric x)
     {

@@ -1,5 +1,6 @@
 using OrleansGeo.Sql.Planning.Optimizing;
 using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Execution;
 
@@ -210,15 +211,23 @@ internal sealed class OperatorCompiler
     {
         var input = CompileInput(node, outer);
         var filters = BuildFilters(input, node.Functions.Select(function => function.Filter));
-        var order = new RowOrder(input.SlotsOf([.. node.Partition.Select(value => new SortKey(value, false, false)), .. node.Order]));
+        var keys = input.SlotsOf([.. node.Partition.Select(value => new SortKey(value, false, false)), .. node.Order]);
+        var order = new RowOrder(keys);
+        var frames = node.Functions.Select(function => function.Frame).Distinct().ToDictionary(frame => frame, CompileFrame);
         WindowSlots[] functions = [.. node.Functions.Select((function, index) =>
         {
             var slots = input.SlotsOf(function.Arguments.Select(argument => input.Guard(argument, filters[index])));
-            var call = function.Aggregate is null ? null : new AggregateCall(function.Aggregate, function.Arguments, function.Column.Type);
-            return new WindowSlots(function.Kind, slots, call is null ? null : new(call, slots, filters[index], null, null));
+            var call = function.Aggregate is null ? null : function.Aggregate with { Arguments = function.Arguments };
+            var aggregate = call is null ? null : new AggregateSlots(call, slots, filters[index], null, null);
+            return new WindowSlots(function.Kind, slots, aggregate, frames[function.Frame]);
         })];
         var sorted = order.KeyCount == 0 ? input.Build() : new SortOperator(input.Build(), order, order.Take(0), isBounded: false);
         return new(sorted, node.Input.Columns.Length, order.Take(node.Partition.Length), order, functions);
+
+        CompiledFrame CompileFrame(BoundFrame bound) => (bound.Start ?? bound.End) is null ? new(bound.Frame, null, null) : new(
+            bound.Frame,
+            Calculate([bound.Start ?? Constant.Null, bound.End ?? Constant.Null], [], outer),
+            bound.Frame.Unit == FrameUnit.Range ? new(keys[^1], node.Order[0].Value.Type) : null);
     }
 
     private JoinShape CompileShape(JoinKind kind, PlanNode left, PlanNode right, Expression? condition, ImmutableArray<int> outer)

@@ -14,14 +14,32 @@ internal static class Binder
     /// The types of the parameters of <paramref name="context"/>. One of the type unknown is read like a quoted literal with its text.
     /// </param>
     public static BoundQuery Bind(
-        QueryStatement statement, ISqlCatalog catalog, IReadOnlyList<SqlType> parameterTypes, EvaluationContext context)
+        QueryStatement statement, ISqlCatalog catalog, IReadOnlyList<SqlType> parameterTypes, EvaluationContext context) =>
+        Bind(statement, catalog, parameterTypes, context, markedItems: null);
+
+    /// <summary>Binds the argument of AS OF SYSTEM TIME, which may have neither columns nor subqueries.</summary>
+    public static Expression BindAsOfSystemTime(ExpressionSyntax time, IReadOnlyList<SqlType> parameterTypes, EvaluationContext context) =>
+        ExpressionBinder.Bind(time, Scope.Outermost(new(catalog: null, parameterTypes, context)) with { Clause = Clause.AsOfSystemTime });
+
+    private static BoundQuery Bind(
+        QueryStatement statement, ISqlCatalog catalog, IReadOnlyList<SqlType> parameterTypes, EvaluationContext context,
+        HashSet<int>? markedItems)
     {
         var binding = new BindingContext(catalog, parameterTypes, context)
         {
             AsOfSystemTime = statement.AsOfSystemTime,
             Writes = statement.Writes,
+            MarkedItems = markedItems,
         };
         var query = QueryBinder.Bind(statement.Query, Scope.Outermost(binding));
+
+        // FROM is bound before the expressions that use its rows. A marker for every item would hide scans from the optimiser.
+        if (binding.MissingMarkers is { } missing)
+        {
+            return markedItems is null ? Bind(statement, catalog, parameterTypes, context, missing)
+                : throw SqlException.Unsupported("this use of a whole row after an outer join", statement.Offset);
+        }
+
         SequenceBinder.CheckOrder(binding, statement.Offset);
         binding.Budget.Measure(query.Plan, statement.Offset);
         return new(query.Plan, query.Columns, binding.Columns.Count)
@@ -32,8 +50,4 @@ internal static class Binder
             ReadsDefinitions = binding.Resolver.UsedTraits.HasFlag(FunctionTraits.ReadsDefinitions),
         };
     }
-
-    /// <summary>Binds the argument of AS OF SYSTEM TIME, which may have neither columns nor subqueries.</summary>
-    public static Expression BindAsOfSystemTime(ExpressionSyntax time, IReadOnlyList<SqlType> parameterTypes, EvaluationContext context) =>
-        ExpressionBinder.Bind(time, Scope.Outermost(new(catalog: null, parameterTypes, context)) with { Clause = Clause.AsOfSystemTime });
 }

@@ -39,6 +39,14 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
     /// <summary>Whether the plan is discarded, because the caller needs only the types of the parameters.</summary>
     public bool DeducesTypes => context.Deduction is not null;
 
+    /// <summary>The offsets of the items of FROM that get a further column which is never null; null for none.</summary>
+    public IReadOnlySet<int>? MarkedItems { get; init; }
+
+    /// <summary>The offsets of the items that lacked such a column, or null. If there are some, the plan must be bound again.</summary>
+    public HashSet<int>? MissingMarkers { get; private set; }
+
+    public void RequireMarker(int itemOffset) => (MissingMarkers ??= []).Add(itemOffset);
+
     public int NextCommonTableId() => _commonTables++;
 
     /// <summary>Fails if the statement reads the past.</summary>

@@ -84,7 +84,9 @@ internal static class ExpressionBinder
             slice.Lower is null ? null : Bind(slice.Lower, scope), slice.Upper is null ? null : Bind(slice.Upper, scope)),
         DefaultSyntax => throw new SqlException(SqlStates.SyntaxError, "DEFAULT is not allowed in this context"),
         SubscriptSyntax or SliceSyntax => throw SqlException.Unsupported("more than one subscript"),
-        _ => throw SqlException.Unsupported("a row as a value"),
+        RowSyntax row => RowBinder.BindConstructor(row, scope),
+        FieldSyntax field => RowBinder.BindField(field, scope),
+        _ => NameResolution.BindStar((StarSyntax)syntax, scope),
     };
 
     // Subscripts of jsonb can follow each other. Those of an array would be further dimensions.
@@ -115,7 +117,8 @@ internal static class ExpressionBinder
         { Left: RowSyntax row, Right: SubquerySyntax { Form: SubqueryForm.Scalar } query } =>
             SubqueryBinder.BindRowComparison(operation.Symbol, row, query, scope),
         { Left: RowSyntax left, Right: RowSyntax right } =>
-            RowComparison.Build(operation.Symbol, BindAll(left.Fields, scope), BindAll(right.Fields, scope), scope, operation.Offset),
+            RowComparison.Build(
+                operation.Symbol, RowBinder.BindFields(left, scope), RowBinder.BindFields(right, scope), scope, operation.Offset),
         _ when ComparisonOperators.Find(operation.Symbol) is not null =>
             scope.Resolver.Operator(operation.Symbol, BindSortValue(operation.Left, scope), BindSortValue(operation.Right, scope)),
         _ => scope.Resolver.Operator(operation.Symbol, Bind(operation.Left, scope), Bind(operation.Right, scope)),
@@ -156,7 +159,7 @@ internal static class ExpressionBinder
         return scope.Resolver.Cast(operand, type, CastContext.Explicit);
     }
 
-    private static SqlType BindType(TypeSyntax syntax, Scope scope)
+    public static SqlType BindType(TypeSyntax syntax, Scope scope)
     {
         try
         {

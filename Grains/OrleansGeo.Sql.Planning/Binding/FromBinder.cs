@@ -19,11 +19,11 @@ internal static class FromBinder
         {
             TableSyntax table => BindTable(table, scope),
             DerivedTableSyntax derived => BindDerived(derived, scope),
-            FunctionTableSyntax function => BindFunction(function, scope),
+            FunctionTableSyntax function => FunctionTableBinder.Bind(function, scope),
             _ => JoinBinder.Bind((JoinSyntax)from, scope),
         };
         scope.Budget.Leave();
-        return bound;
+        return from is not JoinSyntax && bound.Relations is [{ NotNull: null }] ? Mark(bound, from.Offset, scope) : bound;
     }
 
     /// <summary>Makes the columns of a plan those of the scope's query, under the names that the alias gives.</summary>
@@ -46,7 +46,8 @@ internal static class FromBinder
         if (alias is null)
             return new(name, columns);
         var names = new Queue<string>(RenameColumns([.. columns.Where(column => !column.IsHidden).Select(column => column.Name)], alias));
-        return new(alias.Name.Text, [.. columns.Select(column => column.IsHidden ? column : column with { Name = names.Dequeue() })]);
+        NamedValue Renamed(NamedValue column) => column with { Name = names.Dequeue(), DeclaredName = column.Name };
+        return new(alias.Name.Text, [.. columns.Select(column => column.IsHidden ? column : Renamed(column))]);
     }
 
     public static ImmutableArray<string> RenameColumns(ImmutableArray<string> names, AliasSyntax alias) =>
@@ -71,6 +72,7 @@ internal static class FromBinder
         var relation = Expose(table.LocalName, columns, syntax.Alias, scope, syntax.Offset, table) with
         {
             Schema = syntax.Alias is null ? table.Schema : null,
+            Table = table.LocalName,
             IsStored = true,
             Version = table.HasRowVersions ? version.Reference : null,
             NotNull = columns.Where((_, position) => !table.Columns[position].IsNullable).FirstOrDefault()?.Reference,
@@ -92,7 +94,7 @@ internal static class FromBinder
     private static BoundFrom BindSystemTable(SystemTable table, TableSyntax syntax, Scope scope)
     {
         ImmutableArray<PlanColumn> columns = [.. table.Columns.Select(column => scope.AddColumn(column.Name, column.Type))];
-        var relation = Expose(table.Name, columns, syntax.Alias, scope, syntax.Offset);
+        var relation = Expose(table.Name, columns, syntax.Alias, scope, syntax.Offset) with { Table = table.Name };
         return new(new SystemScanNode(table, columns), [relation with { Schema = syntax.Alias is null ? table.Schema : null }]);
     }
 
@@ -102,30 +104,15 @@ internal static class FromBinder
         return new(query.Plan, [Expose(null, query.Columns, syntax.Alias, scope, syntax.Offset)], syntax.IsLateral);
     }
 
-    private static BoundFrom BindFunction(FunctionTableSyntax syntax, Scope scope)
+    // After an outer join, only a further column can tell a missing row from a row of nulls.
+    private static BoundFrom Mark(BoundFrom item, int offset, Scope scope)
     {
-        var value = syntax.Call is CallSyntax named && Resolver.IsTableFunction(named.Name)
-            ? null
-            : ExpressionBinder.BindKnown(syntax.Call, scope);
-        var name = ResultNames.Of(syntax.Call, scope.Statement);
-        var columnName = syntax.Alias?.Name.Text ?? name;
-        var ordinality = syntax.HasOrdinality ? scope.AddColumn("ordinality", SqlType.BigInt) : null;
-        PlanNode plan;
-        if (value is null)
-        {
-            var calls = CallBinder.BindTableCalls((CallSyntax)syntax.Call, scope);
-            PlanColumn ColumnOf(TableCall bound) =>
-                scope.AddColumn(bound.Function.ColumnName ?? (calls.Length == 1 ? columnName : name), bound.Type);
-            plan = new TableFunctionNode([.. calls.Select(bound => new TableFunctionColumn(ColumnOf(bound), bound))], ordinality);
-        }
-        else
-        {
-            var column = scope.AddColumn(columnName, value.Type);
-            plan = ordinality is null
-                ? new ValuesNode([column], [[value]])
-                : new ValuesNode([column, ordinality], [[value, new Constant(SqlValue.Int64(1), SqlType.BigInt)]]);
-        }
-        var relation = Expose(name, plan.Columns, syntax.Alias, scope, syntax.Offset);
-        return new(plan, [relation with { IsScalar = relation.Columns.Length == 1 }], IsLateral: true);
+        var relation = item.Relations[0] with { ItemOffset = offset };
+        if (scope.Statement.MarkedItems?.Contains(offset) != true)
+            return item with { Relations = [relation] };
+
+        var marker = scope.AddColumn("present", SqlType.Boolean);
+        var plan = new ProjectNode(item.Plan, [.. item.Plan.Columns.Select(Projection.Keep), new(marker, Constant.True)]);
+        return item with { Plan = plan, Relations = [relation with { NotNull = marker.Reference }] };
     }
 }

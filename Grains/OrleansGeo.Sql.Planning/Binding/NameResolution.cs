@@ -12,6 +12,10 @@ internal static class NameResolution
         return Use(found.Value, scope, column.Offset);
     }
 
+    /// <summary>Binds <c>table.*</c> as one value.</summary>
+    public static Expression BindStar(StarSyntax star, Scope scope) =>
+        RowBinder.BindWholeRow(FindRelation(star.Qualifier, scope), scope, star.Offset);
+
     public static ImmutableArray<NamedValue> ExpandStar(StarSyntax star, Scope scope)
     {
         if (star.Qualifier.IsEmpty && scope.Relations.IsEmpty)
@@ -51,11 +55,7 @@ internal static class NameResolution
         if (FindOutwards(scope, name, NameMatch.Exact) is { } exact)
             return exact;
         if (FindRelation(name, scope) is { } relation)
-        {
-            return relation.IsScalar
-                ? relation.Columns[0] with { Name = name.Text }
-                : throw SqlException.Unsupported($"the whole row of \"{name.Text}\" as a value", name.Offset);
-        }
+            return new(name.Text, RowBinder.BindWholeRow(relation, scope, name.Offset));
         return NameMatch.Of(name).Skip(1).Select(match => FindOutwards(scope, name, match)).FirstOrDefault(found => found is not null)
             ?? throw Missing(column, $"\"{name.Text}\"");
     }

@@ -10,8 +10,11 @@ internal static class PredicateBinder
         // A row is null if all fields are, and is not null if no field is. So it can be neither.
         if (test.Test == IsTest.Null)
         {
-            var fields = ExpressionBinder.BindAll(test.Operand is RowSyntax row ? row.Fields : [test.Operand], scope);
-            return And.Of(fields.Select(field => Negate(new IsNull(field), test.IsNegated)));
+            if (test.Operand is RowSyntax row)
+                return And.Of(RowBinder.BindFields(row, scope).Select(field => Negate(new IsNull(field), test.IsNegated)));
+            var value = ExpressionBinder.Bind(test.Operand, scope);
+            return value.Type.Kind == TypeKind.Record ? RecordForms.IsNull(value, test.IsNegated)
+                : Negate(new IsNull(value), test.IsNegated);
         }
         var construct = $"IS {(test.IsNegated ? "NOT " : "")}{test.Test.ToString().ToUpperInvariant()}";
         var operand = ExpressionBinder.BindCondition(test.Operand, scope, construct);
@@ -23,7 +26,7 @@ internal static class PredicateBinder
     public static Expression BindIsDistinct(IsDistinctSyntax test, Scope scope)
     {
         var (left, right) = test is { Left: RowSyntax first, Right: RowSyntax second }
-            ? (ExpressionBinder.BindAll(first.Fields, scope), ExpressionBinder.BindAll(second.Fields, scope))
+            ? (RowBinder.BindFields(first, scope), RowBinder.BindFields(second, scope))
             : ([ExpressionBinder.Bind(test.Left, scope)], [ExpressionBinder.Bind(test.Right, scope)]);
         RowComparison.RequireSameLength(left, right);
         return Negate(Or.Of(left.Zip(right, scope.Resolver.IsDistinct)), test.IsNegated);

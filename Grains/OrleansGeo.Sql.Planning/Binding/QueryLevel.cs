@@ -6,8 +6,10 @@ namespace OrleansGeo.Sql.Planning.Binding;
 /// <summary>A window with its expressions bound.</summary>
 internal sealed record BoundWindow(ImmutableArray<Expression> Partition, ImmutableArray<SortKey> Order)
 {
+    public BoundFrame Frame { get; init; } = BoundFrame.Default;
+
     public bool Equals(BoundWindow? other) =>
-        other is not null && Partition.SequenceEqual(other.Partition) && Order.SequenceEqual(other.Order);
+        other is not null && Partition.SequenceEqual(other.Partition) && Order.SequenceEqual(other.Order) && Frame == other.Frame;
 
     public override int GetHashCode() => Partition.Aggregate(Order.Aggregate(0, HashCode.Combine), HashCode.Combine);
 }

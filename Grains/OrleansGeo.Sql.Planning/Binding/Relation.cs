@@ -12,6 +12,9 @@ internal sealed record NamedValue(string Name, Expression Value)
     /// <summary>See <see cref="SqlColumn.IsImplicit"/>.</summary>
     public bool IsImplicit { get; init; }
 
+    /// <summary>The name before an alias has renamed the column, or null.</summary>
+    public string? DeclaredName { get; init; }
+
     public static NamedValue Of(SqlColumn column, Expression value) =>
         new(column.Name, value) { IsHidden = column.IsHidden, IsImplicit = column.IsImplicit };
 }
@@ -24,6 +27,12 @@ internal sealed record Relation(string? Name, ImmutableArray<NamedValue> Columns
 
     /// <summary>The schema that may qualify the name; null unless the relation is a table under its own name.</summary>
     public string? Schema { get; init; }
+
+    /// <summary>The name of the table whose rows these are, which is that of their type; null for other relations.</summary>
+    public string? Table { get; init; }
+
+    /// <summary>The offset of its item of FROM, if that item is not a join and can be given a <see cref="NotNull"/>.</summary>
+    public int? ItemOffset { get; init; }
 
     /// <summary>Whether its columns need its name, because a join with USING offers them instead.</summary>
     public bool NeedsQualifier { get; init; }

@@ -2,50 +2,34 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
 
-/// <summary>
-/// Binds the arguments of a call. Rows have no type here. But the functions that only convert a row to JSON, or count it, get a jsonb in
-/// its place.
-/// </summary>
+/// <summary>Binds the arguments of a call. Some calls of a whole row need no record.</summary>
 internal static class RowArguments
 {
     // A call takes at most 100 arguments.
     private const int ColumnsPerCallMax = 50;
 
-    public static ImmutableArray<Expression> BindAll(CallSyntax call, Scope scope) =>
-        [.. call.Arguments.Select((syntax, index) => TryBindRow(call, index, scope) ?? ExpressionBinder.Bind(syntax, scope))];
+    public static ImmutableArray<Expression> BindAll(CallSyntax call, Scope scope)
+    {
+        ImmutableArray<Expression> arguments =
+            [.. call.Arguments.Select((syntax, index) => TryBindRow(call, index, scope) ?? ExpressionBinder.Bind(syntax, scope))];
+
+        // The row of a table has no type of its own in pg_type.
+        return call.Name == "pg_typeof" && arguments is [{ Type: var type }] && (type.Element ?? type).Shape is { Table: not null }
+            ? throw SqlException.Unsupported("pg_typeof of the row of a table")
+            : arguments;
+    }
 
     private static Expression? TryBindRow(CallSyntax call, int index, Scope scope)
     {
-        var (syntax, isCount) = (call.Arguments[index], call.Name == "count");
-        if (isCount && syntax is RowSyntax row)
-        {
-            return BindFields(call, row, scope);
-        }
+        var syntax = call.Arguments[index];
+        if (call is { Name: "count", IsDistinct: false } && NameResolution.FindWholeRow(syntax, scope) is { NotNull: { } present })
+            return NameResolution.Use(present, scope, syntax.Offset);
 
-        // DISTINCT sorts the values, and rows have another order than jsonb.
-        var takesRow = call.Name is "count" or "to_jsonb" or "jsonb_agg" or "jsonb_build_array"
-            || (call.Name is "jsonb_build_object" or "jsonb_object_agg" && index % 2 == 1);
-        if (!takesRow || call.IsDistinct || NameResolution.FindWholeRow(syntax, scope) is not { } relation)
-        {
-            return null;
-        }
-
-        var present = relation.NotNull is { } column ? NameResolution.Use(column, scope, syntax.Offset) : null;
-        return isCount && present is not null ? present
-            : !relation.IsOptional ? ObjectOf(relation, syntax.Offset, scope)
-            : present is not null
-                ? scope.Resolver.Case(null, [new(new Not(new IsNull(present)), ObjectOf(relation, syntax.Offset, scope))], null)
-            : throw SqlException.Unsupported($"the whole row of \"{relation.Name}\" after an outer join", syntax.Offset);
-    }
-
-    // Equal values of the refused types can have different forms in JSON.
-    private static Expression BindFields(CallSyntax call, RowSyntax row, Scope scope)
-    {
-        var fields = ExpressionBinder.BindAll(row.Fields, scope);
-        return call.IsDistinct && fields.Any(field =>
-            field.Type is { IsJson: true } or { Kind: TypeKind.Interval or TypeKind.Array } or { Kind: TypeKind.Char, Length: null })
-            ? throw SqlException.Unsupported("DISTINCT of rows with these types", row.Offset)
-            : scope.Resolver.Function("jsonb_build_array", fields);
+        // A stored check can have no record, and those of earlier versions convert their row to jsonb.
+        var takesRow = call.Name is "to_jsonb" or "jsonb_build_array" || (call.Name == "jsonb_build_object" && index % 2 == 1);
+        return scope.Statement.Catalog is null && takesRow && NameResolution.FindWholeRow(syntax, scope) is { } relation
+            ? ObjectOf(relation, syntax.Offset, scope)
+            : null;
     }
 
     private static Expression ObjectOf(Relation relation, int offset, Scope scope) => relation.Columns

@@ -63,7 +63,7 @@ internal static class SubqueryBinder
     private static (BoundRows Rows, Expression Test) BindTest(string symbol, ExpressionSyntax left, SubquerySyntax right, Scope scope)
     {
         var rows = BindQuery(right, scope);
-        var fields = ExpressionBinder.BindAll(left is RowSyntax row ? row.Fields : [left], scope);
+        var fields = left is RowSyntax row ? RowBinder.BindFields(row, scope) : [ExpressionBinder.Bind(left, scope)];
         if (fields.Length != rows.Columns.Length)
             throw new SqlException(SqlStates.SyntaxError, $"subquery has {rows.Columns.Length} columns, but needs {fields.Length}");
         return (rows, RowComparison.Build(symbol, fields, [.. rows.Columns.Select(column => column.Reference)], scope, right.Offset));

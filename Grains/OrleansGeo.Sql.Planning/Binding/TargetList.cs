@@ -35,8 +35,8 @@ internal sealed class TargetList
 
     public static ImmutableArray<NamedValue> BindItem(SelectItemSyntax item, Scope scope)
     {
-        if (item.Expression is StarSyntax star)
-            return NameResolution.ExpandStar(star, scope);
+        if (RowBinder.TryExpand(item.Expression, scope) is { } columns)
+            return columns;
         var value = ExpressionBinder.Bind(item.Expression, scope);
         return [new(item.Alias?.Text ?? ResultNames.Of(item.Expression, scope.Statement), value)];
     }

@@ -6,8 +6,7 @@ namespace OrleansGeo.Sql.Planning.Binding;
 /// <summary>Binds windows and the calls over them.</summary>
 internal static class WindowBinder
 {
-    public static bool IsWindowFunction(string name) => KindOf(name) != WindowKind.Aggregate
-        || name is "percent_rank" or "cume_dist" or "ntile" or "first_value" or "last_value" or "nth_value";
+    public static bool IsWindowFunction(string name) => WindowKinds.Of(name) != WindowKind.Aggregate;
 
     public static void Define(ImmutableArray<NamedWindowSyntax> windows, Scope scope)
     {
@@ -40,7 +39,8 @@ internal static class WindowBinder
         var column = scope.Level.FindOrAdd([syntax.Name, window, filter, .. passed], isShared, () =>
         {
             var added = scope.AddColumn(syntax.Name, type, ColumnRole.Window);
-            scope.Level.WindowCalls.Add((window, new(added, KindOf(syntax.Name), passed, aggregate?.Function, filter)));
+            var call = new WindowColumn(added, WindowKinds.Of(syntax.Name), passed, aggregate, filter) { Frame = window.Frame };
+            scope.Level.WindowCalls.Add((window with { Frame = BoundFrame.Default }, call));
             return added;
         });
         return scope.Columns.Place(column, syntax.Offset);
@@ -71,17 +71,13 @@ internal static class WindowBinder
     public static SqlException NotAllowed(Clause clause, int? offset) =>
         new(SqlStates.WindowingError, $"window functions are not allowed in {clause.Name}", offset);
 
-    private static WindowKind KindOf(string name) => name switch
-    {
-        "row_number" => WindowKind.RowNumber,
-        "rank" => WindowKind.Rank,
-        "dense_rank" => WindowKind.DenseRank,
-        "lag" => WindowKind.Lag,
-        "lead" => WindowKind.Lead,
-        _ => WindowKind.Aggregate,
-    };
-
     private static BoundWindow BindWindow(WindowSyntax syntax, Scope scope)
+    {
+        var window = BindKeys(syntax, scope);
+        return syntax.Frame is null ? window : window with { Frame = FrameBinder.Bind(syntax.Frame, window.Order, scope, syntax.Offset) };
+    }
+
+    private static BoundWindow BindKeys(WindowSyntax syntax, Scope scope)
     {
         var inner = scope with { Clause = Clause.Window };
         var order = BindOrder(syntax.OrderBy, inner);
@@ -95,7 +91,11 @@ internal static class WindowBinder
             var clause = window.Partition.IsEmpty ? "ORDER BY" : "PARTITION BY";
             throw new SqlException(SqlStates.WindowingError, $"cannot override {clause} clause of window \"{name}\"", syntax.Offset);
         }
-        foreach (var key in named.Partition.Concat(named.Order.Select(key => key.Value)))
+        if (!syntax.IsName && named.Frame != BoundFrame.Default)
+            throw new SqlException(SqlStates.WindowingError, $"cannot copy window \"{name}\" because it has a frame clause", syntax.Offset);
+
+        Expression?[] parts = [.. named.Partition, .. named.Order.Select(key => key.Value), named.Frame.Start, named.Frame.End];
+        foreach (var key in parts.OfType<Expression>())
             scope.Budget.Measure(key, syntax.Offset);
         return order.IsEmpty ? named : named with { Order = order };
     }
@@ -103,14 +103,21 @@ internal static class WindowBinder
     private static (ImmutableArray<Expression> Arguments, SqlType Type) Resolve(
         string name, ImmutableArray<Expression> arguments, Resolver resolver)
     {
-        var kind = KindOf(name);
-        if (kind == WindowKind.Aggregate)
-            throw SqlException.Unsupported($"the window function {name}");
-        if (kind is not (WindowKind.Lag or WindowKind.Lead))
-            return arguments.IsEmpty ? ([], SqlType.BigInt) : throw Missing(name, arguments);
-        if (arguments.Length is 0 or > 3 || (arguments is [_, var count, ..] && !Converts(count, SqlType.Integer)))
+        var kind = WindowKinds.Of(name);
+        var fits = kind switch
+        {
+            WindowKind.Lag or WindowKind.Lead => arguments.Length is >= 1 and <= 3,
+            WindowKind.NthValue => arguments.Length == 2,
+            WindowKind.FirstValue or WindowKind.LastValue => arguments.Length == 1,
+            WindowKind.Ntile => arguments is [var buckets] && Converts(buckets, SqlType.Integer),
+            _ => arguments.IsEmpty,
+        };
+        if (!fits || (arguments is [_, var count, ..] && !Converts(count, SqlType.Integer)))
             throw Missing(name, arguments);
-        var type = arguments[0].Type.WithoutModifiers;
+        if (arguments.IsEmpty)
+            return ([], kind is WindowKind.PercentRank or WindowKind.CumeDist ? SqlType.Double : SqlType.BigInt);
+
+        var type = kind == WindowKind.Ntile ? SqlType.Integer : arguments[0].Type.WithoutModifiers;
         if (arguments is [var value, _, var fallback])
         {
             var common = TypeCategories.FindCommon([value.Type, fallback.Type]);

@@ -1,5 +1,6 @@
 using System.Text;
 using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Explaining;
 
@@ -107,16 +108,8 @@ internal sealed class ExpressionPrinter
             + PrintFilter(aggregate.Filter);
     }
 
-    public string Print(WindowColumn window)
-    {
-        var name = window.Kind switch
-        {
-            WindowKind.RowNumber => "row_number",
-            WindowKind.DenseRank => "dense_rank",
-            _ => window.Aggregate?.Name ?? window.Kind.ToString().ToLowerInvariant(),
-        };
-        return Print(name, window.Arguments) + PrintFilter(window.Filter);
-    }
+    public string Print(WindowColumn window) => Print(window.Aggregate?.Function.Name ?? window.Kind.Name(), window.Arguments)
+        + PrintFilter(window.Filter) + (window.Frame == BoundFrame.Default ? "" : PrintFrame(window.Frame));
 
     private static string PrintConstant(Constant constant) => constant switch
     {
@@ -126,6 +119,22 @@ internal sealed class ExpressionPrinter
             ValueLimits.Excerpt(constant.Type.Format(constant.Value)),
         _ => $"'{ValueLimits.Excerpt(constant.Type.Format(constant.Value)).Replace("'", "''").ReplaceLineEndings(" ")}'",
     };
+
+    private string PrintFrame(BoundFrame bound)
+    {
+        var (unit, start, end, exclusion) = bound.Frame;
+        var excluded = exclusion switch
+        {
+            FrameExclusion.NoOthers => "",
+            FrameExclusion.CurrentRow => " EXCLUDE CURRENT ROW",
+            FrameExclusion.Group => " EXCLUDE GROUP",
+            _ => " EXCLUDE TIES",
+        };
+        return $" {unit.ToString().ToUpperInvariant()} BETWEEN {PrintBound(start, bound.Start)} AND {PrintBound(end, bound.End)}{excluded}";
+    }
+
+    private string PrintBound(FrameBound bound, Expression? offset) => bound == FrameBound.CurrentRow ? "CURRENT ROW"
+        : $"{(offset is null ? "UNBOUNDED" : Operand(offset))} {(bound < FrameBound.CurrentRow ? "PRECEDING" : "FOLLOWING")}";
 
     private string PrintFilter(Expression? filter) => filter is null ? "" : $" FILTER (WHERE {Print(filter)})";
 

@@ -131,7 +131,8 @@ internal sealed class Pushdown
 
     private Dependence Classify(Expression node, int depth)
     {
-        if (--_nodesLeft < 0 || depth > ExpressionCodec.DepthMax || node is Subquery || node.OwnVolatility == Volatility.Volatile)
+        if (--_nodesLeft < 0 || depth > ExpressionCodec.DepthMax || node is Subquery || node.OwnVolatility == Volatility.Volatile
+            || node.Type.HasRecords)
         {
             return Dependence.Query;
         }

@@ -1,3 +1,5 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
 namespace OrleansGeo.Sql.Planning.Plans;
 
 /// <summary>A node with one input. Filter, project, limit and distinct keep the order of its rows.</summary>
@@ -46,7 +48,7 @@ internal sealed record AggregateNode(PlanNode Input, ImmutableArray<Projection> 
 internal sealed record AggregateColumn(
     PlanColumn Column, AggregateCall Call, bool Distinct, Expression? Filter, ImmutableArray<SortKey> Order);
 
-/// <summary>Appends the functions of one window, with the default frame. A query with several windows has a node for each.</summary>
+/// <summary>Appends the functions that have one partition and order. A query with several windows has a node for each.</summary>
 internal sealed record WindowNode(
     PlanNode Input, ImmutableArray<Expression> Partition, ImmutableArray<SortKey> Order, ImmutableArray<WindowColumn> Functions)
     : UnaryNode(Input)
@@ -58,6 +60,7 @@ internal sealed record WindowNode(
             .. Functions.Select(call => call with
             {
                 Arguments = MapAll(call.Arguments, expression),
+                Frame = new(call.Frame.Frame, MapOptional(call.Frame.Start, expression), MapOptional(call.Frame.End, expression)),
                 Filter = MapOptional(call.Filter, expression),
             }),
         ]);
@@ -71,17 +74,47 @@ internal enum WindowKind
     DenseRank,
     Lag,
     Lead,
+    PercentRank,
+    CumeDist,
+    Ntile,
+    FirstValue,
+    LastValue,
+    NthValue,
+}
+
+internal static class WindowKinds
+{
+    /// <summary>In the order of <see cref="WindowKind"/>.</summary>
+    private static readonly string[] s_names =
+    [
+        "", "row_number", "rank", "dense_rank", "lag", "lead", "percent_rank", "cume_dist", "ntile", "first_value", "last_value",
+        "nth_value",
+    ];
+
+    /// <summary>Returns the window function with a name, or else <see cref="WindowKind.Aggregate"/>.</summary>
+    public static WindowKind Of(string name) => (WindowKind)Math.Max(0, Array.IndexOf(s_names, name));
+
+    public static string Name(this WindowKind kind) => s_names[(int)kind];
+}
+
+/// <summary>A frame with the offsets that its bounds have. They do not depend on the rows of the window.</summary>
+internal sealed record BoundFrame(WindowFrame Frame, Expression? Start, Expression? End)
+{
+    public static BoundFrame Default { get; } = new(WindowFrame.Default, null, null);
 }
 
 /// <summary>A window function and the column of its result.</summary>
 /// <param name="Arguments">For lag and lead: the value, and optionally an integer offset and a default of the value's type.</param>
-/// <param name="Aggregate">The function of <see cref="WindowKind.Aggregate"/>.</param>
+/// <param name="Aggregate">The call of <see cref="WindowKind.Aggregate"/> as it was resolved, before any rewrite of its arguments.</param>
 internal sealed record WindowColumn(
     PlanColumn Column,
     WindowKind Kind,
     ImmutableArray<Expression> Arguments,
-    AggregateFunction? Aggregate = null,
-    Expression? Filter = null);
+    AggregateCall? Aggregate = null,
+    Expression? Filter = null)
+{
+    public BoundFrame Frame { get; init; } = BoundFrame.Default;
+}
 
 /// <summary>Sorts rows. Rows with equal keys keep their order.</summary>
 internal sealed record SortNode(PlanNode Input, ImmutableArray<SortKey> Keys) : UnaryNode(Input)

@@ -107,5 +107,8 @@ internal sealed record SubscriptSyntax(ExpressionSyntax Operand, ExpressionSynta
 internal sealed record SliceSyntax(ExpressionSyntax Operand, ExpressionSyntax? Lower, ExpressionSyntax? Upper, int Offset)
     : ExpressionSyntax(Offset);
 
+/// <summary>A field of a record. Without a name it is <c>(record).*</c>.</summary>
+internal sealed record FieldSyntax(ExpressionSyntax Operand, Identifier? Name, int Offset) : ExpressionSyntax(Offset);
+
 /// <summary>A row constructor, with the keyword ROW or only in parentheses.</summary>
 internal sealed record RowSyntax(ImmutableArray<ExpressionSyntax> Fields, bool HasKeyword, int Offset) : ExpressionSyntax(Offset);

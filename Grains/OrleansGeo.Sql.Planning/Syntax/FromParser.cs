@@ -37,6 +37,13 @@ internal static class FromParser
         return tokens.At(".") ? throw SqlException.Unsupported("a name with a database", first.Offset) : table;
     }
 
+    public static AliasSyntax? ParseAlias(TokenCursor tokens)
+    {
+        if (!AcceptAs(tokens) && !Keywords.IsName(tokens.Current))
+            return null;
+        return new(tokens.TakeName(), tokens.At("(") ? tokens.TakeListInParentheses(static t => t.TakeName()) : []);
+    }
+
     private static FromSyntax ParseNested(TokenCursor tokens)
     {
         var entered = tokens.Nesting.Enter(tokens.Offset);
@@ -87,7 +94,6 @@ internal static class FromParser
     {
         var isLateral = tokens.Accept("lateral");
         var offset = tokens.Offset;
-        tokens.Refuse("ROWS FROM", "rows", "from");
         if (tokens.AtQueryInParentheses)
         {
             var query = QueryParser.ParseInParentheses(tokens);
@@ -101,8 +107,8 @@ internal static class FromParser
             tokens.Expect(")");
             return join with { Alias = ParseAlias(tokens) };
         }
-        if (isLateral || AtFunction(tokens))
-            return ParseFunction(tokens);
+        if (isLateral || tokens.At("rows", "from") || AtFunction(tokens))
+            return FunctionTableParser.Parse(tokens);
         var table = ParseTableName(tokens) with { Alias = ParseAlias(tokens) };
         tokens.Refuse("TABLESAMPLE", "tablesample");
         return table;
@@ -112,26 +118,5 @@ internal static class FromParser
         || (tokens.Peek(1).Is(".") && tokens.Peek(3).Is("("))
         || CallParser.IsValueKeyword(tokens.Current);
 
-    private static FunctionTableSyntax ParseFunction(TokenCursor tokens)
-    {
-        var offset = tokens.Offset;
-        var call = CallParser.TryParse(tokens) ?? throw tokens.Unexpected();
-        if (call is CallSyntax { Over: not null } or CallSyntax { Filter: not null })
-            throw new SqlException(SqlStates.SyntaxError, "a function in FROM cannot have FILTER or OVER", offset);
-        var hasOrdinality = tokens.Accept("with", "ordinality");
-        var name = tokens.At("as") ? 1 : 0;
-        if (tokens.At("as", "(") || (Keywords.IsName(tokens.Peek(name)) && tokens.Peek(name + 1).Is("(")
-            && tokens.Peek(name + 3).Kind is TokenKind.Word or TokenKind.QuotedName))
-            throw SqlException.Unsupported("a column definition list", tokens.Offset);
-        return new(call, hasOrdinality, offset) { Alias = ParseAlias(tokens) };
-    }
-
     private static bool AcceptAs(TokenCursor tokens) => !tokens.At("as", "of", "system") && tokens.Accept("as");
-
-    private static AliasSyntax? ParseAlias(TokenCursor tokens)
-    {
-        if (!AcceptAs(tokens) && !Keywords.IsName(tokens.Current))
-            return null;
-        return new(tokens.TakeName(), tokens.At("(") ? tokens.TakeListInParentheses(static t => t.TakeName()) : []);
-    }
 }

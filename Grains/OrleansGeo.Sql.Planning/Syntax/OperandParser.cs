@@ -83,10 +83,16 @@ internal static class OperandParser
 
     private static ExpressionSyntax ParseSubscripts(TokenCursor tokens, ExpressionSyntax operand)
     {
-        while (tokens.At("["))
+        while (tokens.At("[") || tokens.At("."))
         {
-            var offset = tokens.Take().Offset;
+            var (isField, offset) = (tokens.At("."), tokens.Take().Offset);
             tokens.Nesting.Wrap(offset);
+            if (isField)
+            {
+                operand = new FieldSyntax(operand, tokens.Accept("*") ? null : tokens.TakeLabel(), offset);
+                continue;
+            }
+
             var lower = tokens.At(":") ? null : ExpressionParser.Parse(tokens);
             var isSlice = tokens.Accept(":");
             operand = isSlice || lower is null
@@ -94,7 +100,6 @@ internal static class OperandParser
                 : new SubscriptSyntax(operand, lower, offset);
             tokens.Expect("]");
         }
-        tokens.Refuse("selecting a field of a composite value", ".");
         return operand;
     }
 

@@ -71,7 +71,14 @@ internal sealed record OrderSyntax(ExpressionSyntax Expression, bool IsDescendin
 
 /// <summary>A window. It extends the named window <paramref name="Base"/>, if there is one.</summary>
 internal sealed record WindowSyntax(
-    Identifier? Base, ImmutableArray<ExpressionSyntax> PartitionBy, ImmutableArray<OrderSyntax> OrderBy, int Offset);
+    Identifier? Base, ImmutableArray<ExpressionSyntax> PartitionBy, ImmutableArray<OrderSyntax> OrderBy, int Offset)
+{
+    /// <summary>Null for the default frame.</summary>
+    public FrameSyntax? Frame { get; init; }
+
+    /// <summary>Whether it is only a name without parentheses. It then also has the frame of that window.</summary>
+    public bool IsName { get; init; }
+}
 
 internal sealed record NamedWindowSyntax(Identifier Name, WindowSyntax Window);
 
@@ -91,7 +98,14 @@ internal sealed record TableSyntax(Identifier? Schema, Identifier Name, int Offs
 
 internal sealed record DerivedTableSyntax(QuerySyntax Query, bool IsLateral, int Offset) : FromSyntax(Offset);
 
-internal sealed record FunctionTableSyntax(ExpressionSyntax Call, bool HasOrdinality, int Offset) : FromSyntax(Offset);
+/// <summary>One function, or those of ROWS FROM.</summary>
+internal sealed record FunctionTableSyntax(ImmutableArray<TableFunctionSyntax> Functions, bool HasOrdinality, int Offset)
+    : FromSyntax(Offset);
+
+/// <summary>A function in FROM with its column definition list, which may be empty.</summary>
+internal sealed record TableFunctionSyntax(ExpressionSyntax Call, ImmutableArray<FieldDefinitionSyntax> Columns);
+
+internal sealed record FieldDefinitionSyntax(Identifier Name, TypeSyntax Type);
 
 internal enum JoinForm
 {

@@ -1,13 +1,13 @@
 namespace OrleansGeo.Sql.Planning.Syntax;
 
-/// <summary>Parses windows. The only frame is the default one, which may be spelled out.</summary>
+/// <summary>Parses windows and their frames.</summary>
 internal static class WindowParser
 {
     /// <summary>Parses what follows OVER.</summary>
     public static WindowSyntax ParseOver(TokenCursor tokens)
     {
         var offset = tokens.Offset;
-        return tokens.At("(") ? ParseDefinition(tokens) : new(tokens.TakeName(), [], [], offset);
+        return tokens.At("(") ? ParseDefinition(tokens) : new(tokens.TakeName(), [], [], offset) { IsName = true };
     }
 
     public static NamedWindowSyntax ParseNamed(TokenCursor tokens)
@@ -30,13 +30,45 @@ internal static class WindowParser
             partitionBy = tokens.TakeList(ExpressionParser.Parse);
         }
         var orderBy = QueryParser.ParseOrderBy(tokens);
-        if (!tokens.Accept("range", "unbounded", "preceding", ")")
-            && !tokens.Accept("range", "between", "unbounded", "preceding", "and", "current", "row", ")"))
-        {
-            if (tokens.Current.Word is "range" or "rows" or "groups")
-                throw SqlException.Unsupported($"a window frame with {tokens.Current.Word.ToUpperInvariant()}", tokens.Offset);
-            tokens.Expect(")");
-        }
-        return new(name, partitionBy, orderBy, offset);
+        var frame = ParseFrame(tokens);
+        tokens.Expect(")");
+        return new(name, partitionBy, orderBy, offset) { Frame = frame?.Frame == WindowFrame.Default ? null : frame };
     }
+
+    private static FrameSyntax? ParseFrame(TokenCursor tokens)
+    {
+        if (tokens.Current.Word is not ("range" or "rows" or "groups"))
+            return null;
+        var unit = tokens.Take().Word switch { "range" => FrameUnit.Range, "rows" => FrameUnit.Rows, _ => FrameUnit.Groups };
+        var (hasEnd, offset) = (tokens.Accept("between"), tokens.Offset);
+        var start = ParseBound(tokens);
+        if (hasEnd)
+            tokens.Expect("and");
+        var end = hasEnd ? ParseBound(tokens) : (Bound: FrameBound.CurrentRow, Offset: null);
+        return start.Bound == FrameBound.UnboundedFollowing || end.Bound == FrameBound.UnboundedPreceding || end.Bound < start.Bound
+            ? throw new SqlException(SqlStates.WindowingError, "a frame cannot end before it starts", offset)
+            : new(new(unit, start.Bound, end.Bound, ParseExclusion(tokens)), start.Offset, end.Offset);
+    }
+
+    private static (FrameBound Bound, ExpressionSyntax? Offset) ParseBound(TokenCursor tokens)
+    {
+        if (tokens.Accept("unbounded", "preceding"))
+            return (FrameBound.UnboundedPreceding, null);
+        if (tokens.Accept("unbounded", "following"))
+            return (FrameBound.UnboundedFollowing, null);
+        if (tokens.Accept("current", "row"))
+            return (FrameBound.CurrentRow, null);
+
+        var distance = ExpressionParser.Parse(tokens);
+        return tokens.Accept("preceding") ? (FrameBound.Preceding, distance)
+            : tokens.Accept("following") ? (FrameBound.Following, distance)
+            : throw tokens.Unexpected();
+    }
+
+    private static FrameExclusion ParseExclusion(TokenCursor tokens) =>
+        !tokens.Accept("exclude") || tokens.Accept("no", "others") ? FrameExclusion.NoOthers
+        : tokens.Accept("current", "row") ? FrameExclusion.CurrentRow
+        : tokens.Accept("group") ? FrameExclusion.Group
+        : tokens.Accept("ties") ? FrameExclusion.Ties
+        : throw tokens.Unexpected();
 }

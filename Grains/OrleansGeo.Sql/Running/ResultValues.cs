@@ -16,7 +16,8 @@ internal static class ResultValues
 
         if (type is { Kind: TypeKind.Array, IsVector: false })
         {
-            var toJson = ExpressionCompiler.Compile(new Resolver(context).Function("to_jsonb", new ColumnRef(0, type)), static _ => 0);
+            Expression array = type.HasRecords ? new Cast(new ColumnRef(0, type), SqlType.Text.ToArray()) : new ColumnRef(0, type);
+            var toJson = ExpressionCompiler.Compile(new Resolver(context).Function("to_jsonb", array), static _ => 0);
             return value => JsonOf(toJson([value], context)) ?? Datum.FromString(type.Format(value, context));
         }
 

@@ -43,7 +43,7 @@ internal static class ServerTables
             .With("typname", static type => type.Name)
             .With("typlen", static type => type.Type.Behavior.Length)
             .With("typbyval", static type => type.Type.Behavior.IsPassedByValue)
-            .With("typtype", static type => type.Type.Kind is TypeKind.Unknown or TypeKind.Void ? 'p' : 'b')
+            .With("typtype", static type => type.Type.Kind is TypeKind.Unknown or TypeKind.Void || type.Type.HasRecords ? 'p' : 'b')
             .With("typcategory", static type => type.Type.Behavior.CategoryLetter)
             .With("typispreferred", static type => type.Type.IsPreferred())
             .With("typelem", static type => type.ElementOid)

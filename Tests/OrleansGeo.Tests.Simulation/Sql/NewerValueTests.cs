@@ -39,6 +39,40 @@ public sealed class NewerValueTests
     }
 
     [Fact]
+    [Long]
+    public void Definitions_with_newer_functions_wait_until_all_nodes_are_upgraded()
+    {
+        const string Table = """
+            CREATE TABLE u (id uuid PRIMARY KEY DEFAULT uuid_generate_v1(), token bytea DEFAULT public.gen_random_bytes(4)
+            CHECK (get_byte(token, 3) >= 0 AND digest(token, 'sha1') <> ''), note text DEFAULT format('%I', ROW(1)))
+            """;
+        _host.Expect("ok CREATE TABLE t (k int PRIMARY KEY, b bytea)");
+        OlderBuild.Keep(_host, ClusterVersion.TaggedFields);
+        _host.Expect("""
+            55000 ALTER TABLE t ADD CHECK (get_byte(b, 0) > 0)
+            55000 CREATE TABLE u (id uuid DEFAULT uuid_generate_v1())
+            55000 CREATE TABLE u (id text DEFAULT uuid_generate_v4()::text)
+            55000 CREATE TABLE u (id text DEFAULT public.gen_random_uuid()::text)
+            55000 CREATE TABLE u (note text DEFAULT ROW(1)::text)
+            ok CREATE TABLE v (id uuid PRIMARY KEY DEFAULT public.uuid_generate_v4(), CHECK (to_jsonb(v) ? 'id'))
+            """);
+        Assert.Contains("DEFAULT gen_random_uuid()", _host.ShowCreate("v"), StringComparison.Ordinal);
+
+        _host.Cluster.Net.Loses = null;
+        _host.RunFor(6_000);
+        _host.Expect($"""
+            ok {Table.ReplaceLineEndings(" ")}
+            ok INSERT INTO u SELECT FROM generate_series(1, 3)
+            0A000 ALTER TABLE t ADD CHECK (t IS NOT NULL)
+            0A000 ALTER TABLE t ADD CHECK (ROW(t.*) IS NOT NULL)
+            0A000 CREATE TABLE w AS SELECT t FROM t
+            """);
+        var write = new RowWrite(WriteKind.Insert, [Datum.Null], [], Precondition.None);
+        Assert.Null(_host.Ask(1, store => store.WriteRowAsync(new(SqlHost.Database, "u"), write, SqlHost.Patient, default)).Error);
+        Assert.Equal("4 4 \"(1)\"", _host.Define("SELECT count(DISTINCT id), count(DISTINCT token), min(note) FROM u").Text());
+    }
+
+    [Fact]
     public void A_change_from_jsonb_to_json_keeps_the_texts()
     {
         _host.Expect("""

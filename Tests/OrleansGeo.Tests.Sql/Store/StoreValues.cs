@@ -55,7 +55,9 @@ internal static partial class StoreValues
             return value.IsNull ? null : value.AsString();
         }
 
-        var type = SqlType.Named(typeName.TrimEnd('[', ']')).WithoutModifiers;
+        // The elements of an array of rows are texts. Their type is record, or has the name of their table.
+        var name = typeName.TrimEnd('[', ']');
+        var type = BuiltInObjects.Types.FirstOrDefault(one => one.Display == name && !one.Type.HasRecords)?.Type ?? SqlType.Text;
         return !typeName.EndsWith("[]") ? type.Format(StoredType.Declared(type).ToSql(value, new()))
             : type.ToArray().Format(SqlValue.Array([.. JsonElement.Parse(value.AsJson()).EnumerateArray().Select(Element)]));
 

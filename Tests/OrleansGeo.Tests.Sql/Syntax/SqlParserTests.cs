@@ -64,7 +64,7 @@ public sealed class SqlParserTests
     [InlineData("SELECT (SELECT 1 INTO §u) INTO t", "42601", "INTO")]
     [InlineData("INSERT INTO t SELECT 1 INTO §u", "42601", "INTO")]
     [InlineData("SELECT * FROM t §TABLESAMPLE system (1)", "0A000", "TABLESAMPLE")]
-    [InlineData("SELECT * FROM f() §AS t (a int)", "0A000", "column definition list")]
+    [InlineData("SELECT * FROM f() AS t (a text §COLLATE \"C\")", "0A000", "column definition list")]
     [InlineData("SELECT f(§a => 1)", "0A000", "named argument")]
     public void An_error_names_its_cause_and_place(string marked, string state, string message)
     {

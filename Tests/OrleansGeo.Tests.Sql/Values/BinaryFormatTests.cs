@@ -1,4 +1,5 @@
 using System.Buffers;
+using OrleansGeo.Sql.Planning.Binding;
 
 namespace OrleansGeo.Tests.Sql.Values;
 
@@ -90,7 +91,19 @@ public sealed class BinaryFormatTests
         Assert.Equal(text, type.Format(type.ReadBinary(Convert.FromHexString(hex), new())));
     }
 
+    [Fact]
+    public void A_record_has_the_bytes_that_PostgreSQL_sends()
+    {
+        var row = SchemaExpressions.Parse("ROW(1, NULL::text, ROW(true), ARRAY[ROW(2::int2)])");
+        var bound = SchemaExpressions.BindDefault(row, SqlType.Record, new());
+        Assert.Equal(
+            "00000004" + "000000170000000400000001" + "00000019ffffffff" + "000008c90000000d00000001000000100000000101"
+            + "000008ef000000260000000100000000000008c900000001000000010000000e0000000100000015000000020002",
+            Convert.ToHexStringLower(Write(bound.Type, ExpressionCompiler.Evaluate(bound, new()))));
+    }
+
     [Theory]
+    [InlineData("record", "00000000", "0A000")]
     [InlineData("int4", "000001", "22P03")]
     [InlineData("int4", "0000000100", "22P03")]
     [InlineData("text", "61c3", "22021")]

@@ -38,9 +38,9 @@ internal static class NewerValues
             return "the table has newer properties of SQL, such as the order of an index";
         }
 
-        if (table.Checks.FirstOrDefault(check => UsesJson(CompiledCheck.Bind(check, table).Bound)) is { } found)
+        if (table.Checks.FirstOrDefault(check => IsNewer(CompiledCheck.Bind(check, table).Bound)) is { } found)
         {
-            return $"the check {found.Name} uses the type json";
+            return $"the check {found.Name} uses the type json, or a newer function";
         }
 
         return table.Locality is TableLocality.RegionalByRow { As: { } rule } && !ValuesOf(rule).All(IsOlder)
@@ -51,7 +51,9 @@ internal static class NewerValues
     private static IEnumerable<Datum> ValuesOf(RegionRule rule) =>
         rule.Cases.SelectMany(static one => one.When).SelectMany(static test => test.Among);
 
-    private static bool UsesJson(Expression root) => root.Contains(static node => (node.Type.Element ?? node.Type).Kind == TypeKind.Json);
+    private static bool IsNewer(Expression root) => root.Contains(static node =>
+        (node.Type.Element ?? node.Type).Kind is TypeKind.Json or TypeKind.Record
+        || (node is Call call && call.Function.Traits.HasFlag(FunctionTraits.SinceThird)));
 
     // Older nodes read JSON in any form.
     private static bool IsOlder(Datum value) =>
@@ -64,7 +66,7 @@ internal static class NewerValues
         if (column.DefaultFunction is not null)
         {
             var expression = RowDefaults.Bind(column);
-            if (UsesJson(expression))
+            if (IsNewer(expression))
             {
                 return false;
             }

@@ -66,8 +66,8 @@ internal sealed class AssignmentBinder(WriteTarget target, WritePlan plan, Store
         var values = new List<(Expression? Value, int Offset)>();
         foreach (var field in fields)
         {
-            if (field is StarSyntax star && item.IsRow)
-                values.AddRange(NameResolution.ExpandStar(star, scope).Select(column => ((Expression?)column.Value, field.Offset)));
+            if (item.IsRow && RowBinder.TryExpand(field, scope) is { } columns)
+                values.AddRange(columns.Select(column => ((Expression?)column.Value, field.Offset)));
             else
                 values.Add((field is DefaultSyntax ? null : ExpressionBinder.Bind(field, scope), field.Offset));
         }

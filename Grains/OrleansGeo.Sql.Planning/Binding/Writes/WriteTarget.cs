@@ -63,7 +63,8 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
     /// <summary>Does the same for a row that was read.</summary>
     public Relation Expose(StoredRow row) => Expose(row.Values) with { Version = Table.HasRowVersions ? row.Version : null };
 
-    public Relation Expose(ImmutableArray<Expression> row, string name) => new(name, [.. Table.Columns.Zip(row, NamedValue.Of)]);
+    public Relation Expose(ImmutableArray<Expression> row, string name) =>
+        new(name, [.. Table.Columns.Zip(row, NamedValue.Of)]) { Table = Table.LocalName };
 
     /// <summary>Returns a written row as a later read sees it.</summary>
     public Relation AsStored(Relation written) => Table.Columns.All(column => column.AsStored is null) ? written : Expose(

@@ -107,7 +107,7 @@ FROM pg_sequence JOIN pg_depend ON objid = seqrelid AND refclassid = 'pg_class':
 SELECT oid, typname, typlen, typbyval, typtype, typcategory, typispreferred, typarray, typreceive, typreceive::oid, typalign, typstorage,
     typcollation, format_type(oid, NULL), format_type(oid, -1)
 FROM pg_type WHERE oid IN (16, 17, 18, 19, 20, 21, 23, 24, 25, 26, 28, 114, 199, 700, 701, 1003, 1014, 1016, 1042, 1043, 1082, 1083, 1114,
-    1184, 1186, 1700, 2205, 2206, 2278, 2950, 3802, 4089) ORDER BY 1;
+    1184, 1186, 1700, 2205, 2206, 2249, 2278, 2287, 2950, 3802, 4089) ORDER BY 1;
 > oid: oid | typname: name | typlen: smallint | typbyval: boolean | typtype: "char" | typcategory: "char" | typispreferred: boolean | typarray: oid | typreceive: regproc | typreceive: oid | typalign: "char" | typstorage: "char" | typcollation: oid | format_type: text | format_type: text
 > 16 | bool | 1 | t | b | B | t | 1000 | boolrecv | 2436 | c | p | 0 | boolean | boolean
 > 17 | bytea | -1 | f | b | U | f | 1001 | bytearecv | 2412 | i | x | 0 | bytea | bytea
@@ -137,7 +137,9 @@ FROM pg_type WHERE oid IN (16, 17, 18, 19, 20, 21, 23, 24, 25, 26, 28, 114, 199,
 > 1700 | numeric | -1 | f | b | N | f | 1231 | numeric_recv | 2460 | i | m | 0 | numeric | numeric
 > 2205 | regclass | 4 | t | b | N | f | 2210 | regclassrecv | 2452 | i | p | 0 | regclass | regclass
 > 2206 | regtype | 4 | t | b | N | f | 2211 | regtyperecv | 2454 | i | p | 0 | regtype | regtype
+> 2249 | record | -1 | f | p | P | f | 2287 | record_recv | 2402 | d | x | 0 | record | record
 > 2278 | void | 4 | t | p | P | f | 0 | void_recv | 3120 | i | p | 0 | void | void
+> 2287 | _record | -1 | f | p | P | f | 0 | array_recv | 2400 | d | x | 0 | record[] | record[]
 > 2950 | uuid | 16 | f | b | U | f | 2951 | uuid_recv | 2961 | c | p | 0 | uuid | uuid
 > 3802 | jsonb | -1 | f | b | U | f | 3807 | jsonb_recv | 3805 | i | x | 0 | jsonb | jsonb
 > 4089 | regnamespace | 4 | t | b | N | f | 4090 | regnamespacerecv | 4087 | i | p | 0 | regnamespace | regnamespace

@@ -191,7 +191,6 @@ FROM patients p LEFT JOIN visits v ON v.patient = p.number GROUP BY p.id ORDER B
 SELECT to_jsonb(r) FROM patients p LEFT JOIN visits r ON false WHERE p.number = 1;
 > to_jsonb: jsonb
 > NULL
--- refused: 0A000
 SELECT to_jsonb(r) FROM patients p LEFT JOIN (SELECT NULL AS nothing) r ON p.number = 1 WHERE p.number < 3;
 > to_jsonb: jsonb
 > NULL

@@ -1,0 +1,116 @@
+using System.Text;
+
+namespace OrleansGeo.Expressions;
+
+/// <summary>One call of the function format. A specifier is <c>%[position$][-][width]type</c>, with the types s, I and L.</summary>
+internal sealed class FormatFunction
+{
+    private readonly Invocation _call;
+    private readonly string _pattern;
+    private readonly StringBuilder _result = new();
+    private int _position;
+    private int _lastArgument;
+
+    private FormatFunction(Invocation call) => (_call, _pattern) = (call, call[0].AsText);
+
+    private char Next => _position < _pattern.Length ? _pattern[_position] : throw Invalid("unterminated format() type specifier");
+
+    public static void AddTo(FunctionCatalog catalog)
+    {
+        const FunctionTraits Traits = FunctionTraits.Stable | FunctionTraits.AcceptsNulls | FunctionTraits.SinceThird;
+        catalog.Add("format", [SqlType.Text], SqlType.Text, Run, Traits);
+        catalog.Add("format", [SqlType.Text, SqlType.Any], SqlType.Text, Run, Traits | FunctionTraits.Variadic);
+    }
+
+    private static SqlValue Run(Invocation call) => call[0].IsNull ? default : SqlValue.Text(new FormatFunction(call).Format());
+
+    private static string Quote(string? text, char type) => type switch
+    {
+        's' => text ?? "",
+        'L' => text is null ? "NULL" : AsLiteral(text),
+        _ => Identifiers.Quote(
+            text ?? throw new SqlException(SqlStates.NullNotAllowed, "null values cannot be formatted as an SQL identifier")),
+    };
+
+    private static string AsLiteral(string text) => (text.Contains('\\', StringComparison.Ordinal) ? "E'" : "'")
+        + text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("'", "''", StringComparison.Ordinal) + "'";
+
+    private static SqlException Invalid(string message) => new(SqlStates.InvalidParameterValue, message);
+
+    private static SqlException TooLarge() => new(SqlStates.NumericOutOfRange, "number is out of range");
+
+    private string Format()
+    {
+        while (_position < _pattern.Length)
+        {
+            if (!Accept('%') || Next == '%')
+            {
+                _result.AppendBounded(_pattern.AsSpan(_position++, 1));
+            }
+            else
+            {
+                AppendSpecifier();
+            }
+        }
+
+        return _result.ToString();
+    }
+
+    private void AppendSpecifier()
+    {
+        var (position, width) = (default(int?), ReadNumber());
+        var (isLeft, takesWidth, widthPosition) = (false, false, default(int?));
+        if (width is null || Next == '$')
+        {
+            position = AsPosition(width);
+            while (Accept('-'))
+            {
+                isLeft = true;
+            }
+
+            takesWidth = Accept('*');
+            (widthPosition, width) = takesWidth ? (AsPosition(ReadNumber()), default(int?)) : (default(int?), ReadNumber());
+        }
+
+        var type = Next is 's' or 'I' or 'L' ? _pattern[_position++] : throw Invalid($"unrecognized format() type specifier \"{Next}\"");
+        var least = takesWidth ? TakeWidth(widthPosition) : width ?? 0;
+        var text = Quote(TakeText(position), type);
+        var padding = Math.Max(0, (least == int.MinValue ? throw TooLarge() : Math.Abs(least)) - CodePoints.Count(text));
+        ValueLimits.CheckLength((long)_result.Length + text.Length + padding);
+        isLeft |= least < 0;
+        _result.Append(' ', isLeft ? 0 : padding).Append(text).Append(' ', isLeft ? padding : 0);
+    }
+
+    private int TakeWidth(int? position) => TakeText(position) is { } text ? (int)SqlType.Integer.Parse(text, _call.Context).AsInt64 : 0;
+
+    // A pattern can use a large argument many times.
+    private string? TakeText(int? position)
+    {
+        _lastArgument = position ?? _lastArgument + 1;
+        var value = _lastArgument < _call.Count ? _call[_lastArgument] : throw Invalid("too few arguments for format()");
+        _call.Context.Spend(value.WorkBytes);
+        return value.IsNull ? null : _call.TypeOf(_lastArgument).Format(value, _call.Context);
+    }
+
+    private int? AsPosition(int? number) => number is null ? null
+        : !Accept('$') ? throw Invalid("width argument position must be ended by \"$\"")
+        : number > 0 ? number : throw Invalid("format specifies argument 0, but arguments are numbered from 1");
+
+    private int? ReadNumber()
+    {
+        long? number = null;
+        for (; char.IsAsciiDigit(Next); _position++)
+        {
+            number = (10 * (number ?? 0)) + (Next - '0') is <= int.MaxValue and var longer ? longer : throw TooLarge();
+        }
+
+        return (int?)number;
+    }
+
+    private bool Accept(char expected)
+    {
+        var found = Next == expected;
+        _position += found ? 1 : 0;
+        return found;
+    }
+}

@@ -1,0 +1,3 @@
+-- PostgreSQL needs these for the functions that OrleansGeo always has.
+CREATE EXTENSION pgcrypto;
+CREATE EXTENSION "uuid-ossp";
