@@ -23,6 +23,8 @@ internal static class JsonBuilding
         TypeKind.Json => JsonParser.Parse(value.AsText),
         TypeKind.Boolean => value.IsTrue ? Jsonb.True : Jsonb.False,
         TypeKind.Array => FromArray(value.AsArray, type.Element!, context),
+        TypeKind.Record => Jsonb.OfMembers(
+            RecordValue.Of(value).Members.Select(one => (one.Field.Name, From(one.Value, one.Field.Type, context)))),
         _ when type.IsInteger => Jsonb.OfNumber(new(value.AsInt64, 0)),
         _ when type.IsFloat && double.IsFinite(value.AsDouble) => Jsonb.OfNumber(Numeric.Parse(type.Format(value))),
         TypeKind.Numeric when value.AsNumeric.IsFinite => Jsonb.OfNumber(value.AsNumeric),
@@ -40,13 +42,13 @@ internal static class JsonBuilding
         }));
     }
 
-    private static string TextOf(SqlValue value, SqlType type, EvaluationContext context) =>
+    public static string TextOf(SqlValue value, SqlType type, EvaluationContext context) =>
         type.Kind == TypeKind.Boolean ? value.IsTrue ? "true" : "false" : TimeText.ForJson(value, type, context);
 
-    private static string KeyOf(SqlValue value, SqlType type, EvaluationContext context) =>
+    public static string KeyOf(SqlValue value, SqlType type, EvaluationContext context) =>
         value.IsNull ? throw new SqlException(SqlStates.InvalidParameterValue, "the key of a JSON object must not be null")
-        : type.Kind == TypeKind.Array || type.IsJson
-            ? throw new SqlException(SqlStates.InvalidParameterValue, "the key of a JSON object must be a scalar, not an array or JSON")
+        : type.Kind is TypeKind.Array or TypeKind.Record || type.IsJson
+            ? throw new SqlException(SqlStates.InvalidParameterValue, "the key of a JSON object must not be an array, a row or JSON")
             : TextOf(value, type, context);
 
     private static SqlValue BuildArray(Invocation call) =>
