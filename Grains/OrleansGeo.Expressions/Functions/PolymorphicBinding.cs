@@ -26,6 +26,11 @@ internal sealed record PolymorphicBinding(SqlType? Element, SqlType Compatible)
             (kind >= TypeKind.AnyCompatible ? compatibles : elements).Add(takesArray ? argument.Element! : argument);
         }
 
+        if (elements.TrueForAll(static type => type.Kind == TypeKind.Record) && elements.Exists(type => type != elements[0]))
+        {
+            elements = [SqlType.Record];
+        }
+
         return elements.TrueForAll(type => type == elements[0]) && TypeCategories.FindCommon(compatibles) is { } common
             && compatibles.TrueForAll(type => Conversions.Exists(type, common, CastContext.Implicit))
             ? new(elements.FirstOrDefault(), common) : null;

@@ -27,10 +27,18 @@ internal sealed class RecordShape : IEquatable<RecordShape>
 
     public SqlType ToType() => SqlType.Record with { Shape = this };
 
+    /// <summary>True for types of records whose comparison fails when it reaches some field. Their hashes would hide that.</summary>
+    public static bool AreIncomparable(SqlType left, SqlType right) =>
+        (left.Element ?? left).Shape is { } a && (right.Element ?? right).Shape is { } b
+        && (a.Fields.Length != b.Fields.Length || a.Fields.Zip(b.Fields).Any(static pair => Differ(pair.First.Type, pair.Second.Type)));
+
     public bool Equals(RecordShape? other) =>
         ReferenceEquals(this, other) || (_hash == other?._hash && Table == other.Table && Fields.SequenceEqual(other.Fields));
 
     public override bool Equals(object? obj) => Equals(obj as RecordShape);
 
     public override int GetHashCode() => _hash;
+
+    private static bool Differ(SqlType left, SqlType right) =>
+        left.Kind != right.Kind || left.Element?.Kind != right.Element?.Kind || AreIncomparable(left, right);
 }

@@ -1,7 +1,9 @@
+using System.Text.RegularExpressions;
+
 namespace OrleansGeo.Expressions;
 
 /// <summary>Reads dates and times in the forms of appendix B of PostgreSQL's manual. The fields may come in almost any order.</summary>
-internal sealed class DateTimeParser
+internal sealed partial class DateTimeParser
 {
     private const string TimeLabel = "t";
     private const int OffsetHoursMax = 15;
@@ -23,7 +25,7 @@ internal sealed class DateTimeParser
 
     private DateTimeParser(string text, string type, EvaluationContext context)
     {
-        (_scanner, _context) = (new(text, type), context);
+        (_scanner, _context) = (new(Separated(text), type), context);
         (_fields, _tokens) = (new(_scanner, context.Times.DateOrder), TimeTokens.Split(_scanner));
 
         // A time may also be taken from a whole timestamp.
@@ -110,6 +112,14 @@ internal sealed class DateTimeParser
 
         long Next() => field.IsAtDigit || (field.Peek() == '-' && char.IsAsciiDigit(field.Peek(1))) ? field.Sign() * field.Number() : 0;
     }
+
+    // PostgreSQL needs a space in "2024-01-05-05:00" and "05-Jan-2024T10:00". Released versions did not, and stored checks may have them.
+    private static string Separated(string text) => text.Length > TimeScanner.LengthMax ? text : JoinedDate().Replace(text, "${date} ");
+
+    [GeneratedRegex(
+        @"^\s*((?<date>\d{4}-\d\d?-\d\d?)(?=-\d\d?:\d\d\s*$)|(?<date>\d\d?-[a-z]{3,9}-\d{4})t(?=\d))",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: -1)]
+    private static partial Regex JoinedDate();
 
     private void Read(int index)
     {

@@ -29,20 +29,23 @@ internal static class TimeOperators
         catalog.AddCast(local, SqlType.Time, CastContext.Assignment,
             (value, _) => Calendar.IsInfinite(value.AsInt64) ? default : SqlValue.Int64(Calendar.TimeOf(value.AsInt64)));
         catalog.AddCast(SqlType.Date, instant, CastContext.Implicit,
-            (date, context) => SqlValue.Int64(context.Times.Zone.ToInstant(Calendar.MidnightOf(date.AsInt64))));
+            (date, context) => InstantOf(Calendar.MidnightOf(date.AsInt64), context));
         catalog.AddCast(instant, SqlType.Date, CastContext.Assignment,
             (value, context) => SqlValue.Int64(Calendar.DateOf(context.Times.Zone.ToLocal(value.AsInt64))));
         catalog.AddCast(instant, SqlType.Time, CastContext.Assignment, (value, context) => Calendar.IsInfinite(value.AsInt64)
             ? default
             : SqlValue.Int64(Calendar.TimeOf(value.AsInt64 + context.Times.Zone.OffsetAt(value.AsInt64))));
-        catalog.AddCast(local, instant, CastContext.Implicit,
-            (value, context) => SqlValue.Int64(context.Times.Zone.ToInstant(value.AsInt64)));
+        catalog.AddCast(local, instant, CastContext.Implicit, (value, context) => InstantOf(value.AsInt64, context));
         catalog.AddCast(instant, local, CastContext.Assignment,
             (value, context) => SqlValue.Int64(context.Times.Zone.ToLocal(value.AsInt64)));
         catalog.AddCast(SqlType.Time, SqlType.Interval, CastContext.Implicit, (time, _) => new Interval(0, 0, time.AsInt64).ToValue());
         catalog.AddCast(SqlType.Interval, SqlType.Time, CastContext.Assignment,
             (interval, _) => SqlValue.Int64(Calendar.TimeOf(Interval.Of(interval).Microseconds)));
     }
+
+    // Programs use the first and the last time for "always" and "never". Their instants can be compared, also if none can be stored.
+    private static SqlValue InstantOf(long local, EvaluationContext context) =>
+        SqlValue.Int64(Calendar.IsInfinite(local) ? local : (long)context.Times.Zone.ToInstantWithoutBounds(local));
 
     private static void AddDates(FunctionCatalog catalog)
     {

@@ -204,10 +204,11 @@ internal sealed class GeneratedDefaults(GatewayServices core)
         return default;
     }
 
-    private static (ImmutableArray<RowWrite> Writes, GeoError? Error) Fill(
+    private (ImmutableArray<RowWrite> Writes, GeoError? Error) Fill(
         TableInfo table, ImmutableArray<RowWrite> given, int[][] missing, DefaultsNote note, ImmutableArray<byte> id)
     {
         var (defaults, writes, used) = (RowLayout.Of(table).Defaults, given.ToArray(), new int[table.ColumnIds.Length]);
+        var inputs = new DefaultInputs(note.Now, note.Region, Seed: 0) { Secret = core.Host.TokenSecret };
         for (var i = 0; i < writes.Length; i++)
         {
             foreach (var position in missing[i])
@@ -217,7 +218,7 @@ internal sealed class GeneratedDefaults(GatewayServices core)
                 {
                     writes[i] = defaults.With(writes[i], position, SequenceObjects.IsNumbered(column)
                         ? Datum.FromInt64(note.Numbers[columnId][used[position]++])
-                        : defaults.Evaluate(position, new(note.Now, note.Region, SeedOf(id, table.Identity, i, columnId))));
+                        : defaults.Evaluate(position, inputs with { Seed = SeedOf(id, table.Identity, i, columnId) }));
                 }
                 catch (SqlException failure)
                 {

@@ -59,7 +59,7 @@ internal static class CallBinder
         return call.Keyword switch
         {
             "coalesce" => RefuseSetFunction(resolver.Coalesce(arguments), "COALESCE", scope),
-            "nullif" => resolver.NullIf(arguments[0], arguments[1]),
+            "nullif" => BindNullIf(arguments[0], arguments[1], call.Offset, scope),
             "greatest" => resolver.Greatest(arguments),
             "least" => resolver.Least(arguments),
             "current_date" => Now("date"),
@@ -87,6 +87,18 @@ internal static class CallBinder
         scope.Level.SetFunctions.Count > 0 && scope.Columns.Find(value, scope.Level, ColumnRole.SetFunction) is { } column
             ? throw SqlException.Unsupported($"a set-returning function in {construct}", scope.Columns.OffsetOf(column))
             : value;
+
+    // The result may have its first operand twice.
+    private static Expression BindNullIf(Expression left, Expression right, int offset, Scope scope)
+    {
+        var result = scope.Resolver.NullIf(left, right);
+        if (result is Case)
+        {
+            scope.Budget.Measure(result, offset);
+        }
+
+        return result;
+    }
 
     private static Expression BindSetFunction(CallSyntax syntax, ImmutableArray<Expression> arguments, Scope scope)
     {

@@ -58,6 +58,9 @@ internal sealed class SetOperationBinder
     {
         if (operand.Columns.Length != _types.Length)
             throw new SqlException(SqlStates.SyntaxError, $"each {Keyword} query must have the same number of columns", offset);
+        var comparesRows = _syntax is not { Form: SetForm.Union, IsAll: true };
+        if (comparesRows && _types.Zip(TypesOf(operand)).Any(static pair => RecordShape.AreIncomparable(pair.First, pair.Second)))
+            throw new SqlException(SqlStates.DatatypeMismatch, $"{Keyword} cannot compare rows whose fields have different types", offset);
         ImmutableArray<SqlType> types = [.. _types.Zip(TypesOf(operand), (left, right) => Resolver.CommonType([left, right], Keyword))];
         if (_operands is [var first])
             DeduceParameters(first, types);
@@ -99,6 +102,8 @@ internal sealed class SetOperationBinder
         var types = CommonTypes(step, offset);
         foreach (var (index, (own, common)) in _types.Select(KnownType).Zip(types).Index())
         {
+            if (own != common && own.HasRecords && common.HasRecords)
+                throw SqlException.Unsupported("rows of different types in a recursive query", offset);
             if (own != common)
             {
                 throw new SqlException(

@@ -9,6 +9,9 @@ namespace OrleansGeo.Sql.Planning.Binding;
 /// </summary>
 internal static class StoredLiterals
 {
+    // Each trial binds the whole expression.
+    private const int TrialsMax = 32;
+
     /// <summary>Returns the text with each such literal in a form that no setting changes.</summary>
     /// <param name="written">The expression.</param>
     /// <param name="bound">Its meaning in the session.</param>
@@ -26,21 +29,26 @@ internal static class StoredLiterals
         }
 
         var (values, types) = (times.ToHashSet(), times.Select(static one => one.Type).Distinct().ToList());
-        var (text, copied) = (new StringBuilder(), 0);
-        foreach (var token in Lexer.Split(written.Text).Where(static token => token.Kind == TokenKind.String))
+        var changes = Lexer.Split(written.Text).Where(static token => token.Kind == TokenKind.String)
+            .Select(token => (Token: token, Text: ChangedText(token.Text))).Where(static one => one.Text is not null).ToList();
+
+        // One text may stand for values of several types, such as a date and an instant. Then only some of its places must change.
+        var wrong = CountWrong(changes);
+        for (var i = changes.Count <= TrialsMax ? changes.Count - 1 : -1; i >= 0 && wrong > 0; i--)
         {
-            var changed = types.Select(type => (Type: type, Text: TryRead(token.Text, type, session)))
-                .FirstOrDefault(one => values.Contains(one) && one.Text != TryRead(token.Text, one.Type, new()));
-            if (changed.Text is not null)
-            {
-                text.Append(written.Text, copied, token.Offset - copied).Append('\'').Append(changed.Text).Append('\'');
-                copied = token.End;
-            }
+            var fewer = changes.Where((_, index) => index != i).ToList();
+            (changes, wrong) = CountWrong(fewer) is var left && left < wrong ? (fewer, left) : (changes, wrong);
         }
 
-        var result = text.Append(written.Text, copied, written.Text.Length - copied).ToString();
-        return constants.SequenceEqual(ConstantsOf(bind(SchemaExpressions.Parse(result), new()))) ? result
+        return wrong == 0 ? Replace(written.Text, changes)
             : throw SqlException.Unsupported("one text for values of several types of time in a definition", written.Syntax.Offset);
+
+        string? ChangedText(string literal) => types.Select(type => (Type: type, Text: TryRead(literal, type, session)))
+            .FirstOrDefault(one => values.Contains(one) && one.Text != TryRead(literal, one.Type, new())).Text;
+
+        int CountWrong(List<(Token Token, string? Text)> some) =>
+            constants.Zip(ConstantsOf(bind(SchemaExpressions.Parse(Replace(written.Text, some)), new())))
+                .Count(static one => one.First != one.Second);
     }
 
     /// <summary>Returns the usual text of the value that a literal has in a context; null if it has none.</summary>
@@ -54,6 +62,18 @@ internal static class StoredLiterals
         {
             return null;
         }
+    }
+
+    private static string Replace(string written, List<(Token Token, string? Text)> changes)
+    {
+        var (text, copied) = (new StringBuilder(), 0);
+        foreach (var (token, changed) in changes)
+        {
+            text.Append(written, copied, token.Offset - copied).Append('\'').Append(changed).Append('\'');
+            copied = token.End;
+        }
+
+        return text.Append(written, copied, written.Length - copied).ToString();
     }
 
     private static IEnumerable<(SqlType Type, string? Text)> ConstantsOf(Expression expression) =>

@@ -30,6 +30,7 @@ internal sealed record EquiJoin(Expression Left, Expression Right)
     public static EquiJoin? Split(Expression condition, Func<int, bool> isLeft, Func<int, bool> isRight)
     {
         return Prefilter.Unwrap(condition) is not Comparison { Operator: ComparisonOperator.Equal } equal ? null
+            : RecordShape.AreIncomparable(equal.Left.Type, equal.Right.Type) ? null
             : Fits(equal.Left, equal.Right) ? new(equal.Left, equal.Right)
             : Fits(equal.Right, equal.Left) ? new(equal.Right, equal.Left) : null;
 

@@ -39,13 +39,15 @@ internal sealed class DefinitionRunner(SqlServices sql)
     }
 
     /// <summary>Returns the context in which the expressions of a definition are evaluated.</summary>
-    public static EvaluationContext ContextOf(HlcTimestamp now, string region, TimeSettings times, Prng? random = null) => new()
-    {
-        NowUnixMicroseconds = now.WallMillis * 1_000,
-        Times = times,
-        GatewayRegion = region,
-        Random = random ?? new(0),
-    };
+    public static EvaluationContext ContextOf(
+        HlcTimestamp now, string region, TimeSettings times, Prng? random = null, ImmutableArray<byte>? secret = null) => new()
+        {
+            NowUnixMicroseconds = now.WallMillis * 1_000,
+            Times = times,
+            GatewayRegion = region,
+            Random = random ?? new(0),
+            UuidSecret = secret ?? [],
+        };
 
     /// <summary>Returns null if the caller has the right for a change, so that no statement is refused after its first steps.</summary>
     public static GeoError? RefusalOf(DefinitionRequest request, DefinitionStatement statement)

@@ -125,8 +125,9 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
         var (now, region) = (_core.Host.WallTime, scope.Region ?? _core.Host.Self.Region);
         var along = IsLastStatement ? edits.Changed.Keys
             : edits.Work.OfType<RowWork.Replace>().Where(static other => !other.CopiesRows).Select(static other => other.Former.Id);
+        ImmutableArray<byte> secret = [.. _core.RandomId(), .. _core.Host.TokenSecret.Span];
         return new DraftReplacement(_core, sql.Drafts, draft, work)
-            .RunAsync(scope, along, random => DefinitionRunner.ContextOf(now, region, _times, random));
+            .RunAsync(scope, along, random => DefinitionRunner.ContextOf(now, region, _times, random, secret));
     }
 
     // Returns the step of each piece of work.

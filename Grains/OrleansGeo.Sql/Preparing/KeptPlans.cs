@@ -11,7 +11,7 @@ internal readonly record struct PlanKey(
         (Statements, Database, CallerRegion, IsOfConnection) == (other.Statements, other.Database, other.CallerRegion, other.IsOfConnection)
         && Path == other.Path && Times == other.Times && Types.AsSpan().SequenceEqual(other.Types);
 
-    public override int GetHashCode() => HashCode.Combine(Statements, Database, CallerRegion, Path);
+    public override int GetHashCode() => HashCode.Combine(Statements, Database, CallerRegion, Path, Times.Zone);
 }
 
 /// <summary>The recent plans of a node. A plan holds while the tables that it names are unchanged. Used on the node's thread.</summary>

@@ -30,8 +30,21 @@ internal sealed class RequestRows(ResultShape shape, EvaluationContext context) 
 
     public long Add(SqlValue[] row)
     {
-        _rows.Add([.. row.Select((value, i) => value.IsNull ? Datum.Null : _converters[i](value))]);
-        return MemoryBudget.BytesOf(row);
+        var (values, bytes) = (ImmutableArray.CreateBuilder<Datum>(row.Length), MemoryBudget.BytesOf(row));
+        for (var i = 0; i < row.Length; i++)
+        {
+            values.Add(row[i].IsNull ? Datum.Null : _converters[i](row[i]));
+
+            // The text of a record can be far larger than its values, because each level doubles the quotes.
+            if (shape.Types[i].HasRecords && !row[i].IsNull)
+            {
+                bytes += 2L * (values[i].Type == DatumType.Json ? values[i].AsJson() : values[i].AsString()).Length;
+                bytes = bytes > RequestRun.ResultBytesMax ? throw RequestRun.ResultTooLarge() : bytes;
+            }
+        }
+
+        _rows.Add(values.MoveToImmutable());
+        return bytes;
     }
 
     public SqlResult ToResult() => new(shape.ForRequests, _rows.ToImmutable());

@@ -22,6 +22,9 @@ internal static class SessionTimes
     private const int KeptMax = 4 << 10;
     private const int OffsetHoursMax = 168;
 
+    // A node without the tz database knows these too.
+    private static readonly string[] s_namesOfUtc = ["Etc/UTC", "GMT", "Etc/GMT", "Zulu"];
+
     private static readonly string[] s_dateForms = ["ISO", "SQL", "Postgres", "German"];
     private static readonly string[] s_dateOrders = ["MDY", "DMY", "YMD"];
     private static readonly ConcurrentDictionary<(string? Zone, string? Dates, string? Intervals), TimeSettings> s_kept = new();
@@ -46,7 +49,8 @@ internal static class SessionTimes
     /// <summary>Returns the usual form of a name, a rule of POSIX, a number of hours or an interval; null for other texts.</summary>
     public static string? ReadZone(string value)
     {
-        if (value.Equals(DefaultZone, StringComparison.OrdinalIgnoreCase) || value is "Z" or "z")
+        if (value.Equals(DefaultZone, StringComparison.OrdinalIgnoreCase) || value is "Z" or "z"
+            || (SystemTimeZones.Instance.IsEmpty && SettingForms.Find(s_namesOfUtc, value) is not null))
         {
             return DefaultZone;
         }

@@ -82,6 +82,32 @@ public sealed class TimeSettingTests
         Assert.Null(Send(connection, "CREATE TABLE t (at timestamptz CHECK (at > 'Jan 8, 1999 4:05 PM CET'))").State);
     }
 
+    [Fact]
+    [Long]
+    public void A_checked_column_keeps_its_type_if_the_conversion_depends_on_the_zone()
+    {
+        var connection = Connect();
+        Send(connection, "SET TIME ZONE 'Europe/Berlin'; CREATE TABLE visits (at timestamptz CHECK (at >= '2024-01-01'))");
+        Assert.Equal("0A000", Send(connection, "ALTER TABLE visits ALTER at TYPE timestamp").State);
+        Assert.Null(Send(connection, "ALTER TABLE visits DROP CONSTRAINT visits_at_check, ALTER at TYPE timestamp").Error);
+    }
+
+    [Fact]
+    [Long]
+    public void Forms_that_only_released_versions_read_keep_their_values()
+    {
+        const string Select = "SELECT timestamptz '2024-01-05-05:00'::text, timestamp '05-Jan-2024T10:00'::text";
+        Assert.Equal("2024-01-05 05:00:00+00 2024-01-05 10:00:00", Send(Connect(), Select).Text);
+    }
+
+    [Fact]
+    [Long]
+    public void Nested_calls_of_nullif_do_not_double_the_work_at_each_level()
+    {
+        var nested = Enumerable.Range(0, 60).Aggregate("localtimestamp", static (inner, _) => $"nullif({inner}, now())");
+        Assert.Equal("54001", Send(Connect(), $"SET TIME ZONE 'Europe/Berlin'; SELECT {nested}").State);
+    }
+
     private SimSqlConnection Connect() => new(_host.StoreOf(new(Europe))!, SqlHost.Database);
 
     private SimSqlAnswer Start(SimSqlConnection connection, ImmutableSortedDictionary<string, string> options) =>

@@ -7,7 +7,11 @@ namespace OrleansGeo.Protocol;
 /// <param name="Now">The result of now().</param>
 /// <param name="Region">The result of gateway_region().</param>
 /// <param name="Seed">The seed of random values.</param>
-internal readonly record struct DefaultInputs(HlcTimestamp Now, string Region, ulong Seed);
+internal readonly record struct DefaultInputs(HlcTimestamp Now, string Region, ulong Seed)
+{
+    /// <summary>The secret of the cluster. With it, a client that knows the seed cannot compute the result of gen_random_bytes.</summary>
+    public ReadOnlyMemory<byte> Secret { get; init; }
+}
 
 /// <summary>
 /// The defaults of a table that do not follow from the request alone: sequences, and all expressions but a random UUID. A gateway adds
@@ -48,6 +52,10 @@ internal sealed class RowDefaults
             NowUnixMicroseconds = inputs.Now.WallMillis * 1_000,
             GatewayRegion = inputs.Region,
             Random = new(inputs.Seed),
+
+            // Other expressions must have the same value on a node of a released version, which may repeat the request.
+            UuidSecret = expression.Contains(static node => node is Call call && call.Function.Traits.HasFlag(FunctionTraits.SinceThird))
+                ? [.. inputs.Secret.Span] : [],
             EvaluationBytesMax = CompiledCheck.WorkBytesMax,
         }));
 

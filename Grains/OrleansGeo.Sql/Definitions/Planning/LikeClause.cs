@@ -35,7 +35,7 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
         foreach (var check in Has(LikeParts.Constraints) ? Spec.Checks : [])
         {
             var condition = new WrittenExpression(SchemaExpressions.Parse(check.Expression), check.Expression);
-            table.AddCheck(new(new(check.Name, IsQuoted: true, Offset), condition, Offset));
+            table.AddStoredCheck(new(new(check.Name, IsQuoted: true, Offset), condition, Offset));
             SetComment(new(CommentTarget.Constraint, check.Name, check.Comment));
         }
 

@@ -94,14 +94,19 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
         }
     }
 
-    public CheckSpec AddCheck(CheckSyntax syntax)
+    public CheckSpec AddCheck(CheckSyntax syntax) => AddCheck(syntax, context);
+
+    /// <summary>Adds the check of another table. Its literals are in the form for the default settings.</summary>
+    public void AddStoredCheck(CheckSyntax syntax) => AddCheck(syntax, new());
+
+    private CheckSpec AddCheck(CheckSyntax syntax, EvaluationContext written)
     {
         if (Spec.Checks.Length == GeoLimits.ChecksMax)
         {
             throw new SqlException(SqlStates.LimitExceeded, $"tables can have at most {GeoLimits.ChecksMax} checks", syntax.Offset);
         }
 
-        var condition = Bind(syntax.Condition.Syntax);
+        var condition = Bind(syntax.Condition.Syntax, written);
         if (!ColumnSpecs.IsImmutable(condition))
         {
             throw SqlException.Unsupported("a check whose result can change while the row stays the same", syntax.Offset);
@@ -109,8 +114,8 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
 
         var name = syntax.Name is { } given ? FreeConstraintName(given)
             : DefinitionNames.Generated(LocalName, ColumnsIn(condition) is [var only] ? [only] : [], "check", HasConstraint);
-        var text = context.Times.Changed == TimeUse.None ? syntax.Condition.Text
-            : StoredLiterals.Fix(syntax.Condition, condition, context, Bind);
+        var text = written.Times.Changed == TimeUse.None ? syntax.Condition.Text
+            : StoredLiterals.Fix(syntax.Condition, condition, written, Bind);
         var check = new CheckSpec(name, text);
         Spec = Spec with { Checks = Spec.Checks.Add(check) };
         return check;

@@ -148,7 +148,9 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     }
 
     /// <summary>True if an index or a check uses a column.</summary>
-    public bool IsUsed(string column) => IsIndexed(column) || table.Spec.Checks.Any(check => ColumnsOf(check).Contains(column));
+    public bool IsUsed(string column) => IsIndexed(column) || IsChecked(column);
+
+    public bool IsChecked(string column) => table.Spec.Checks.Any(check => ColumnsOf(check).Contains(column));
 
     public bool IsIndexed(string column) => table.Spec.Indexes.Any(index => Contains(index, column));
 
@@ -260,7 +262,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     private bool IsColumnNameTaken(string name) =>
         Before.IndexOf(name) >= 0 || table.FindColumn(name) is not null || _droppedColumns.Exists(column => column.Name == name);
 
-    private List<string> ColumnsOf(CheckSpec check) => table.ColumnsIn(table.Bind(SchemaExpressions.Parse(check.Expression)));
+    private List<string> ColumnsOf(CheckSpec check) => table.ColumnsIn(table.Bind(SchemaExpressions.Parse(check.Expression), new()));
 
     private DefinitionStep.Operation DropOf(IndexSpec index)
     {

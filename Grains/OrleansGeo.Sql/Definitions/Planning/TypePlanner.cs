@@ -49,7 +49,14 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
             throw new SqlException(SqlStates.FeatureNotSupported, $"cannot alter type of column \"{_column.Name}\" twice", Offset);
         }
 
-        if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound) && !conversion.Contains(steps.Table.Context.Times.Affects))
+        // The rows would be converted with the settings of the session, and the literals of a check with the defaults.
+        var usesSettings = conversion.Contains(steps.Table.Context.Times.Affects);
+        if (usesSettings && From.Sql.Kind != _to.Sql.Kind && steps.IsChecked(_column.Name))
+        {
+            throw SqlException.Unsupported("a change of a checked column that depends on TimeZone, DateStyle or IntervalStyle", Offset);
+        }
+
+        if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound) && !usesSettings)
         {
             AddInPlace();
         }

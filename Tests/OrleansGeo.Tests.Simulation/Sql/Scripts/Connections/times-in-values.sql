@@ -15,3 +15,33 @@ SELECT id FROM events WHERE format('%s', at) LIKE '%CEST';
 SELECT * FROM json_to_record('{"at": "2024-07-01 12:00", "day": "01.02.2024"}') AS r (at timestamptz, day date);
 SELECT count(*) OVER (ORDER BY at RANGE interval '1 day' PRECEDING)
 FROM (VALUES (timestamptz '2024-03-30 11:30'), ('2024-03-31 12:00'), ('2024-04-01 12:00')) v (at) ORDER BY at;
+
+-- The first and the last times can be compared with instants in every zone.
+RESET DateStyle;
+CREATE TABLE spans (id int PRIMARY KEY, since date, until timestamp, at timestamptz);
+CREATE INDEX ON spans (at);
+INSERT INTO spans VALUES (1, '0001-01-01', '9999-12-31 23:59:59', '2024-01-01 00:00Z');
+SELECT since < now(), until > now(), at BETWEEN date '0001-01-01' AND timestamp '9999-12-31 23:59:59' FROM spans;
+SELECT id FROM spans WHERE at > date '0001-01-01';
+SET TimeZone = 'America/New_York';
+SELECT since < now(), until > now(), until::timestamptz FROM spans;
+SELECT id FROM spans WHERE at < timestamp '9999-12-31 23:59:59';
+
+-- A stored check keeps its meaning in other sessions, and one text may stand for a date and an instant.
+SET TimeZone = 'UTC';
+CREATE TABLE checked (at timestamptz CHECK (at >= '2024-01-01'), day date CHECK (day > '01/13/2024'), other int);
+SET TimeZone = 'Europe/Berlin';
+SET DateStyle = 'ISO, DMY';
+CREATE TABLE copied (LIKE checked INCLUDING CONSTRAINTS);
+INSERT INTO copied (at) VALUES ('2023-12-31 23:30Z');
+ALTER TABLE checked DROP COLUMN other;
+CREATE TABLE mixed (day date, at timestamptz, CHECK (day >= '2024-01-01' AND at >= '2024-01-01'));
+INSERT INTO mixed VALUES ('2024-01-01', '2023-12-31 23:30Z');
+INSERT INTO mixed VALUES ('2023-12-31', '2024-01-01 12:00Z');
+INSERT INTO mixed VALUES ('2024-01-01', '2023-12-31 22:30Z');
+
+-- Rows with other types of fields are not unequal, but incomparable.
+SELECT ROW(1) EXCEPT SELECT ROW(1.0);
+SELECT count(*) FROM (SELECT ROW(1) UNION ALL SELECT ROW(1.0)) x;
+SELECT count(*) FROM (SELECT ROW(1) AS x) a JOIN (SELECT ROW(1.0) AS x) b USING (x);
+SELECT ARRAY[a] = ARRAY[b] FROM (SELECT 1 AS x) a, (SELECT 1 AS y) b;
