@@ -5,6 +5,7 @@ internal static class SqlStates
 {
     public const string ProtocolViolation = "08P01";
     public const string FeatureNotSupported = "0A000";
+    public const string InvalidGrant = "0LP01";
     public const string CardinalityViolation = "21000";
     public const string DataException = "22000";
     public const string StringTooLong = "22001";
@@ -39,6 +40,7 @@ internal static class SqlStates
     public const string NoActiveTransaction = "25P01";
     public const string InFailedTransaction = "25P02";
     public const string IdleInTransaction = "25P03";
+    public const string UndefinedStatement = "26000";
     public const string DependentObjects = "2BP01";
     public const string UndefinedSavepoint = "3B001";
     public const string InvalidCatalogName = "3D000";
@@ -67,6 +69,7 @@ internal static class SqlStates
     public const string UndefinedTable = "42P01";
     public const string UndefinedParameter = "42P02";
     public const string DuplicateDatabase = "42P04";
+    public const string DuplicateStatement = "42P05";
     public const string DuplicateSchema = "42P06";
     public const string DuplicateTable = "42P07";
     public const string AmbiguousParameter = "42P08";

@@ -12,7 +12,7 @@ internal interface IQueryHost
     /// <summary>Returns a system table with its present rows. They are the same for all scans of a statement.</summary>
     Task<SystemTable> LoadAsync(ILiveTable table) => throw new NotSupportedException($"{GetType().Name} knows no nodes");
 
-    /// <summary>Returns the value of a function of the gateway, or throws to end the statement. No argument is null.</summary>
+    /// <summary>Returns the value of a function of the gateway, or throws to end the statement. Strict ones get no null.</summary>
     ValueTask<SqlValue> CallAsync(GatewayFunction function, SqlValue[] arguments);
 }
 

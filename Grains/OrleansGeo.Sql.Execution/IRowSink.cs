@@ -33,8 +33,9 @@ internal interface IRowSink
     /// <summary>Returns currval for the sequence of a column, or lastval for no table.</summary>
     ValueTask<long> CurrentValueAsync(SqlTable? table, int column) => throw SqlException.Unsupported("currval or lastval");
 
-    /// <summary>Returns the state of a sequence of CREATE SEQUENCE.</summary>
-    ValueTask<(long Last, bool IsCalled)> ReadSequenceAsync(SqlTable sequence) => throw SqlException.Unsupported("a sequence as a table");
+    /// <summary>Returns the state of the sequence of a column.</summary>
+    ValueTask<(long Last, bool IsCalled)> ReadSequenceAsync(SqlTable table, int column) =>
+        throw SqlException.Unsupported("a sequence as a table");
 }
 
 /// <summary>A change of one row. Values have the types of their columns, with the modifiers applied.</summary>

@@ -50,6 +50,7 @@ internal sealed class PreparedQuery
         (UsesSequences, LocksRows) = (Executes && !bound.SequenceTables.IsEmpty, Executes && bound.LocksRows);
         (SetsSequences, SequenceTables) = (Executes && bound.SetsSequences, bound.SequenceTables);
         Columns = _explain is null ? bound.Columns : [new(0, _explain.IsJson ? SqlType.Json : SqlType.Text, "QUERY PLAN")];
+        (Sources, ChangesSequences) = (_explain is null ? bound.Sources : [null], Executes && bound.ChangesSequences);
         Copy = query.Copy is not { } copy ? null
             : copy.IsFrom ? nodes.OfType<CopyNode>().Single().Layout : CopyBinder.LayoutOf(copy, Columns);
         Plan = options.Optimizes ? Optimizer.Optimize(bound) : Optimizer.AddResultProjection(bound);
@@ -63,6 +64,9 @@ internal sealed class PreparedQuery
 
     /// <summary>The names and types of the result. A write without RETURNING has none.</summary>
     public ImmutableArray<PlanColumn> Columns { get; }
+
+    /// <inheritdoc cref="BoundQuery.Sources"/>
+    public ImmutableArray<ShownColumn?> Sources { get; }
 
     /// <summary>False for a write without RETURNING. Other statements may return rows without columns.</summary>
     public bool ReturnsRows => _explain is not null || _syntax is not WriteSyntax { Returning.IsEmpty: true };
@@ -79,8 +83,11 @@ internal sealed class PreparedQuery
     /// <summary>The tables whose sequences the statement uses.</summary>
     public ImmutableArray<SqlTable> SequenceTables { get; }
 
-    /// <summary>Whether a run may take values from a sequence, or set one.</summary>
+    /// <summary>Whether a run may read a sequence, take values from one, or set one.</summary>
     public bool UsesSequences { get; }
+
+    /// <summary>Whether a run may do more than read one.</summary>
+    public bool ChangesSequences { get; }
 
     /// <summary>Whether the statement calls setval.</summary>
     public bool SetsSequences { get; }

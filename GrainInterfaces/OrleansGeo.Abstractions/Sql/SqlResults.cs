@@ -13,7 +13,19 @@ internal sealed record SqlResultColumn(string Name, string Type)
 
     /// <summary>The modifier of its type as PostgreSQL encodes it, for a connection.</summary>
     public int TypeModifier { get; init; } = -1;
+
+    /// <summary>The oid of the table whose column it shows, for a connection; zero if it is computed.</summary>
+    [Since(3)]
+    public int TableOid { get; init; }
+
+    /// <summary>The attnum of that column.</summary>
+    [Since(3)]
+    public int ColumnNumber { get; init; }
 }
+
+/// <summary>A call of set_config, with the value in its usual form.</summary>
+[Encoded]
+internal sealed record SqlSettingChange(string Name, string Value, bool IsLocal);
 
 /// <summary>
 /// The result of one statement. Arrays are JSON. A value that no <see cref="DatumType"/> can hold, such as an interval or a number of 40
@@ -52,6 +64,10 @@ internal sealed record SqlResult(ImmutableArray<SqlResultColumn> Columns, Immuta
     /// <summary>The measurements of the node that has executed the statement. The called node counts it.</summary>
     [Since(3)]
     public SqlWork Work { get; init; }
+
+    /// <summary>The settings that a statement of a connection has changed, in their order.</summary>
+    [Since(3)]
+    public ImmutableArray<SqlSettingChange> Settings { get; init; } = [];
 }
 
 /// <summary>The work of one statement.</summary>

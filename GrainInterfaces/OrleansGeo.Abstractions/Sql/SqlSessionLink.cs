@@ -12,6 +12,9 @@ internal sealed class SqlSessionLink(int secret, Action onCancel, Action onEnd)
     private volatile bool _hasTransferred;
     private long _transferSeenAt = long.MinValue;
 
+    /// <summary>The statements of PREPARE, by their names; null before the first. Used on the node's thread.</summary>
+    public Dictionary<string, SqlPreparedStatement>? Prepared { get; set; }
+
     /// <summary>Its process id. The node sets it in the first batch.</summary>
     public int Pid { get; set; }
 
@@ -94,3 +97,6 @@ internal sealed class SqlSessionLink(int secret, Action onCancel, Action onEnd)
 /// <param name="Statement">Counts its statements. A statement that has ended changes no lock.</param>
 [Encoded]
 internal sealed record SqlAdvisoryClaim(int Node, long Session, int Epoch, long Statement);
+
+/// <summary>A statement of PREPARE, with the types that it had then.</summary>
+internal sealed record SqlPreparedStatement(string Text, SqlDescription Description);

@@ -33,6 +33,12 @@ internal static class ArrayFunctions
         catalog.Add("array_upper", [array, integer], integer,
             call => Bound(call[0], call[1].AsInt64, call.TypeOf(0).LowerBound + call[0].AsArray.Length - 1));
         catalog.Add("array_length", array, integer, integer, (a, dimension) => Bound(a, dimension.AsInt64, a.AsArray.Length));
+        catalog.AddTable("generate_subscripts", [array, integer], integer, Subscripts);
+        catalog.AddTable("generate_subscripts", [array, integer, SqlType.Boolean], integer,
+            call => call[2].IsTrue ? Subscripts(call).Reverse() : Subscripts(call));
+
+        static IEnumerable<SqlValue> Subscripts(Invocation call) => Enumerable
+            .Range(call.TypeOf(0).LowerBound, call[1].AsInt64 == 1 ? call[0].AsArray.Length : 0).Select(static at => SqlValue.Int64(at));
 
         static SqlValue Bound(SqlValue a, long dimension, int bound) =>
             dimension == 1 && a.AsArray.Length > 0 ? SqlValue.Int64(bound) : default;

@@ -64,6 +64,9 @@ internal sealed class CopyLines(CopyOptions options, ReadOnlyMemory<byte> data)
 
         _position += 2;
         TakeLineEnd();
+
+        // pg_restore sends empty lines after the marker.
+        _position += Rest.IndexOfAnyExcept("\r\n"u8) < 0 ? Rest.Length : 0;
         return Rest.IsEmpty ? true : throw CopyDecoder.Malformed(@"data follows the end-of-copy marker \.");
     }
 

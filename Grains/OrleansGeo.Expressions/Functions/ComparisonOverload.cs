@@ -8,7 +8,7 @@ internal sealed class ComparisonOverload(string symbol, SqlType left, SqlType ri
     {
         // As in PostgreSQL, varchar has no operators of its own, and regclass and its like use those of oid.
         var types = Enum.GetValues<TypeKind>().Where(kind => kind is > TypeKind.Unknown and < TypeKind.Array and not TypeKind.VarChar)
-            .Except([TypeKind.RegClass, TypeKind.RegNamespace, TypeKind.RegProc, TypeKind.Void])
+            .Except([TypeKind.RegClass, TypeKind.RegNamespace, TypeKind.RegProc, TypeKind.RegProcedure, TypeKind.Void])
             .Select(kind => new SqlType(kind)).Append(SqlType.AnyArray).ToList();
         foreach (var left in types)
         {

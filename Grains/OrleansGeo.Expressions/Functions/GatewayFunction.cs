@@ -1,7 +1,7 @@
 namespace OrleansGeo.Expressions;
 
 /// <summary>
-/// A volatile, strict function whose value the gateway computes, and may wait for. The executor makes each <see cref="GatewayCall"/>
+/// A volatile function whose value the gateway computes, and may wait for. The executor makes each <see cref="GatewayCall"/>
 /// outside of the evaluation, and only where its value is needed. A new one needs a line here, and one in GatewayCalls.
 /// </summary>
 /// <param name="hasEffects">
@@ -12,6 +12,7 @@ internal class GatewayFunction(
     : Routine(name, parameters, result, traits | FunctionTraits.Volatile)
 {
     public const string Sleep = "pg_sleep";
+    public const string SetConfig = "set_config";
     public const string BackendPid = "pg_backend_pid";
     public const string BlockingPids = "pg_blocking_pids";
     public const string CancelBackend = "pg_cancel_backend";
@@ -30,6 +31,8 @@ internal class GatewayFunction(
         catalog.Add(new GatewayFunction(CancelBackend, [SqlType.Integer], SqlType.Boolean, hasEffects: true));
         catalog.Add(new GatewayFunction(TerminateBackend, [SqlType.Integer], SqlType.Boolean, hasEffects: true));
         catalog.Add(new GatewayFunction(TerminateBackend, [SqlType.Integer, SqlType.BigInt], SqlType.Boolean, hasEffects: true));
+        catalog.Add(new GatewayFunction(
+            SetConfig, [SqlType.Text, SqlType.Text, SqlType.Boolean], SqlType.Text, hasEffects: true, FunctionTraits.AcceptsNulls));
         AdvisoryFunction.AddAllTo(catalog);
     }
 }

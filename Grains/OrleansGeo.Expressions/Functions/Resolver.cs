@@ -232,6 +232,8 @@ internal sealed class Resolver(EvaluationContext context)
     {
         { Element: { } element } =>
             new Call(SpecialForms.Subscript, [VectorCasts.KeepBounds(array), Require(index, SqlType.Integer, "a subscript")], element),
+        { Kind: TypeKind.Name } =>
+            new Call(NameBehavior.Subscript, [array, Require(index, SqlType.Integer, "a subscript")], SqlType.Letter),
         { IsJson: true } => JsonSubscript.Resolve(this, array, index),
         _ => throw new SqlException(
             SqlStates.DatatypeMismatch, $"cannot subscript type {array.Type.Name} because it does not support subscripting"),

@@ -2,11 +2,17 @@ namespace OrleansGeo.Expressions;
 
 internal sealed record BuiltInObject(long Oid, string Name);
 
+/// <summary>A row of pg_proc.</summary>
+/// <param name="Parameters">The names of their types, with commas.</param>
+/// <param name="Result">The name of its type.</param>
+internal sealed record BuiltInFunction(long Oid, string Name, string Parameters, string Result);
+
 /// <summary>A row of pg_type.</summary>
 /// <param name="Name">The name in pg_type, such as "int4".</param>
 /// <param name="Type">The type that has its values.</param>
-/// <param name="Receive">The function that reads the binary format in PostgreSQL. Clients recognise an array by it.</param>
-internal sealed record BuiltInType(long Oid, string Name, SqlType Type, BuiltInObject Receive)
+/// <param name="Input">The function that reads the text format in PostgreSQL. Clients recognise an array by it.</param>
+/// <param name="Receive">The same for the binary format.</param>
+internal sealed record BuiltInType(long Oid, string Name, SqlType Type, BuiltInFunction Input, BuiltInFunction Receive)
 {
     /// <summary>The name that format_type prints.</summary>
     public string Display => Type.Name;
@@ -28,21 +34,31 @@ internal static class BuiltInObjects
     /// <summary>The oid of the only role, which stands for the caller.</summary>
     public const long RoleOid = 10;
 
+    public const long BtreeOid = 403;
     public const long DefaultCollationOid = 100;
     public const long CCollationOid = 950;
 
     /// <summary>The number of the encoding UTF8.</summary>
     public const int Utf8 = 6;
 
-    private static readonly BuiltInObject s_receiveArray = new(2400, "array_recv");
+    private const string ModifierParameters = ",oid,integer";
+
+    private static readonly BuiltInFunction s_inputArray = new(750, "array_in", $"cstring{ModifierParameters}", "anyarray");
+    private static readonly BuiltInFunction s_receiveArray = new(2400, "array_recv", $"internal{ModifierParameters}", "anyarray");
 
     public static ImmutableArray<BuiltInObject> Schemas { get; } =
         [new(11, CatalogSchema), new(2200, PublicSchema), new(13_207, InformationSchema)];
 
+    public static ImmutableArray<BuiltInObject> Collations { get; } =
+        [new(DefaultCollationOid, "default"), new(CCollationOid, "C"), new(951, "POSIX")];
+
     public static ImmutableArray<BuiltInType> Types { get; } = [.. ListScalars().SelectMany(WithArray).OrderBy(type => type.Oid)];
 
     /// <summary>The functions that pg_type refers to.</summary>
-    public static ImmutableArray<BuiltInObject> Functions { get; } = [.. Types.Select(type => type.Receive).Distinct()];
+    public static ImmutableArray<BuiltInFunction> Functions { get; } =
+        [.. Types.SelectMany(static type => new[] { type.Input, type.Receive }).Distinct()];
+
+    public static BuiltInFunction? FindFunction(long oid) => Functions.FirstOrDefault(function => function.Oid == oid);
 
     public static BuiltInType? FindType(long oid) => Types.FirstOrDefault(type => type.Oid == oid);
 
@@ -50,33 +66,43 @@ internal static class BuiltInObjects
 
     private static IEnumerable<BuiltInType> ListScalars()
     {
-        (SqlType Type, long Receive)[] joined =
+        (SqlType Type, long Input, long Receive)[] joined =
         [
-            (SqlType.Unknown, 2416), (SqlType.Boolean, 2436), (SqlType.SmallInt, 2404), (SqlType.Integer, 2406), (SqlType.BigInt, 2408),
-            (SqlType.Real, 2424), (SqlType.Double, 2426), (SqlType.Text, 2414), (SqlType.VarChar, 2432), (SqlType.Char, 2430),
-            (SqlType.Bytea, 2412), (SqlType.RegType, 2454), (SqlType.Oid, 2418), (SqlType.Xid, 2440), (SqlType.RegClass, 2452),
-            (SqlType.RegNamespace, 4087), (SqlType.RegProc, 2444), (SqlType.Identifier, 2422), (SqlType.Letter, 2434),
-            (SqlType.Int2Vector, 2410), (SqlType.OidVector, 2420),
+            (SqlType.Unknown, 109, 2416), (SqlType.Boolean, 1242, 2436), (SqlType.SmallInt, 38, 2404), (SqlType.Integer, 42, 2406),
+            (SqlType.BigInt, 460, 2408), (SqlType.Real, 200, 2424), (SqlType.Double, 214, 2426), (SqlType.Text, 46, 2414),
+            (SqlType.VarChar, 1046, 2432), (SqlType.Char, 1044, 2430), (SqlType.Bytea, 1244, 2412), (SqlType.RegType, 2220, 2454),
+            (SqlType.Oid, 1798, 2418), (SqlType.Xid, 50, 2440), (SqlType.RegClass, 2218, 2452), (SqlType.RegNamespace, 4084, 4087),
+            (SqlType.RegProc, 44, 2444), (SqlType.RegProcedure, 2212, 2446), (SqlType.Identifier, 34, 2422), (SqlType.Letter, 1245, 2434),
+            (SqlType.Int2Vector, 40, 2410), (SqlType.OidVector, 54, 2420),
         ];
-        (SqlType Type, long Receive)[] separated =
+        (SqlType Type, long Input, long Receive)[] separated =
         [
-            (SqlType.Numeric, 2460), (SqlType.Uuid, 2961), (SqlType.Date, 2468), (SqlType.Time, 2470), (SqlType.Timestamp, 2474),
-            (SqlType.TimestampTz, 2476), (SqlType.Interval, 2478), (SqlType.Jsonb, 3805), (SqlType.Json, 323), (SqlType.Void, 3120),
+            (SqlType.Numeric, 1701, 2460), (SqlType.Uuid, 2952, 2961), (SqlType.Date, 1084, 2468), (SqlType.Time, 1143, 2470),
+            (SqlType.Timestamp, 1312, 2474), (SqlType.TimestampTz, 1150, 2476), (SqlType.Interval, 1160, 2478),
+            (SqlType.Jsonb, 3806, 3805), (SqlType.Json, 321, 323), (SqlType.Void, 2298, 3120),
         ];
-        return joined.Select(one => Describe(one.Type, one.Receive, "recv"))
-            .Concat(separated.Select(one => Describe(one.Type, one.Receive, "_recv")));
+        return joined.Select(one => Describe(one.Type, one.Input, one.Receive, ""))
+            .Concat(separated.Select(one => Describe(one.Type, one.Input, one.Receive, "_")));
     }
 
-    private static BuiltInType Describe(SqlType type, long receive, string suffix) =>
-        new(TypeNames.Oid(type), type.ShortName, type, new(receive, type.ShortName + suffix))
+    private static BuiltInType Describe(SqlType type, long input, long receive, string separator)
+    {
+        var (name, modifier) = (type.ShortName + separator, TakesModifiers(type) ? ModifierParameters : "");
+        return new(
+            TypeNames.Oid(type), type.ShortName, type, new(input, $"{name}in", $"cstring{modifier}", type.Name),
+            new(receive, $"{name}recv", $"internal{modifier}", type.Name))
         {
             ElementOid = type.IsVector ? TypeNames.Oid(type.Element!) : 0,
             ArrayOid = type.IsVector ? 0 : TypeNames.Oid(type.ToArray()),
         };
+    }
+
+    private static bool TakesModifiers(SqlType type) =>
+        type.Kind is TypeKind.Numeric or TypeKind.VarChar or TypeKind.Char or (>= TypeKind.Time and <= TypeKind.Interval);
 
     private static BuiltInType[] WithArray(BuiltInType type) => type.ArrayOid == 0 ? [type] :
     [
         type,
-        new(type.ArrayOid, $"_{type.Name}", type.Type.ToArray(), s_receiveArray) { ElementOid = type.Oid },
+        new(type.ArrayOid, $"_{type.Name}", type.Type.ToArray(), s_inputArray, s_receiveArray) { ElementOid = type.Oid },
     ];
 }

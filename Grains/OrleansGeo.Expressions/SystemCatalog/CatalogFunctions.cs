@@ -15,8 +15,14 @@ internal static class CatalogFunctions
         catalog.Add("pg_type_is_visible", oid, SqlType.Boolean,
             type => BuiltInObjects.FindType(type.AsInt64) is null ? default : SqlValue.True);
         catalog.Add("quote_ident", text, text, name => SqlValue.Text(Identifiers.Quote(name.AsText)));
+        catalog.Add("quote_literal", text, text, value => SqlValue.Text(LiteralOf(value.AsText)));
+        catalog.Add("quote_literal", [SqlType.AnyElement], text, QuoteValue, FunctionTraits.Stable);
+        catalog.Add("pg_collation_is_visible", [oid], SqlType.Boolean,
+            call => BuiltInObjects.Collations.Any(one => one.Oid == call[0].AsInt64) ? SqlValue.True : default, FunctionTraits.Stable);
         AddDefinitions(catalog);
-        AddReceiveFunctions(catalog);
+        AddIndexMethods(catalog);
+        AddTypeFunctions(catalog);
+        PrivilegeFunctions.AddTo(catalog);
         AddAbsentObjects(catalog);
     }
 
@@ -25,6 +31,9 @@ internal static class CatalogFunctions
         var (oid, text, flag) = (SqlType.Oid, SqlType.Text, SqlType.Boolean);
         Add("to_regclass", [text], SqlType.RegClass, (known, call) => ToRegClass(known, call[0].AsText));
         Add("to_regnamespace", [text], SqlType.RegNamespace, (_, call) => RegNamespaceBehavior.TryFind(call[0].AsText, call.Context));
+        Add("to_regtype", [text], SqlType.RegType, (_, call) => RegTypeBehavior.TryFind(call[0].AsText, call.Context));
+        Add("pg_get_serial_sequence", [text, text], text,
+            (known, call) => SqlValue.Text(known.NameOfOwnedSequence(call[0].AsText, call[1].AsText)));
         Add("pg_table_is_visible", [oid], flag,
             (known, call) => known.IsVisible(call[0].AsInt64) is { } visible ? SqlValue.Boolean(visible) : default);
         Add("pg_get_indexdef", [oid], text, (known, call) => SqlValue.Text(known.DescribeIndex(call[0].AsInt64, 0, isPretty: false)));
@@ -51,15 +60,25 @@ internal static class CatalogFunctions
             catalog.Add(name, parameters, result, call => body(CatalogOf(call.Context), call), ReadsDefinitions);
     }
 
-    private static void AddReceiveFunctions(FunctionCatalog catalog)
+    // Only btree has indexes. The properties of an index or a column are null for a method.
+    private static void AddIndexMethods(FunctionCatalog catalog) => catalog.Add(
+        "pg_indexam_has_property", [SqlType.Oid, SqlType.Text], SqlType.Boolean,
+        call => call[0].AsInt64 != BuiltInObjects.BtreeOid ? default : call[1].AsText.ToLowerInvariant() switch
+        {
+            "can_order" or "can_unique" or "can_multi_col" or "can_include" => SqlValue.True,
+            "can_exclude" => SqlValue.False,
+            _ => default,
+        },
+        FunctionTraits.Stable);
+
+    private static void AddTypeFunctions(FunctionCatalog catalog)
     {
         Add("pg_function_is_visible", SqlType.Boolean, _ => SqlValue.True);
-        Add("pg_get_function_result", SqlType.Text, type => SqlValue.Text(type.Name[0] == '_' ? "anyarray" : type.Display));
-        Add("pg_get_function_arguments", SqlType.Text, _ => SqlValue.Text("internal"));
+        Add("pg_get_function_result", SqlType.Text, function => SqlValue.Text(function.Result));
+        Add("pg_get_function_arguments", SqlType.Text, function => SqlValue.Text(function.Parameters.Replace(",", ", ")));
 
-        void Add(string name, SqlType result, Func<BuiltInType, SqlValue> describe) => catalog.Add(name, SqlType.Oid, result,
-            function => BuiltInObjects.Types.FirstOrDefault(type => type.Receive.Oid == function.AsInt64) is { } found
-                ? describe(found) : default);
+        void Add(string name, SqlType result, Func<BuiltInFunction, SqlValue> describe) => catalog.Add(
+            name, SqlType.Oid, result, oid => BuiltInObjects.FindFunction(oid.AsInt64) is { } found ? describe(found) : default);
     }
 
     // No database has a comment, triggers, statistics objects, publications or partitioned tables.
@@ -85,6 +104,18 @@ internal static class CatalogFunctions
             catalog.Add(function, parameters, result, _ => SqlValue.Null, FunctionTraits.Stable);
     }
 
+    // A backslash has the same meaning in an escape string, whatever standard_conforming_strings is.
+    private static string LiteralOf(string text)
+    {
+        ValueLimits.CheckLength((long)text.Length + text.Count(static c => c is '\'' or '\\'));
+        return $"{(text.Contains('\\') ? "E" : "")}'{text.Replace("'", "''").Replace("\\", "\\\\")}'";
+    }
+
+    // The cast of a boolean to text differs from its output.
+    private static SqlValue QuoteValue(Invocation call) => SqlValue.Text(LiteralOf(call.TypeOf(0).Kind == TypeKind.Boolean
+        ? call[0].IsTrue ? "true" : "false"
+        : call.TypeOf(0).Format(call[0], call.Context)));
+
     private static SqlValue ToRegClass(ISystemCatalog known, string text)
     {
         try
@@ -101,6 +132,7 @@ internal static class CatalogFunctions
     private static SqlValue FormatType(Invocation call) => call[0].IsNull ? default : SqlValue.Text(
         BuiltInObjects.FindType(call[0].AsInt64) is not { } known ? call[0].AsInt64 == 0 ? "-" : "???"
         : call[1].IsNull ? known.Display
+        : call[1].AsInt64 < -1 && call.Context.Catalog?.DescribeNotedType(call[1].AsInt64) is { } noted ? noted
         : WireTypes.WithModifier(known.Type, (int)call[1].AsInt64) is { HasModifiers: true } modified ? modified.ToString()
         : (known.Type.Element ?? known.Type).Kind == TypeKind.Char ? known.Display.Replace("character", "bpchar")
         : known.Display);

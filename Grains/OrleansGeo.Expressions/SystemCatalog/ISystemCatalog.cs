@@ -9,6 +9,12 @@ internal interface ISystemCatalog
     /// <summary>The path of the session.</summary>
     SearchPath Path { get; }
 
+    /// <summary>True if the caller may change the definitions of the database.</summary>
+    bool MayDefine { get; }
+
+    /// <summary>True if the caller has all rights in all databases.</summary>
+    bool IsAdministrator { get; }
+
     /// <summary>Returns the oid of the table, index or sequence that a name means. The name may have quotes and a schema.</summary>
     /// <exception cref="SqlException">The name is malformed, or its schema does not exist.</exception>
     long? FindRelation(string text);
@@ -27,6 +33,13 @@ internal interface ISystemCatalog
     /// <summary>Returns a constraint as CREATE TABLE declares it, without its name.</summary>
     /// <param name="isPretty">Whether to leave out needless parentheses.</param>
     string? DescribeConstraint(long oid, bool isPretty);
+
+    /// <summary>Returns the qualified name of the sequence that a column owns, or null.</summary>
+    /// <exception cref="SqlException">The table or the column does not exist.</exception>
+    string? NameOfOwnedSequence(string table, string column);
+
+    /// <summary>Returns the type of a column with its note for a dump, by the modifier that stands for both; otherwise null.</summary>
+    string? DescribeNotedType(long modifier);
 
     /// <summary>Returns the comment of an object, or null.</summary>
     /// <param name="column">The number of a column, or 0 for the object itself.</param>

@@ -34,6 +34,15 @@ internal static class Identifiers
             ? name
             : QuotedNames.Quote(name);
 
+    /// <summary>Returns the name of a built-in object in a text, without its quotes and without pg_catalog.</summary>
+    public static string OfBuiltIn(string text)
+    {
+        const string Prefix = $"{BuiltInObjects.CatalogSchema}.";
+        var name = text.Trim();
+        name = name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase) ? name[Prefix.Length..] : name;
+        return name is ['"', .. var quoted, '"'] ? quoted : name.ToLowerInvariant();
+    }
+
     public static FrozenSet<string> Words(string text) =>
         text.Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries).ToFrozenSet(StringComparer.Ordinal);
 }

@@ -3,6 +3,11 @@ namespace OrleansGeo.Expressions;
 /// <summary>The functions that describe the server and the session.</summary>
 internal static class SessionFunctions
 {
+    public const string ExportSnapshot = "pg_export_snapshot";
+
+    /// <summary>The setting with the timestamp at which a transaction reads.</summary>
+    public const string SystemTime = "geo.system_time";
+
     private const FunctionTraits ReadsSession = FunctionTraits.ReadsSession;
 
     public static void AddTo(FunctionCatalog catalog)
@@ -16,6 +21,7 @@ internal static class SessionFunctions
             call[0].AsInt64 == BuiltInObjects.RoleOid ? call.Context.User : $"unknown (OID={call[0].AsInt64})"), ReadsSession);
         catalog.Add("current_setting", [text], text, Setting, ReadsSession);
         catalog.Add("current_setting", [text, SqlType.Boolean], text, Setting, ReadsSession);
+        catalog.Add(ExportSnapshot, [], text, Snapshot, ReadsSession);
 
         catalog.Add("current_schema", [], name, call => SqlValue.Text(PathOf(call.Context).FirstOrDefault()), FunctionTraits.Stable);
         catalog.Add("current_schemas", [SqlType.Boolean], name.ToArray(), Schemas, FunctionTraits.Stable);
@@ -36,6 +42,9 @@ internal static class SessionFunctions
         path = call[0].IsTrue && !path.Contains(BuiltInObjects.CatalogSchema) ? path.Insert(0, BuiltInObjects.CatalogSchema) : path;
         return SqlValue.Array([.. path.Select(SqlValue.Text)]);
     }
+
+    private static SqlValue Snapshot(Invocation call) => call.Context.Session?.SettingOf(SystemTime) is [_, ..] at ? SqlValue.Text(at)
+        : throw SqlException.Unsupported($"{ExportSnapshot} outside of a READ ONLY transaction with REPEATABLE READ or SERIALIZABLE");
 
     private static SqlValue Setting(Invocation call) =>
         call.Context.Session?.SettingOf(call[0].AsText) is var value

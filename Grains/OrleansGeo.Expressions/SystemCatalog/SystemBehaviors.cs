@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using System.Text;
 
 namespace OrleansGeo.Expressions;
 
@@ -114,27 +115,6 @@ internal sealed class RegNamespaceBehavior() : NamedOidBehavior(SqlType.RegNames
         BuiltInObjects.Schemas.Contains(schema) ? SqlValue.Int64(schema.Oid) : SqlValue.Object(Identifiers.Quote(schema.Name), schema.Oid);
 }
 
-/// <summary>An oid of a fixed list of objects, whose names need no quotes.</summary>
-internal sealed class ListedOidBehavior(SqlType type, ImmutableArray<BuiltInObject> objects, string kind, string missingState)
-    : NamedOidBehavior(type)
-{
-    protected override SqlValue Find(string text, EvaluationContext context)
-    {
-        var name = text.Trim() is ['"', .. var quoted, '"'] ? quoted : text.Trim().ToLowerInvariant();
-        if (objects.FirstOrDefault(one => one.Name == name) is { } found)
-        {
-            return SqlValue.Int64(found.Oid);
-        }
-
-        var isBuiltIn = name.StartsWith("pg_", StringComparison.Ordinal)
-            || (missingState == SqlStates.UndefinedFunction && PostgresNames.Contains(name));
-        throw isBuiltIn ? SqlException.Unsupported($"the oid of the {kind} {ValueLimits.Excerpt(name)}")
-            : new SqlException(missingState, $"{kind} \"{ValueLimits.Excerpt(name)}\" does not exist");
-    }
-
-    protected override string? NameOf(SqlValue value) => objects.FirstOrDefault(one => one.Oid == value.AsInt64)?.Name;
-}
-
 /// <summary>A text that is cut after the last character that fits into some bytes of UTF-8.</summary>
 internal abstract class ShortTextBehavior(int bytesMax) : StringBehavior
 {
@@ -157,6 +137,13 @@ internal abstract class ShortTextBehavior(int bytesMax) : StringBehavior
 
 internal sealed class NameBehavior() : ShortTextBehavior(Identifiers.BytesMax)
 {
+    /// <summary>A name is an array of bytes that begins at 0, and is filled with zeros.</summary>
+    public static ScalarFunction Subscript { get; } = new(
+        "name_subscript", [SqlType.Identifier, SqlType.Integer], SqlType.Letter, FunctionTraits.None,
+        static _ => static call => call[1].AsInt64 is >= 0 and <= Identifiers.BytesMax and var at
+            ? SqlType.Letter.Parse($"{(char)Encoding.UTF8.GetBytes(call[0].AsText).ElementAtOrDefault((int)at)}", call.Context)
+            : default);
+
     public override TypeCategory Category => TypeCategory.String;
 
     public override int Length => Identifiers.BytesMax + 1;

@@ -5,7 +5,7 @@ internal static class SystemCasts
 {
     public static void AddTo(FunctionCatalog catalog)
     {
-        SqlType[] named = [SqlType.RegType, SqlType.RegClass, SqlType.RegNamespace, SqlType.RegProc];
+        SqlType[] named = [SqlType.RegType, SqlType.RegClass, SqlType.RegNamespace, SqlType.RegProc, SqlType.RegProcedure];
         foreach (var type in named.Append(SqlType.Oid).Append(SqlType.Xid))
         {
             Conversion fromOid = (value, context) =>
@@ -43,6 +43,8 @@ internal static class SystemCasts
             catalog.AddCast(from, to, CastContext.Explicit, (_, _) => throw SqlException.Unsupported(feature));
         }
 
+        catalog.AddCast(SqlType.RegProc, SqlType.RegProcedure, CastContext.Implicit, null);
+        catalog.AddCast(SqlType.RegProcedure, SqlType.RegProc, CastContext.Implicit, null);
         catalog.AddCast(SqlType.Text, SqlType.RegClass, CastContext.Implicit, Reading(SqlType.Text, SqlType.RegClass));
         catalog.AddCast(SqlType.VarChar, SqlType.RegClass, CastContext.Implicit, Reading(SqlType.VarChar, SqlType.RegClass));
     }

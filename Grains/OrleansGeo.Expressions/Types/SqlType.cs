@@ -39,6 +39,7 @@ internal enum TypeKind
     RegClass,
     RegNamespace,
     RegProc,
+    RegProcedure,
 
     /// <summary>A text of at most 63 bytes.</summary>
     Name,
@@ -94,6 +95,7 @@ internal sealed record SqlType(TypeKind Kind)
     public static readonly SqlType RegClass = new(TypeKind.RegClass);
     public static readonly SqlType RegNamespace = new(TypeKind.RegNamespace);
     public static readonly SqlType RegProc = new(TypeKind.RegProc);
+    public static readonly SqlType RegProcedure = new(TypeKind.RegProcedure);
     public static readonly SqlType Identifier = new(TypeKind.Name);
     public static readonly SqlType Letter = new(TypeKind.Letter);
     public static readonly SqlType Void = new(TypeKind.Void);

@@ -30,7 +30,7 @@ internal static class TypeBehaviors
         TypeKind.Oid or TypeKind.Xid => new OidBehavior(new(kind)),
         TypeKind.RegClass => new RegClassBehavior(),
         TypeKind.RegNamespace => new RegNamespaceBehavior(),
-        TypeKind.RegProc => new ListedOidBehavior(new(kind), BuiltInObjects.Functions, "function", SqlStates.UndefinedFunction),
+        TypeKind.RegProc or TypeKind.RegProcedure => new RegProcBehavior(new(kind)),
         TypeKind.Name => new NameBehavior(),
         TypeKind.Letter => new LetterBehavior(),
         TypeKind.Void => new VoidBehavior(),

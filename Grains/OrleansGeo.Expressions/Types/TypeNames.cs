@@ -17,6 +17,7 @@ internal static class TypeNames
         ("timestamp with time zone", "timestamptz", 1184, 1185), ("interval", "interval", 1186, 1187), ("jsonb", "jsonb", 3802, 3807),
         ("json", "json", 114, 199), ("regtype", "regtype", 2206, 2211), ("oid", "oid", 26, 1028), ("xid", "xid", 28, 1011),
         ("regclass", "regclass", 2205, 2210), ("regnamespace", "regnamespace", 4089, 4090), ("regproc", "regproc", 24, 1008),
+        ("regprocedure", "regprocedure", 2202, 2207),
         ("name", "name", 19, 1003), ("\"char\"", "char", 18, 1002), ("void", "void", 2278, 0),
     ];
 
@@ -29,7 +30,7 @@ internal static class TypeNames
         "int4multirange", "int4range", "int8multirange", "int8range", "jsonpath", "line", "lseg", "macaddr", "macaddr8", "money",
         "nummultirange", "numrange", "path", "point", "polygon", "record",
         "refcursor", "regcollation", "regconfig", "regdictionary", "regoper", "regoperator",
-        "regprocedure", "regrole", "tid", "time with time zone", "timetz", "tsmultirange", "tsquery", "tsrange", "tstzmultirange",
+        "regrole", "tid", "time with time zone", "timetz", "tsmultirange", "tsquery", "tsrange", "tstzmultirange",
         "tstzrange", "tsvector", "txid_snapshot", "unknown", "varbit", "xid8", "xml", "gtsvector", "_int2vector", "_json", "_oidvector",
     ];
 

@@ -8,7 +8,7 @@ namespace OrleansGeo.Localities;
 /// <param name="Holder">The node that has reserved values with this version, and may not have handed out all; or none.</param>
 internal readonly record struct StoredCounter(decimal Next, HlcTimestamp Version, NodeId Holder)
 {
-    /// <summary>True if a sequence of CREATE SEQUENCE has handed out no value since it began, or was set to begin, at the next.</summary>
+    /// <summary>True if the sequence has handed out no value since it began, or was set to begin, at the next.</summary>
     public bool IsUncalled { get; init; }
 }
 
@@ -207,12 +207,20 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
             : (new(First, HlcTimestamp.Zero, NodeId.None) { IsUncalled = Limits is not null }, null);
     }
 
-    /// <summary>Returns last_value and is_called of a sequence of CREATE SEQUENCE. It ends the reservation of its values.</summary>
+    /// <summary>Returns last_value and is_called. It ends the reservation of its values.</summary>
     public async Task<(long Last, bool IsCalled, GeoError? Error)> ReadLastAsync(RequestState scope)
     {
         var (stored, error) = await ReadAsync(scope, at: null);
-        return error is not null || stored.IsUncalled ? ((long)stored.Next, false, error)
-            : (ValueAt(await core.Reservations.TakeBackAsync(scope, Key, stored) - Sequence.Increment), true, null);
+        if (error is not null || stored.IsUncalled || stored.Version == HlcTimestamp.Zero)
+        {
+            return ((long)stored.Next, false, error);
+        }
+
+        // Released builds and rewrites of rows do not record that the sequence of a column was set to begin at its first value.
+        var next = await core.Reservations.TakeBackAsync(scope, Key, stored);
+        var (last, (min, max)) = (next - Sequence.Increment, BoundsOf(table.Spec.Columns[position]));
+        return Limits is null && (next == First || (Sequence.Increment > 0 ? last < min : last > max)) ? ((long)next, false, null)
+            : (Limits is null ? (long)Math.Clamp(last, min, max) : ValueAt(last), true, null);
     }
 
     public static byte[] Encode(decimal next) => RowCodec.Encode([new ColumnValue(ValueId, Datum.FromDecimal(next))]);
@@ -223,7 +231,8 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
 
     private long ValueAt(decimal next) => Limits?.ValueAt(next, Sequence.Increment) ?? (long)next;
 
-    private byte[] RowOf(decimal next, bool isUncalled) => !isUncalled || Limits is null ? Encode(next)
+    private byte[] RowOf(decimal next, bool isUncalled) =>
+        !isUncalled || (Limits is null && core.View.Version < ClusterVersion.Third) ? Encode(next)
         : RowCodec.Encode([new ColumnValue(ValueId, Datum.FromDecimal(next)), new ColumnValue(UncalledId, Datum.FromDecimal(next))]);
 
     // Returns true if the counter has reached the value after the skipped ones. It may have fallen since it was read.

@@ -8,7 +8,7 @@ internal sealed class GatewayRunner(GatewayFunction function, RecentOutcomes? re
     public Outcome? Shared => null;
 
     public Outcome? Recall(SqlValue[] arguments) =>
-        Array.Exists(arguments, argument => argument.IsNull) ? new(SqlValue.Null) : recent?.Find(arguments);
+        function.IsStrict && Array.Exists(arguments, argument => argument.IsNull) ? new(SqlValue.Null) : recent?.Find(arguments);
 
     public async ValueTask AnswerAsync(Frame frame, List<SubqueryRequest> requests, MemoryBudget.Reservation memory)
     {

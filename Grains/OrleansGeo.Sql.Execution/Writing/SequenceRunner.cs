@@ -16,8 +16,8 @@ internal sealed class SequenceRunner(SequenceCall call) : IDeferredValues
         {
             var value = part switch
             {
-                SequenceField.LastValue => SqlValue.Int64((await sink.ReadSequenceAsync(call.Table)).Last),
-                SequenceField.IsCalled => SqlValue.Boolean((await sink.ReadSequenceAsync(call.Table)).IsCalled),
+                SequenceField.LastValue => SqlValue.Int64((await sink.ReadSequenceAsync(call.Table, call.Column)).Last),
+                SequenceField.IsCalled => SqlValue.Boolean((await sink.ReadSequenceAsync(call.Table, call.Column)).IsCalled),
                 _ => SqlValue.Int64(await sink.CurrentValueAsync(part == SequenceField.Currval ? call.Table : null, call.Column)),
             };
             requests.ForEach(request => request.Row.Known[request.Slot] = new(value));

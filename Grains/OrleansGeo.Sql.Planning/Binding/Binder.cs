@@ -27,11 +27,17 @@ internal static class Binder
         return new(query.Plan, query.Columns, binding.Columns.Count)
         {
             SequenceTables = [.. binding.SequenceTables.Values],
+            Sources = [.. query.Columns.Select(column => binding.Columns.SourceOf(column.Reference))],
+            ChangesSequences = binding.ChangesSequences,
             SetsSequences = binding.SetsSequences,
             LocksRows = binding.LocksRows,
             ReadsDefinitions = binding.Resolver.UsedTraits.HasFlag(FunctionTraits.ReadsDefinitions),
         };
     }
+
+    /// <summary>Binds an argument of EXECUTE, which may have neither columns nor subqueries.</summary>
+    public static Expression BindArgument(ExpressionSyntax value, SqlType type, EvaluationContext context) => ExpressionBinder.BindAs(
+        value, Scope.Outermost(new(catalog: null, [], context)) with { Clause = new("EXECUTE parameters") }, type, "EXECUTE");
 
     /// <summary>Binds the argument of AS OF SYSTEM TIME, which may have neither columns nor subqueries.</summary>
     public static Expression BindAsOfSystemTime(ExpressionSyntax time, IReadOnlyList<SqlType> parameterTypes, EvaluationContext context) =>

@@ -26,8 +26,10 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
     /// <summary>The parts of the statement that may write.</summary>
     public ImmutableArray<WriteSyntax> Writes { get; init; } = [];
 
-    /// <summary>The tables whose sequences the statement changes, by name.</summary>
+    /// <summary>The tables whose sequences the statement uses, by name.</summary>
     public OrderedDictionary<string, SqlTable> SequenceTables { get; } = [];
+
+    public bool ChangesSequences { get; set; }
 
     public bool SetsSequences { get; set; }
 

@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Planning.Binding;
@@ -34,6 +35,8 @@ internal sealed class ColumnRegistry
     // Equal references are the same expression, so only the object can have a place in the text.
     private readonly Dictionary<ColumnRef, int> _offsets = new(ReferenceEqualityComparer.Instance);
 
+    private readonly Dictionary<int, ShownColumn> _sources = [];
+
     public int Count => _origins.Count;
 
     public ColumnOrigin this[int id]
@@ -48,6 +51,17 @@ internal sealed class ColumnRegistry
             throw new SqlException(SqlStates.TooComplex, $"the tables and queries of the statement have more than {ColumnsMax} columns");
         var column = new PlanColumn(Count, type, name);
         _origins.Add(new(column, level, role));
+        return column;
+    }
+
+    /// <summary>Returns the column of a table whose value an expression is, unchanged; otherwise null.</summary>
+    public ShownColumn? SourceOf(Expression value) => value is ColumnRef column ? _sources.GetValueOrDefault(column.Column) : null;
+
+    /// <summary>Records <see cref="SourceOf"/> for a column, and returns that column.</summary>
+    public PlanColumn WithSource(PlanColumn column, ShownColumn? source)
+    {
+        if (source is not null)
+            _sources[column.Id] = source;
         return column;
     }
 

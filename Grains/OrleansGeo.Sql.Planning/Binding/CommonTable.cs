@@ -114,5 +114,8 @@ internal sealed class CommonTable
     }
 
     private ImmutableArray<PlanColumn> CopyColumns(Scope scope) =>
-        [.. _columns!.Value.Select(column => scope.AddColumn(column.Name, column.Type))];
+    [
+        .. _columns!.Value.Select(column => scope.Columns.WithSource(
+            scope.AddColumn(column.Name, column.Type), _definition is null ? null : scope.Columns.SourceOf(column.Reference))),
+    ];
 }

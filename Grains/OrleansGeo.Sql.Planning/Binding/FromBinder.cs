@@ -19,6 +19,7 @@ internal static class FromBinder
         {
             TableSyntax table => BindTable(table, scope),
             DerivedTableSyntax derived => BindDerived(derived, scope),
+            FunctionTableSyntax function when CatalogRows.TryBind(function, scope) is { } rows => rows,
             FunctionTableSyntax function => BindFunction(function, scope),
             _ => JoinBinder.Bind((JoinSyntax)from, scope),
         };
@@ -63,10 +64,11 @@ internal static class FromBinder
             return new(common, [Expose(syntax.Name.Text, common.Columns, syntax.Alias, scope, syntax.Offset)]);
         if (TableResolution.FindSystem(syntax, scope.Statement.Catalog) is { } system)
             return BindSystemTable(system, syntax, scope);
-        if (TableResolution.TryFind(syntax, scope.Statement.Catalog) is { IsSequence: true } sequence)
-            return BindSequence(sequence, syntax, scope);
+        if (SequenceBinder.TryFind(syntax, scope.Statement.Catalog) is var (owner, counter))
+            return BindSequence(owner, counter, syntax, scope);
         var table = TableResolution.Find(syntax, scope.Statement.Catalog);
-        ImmutableArray<PlanColumn> columns = [.. table.Columns.Select(column => scope.AddColumn(column.Name, column.Type))];
+        ImmutableArray<PlanColumn> columns = [.. table.Columns.Select((column, position) =>
+            scope.Columns.WithSource(scope.AddColumn(column.Name, column.Type), new ShownColumn.Stored(table, position)))];
         var version = scope.AddColumn(RowVersion.ColumnName, SqlType.Xid);
         var relation = Expose(table.LocalName, columns, syntax.Alias, scope, syntax.Offset, table) with
         {
@@ -82,17 +84,21 @@ internal static class FromBinder
         return new(new ScanNode(table, syntax.Alias?.Name.Text ?? table.LocalName, columns), [relation]);
     }
 
-    private static BoundFrom BindSequence(SqlTable sequence, TableSyntax syntax, Scope scope)
+    private static BoundFrom BindSequence(SqlTable sequence, int column, TableSyntax syntax, Scope scope)
     {
-        var state = SequenceBinder.StateOf(sequence, scope);
-        var relation = Expose(sequence.LocalName, state.Columns, syntax.Alias, scope, syntax.Offset);
+        var state = SequenceBinder.StateOf(sequence, column, scope);
+        var relation = Expose(syntax.Name.Text, state.Columns, syntax.Alias, scope, syntax.Offset);
         return new(state, [relation with { Schema = syntax.Alias is null ? sequence.Schema : null }]);
     }
 
     private static BoundFrom BindSystemTable(SystemTable table, TableSyntax syntax, Scope scope)
     {
-        ImmutableArray<PlanColumn> columns = [.. table.Columns.Select(column => scope.AddColumn(column.Name, column.Type))];
-        var relation = Expose(table.Name, columns, syntax.Alias, scope, syntax.Offset);
+        ImmutableArray<PlanColumn> columns = [.. table.Columns.Select((column, position) =>
+            scope.Columns.WithSource(scope.AddColumn(column.Name, column.Type), new ShownColumn.OfSystem(table, position)))];
+        var count = table.Visible.Length;
+        var visible = Expose(table.Name, columns[..count], syntax.Alias, scope, syntax.Offset);
+        var hidden = Expose(visible.Name, columns[count..], alias: null, scope, syntax.Offset).Columns;
+        var relation = new Relation(visible.Name, [.. visible.Columns, .. hidden.Select(static column => column with { IsHidden = true })]);
         return new(new SystemScanNode(table, columns), [relation with { Schema = syntax.Alias is null ? table.Schema : null }]);
     }
 

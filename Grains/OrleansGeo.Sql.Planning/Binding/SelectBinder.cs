@@ -90,6 +90,7 @@ internal static class SelectBinder
             value is ColumnRef column && scope.Columns[column.Column].Level == scope.Level && kept.Add(column.Column)
                 ? new(column.Column, column.Type, name)
                 : scope.AddColumn(name, value.Type);
-        return [.. targets.Items.Zip(values, (item, value) => new Projection(ColumnOf(item.Name, value), value))];
+        return [.. targets.Items.Zip(values, (item, value) =>
+            new Projection(scope.Columns.WithSource(ColumnOf(item.Name, value), scope.Columns.SourceOf(item.Value)), value))];
     }
 }

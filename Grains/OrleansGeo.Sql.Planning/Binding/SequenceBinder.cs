@@ -15,7 +15,7 @@ internal static class SequenceBinder
     /// <summary>Returns null for a call of another function.</summary>
     public static Expression? TryBind(CallSyntax call, Scope scope) => scope.Statement.Catalog is null ? null : call switch
     {
-        { Name: "pg_get_serial_sequence" } => new Constant(
+        { Name: "pg_get_serial_sequence" } when call.Arguments.All(IsPlain) => new Constant(
             FindOwned(call, scope) is { } found
                 ? SqlValue.Text(
                     $"{Identifiers.Quote(found.Table.Schema)}.{Identifiers.Quote(SequenceCall.NameOf(found.Table, found.Column))}")
@@ -33,6 +33,7 @@ internal static class SequenceBinder
     {
         statement.RequirePresent("changes a sequence", offset: null);
         statement.SequenceTables.TryAdd(table.Name, table);
+        statement.ChangesSequences = true;
         statement.SetsSequences |= !arguments.IsEmpty;
         return Noted(new(table, column, arguments), statement);
     }
@@ -53,19 +54,37 @@ internal static class SequenceBinder
         Create((next.IsLost ? null : FindStored(next.Name, scope)) ?? throw new SqlException(
             SqlStates.UndefinedTable, $"the sequence \"{next.Name}\" of a default does not exist", offset), 0, [], scope.Statement);
 
+    /// <summary>Returns the table and the column that have the counter of the sequence with a name; null for another name.</summary>
+    public static (SqlTable Table, int Column)? TryFind(TableSyntax name, ISqlCatalog? catalog)
+    {
+        if (TableResolution.TryFind(name, catalog) is { } table)
+            return table.IsSequence ? (table, 0) : null;
+        var found = (catalog?.Path.For(name.Schema?.Text) ?? []).Select(schema => FindOwners(schema, name.Name.Text, catalog!).ToList());
+        return found.FirstOrDefault(static owners => owners.Count > 0) switch
+        {
+            null => null,
+            [var single] => single,
+            _ => throw new SqlException(SqlStates.AmbiguousAlias, $"several sequences have the name \"{name.Name.Text}\"", name.Offset),
+        };
+    }
+
     /// <summary>Returns the one row of a sequence in FROM. No values are logged ahead, so log_cnt is zero.</summary>
-    public static PlanNode StateOf(SqlTable sequence, Scope scope)
+    public static PlanNode StateOf(SqlTable sequence, int column, Scope scope)
     {
         scope.Statement.RequirePresent("reads a sequence", offset: null);
         scope.Statement.SequenceTables.TryAdd(sequence.Name, sequence);
-        var last = Noted(new(sequence, 0, [], SequenceField.LastValue), scope.Statement);
+        var last = Noted(new(sequence, column, [], SequenceField.LastValue), scope.Statement);
         return new ProjectNode(ValuesNode.OneRow,
         [
             new(scope.AddColumn("last_value", SqlType.BigInt), last),
             new(scope.AddColumn("log_cnt", SqlType.BigInt), new Constant(SqlValue.Int64(0), SqlType.BigInt)),
-            new(scope.AddColumn("is_called", SqlType.Boolean), new SequenceCall(sequence, 0, [], SequenceField.IsCalled)),
+            new(scope.AddColumn("is_called", SqlType.Boolean), new SequenceCall(sequence, column, [], SequenceField.IsCalled)),
         ]);
     }
+
+    // Other arguments may depend on a row. The function then reads the system tables.
+    private static bool IsPlain(ExpressionSyntax argument) =>
+        (argument is CastSyntax cast ? cast.Operand : argument) is LiteralSyntax or ParameterSyntax;
 
     private static SequenceCall Noted(SequenceCall call, BindingContext statement)
     {

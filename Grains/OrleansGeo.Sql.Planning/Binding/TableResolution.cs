@@ -26,7 +26,7 @@ internal static class TableResolution
         if (system is not null)
             throw new SqlException(SqlStates.InsufficientPrivilege, $"the system table {label} can only be read", syntax.Offset);
         if (catalog is not null && catalog.Path.For(schema).Any(one => SequenceBinder.FindOwners(one, name, catalog).Any()))
-            throw SqlException.Unsupported("a sequence as a table", syntax.Offset);
+            throw new SqlException(SqlStates.WrongObjectType, $"\"{name}\" is a sequence, and not a table", syntax.Offset);
         throw (schema is null ? name.StartsWith("pg_", StringComparison.Ordinal) : SearchPath.IsBuiltIn(schema))
             ? SqlException.Unsupported($"the system table {label}", syntax.Offset)
             : new SqlException(SqlStates.UndefinedTable, $"relation \"{label}\" does not exist", syntax.Offset);

@@ -9,6 +9,9 @@ internal enum SystemColumnRole
 
     /// <summary>The relation of a composite type. There are no such types, so it is always 0.</summary>
     CompositeRelation,
+
+    /// <summary>The hidden column tableoid. Each table has it as its last one, and no view has it.</summary>
+    TableOid,
 }
 
 /// <summary>A column of a system table.</summary>
@@ -28,6 +31,12 @@ internal sealed record SystemTable(
     long Oid, string Schema, string Name, ImmutableArray<SystemColumn> Columns, bool ShowsDefinitions,
     Func<EvaluationContext, ImmutableArray<int>, SystemKeyValue?, IEnumerable<SqlValue[]>> Read)
 {
+    /// <summary>The oids of PostgreSQL's own tables are below this one. Higher ones are its views.</summary>
+    public const long FirstViewOid = 10_000;
+
+    /// <summary>The columns without tableoid.</summary>
+    public ImmutableArray<SystemColumn> Visible => Columns[^1].Role == SystemColumnRole.TableOid ? Columns[..^1] : Columns;
+
     /// <summary>Whether the table has no rows in any database.</summary>
     public bool IsEmpty { get; init; }
 

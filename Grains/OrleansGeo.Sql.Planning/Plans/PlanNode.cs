@@ -52,8 +52,14 @@ internal abstract record PlanNode
 /// <param name="ColumnCount">All column ids of the statement are below this number.</param>
 internal sealed record BoundQuery(PlanNode Root, ImmutableArray<PlanColumn> Columns, int ColumnCount)
 {
-    /// <summary>The tables whose sequences the statement changes.</summary>
+    /// <summary>The tables whose sequences the statement uses.</summary>
     public ImmutableArray<SqlTable> SequenceTables { get; init; } = [];
+
+    /// <summary>For each column of the result, the column of a table that it shows, or null.</summary>
+    public ImmutableArray<ShownColumn?> Sources { get; init; } = [];
+
+    /// <summary>False if the statement only reads the state of its sequences.</summary>
+    public bool ChangesSequences { get; init; }
 
     /// <summary>Whether the statement calls setval.</summary>
     public bool SetsSequences { get; init; }

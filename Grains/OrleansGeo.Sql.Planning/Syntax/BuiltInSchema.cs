@@ -3,10 +3,11 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 /// <summary>The schema <c>pg_catalog</c>, which has all functions and types.</summary>
 internal static class BuiltInSchema
 {
-    /// <summary>Returns the name under which a qualified function or type is looked up. A name in <c>public</c> finds nothing.</summary>
+    /// <summary>Returns the name under which a qualified function or type is looked up. Only extensions are in other schemas.</summary>
     public static string Resolve(Token schema, string name) => schema.Text switch
     {
         "pg_catalog" => name,
+        _ when BuiltInExtension.OfFunction(name) is not null || (schema.Text, name) is ("public", "gen_random_uuid") => name,
         "public" => $"public.{name}",
         "information_schema" => throw SqlException.Unsupported("the schema information_schema", schema.Offset),
         _ => throw new SqlException(

@@ -7,7 +7,8 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 internal static class RelationNames
 {
     /// <summary>Follows the rules of names in a statement, except that no word is reserved.</summary>
-    public static TableSyntax Parse(string text, int offset)
+    /// <param name="database">The database that may precede the schema; null if none may.</param>
+    public static TableSyntax Parse(string text, int offset, string? database = null)
     {
         var (parts, next) = (new List<Identifier>(), 0);
         text = text.Trim();
@@ -33,6 +34,7 @@ internal static class RelationNames
         {
             [var single] => new(null, single, offset),
             [var schema, var last] => new(schema, last, offset),
+            [var first, var schema, var last] when first.Text == database => new(schema, last, offset),
             _ => throw SqlException.Unsupported("a name with a database", offset),
         };
     }

@@ -22,6 +22,9 @@ internal static class SessionParser
                 || tokens.Accept("rollback", "transaction", "to") => new RollBackTo(ParseSavepoint(tokens)),
             "lock" => ParseLock(tokens),
             "discard" => ParseDiscard(tokens),
+            "prepare" => ParsePrepare(tokens),
+            "execute" when tokens.Accept("execute") =>
+                new Execute(tokens.TakeName(), tokens.At("(") ? tokens.TakeListInParentheses(ExpressionParser.Parse) : []),
             "deallocate" => ParseDeallocate(tokens),
             "close" when tokens.Accept("close", "all") => new Cleanup("CLOSE CURSOR ALL"),
             "unlisten" when tokens.Accept("unlisten", "*") => new Cleanup("UNLISTEN"),
@@ -52,7 +55,8 @@ internal static class SessionParser
 
         var isLocal = tokens.Accept("local");
         _ = isLocal || tokens.At("session", "authorization") || tokens.Accept("session");
-        tokens.Refuse("SET TRANSACTION SNAPSHOT", "transaction", "snapshot");
+        if (tokens.Accept("transaction", "snapshot"))
+            return ParseSnapshot(tokens);
         tokens.Refuse("SET CONSTRAINTS", "constraints");
         tokens.Refuse("SET ROLE", "role");
         tokens.Refuse("SET XML OPTION", "xml", "option");
@@ -76,6 +80,26 @@ internal static class SessionParser
         var values = isDefault ? null
             : tokens.TakeList(ParseValue).Select(one => name == SearchPath.Setting ? Identifiers.Quote(one) : one);
         return new Set("SET", name, values is null ? null : string.Join(", ", values), isLocal);
+    }
+
+    private static SetModes ParseSnapshot(TokenCursor tokens)
+    {
+        var id = tokens.Current.Kind == TokenKind.String ? tokens.Take() : throw tokens.Unexpected();
+        var modes = new TransactionModes(null, true) { AsOfSystemTime = new LiteralSyntax(LiteralKind.String, id.Text, id.Offset) };
+        return new(modes, IsDefault: false) { ImportsSnapshot = true };
+    }
+
+    private static Prepare ParsePrepare(TokenCursor tokens)
+    {
+        tokens.Expect("prepare");
+        if (tokens.At("transaction") && tokens.Peek(1).Kind == TokenKind.String)
+            throw SqlException.Unsupported("a prepared transaction", tokens.Offset);
+        var (name, types) = (tokens.TakeName(), tokens.At("(") ? tokens.TakeListInParentheses(TypeParser.Parse) : []);
+        tokens.Expect("as");
+        var start = tokens.Offset;
+        tokens.Refuse("MERGE", "merge");
+        QueryParser.Parse(tokens, allowsWrite: true);
+        return new(name, types, $"{tokens.TextFrom(start)}", start);
     }
 
     private static string ParseNameAfter(TokenCursor tokens, string verb)
@@ -108,15 +132,15 @@ internal static class SessionParser
             : throw tokens.Unexpected();
     }
 
-    // The other modes let several transactions have the lock.
     private static LockTable ParseLock(TokenCursor tokens)
     {
         tokens.Expect("lock");
         tokens.Accept("table");
         var tables = tokens.TakeList(FromParser.ParseTableName);
-        if (tokens.Accept("in") && !(tokens.Accept("access", "exclusive", "mode") || tokens.Accept("exclusive", "mode")))
-            throw SqlException.Unsupported("LOCK TABLE in another mode than EXCLUSIVE or ACCESS EXCLUSIVE", tokens.Offset);
-        return new(tables, tokens.Accept("nowait"));
+        var isShared = tokens.Accept("in", "access", "share", "mode");
+        if (!isShared && tokens.Accept("in") && !(tokens.Accept("access", "exclusive", "mode") || tokens.Accept("exclusive", "mode")))
+            throw SqlException.Unsupported("LOCK TABLE in another mode than ACCESS SHARE, EXCLUSIVE or ACCESS EXCLUSIVE", tokens.Offset);
+        return new(tables, tokens.Accept("nowait")) { IsShared = isShared };
     }
 
     private static SessionStatement ParseDiscard(TokenCursor tokens)

@@ -10,7 +10,11 @@ internal abstract record SessionStatement(string Tag) : SqlStatement(0, 0)
     public sealed record Set(string Tag, string Name, string? Value, bool IsLocal) : SessionStatement(Tag);
 
     /// <summary>SET TRANSACTION, or with <paramref name="IsDefault"/> SET SESSION CHARACTERISTICS.</summary>
-    public sealed record SetModes(TransactionModes Modes, bool IsDefault) : SessionStatement("SET");
+    public sealed record SetModes(TransactionModes Modes, bool IsDefault) : SessionStatement("SET")
+    {
+        /// <summary>True for SET TRANSACTION SNAPSHOT, whose timestamp is the <see cref="TransactionModes.AsOfSystemTime"/>.</summary>
+        public bool ImportsSnapshot { get; init; }
+    }
 
     public sealed record ResetAll() : SessionStatement("RESET");
 
@@ -25,7 +29,18 @@ internal abstract record SessionStatement(string Tag) : SqlStatement(0, 0)
 
     public sealed record RollBackTo(string Name) : SessionStatement("ROLLBACK");
 
-    public sealed record LockTable(ImmutableArray<TableSyntax> Tables, bool NoWait) : SessionStatement("LOCK TABLE");
+    public sealed record LockTable(ImmutableArray<TableSyntax> Tables, bool NoWait) : SessionStatement("LOCK TABLE")
+    {
+        /// <summary>True for ACCESS SHARE, which is the lock of a query.</summary>
+        public bool IsShared { get; init; }
+    }
+
+    /// <summary>PREPARE.</summary>
+    /// <param name="Types">The types of the first parameters.</param>
+    /// <param name="Text">The statement, which begins at <paramref name="Start"/>.</param>
+    public sealed record Prepare(Identifier Name, ImmutableArray<TypeSyntax> Types, string Text, int Start) : SessionStatement("PREPARE");
+
+    public sealed record Execute(Identifier Name, ImmutableArray<ExpressionSyntax> Arguments) : SessionStatement("EXECUTE");
 
     /// <summary>Removes prepared statements or portals, which the connection has, or objects that cannot exist.</summary>
     /// <param name="Subject">The name of the prepared statement of a DEALLOCATE.</param>

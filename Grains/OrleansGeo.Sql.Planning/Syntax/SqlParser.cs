@@ -43,9 +43,25 @@ internal static class SqlParser
         SetsSequences = tokens.HasCallFrom(start, "setval"),
         AdvisoryUse = tokens.AdvisoryUseFrom(start),
         CallsStatisticsFunctions = tokens.HasStatisticsCallFrom(start),
+        SettingsUse = SettingsUseOf(query, start, tokens),
+        ExportsSnapshot = tokens.HasCallFrom(start, SessionFunctions.ExportSnapshot),
         TakesValues = tokens.HasCallFrom(start, "nextval"),
         ReadsCurrentValues = tokens.HasCallFrom(start, "currval") || tokens.HasCallFrom(start, "lastval"),
     };
+
+    // A new value holds from the end of its statement. In PostgreSQL, a later call in the same statement would see it.
+    private static SettingsUse SettingsUseOf(QuerySyntax query, int start, TokenCursor tokens)
+    {
+        var calls = tokens.CountCallsFrom(start, GatewayFunction.SetConfig);
+        if (calls == 0)
+            return SettingsUse.None;
+        var onlyChanges = query is SelectSyntax select
+            && select.Items.Count(static item => item.Expression is CallSyntax { Name: GatewayFunction.SetConfig }) == select.Items.Length;
+        var isOneCall = onlyChanges && calls == 1 && query is SelectSyntax { From: null };
+        return !isOneCall && tokens.HasCallFrom(start, "current_setting")
+            ? throw SqlException.Unsupported("current_setting beside set_config, other than in the arguments of its only call,", start)
+            : onlyChanges ? SettingsUse.OnlyChanges : SettingsUse.ChangesAndComputes;
+    }
 
     private static QueryStatement ParseQuery(TokenCursor tokens)
     {

@@ -12,6 +12,16 @@ internal abstract record SqlStatement(int Offset, int Length)
     public StatementFingerprint? Fingerprint { get; init; }
 }
 
+/// <summary>How a statement calls set_config.</summary>
+internal enum SettingsUse
+{
+    None,
+
+    /// <summary>It selects only results of set_config, so nothing in it depends on a new value.</summary>
+    OnlyChanges,
+    ChangesAndComputes,
+}
+
 /// <summary>SELECT, VALUES, TABLE, WITH, or a statement that writes rows.</summary>
 internal sealed record QueryStatement(QuerySyntax Query, int Offset, int Length) : SqlStatement(Offset, Length)
 {
@@ -31,6 +41,11 @@ internal sealed record QueryStatement(QuerySyntax Query, int Offset, int Length)
     public AdvisoryUse AdvisoryUse { get; init; }
 
     public bool CallsStatisticsFunctions { get; init; }
+
+    public SettingsUse SettingsUse { get; init; }
+
+    /// <summary>True if the text calls pg_export_snapshot.</summary>
+    public bool ExportsSnapshot { get; init; }
 
     /// <summary>True if the text calls nextval.</summary>
     public bool TakesValues { get; init; }

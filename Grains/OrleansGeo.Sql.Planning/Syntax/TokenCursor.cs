@@ -40,6 +40,17 @@ internal sealed class TokenCursor
     /// <summary>Returns the text from the offset to the end of the token that was taken last.</summary>
     public ReadOnlyMemory<char> TextFrom(int offset) => _text.AsMemory(offset, TakenEnd - offset);
 
+    /// <summary>Returns the tokens of a <see cref="DumpNote"/> right before the current token; null if there is none.</summary>
+    public TokenCursor? FindNote()
+    {
+        var start = TakenEnd;
+        return DumpNote.TryRead(_text.AsSpan(start..Offset)) is not { } note ? null
+            : new(_text, Lexer.Split(note).ConvertAll(token => token with { Offset = start + token.Offset, End = start + token.End }));
+    }
+
+    /// <summary>Returns how often the tokens from the offset to the one that was taken last call a function.</summary>
+    public int CountCallsFrom(int offset, string function) => CallsFrom(offset).Count(name => name == function);
+
     /// <summary>Tells whether the tokens from the offset to the one that was taken last call a function.</summary>
     public bool HasCallFrom(int offset, string function) => CallsFrom(offset).Contains(function, StringComparer.Ordinal);
 

@@ -38,6 +38,9 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     /// <summary>True if <see cref="Queries"/> must move up before the statement runs again.</summary>
     public bool HasConflict { get; set; }
 
+    /// <summary>True once other transactions may read at its timestamp.</summary>
+    public bool IsExported { get; private set; }
+
     /// <summary>Only under snapshot isolation.</summary>
     public NewKeys NewKeys => field ??= new(Reads, block.State, Queries!);
 
@@ -80,6 +83,21 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
 
         _pinned?.UnionWith(PinnableOf(sql.Core.View, plan.Tables, _timestamp!.Value));
         await (Queries is null ? Task.CompletedTask : BeginQueriesAsync(scope, plan, Queries));
+    }
+
+    /// <summary>Returns the timestamp at which all queries of the block read; null if its level has none.</summary>
+    /// <exception cref="StoreFailedException">A leaseholder has not answered.</exception>
+    public async Task<HlcTimestamp?> TryExportAsync(RequestState scope, bool isReadOnly)
+    {
+        if (Queries is null && (!isReadOnly || block.IsReadCommitted || block.State.Nearby is not null))
+        {
+            return null;
+        }
+
+        await (IsDue ? TakeAsync(scope, isReadOnly) : Task.CompletedTask);
+        IsExported = _pinned is not null ? true : throw new StoreFailedException(SqlErrors.SerializationFailure(
+            "the transaction has no snapshot, because a leaseholder did not answer or it became READ ONLY after a query", facts: null));
+        return (Queries ?? block.State).ReadAt;
     }
 
     /// <summary>Returns the timestamp of a pinned block if a plan should be made again without the younger indexes; else null.</summary>

@@ -53,15 +53,29 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
 
             if (part.Statements[0] is SessionStatement.LockTable locking)
             {
-                return (await new BlockTables(sql, block, scope).LockAsync(request, locking), null);
+                var tables = new BlockTables(sql, block, scope);
+                return (await (locking.IsShared ? tables.ShareAsync(request, locking) : tables.LockAsync(request, locking)), null);
             }
 
+            request = part.Statements[0] is QueryStatement { ExportsSnapshot: true } ? await WithSnapshotAsync(request) : request;
             return (await RunQueryAsync(request), null);
         }
         catch (Exception failure) when (SqlErrors.OfFailure(failure, text.Text) is { } error)
         {
             return (null, error);
         }
+    }
+
+    // pg_export_snapshot returns this setting, and fails without it.
+    private async Task<PartRequest> WithSnapshotAsync(PartRequest request)
+    {
+        if (text.Connection is not { } connection || await block.Snapshot.TryExportAsync(scope, request.Part.IsReadOnly) is not { } at)
+        {
+            return request;
+        }
+
+        connection = connection with { Settings = connection.Settings.SetItem(SessionSettings.SystemTime, at.ToString()) };
+        return request with { Whole = request.Whole with { Sql = text with { Connection = connection } } };
     }
 
     private Task<SqlResult> DefineAsync(PartRequest request, DefinitionStatement statement)

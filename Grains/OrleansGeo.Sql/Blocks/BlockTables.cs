@@ -20,6 +20,14 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
     private readonly GatewayServices _core = sql.Core;
     private readonly TableWait _wait = new(sql.Core, block.Holder);
 
+    /// <summary>Returns the tables that a LOCK TABLE names, with all changes that have returned on any node.</summary>
+    public static async Task<TableInfo[]> FindAsync(
+        GatewayServices core, RequestState scope, ExecuteSql request, SessionStatement.LockTable statement)
+    {
+        StepErrors.Require(await core.RefreshSystemAsync(scope) ?? await TableWait.AwaitPublicationAsync(core, scope, request.Database));
+        return [.. TablesOf(statement, StoreCatalog.OfNames(scope.View, request.Database, request.Sql.Connection))];
+    }
+
     /// <summary>
     /// Returns true if the plan may run. After false, its tables may have changed, so the statement must be planned again.
     /// </summary>
@@ -52,7 +60,26 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
         StepErrors.Require(await sql.Drafts.Reads.ReachAsync(scope, block.State, newest));
     }
 
-    /// <summary>Executes LOCK TABLE, which closes its tables until the transaction ends.</summary>
+    /// <summary>Executes LOCK TABLE in the mode ACCESS SHARE. The block then uses the tables, as it does after a query.</summary>
+    public async Task<SqlResult> ShareAsync(PartRequest request, SessionStatement.LockTable statement)
+    {
+        var wait = new TableWait(_core, block.Holder) { Timeout = statement.NoWait ? TimeSpan.Zero : block.Holder.Timeout };
+        var tables = await FindAsync(_core, scope, request.Whole, statement);
+        while (wait.FindClosedTo(scope, block.State, tables, writes: false) is { } closed)
+        {
+            StepErrors.Require(await wait.AwaitOpenAsync(scope, [closed.Id]));
+            tables = await FindAsync(_core, scope, request.Whole, statement);
+        }
+
+        foreach (var table in tables.Where(table => block.Draft?.Has(table.Id) != true && block.State.Tables.Find(table.Id) is null))
+        {
+            block.State.Tables.Add(table);
+        }
+
+        return new([], []) { Command = statement.Tag };
+    }
+
+    /// <summary>Executes LOCK TABLE in another mode, which closes its tables until the transaction ends.</summary>
     public async Task<SqlResult> LockAsync(PartRequest request, SessionStatement.LockTable statement)
     {
         // The node of the connection has checked this, but any client can send a step.
@@ -64,17 +91,16 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
 
         block.Holder.Timeout = statement.NoWait ? TimeSpan.Zero : block.Holder.Timeout;
         await new DraftRun(sql, await block.DraftAsync(scope)).LockAsync(scope, view =>
-        {
-            var catalog = StoreCatalog.OfNames(view, block.Database, request.Whole.Sql.Connection);
-            return statement.Tables.Select(name => TableResolution.Find(TableResolution.InSchema(name, catalog), catalog))
-                .Select(static table => StoreCatalog.InfoOf(table).Id);
-        });
+            TablesOf(statement, StoreCatalog.OfNames(view, block.Database, request.Whole.Sql.Connection)).Select(static one => one.Id));
         return new([], []) { Command = statement.Tag };
     }
 
     /// <summary>Waits until the tables that the block uses are open, after a range has refused one of them.</summary>
     public async Task AwaitOpenAsync() =>
         StepErrors.Require(await _wait.AwaitOpenAsync(scope, [.. block.State.Tables.All.Select(static table => table.Id)]));
+
+    private static IEnumerable<TableInfo> TablesOf(SessionStatement.LockTable statement, StoreCatalog catalog) =>
+        statement.Tables.Select(name => StoreCatalog.InfoOf(TableResolution.Find(TableResolution.InSchema(name, catalog), catalog)));
 
     // The commit checks what foreign keys read of other tables, so these need not be closed yet. But new ones need their ranges.
     private async Task<bool> AdmitToDraftAsync(PartPlan plan, CatalogDraft draft)

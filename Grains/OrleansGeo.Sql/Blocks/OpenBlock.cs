@@ -60,8 +60,8 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <inheritdoc cref="SqlCommit.HasTriedToChange"/>
     public bool HasTriedToChange { get; set; }
 
-    /// <summary>True while no statement has used a table.</summary>
-    public bool IsEmpty => State.Tables.All.Count == 0 && Draft is null;
+    /// <summary>True while no statement has used a table, or exported the snapshot.</summary>
+    public bool IsEmpty => State.Tables.All.Count == 0 && Draft is null && !Snapshot.IsExported;
 
     /// <summary>True also under snapshot isolation, which locks and writes in the same way.</summary>
     public bool IsReadCommitted => Snapshot.Queries is not null || SessionSettings.IsReadCommitted(_settings);

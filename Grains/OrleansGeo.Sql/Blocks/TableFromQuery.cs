@@ -40,6 +40,7 @@ internal sealed class TableFromQuery(SqlServices sql, PartRequest request, Creat
             RowCount = inserted.RowCount,
             Sequences = inserted.Sequences,
             Warnings = inserted.Warnings,
+            Settings = inserted.Settings,
         };
 
         static TargetSyntax TargetOf(ColumnDefinition column) => new(column.Name, HasField: false);

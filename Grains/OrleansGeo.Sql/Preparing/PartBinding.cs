@@ -1,5 +1,7 @@
+using System.Buffers;
 using OrleansGeo.Requests;
 using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -40,7 +42,11 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     public PlanKey Key =>
         new(part.Statements, request.Database, node.CallerRegion, ParameterTypes, request.Sql.Connection is not null, Path.Key);
 
-    public ISystemCatalog Catalog => field ??= new CatalogSnapshot(node.View, request.Database, request.Sql.Rights) { Path = Path };
+    public ISystemCatalog Catalog => field ??= new CatalogSnapshot(node.View, request.Database, request.Sql.Rights)
+    {
+        Path = Path,
+        IsForDump = DumpCatalog.IsWantedBy(request.Sql.Connection),
+    };
 
     private SearchPath Path => field ??= SessionSettings.PathOf(request.Sql.Connection, DatabaseSchemas.In(node.View, request.Database));
 
@@ -59,7 +65,26 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     public ReadBound BoundOf(SqlStatement statement) =>
         SystemTimeClause.BoundOf([statement], ReadBound.Strong, ParameterTypes, CreateContext(deducedTypes: []));
 
-    /// <summary>Does the same at the timestamp of the earlier definitions that were needed so far.</summary>
+    /// <summary>Evaluates the arguments of an EXECUTE, and returns them in the binary format of their types.</summary>
+    /// <exception cref="SqlException">An argument is wrong.</exception>
+    public ImmutableArray<Datum> ValuesOf(SessionStatement.Execute execute, ImmutableArray<int> oids)
+    {
+        var context = CreateContext(deducedTypes: []);
+        return [.. execute.Arguments.Zip(oids, (argument, oid) =>
+        {
+            var (type, bytes) = (TypeNames.FindByOid(oid)!, new ArrayBufferWriter<byte>());
+            var value = ExpressionCompiler.Evaluate(Binder.BindArgument(argument, type, context), context);
+            if (value.IsNull)
+            {
+                return Datum.Null;
+            }
+
+            type.Behavior.WriteBinary(bytes, value);
+            return Datum.FromBytes(bytes.WrittenSpan.ToArray());
+        })];
+    }
+
+    /// <summary>Does the same as <see cref="Bind()"/> at the timestamp of the earlier definitions that were needed so far.</summary>
     public PreparedPart Bind(PastDefinitions? past)
     {
         var context = CreateContext(FindSharedTypes());
@@ -140,10 +165,9 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         }
 
         var query = BindWithoutValues(types, deduction: null);
-        var columns = query.Copy is null ? query.Columns : [];
         return new(
             [.. request.Sql.Connection!.ParameterTypes.Select((oid, i) => ParameterTypes[i] == types[i] ? oid : TypeNames.Oid(types[i]))],
-            [.. columns.Select(static column => ResultShape.ColumnOf(column.Name, column.Type))],
+            query.Copy is null ? ResultShape.Of(query).ForConnections : [],
             ReturnsRows: query is { ReturnsRows: true, Copy: null })
         {
             Copy = query.Copy is { } copy ? CopyRows.FormOf(copy) : null,

@@ -23,13 +23,14 @@ internal sealed class PartPlan
         Queries = [.. part.Queries.Select(statement => new PreparedQuery(statement, catalog, parameterTypes, context, options))];
         (Casts, CallerRegion) = (context.ParameterCasts, catalog.CallerRegion);
         (Tables, UsedTables) = (TablesOf(Queries), PlanTables.Of(catalog.View, Queries));
-        Results = [.. Queries.Select(static query => new ResultShape([.. query.Columns.Select(static one => (one.Name, one.Type))]))];
+        Results = [.. Queries.Select(static query => ResultShape.Of(query))];
         FirstWritten = part.FirstWritten is { } first ? StoreCatalog.InfoOf(TableResolution.Find(first, catalog))
             : Queries.FirstOrDefault(static query => query.SetsSequences) is { } setting ? StoreCatalog.InfoOf(setting.SequenceTables[0])
             : null;
         ReadsRows = !Tables.IsEmpty && !part.Queries.All(static one => one is ExplainStatement { Analyze: false });
         ReadsAtMostOnce = Queries.Where(static query => !query.Tables.IsEmpty).ToArray() is [] or [{ ReadsAtMostOnce: true }];
         UsesSequences = Queries.Any(static query => query.UsesSequences);
+        ChangesSequences = Queries.Any(static query => query.ChangesSequences);
         SetsSequences = Queries.Any(static query => query.SetsSequences);
         LocksRows = Queries.Any(static query => query.LocksRows);
         Truncated = TablesOf(Queries.Where(static query => query.Truncates));
@@ -78,6 +79,9 @@ internal sealed class PartPlan
     public bool ReadsAtMostOnce { get; }
 
     public bool UsesSequences { get; }
+
+    /// <summary>False if the statements only read the state of their sequences.</summary>
+    public bool ChangesSequences { get; }
 
     /// <summary>True if a statement calls setval.</summary>
     public bool SetsSequences { get; }

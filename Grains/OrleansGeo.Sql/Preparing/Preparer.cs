@@ -39,6 +39,13 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
             : ((ReadBound.At)Pin(request.Scope, bound).Bound).Timestamp;
     }
 
+    /// <inheritdoc cref="PartBinding.ValuesOf"/>
+    public async Task<ImmutableArray<Datum>> ValuesOfAsync(PartRequest request, SessionStatement.Execute execute, ImmutableArray<int> oids)
+    {
+        var binding = BindingOf(request);
+        return await core.Host.ScanBesideAsync(() => binding.ValuesOf(execute, oids));
+    }
+
     /// <summary>Returns no error if statements can be executed in a database. The default one needs no record.</summary>
     public ValueTask<(DatabaseRecord? Database, GeoError? Error)> FindDatabaseAsync(RequestState scope, string database) =>
         database == CatalogSnapshot.DefaultDatabase

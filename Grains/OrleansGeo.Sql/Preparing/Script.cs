@@ -42,6 +42,14 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
     /// <summary>True if it calls a function of advisory locks. It is then not forwarded, and never runs as a stream.</summary>
     public bool CallsAdvisoryFunctions => AdvisoryUse != AdvisoryUse.None;
 
+    /// <summary>How its only statement calls set_config.</summary>
+    public SettingsUse SettingsUse => Statements switch
+    {
+        [QueryStatement query] => query.SettingsUse,
+        [ExplainStatement { Analyze: true } explain] => explain.Statement.SettingsUse,
+        _ => SettingsUse.None,
+    };
+
     /// <summary>True if it leaves changes of rows or of the schema when it succeeds, or sets a sequence.</summary>
     public bool Changes => !IsRolledBack && (FirstWritten is not null
         || Statements.Any(static one => one is QueryStatement { SetsSequences: true } or DefinitionStatement { Changes: true }));

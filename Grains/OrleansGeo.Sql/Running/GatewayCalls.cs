@@ -14,18 +14,20 @@ internal sealed class GatewayCalls(PartRun run)
     private readonly List<string> _warnings = [];
     private LiveReads? _live;
     private SessionCalls? _sessions;
+    private SettingCalls? _settings;
 
     /// <summary>The reads of the running statement.</summary>
     public LiveReads Live => _live ??= new(run);
 
     private SessionCalls Sessions => _sessions ??= new(Live, Warn);
 
-    /// <summary>Returns the value of one call. No argument is null.</summary>
+    /// <summary>Returns the value of one call. No argument of a strict function is null.</summary>
     /// <exception cref="SqlException">The call is wrong.</exception>
     /// <exception cref="StoreFailedException">The store could not answer.</exception>
     public Task<SqlValue> CallAsync(GatewayFunction function, SqlValue[] arguments) => function.Name switch
     {
         GatewayFunction.Sleep => SleepAsync(arguments[0].AsDouble),
+        GatewayFunction.SetConfig => Task.FromResult((_settings ??= new(run)).Call(arguments)),
         GatewayFunction.BackendPid => Sessions.OwnPidAsync(),
         GatewayFunction.BlockingPids => Sessions.BlockersAsync((int)arguments[0].AsInt64),
         GatewayFunction.CancelBackend => Sessions.EndAsync((int)arguments[0].AsInt64, terminates: false),
@@ -45,11 +47,15 @@ internal sealed class GatewayCalls(PartRun run)
         }
     }
 
-    /// <summary>Returns the result of the statement that has ended, with its warnings.</summary>
+    /// <summary>Returns the result of the statement that has ended, with its warnings and settings.</summary>
     public SqlResult Finish(SqlResult result)
     {
-        result = result with { Warnings = [.. result.Warnings, .. _live?.Warnings ?? [], .. _warnings] };
-        (_live, _sessions) = (null, null);
+        result = result with
+        {
+            Warnings = [.. result.Warnings, .. _live?.Warnings ?? [], .. _warnings],
+            Settings = _settings?.Changes ?? [],
+        };
+        (_live, _sessions, _settings) = (null, null, null);
         _warnings.Clear();
         return result;
     }

@@ -48,7 +48,7 @@ internal sealed record PartRequest(RequestState Scope, ExecuteSql Whole, ScriptP
 
     /// <summary>Returns null if the statements may change the sequences that they use, and lock the rows that they select.</summary>
     public GeoError? RefusalOf(PartPlan plan) =>
-        plan.UsesSequences ? RefusalOf("change a sequence") : plan.LocksRows ? RefusalOf("lock rows") : null;
+        plan.ChangesSequences ? RefusalOf("change a sequence") : plan.LocksRows ? RefusalOf("lock rows") : null;
 
     private GeoError? RefusalOf(string action) => CallerStore.RefusalOfWrites(Whole) ?? (!Part.IsReadOnly ? null
         : ErrorOf(new SqlException(SqlStates.ReadOnlyTransaction, $"a read-only transaction cannot {action}", Part.Offset)));

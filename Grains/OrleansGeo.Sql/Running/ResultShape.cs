@@ -1,18 +1,20 @@
+using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Catalog;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>The columns of a result, in the forms that callers need. All executions of a plan share it, on any thread.</summary>
-internal sealed class ResultShape((string Name, SqlType Type)[] columns)
+internal sealed class ResultShape((string Name, SqlType Type)[] columns, IReadOnlyList<ShownColumn?>? sources = null)
 {
     public SqlType[] Types { get; } = Array.ConvertAll(columns, static one => one.Type);
 
     public ImmutableArray<SqlResultColumn> ForRequests { get; } =
         [.. columns.Select(static one => new SqlResultColumn(one.Name, one.Type.Name))];
 
-    public ImmutableArray<SqlResultColumn> ForConnections { get; } = [.. columns.Select(static one => ColumnOf(one.Name, one.Type))];
+    public ImmutableArray<SqlResultColumn> ForConnections { get; } =
+        [.. columns.Select((one, i) => ColumnOf(one.Name, one.Type, PlaceOf(sources?[i])))];
 
-    /// <summary>Returns a column as a connection describes it.</summary>
-    public static SqlResultColumn ColumnOf(string name, SqlType type) =>
-        new(name, type.Name) { TypeOid = TypeNames.Oid(type), TypeModifier = WireTypes.ModifierOf(type) };
+    public static ResultShape Of(PreparedQuery query) => new([.. query.Columns.Select(static one => (one.Name, one.Type))], query.Sources);
 
     /// <summary>True if the columns have the types with these oids.</summary>
     public bool Has(ImmutableArray<int> oids)
@@ -27,4 +29,20 @@ internal sealed class ResultShape((string Name, SqlType Type)[] columns)
 
         return oids.Length == Types.Length;
     }
+
+    private static SqlResultColumn ColumnOf(string name, SqlType type, (long Table, int Number) place) => new(name, type.Name)
+    {
+        TypeOid = TypeNames.Oid(type),
+        TypeModifier = WireTypes.ModifierOf(type),
+        TableOid = (int)place.Table,
+        ColumnNumber = place.Number,
+    };
+
+    private static (long Table, int Number) PlaceOf(ShownColumn? source) => source switch
+    {
+        ShownColumn.Stored(var table, var position) when StoreCatalog.InfoOf(table) is var info && position < info.ColumnIds.Length =>
+            (ObjectOids.Of(info.Identity), CatalogTable.NumberOf(info, position)),
+        ShownColumn.OfSystem(var table, var position) when position < table.Visible.Length => (table.Oid, position + 1),
+        _ => default,
+    };
 }

@@ -91,6 +91,14 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         int? commitIn = run.Commit switch { CommitCause.None => null, CommitCause.EndOfBatch => BatchResults.AtEnd, _ => _at.Index };
         _results.Add(run.Queries, results, error is null ? null : Reported(error), commitIn);
         State.NoteSequences(run.Queries, outcomes);
+        foreach (var result in results)
+        {
+            foreach (var (name, value, isLocal) in result.Settings)
+            {
+                State.Execute(new SessionStatement.Set("SET", name, value, isLocal));
+            }
+        }
+
         if (outcomes.IsPaused)
         {
             _results.Pause();
@@ -116,6 +124,21 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     {
         State.SetSystemTime(at);
         Completed(_at.Statement is TransactionStatement begin ? State.Begin(begin) : State.Execute((SessionStatement)_at.Statement));
+    }
+
+    /// <summary>Takes the statement that an EXECUTE names, with its arguments.</summary>
+    public void Bound(SqlPreparedStatement prepared, ScriptPart part, ImmutableArray<Datum> arguments)
+    {
+        var text = TextOf(prepared.Text);
+        var connection = text.Connection! with
+        {
+            ParameterTypes = prepared.Description.ParameterTypes,
+            ResultTypes = _at.Command.ResultTypes is [_, ..] described ? described
+                : [.. prepared.Description.Columns.Select(static column => column.TypeOid)],
+        };
+        _at.Query = new(
+            _at.Index, Start: 0, text with { Parameters = arguments, Connection = connection },
+            State.IsReadOnly ? part with { IsReadOnly = true } : part);
     }
 
     /// <summary>Ends the batch at a COPY, which continues with the batch that has its data.</summary>
@@ -173,7 +196,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
             var timed when SystemTimeClause.Of(timed) is not null => _queued.Count > 0
                 ? Run(CommitCause.None)
                 : new SessionAction.FindSystemTime(TextOf(_at.Command.Text), _at.Parsed, timed),
-            DefinitionStatement { Changes: false } or SessionStatement.LockTable when State.SystemTime is not null =>
+            DefinitionStatement { Changes: false } or SessionStatement.LockTable { IsShared: false } when State.SystemTime is not null =>
                 throw SqlException.Unsupported("this statement in a transaction with AS OF SYSTEM TIME", _at.Statement.Offset),
             TransactionStatement control => Control(control),
             DefinitionStatement definition => Define(definition),
@@ -182,6 +205,12 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
                 ? new SessionAction.LockTables(TextOf(_at.Command.Text), new(_at.Index, _at.Start, TextOf(_at.Text), alone), locking)
                 : new SessionAction.Parse(_at.Text),
             SessionStatement.RollBackTo back => RollBackTo(back),
+            SessionStatement.Execute when _at.Query is { } bound => Queue(bound.Part),
+            SessionStatement.Execute when _results.IsFull => batch.MayPause ? Pause() : throw RequestRun.ResultTooLarge(),
+            SessionStatement.Prepare or SessionStatement.Execute =>
+                new SessionAction.UsePrepared(TextOf(_at.Command.Text), _at.Parsed, (SessionStatement)_at.Statement),
+            SessionStatement.Cleanup or SessionStatement.DiscardAll when State.Session.Link?.Prepared is not null =>
+                new SessionAction.Deallocate(State.Execute((SessionStatement)_at.Statement)),
             var other => Complete(ConnectionRows.Of(State.Execute((SessionStatement)other), _at.Command.BinaryColumns)),
         };
     }
@@ -195,6 +224,12 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
 
         // Such a statement runs by itself. So no other is repeated with it, and the next one sees what the last holder has written.
         if (_queued is [{ Part.CallsAdvisoryFunctions: true }] || (_queued.Count > 0 && part.CallsAdvisoryFunctions))
+        {
+            return Run(CommitCause.None);
+        }
+
+        // A statement takes the settings with it.
+        if (_queued is [.., { Part.SettingsUse: not SettingsUse.None }])
         {
             return Run(CommitCause.None);
         }

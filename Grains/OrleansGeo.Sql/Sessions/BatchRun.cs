@@ -83,6 +83,8 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         SessionAction.DescribeCopy copy => DescribeAsync(copy.Query),
         SessionAction.Define define => DefineAsync(define),
         SessionAction.LockTables locking => LockTablesAsync(locking),
+        SessionAction.UsePrepared use => new(new PreparedStatements(sql, _machine).UseAsync(PartOf(use.Sql, use.Part), use.Statement)),
+        SessionAction.Deallocate deallocate => DeallocateAsync(deallocate.Result),
         SessionAction.RollBack => new(Transaction.RollBackAsync()),
         SessionAction.ReleaseRows release => ReleaseRowsAsync(release.Result),
         SessionAction.ReleaseTables release => new(sql.TableLocks.ReleaseAsync(release.Locks)),
@@ -90,6 +92,12 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     };
 
     private async ValueTask ParseAsync(string text) => _machine.Parsed((await sql.Scripts.ParseAsync(text, isPart: true))[0]);
+
+    private ValueTask DeallocateAsync(SqlResult result)
+    {
+        new PreparedStatements(sql, _machine).Deallocate(result);
+        return default;
+    }
 
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     private async ValueTask RunAsync(SessionAction.Run run)
@@ -170,6 +178,11 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         if (await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, "a block has AS OF SYSTEM TIME", "sql") is { } early)
         {
             throw new StoreFailedException(SqlErrors.WithState(early, SqlStates.WrongObjectState));
+        }
+
+        if (find.Statement is SessionStatement.SetModes { ImportsSnapshot: true, Modes.AsOfSystemTime: LiteralSyntax id })
+        {
+            await SnapshotImport.AdmitAsync(sql.Core, scope, _machine.State, id);
         }
 
         _machine.FoundSystemTime(await sql.Preparer.FindSystemTimeAsync(PartOf(find.Sql, find.Part), find.Statement));

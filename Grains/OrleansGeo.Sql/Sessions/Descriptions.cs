@@ -9,6 +9,12 @@ internal sealed class Descriptions(SqlServices sql)
 {
     public async Task<GeoResult<SqlDescription>> DescribeAsync(RequestState scope, DescribeSql request)
     {
+        if (request.Session is { Link.Prepared: not null, Status: not SqlSessionStatus.Failed }
+            && await FindPreparedAsync(request) is { } prepared)
+        {
+            return scope.Ok(prepared.Description with { ParameterTypes = request.ParameterTypes });
+        }
+
         // Only the node of a block knows the tables of its draft.
         if (request.Session.Block is { Transaction.Node: var node } block)
         {
@@ -35,6 +41,20 @@ internal sealed class Descriptions(SqlServices sql)
     {
         var count = StatementParameters.NumbersIn(request.Text).Append(request.ParameterTypes.Length).Max();
         return [.. request.ParameterTypes, .. new int[count - request.ParameterTypes.Length]];
+    }
+
+    // A mistake is reported when the text is bound.
+    private async Task<SqlPreparedStatement?> FindPreparedAsync(DescribeSql request)
+    {
+        try
+        {
+            var part = (await sql.Scripts.ParseWithLiteralsAsync(request.Text, isPart: true))[0];
+            return part.Statements is [SessionStatement.Execute execute] ? PreparedStatements.Find(request.Session, execute) : null;
+        }
+        catch (SqlException)
+        {
+            return null;
+        }
     }
 
     private async Task<GeoResult<SqlDescription>> AskAsync(RequestState scope, NodeId node, DescribeSql request)

@@ -28,9 +28,16 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
     {
         var statement = action.Statement;
         Check(statement);
+        if (statement.IsShared)
+        {
+            // No change of a table affects a block in the past.
+            await (state.SystemTime is null ? StepAsync(action) : BlockTables.FindAsync(sql.Core, scope, request, statement));
+            return new([], []) { Command = statement.Tag };
+        }
+
         var waitMax = statement.NoWait ? TimeSpan.Zero : SessionSettings.DurationOf(state.Changed, SessionSettings.LockTimeout);
         var (closes, isFirst) = (await sql.HasDraftsAsync(scope), state.Block is { Transaction: null, Savepoints.IsEmpty: true });
-        await (closes ? CloseAsync(action) : Task.CompletedTask);
+        await (closes ? StepAsync(action) : Task.CompletedTask);
         StepErrors.Require(await sql.Core.RefreshSystemAsync(scope));
 
         // Other sessions cannot use a name that the block has given.
@@ -48,7 +55,7 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
             await transaction.RollBackAsync();
             state.ForgetTransaction();
             Require(await TakeRecordsAsync(scope, tables, waitMax));
-            await CloseAsync(action);
+            await StepAsync(action);
         }
         else if (closes && !isFirst && !(waitMax <= s_deadlockTime) && await TakeRecordsAsync(scope, tables, s_deadlockTime) is { } kept)
         {
@@ -79,10 +86,10 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
             throw SessionSettings.NotOptimistic(statement.Tag);
         }
 
-        StepErrors.Require(CallerStore.RefusalOfWrites(request));
+        StepErrors.Require(statement.IsShared ? null : CallerStore.RefusalOfWrites(request));
     }
 
-    private async Task CloseAsync(SessionAction.LockTables action)
+    private async Task StepAsync(SessionAction.LockTables action)
     {
         if ((await transaction.RunAsync(new([action.Query], CommitCause.None, MayStream: false))).Error is { } error)
         {

@@ -39,15 +39,23 @@ internal static class PostgresSettings
         Number("join_collapse_limit", "8", 1, int.MaxValue),
         Number("max_parallel_maintenance_workers", "2", 0, 1024),
         Number("max_parallel_workers_per_gather", "2", 0, 1024),
+
+        // Dumps set these. PostgreSQL has transaction_timeout from version 17.
+        Flag("escape_string_warning", "on"),
+        OneOf("xmloption", "content", "document"),
+        Only("default_table_access_method", "heap"),
+        Only("default_tablespace", "", "pg_default"),
+        Only("default_with_oids", "off", "false"),
+        Only("transaction_timeout", "0"),
     ];
 
     /// <summary>The other settings that a session of PostgreSQL can change.</summary>
     public static FrozenSet<string> OfSession { get; } = Identifiers.Words("""
         allow_in_place_tablespaces allow_system_table_mods array_nulls backend_flush_after backslash_quote backtrace_functions
         client_connection_check_interval commit_delay commit_siblings compute_query_id cursor_tuple_fraction deadlock_timeout
-        debug_discard_caches debug_pretty_print debug_print_parse debug_print_plan debug_print_rewritten default_table_access_method
-        default_tablespace default_text_search_config default_toast_compression default_transaction_deferrable default_with_oids
-        dynamic_library_path effective_io_concurrency escape_string_warning exit_on_error extension_destdir geqo_effort geqo_generations
+        debug_discard_caches debug_pretty_print debug_print_parse debug_print_plan debug_print_rewritten
+        default_text_search_config default_toast_compression default_transaction_deferrable
+        dynamic_library_path effective_io_concurrency exit_on_error extension_destdir geqo_effort geqo_generations
         geqo_pool_size geqo_seed geqo_selection_bias geqo_threshold gin_fuzzy_search_limit gin_pending_list_limit hash_mem_multiplier
         idle_session_timeout ignore_checksum_failure jit_above_cost jit_dump_bitcode jit_inline_above_cost jit_optimize_above_cost
         lc_messages lc_monetary lc_numeric lc_time lo_compat_privileges local_preload_libraries log_duration log_error_verbosity
@@ -62,7 +70,7 @@ internal static class PostgresSettings
         transform_null_equals update_process_title vacuum_cost_delay vacuum_cost_limit vacuum_cost_page_dirty vacuum_cost_page_hit
         vacuum_cost_page_miss vacuum_failsafe_age vacuum_freeze_min_age vacuum_freeze_table_age vacuum_multixact_failsafe_age
         vacuum_multixact_freeze_min_age vacuum_multixact_freeze_table_age wal_compression wal_consistency_checking wal_init_zero wal_recycle
-        wal_sender_timeout wal_skip_threshold xmlbinary xmloption zero_damaged_pages
+        wal_sender_timeout wal_skip_threshold xmlbinary zero_damaged_pages
         """);
 
     /// <summary>The other settings that a session of PostgreSQL can only read.</summary>
@@ -79,7 +87,7 @@ internal static class PostgresSettings
         krb_server_keyfile lc_ctype listen_addresses log_autovacuum_min_duration log_checkpoints log_connections log_destination
         log_directory log_disconnections log_file_mode log_filename log_hostname log_line_prefix log_recovery_conflict_waits
         log_rotation_age log_rotation_size log_startup_progress_interval log_timezone log_truncate_on_rotation logging_collector
-        max_connections max_files_per_process max_function_args max_index_keys max_locks_per_transaction max_logical_replication_workers
+        max_connections max_files_per_process max_function_args max_locks_per_transaction max_logical_replication_workers
         max_pred_locks_per_page max_pred_locks_per_relation max_pred_locks_per_transaction max_prepared_transactions max_replication_slots
         max_slot_wal_keep_size max_standby_archive_delay max_standby_streaming_delay max_sync_workers_per_subscription max_wal_senders
         max_wal_size max_worker_processes min_dynamic_shared_memory min_wal_size old_snapshot_threshold port post_auth_delay pre_auth_delay
@@ -105,4 +113,7 @@ internal static class PostgresSettings
         windows1253 windows1254 windows1255 windows1256 windows1257 windows1258 windows866 windows874 windows932 windows936 windows949
         windows950
         """);
+
+    private static Setting Only(string name, params string[] values) =>
+        OneOf(name, values) with { Accepted = $"\"{values[0]}\"", IsValidInPostgres = static _ => true };
 }

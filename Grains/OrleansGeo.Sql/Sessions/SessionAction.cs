@@ -53,6 +53,12 @@ internal abstract record SessionAction
     /// <summary>Execute LOCK TABLE; see <see cref="BatchMachine.Completed"/>.</summary>
     public sealed record LockTables(SqlText Sql, SessionQuery Query, SessionStatement.LockTable Statement) : SessionAction;
 
+    /// <summary>Execute PREPARE, or bind EXECUTE; see <see cref="BatchMachine.Completed"/> and <see cref="BatchMachine.Bound"/>.</summary>
+    public sealed record UsePrepared(SqlText Sql, ScriptPart Part, SessionStatement Statement) : SessionAction;
+
+    /// <summary>Remove the prepared statements that a result names, and then pass it to <see cref="BatchMachine.Completed"/>.</summary>
+    public sealed record Deallocate(SqlResult Result) : SessionAction;
+
     /// <summary>Discard the open transaction; see <see cref="SessionState.NoteRollback"/>.</summary>
     public sealed record RollBack : SessionAction;
 

@@ -10,7 +10,8 @@ namespace OrleansGeo.Sql;
 internal sealed record SessionQuery(int Command, int Start, SqlText Sql, ScriptPart Part)
 {
     public bool Writes =>
-        Part.FirstWritten is not null || Part.Statements[0] is DefinitionStatement { Changes: true } or SessionStatement.LockTable;
+        Part.FirstWritten is not null
+        || Part.Statements[0] is DefinitionStatement { Changes: true } or SessionStatement.LockTable { IsShared: false };
 
     /// <summary>True if it may change the result of currval.</summary>
     public bool MayTakeValues =>

@@ -23,7 +23,7 @@ internal static class SessionSettings
     public const string Optimistic = "geo.optimistic_transactions";
     public const string RoundTrips = "geo.round_trips";
     public const string Levels = "geo.isolation_levels";
-    public const string SystemTime = "geo.system_time";
+    public const string SystemTime = SessionFunctions.SystemTime;
 
     /// <summary>The maximum number of settings that a connection changes.</summary>
     public const int CountMax = 100;
@@ -59,6 +59,7 @@ internal static class SessionSettings
         new("lc_collate", "C.utf8"),
         Duration(LockTimeout, "0"),
         new("max_identifier_length", "63"),
+        new("max_index_keys", "32"),
         new(SearchPath.Setting, SearchPath.DefaultText, static list => SearchPath.TrySplit(list) is null ? null : list, "a list of names"),
         new("server_encoding", "UTF8") { IsReported = true },
         new("server_version", "15.0") { IsReported = true },

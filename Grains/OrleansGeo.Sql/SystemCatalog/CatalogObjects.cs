@@ -123,6 +123,8 @@ internal sealed class CatalogSequence(long oid, string name, ColumnSpec counter,
 {
     public CatalogColumn? Owner => field ??= findOwner();
 
+    public string? Comment { get; init; }
+
     public ColumnSequence Spec => counter.Sequence!;
 
     public SqlType Type => RowLayout.TypeOf(counter).Sql;

@@ -19,11 +19,16 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     public SearchPath Path { get; init; } = SearchPath.Public;
 
-    public DatabaseObjects Objects => field ??= DatabaseObjects.Of(view, database);
+    /// <inheritdoc cref="DatabaseObjects.IsForDump"/>
+    public bool IsForDump { get; init; }
+
+    public DatabaseObjects Objects => field ??= DatabaseObjects.Of(view, database, IsForDump);
 
     public IReadOnlyList<BuiltInObject> Schemas => Objects.Schemas;
 
     public bool IsAdministrator => rights.Everywhere == RightLevel.Admin;
+
+    public bool MayDefine => rights.Include(database, new(RightLevel.Admin, database));
 
     /// <summary>Those of <see cref="Databases"/> that have defaults for settings.</summary>
     public IEnumerable<(long Oid, DatabaseSpec Spec)> DatabasesWithSettings => view.Databases.Values
@@ -40,7 +45,7 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     public long? FindRelation(string text)
     {
-        var name = RelationNames.Parse(text, offset: 0);
+        var name = RelationNames.Parse(text, offset: 0, QualifiedNames.NameOf(database));
         return name.Schema is { } schema && !Objects.SchemaOids.ContainsKey(schema.Text)
             ? throw new SqlException(SqlStates.UndefinedSchema, $"schema \"{schema.Text}\" does not exist")
             : Find(name.Schema?.Text, name.Name.Text)?.Oid;
@@ -66,6 +71,18 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     public string? DescribeConstraint(long oid, bool isPretty) =>
         Objects.ConstraintsByOid.GetValueOrDefault(oid) is { } constraint ? DefinitionTexts.Of(constraint, isPretty, this) : null;
+
+    public string? NameOfOwnedSequence(string table, string column)
+    {
+        var relation = Objects.RelationsByOid[FindRelation(table)
+            ?? throw new SqlException(SqlStates.UndefinedTable, $"relation \"{ValueLimits.Excerpt(table)}\" does not exist")];
+        var owner = relation.Columns.FirstOrDefault(one => one.Name == column) ?? throw new SqlException(
+            SqlStates.UndefinedColumn, $"column \"{ValueLimits.Excerpt(column)}\" of relation \"{relation.Name}\" does not exist");
+        return Objects.Dependencies.ByReferenced[relation.Oid].Where(one => one.Referenced.Column == owner.Number)
+            .SelectMany(one => Objects.RelationsWith(one.Dependent.Oid)).OfType<CatalogSequence>().FirstOrDefault()?.QualifiedName;
+    }
+
+    public string? DescribeNotedType(long modifier) => Objects.Dump?.DescribeType(modifier);
 
     public string? CommentOf(long oid, long column, string? table) =>
         Objects.Comments[(oid, column)].FirstOrDefault(one => (table ?? one.Table) == one.Table)?.Text;

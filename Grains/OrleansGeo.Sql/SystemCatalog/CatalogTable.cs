@@ -9,9 +9,12 @@ internal sealed class CatalogTable : CatalogRelation
     // The system columns of PostgreSQL have the numbers -1 to -6.
     private const int FirstHiddenNumber = -7;
 
-    public CatalogTable(TableInfo info, ObjectOids oids) : base(
+    private readonly bool _isForDump;
+
+    public CatalogTable(TableInfo info, ObjectOids oids, bool isForDump) : base(
         ObjectOids.Of(info.Identity), QualifiedNames.SchemaOf(info.Spec.Name), QualifiedNames.LocalOf(info.Spec.Name), RelationKind.Table)
     {
+        _isForDump = isForDump;
         var spec = Spec = (Info = info).Spec;
         IEnumerable<(IndexSpec Spec, long Id)> indexes = spec.Indexes.Zip(info.IndexStates)
             .Where(static index => index.Second.Phase == IndexPhase.Ready).Select(static index => (index.First, index.Second.Id));
@@ -54,6 +57,13 @@ internal sealed class CatalogTable : CatalogRelation
     /// <summary>In PostgreSQL both tables of a foreign key have triggers, and psql looks for such keys only then.</summary>
     public bool HasTriggers => !Spec.ForeignKeys.IsEmpty || !Info.Referrers.IsEmpty;
 
+    /// <summary>Returns the attnum of the column at a position. A dropped column leaves a gap in the numbers, as in PostgreSQL.</summary>
+    public static int NumberOf(TableInfo table, int position)
+    {
+        var hidden = table.Spec.Columns.Take(position).Count(static column => column.Hidden);
+        return table.Spec.Columns[position].Hidden ? FirstHiddenNumber - hidden : table.ColumnIds[position] - hidden;
+    }
+
     public CatalogColumn ColumnOf(string name) => Columns[Info.IndexOf(name)];
 
     public CatalogColumn ColumnWithId(int id) => Columns[Info.ColumnIds.IndexOf(id)];
@@ -63,16 +73,17 @@ internal sealed class CatalogTable : CatalogRelation
         check.Expression, Spec.Name,
         [.. Columns.Select(static column => new SqlColumn(column.Name, column.Type, !column.IsRequired))]);
 
-    // A dropped column leaves a gap in the numbers, as in PostgreSQL.
+    // pg_dump accepts no gaps in the numbers, and must see the values of hidden columns. PostgreSQL gives no region to a new row.
     protected override IEnumerable<CatalogColumn> ListColumns()
     {
-        var (hidden, byRow) = (0, Spec.Locality as TableLocality.RegionalByRow);
-        foreach (var (column, id) in Spec.Columns.Zip(Info.ColumnIds))
+        var (dumped, byRow) = (0, Spec.Locality as TableLocality.RegionalByRow);
+        foreach (var (position, column) in Spec.Columns.Index())
         {
             var isRegion = byRow?.Column == column.Name;
-            yield return new(this, column.Hidden ? FirstHiddenNumber - hidden++ : id - hidden, column.Name, RowLayout.TypeOf(column).Sql)
+            var number = _isForDump && !PrimaryKeys.IsRowId(column) ? ++dumped : NumberOf(Info, position);
+            yield return new(this, number, column.Name, RowLayout.TypeOf(column).Sql)
             {
-                IsRequired = !column.Nullable || Info.IsKey(column.Name) || isRegion,
+                IsRequired = Info.IsKey(column.Name) || (isRegion ? !(_isForDump && column.Hidden) : !column.Nullable),
                 Spec = column,
                 Rule = isRegion ? byRow!.As : null,
             };

@@ -11,7 +11,7 @@ namespace OrleansGeo.Sql;
 internal sealed class DatabaseObjects
 {
     // The key is the collection of the tables, which views share until a table changes. No value refers to a view.
-    private static readonly ConditionalWeakTable<object, ConcurrentDictionary<string, DatabaseObjects>> s_shared = [];
+    private static readonly ConditionalWeakTable<object, ConcurrentDictionary<(string, bool), DatabaseObjects>> s_shared = [];
 
     private readonly ImmutableSortedDictionary<(string, string), TableRecord> _records;
     private readonly string _database;
@@ -19,18 +19,32 @@ internal sealed class DatabaseObjects
     private readonly Lazy<List<CatalogTable>> _tables;
     private readonly Lazy<List<CatalogConstraint>> _constraints;
 
-    private DatabaseObjects(SystemView view, string database, DatabaseSpec? spec)
+    private DatabaseObjects(SystemView view, string database, DatabaseSpec? spec, bool isForDump)
     {
-        (_records, _database, _spec) = (view.Tables, database, spec);
+        (_records, _database, _spec, IsForDump) = (view.Tables, database, spec, isForDump);
         Graph = new(view.Dependencies, database, name => _records[(_database, name)].Info);
 
         // The foreign keys take their oids after all tables have taken theirs.
         var oids = new ObjectOids();
-        _tables = new(() => [.. Stored(areSequences: false).Select(table => new CatalogTable(table, oids))]);
+        _tables = new(() => [.. Stored(areSequences: false).Select(table => new CatalogTable(table, oids, isForDump))]);
         _constraints = new(() => [.. Tables.SelectMany(static table => table.Constraints), .. ListForeignKeys(oids)]);
     }
 
     public ObjectGraph Graph { get; }
+
+    /// <summary>True if the objects are shown as <see cref="DumpCatalog"/> describes.</summary>
+    public bool IsForDump { get; }
+
+    /// <summary>Null unless <see cref="IsForDump"/>.</summary>
+    public DumpCatalog? Dump => IsForDump ? field ??= new(Tables) : null;
+
+    /// <summary>A dump creates only the extensions that its tables need.</summary>
+    public IEnumerable<BuiltInExtension> Extensions => !IsForDump ? BuiltInExtension.All
+        : BuiltInExtension.All.Intersect(Tables.SelectMany(static table => DumpCatalog.ExtensionsOf(table.Spec)));
+
+    public string ExtensionSchema => SchemaOids.ContainsKey(QualifiedNames.Public) ? QualifiedNames.Public : BuiltInObjects.CatalogSchema;
+
+    public CatalogDependencies Dependencies => field ??= new(this);
 
     public IReadOnlyList<BuiltInObject> Schemas => field ??= ListSchemas();
 
@@ -84,15 +98,16 @@ internal sealed class DatabaseObjects
     private Dictionary<long, CatalogTable> TablesById => field ??= Tables.ToDictionary(static one => one.Info.Id);
 
     /// <summary>Returns the same instance for all views that have the same tables and the same definition of the database.</summary>
-    public static DatabaseObjects Of(SystemView view, string database)
+    public static DatabaseObjects Of(SystemView view, string database, bool isForDump = false)
     {
         if (view.Databases.GetValueOrDefault(database)?.Spec is not { } spec)
         {
-            return new(view, database, spec: null);
+            return new(view, database, spec: null, isForDump);
         }
 
-        return s_shared.GetValue(view.Tables, static _ => new(StringComparer.Ordinal)).AddOrUpdate(
-            database, _ => new(view, database, spec), (_, known) => ReferenceEquals(known._spec, spec) ? known : new(view, database, spec));
+        return s_shared.GetValue(view.Tables, static _ => []).AddOrUpdate(
+            (database, isForDump), _ => new(view, database, spec, isForDump),
+            (_, known) => ReferenceEquals(known._spec, spec) ? known : new(view, database, spec, isForDump));
     }
 
     /// <summary>Returns the relation with an oid, if there is one.</summary>
@@ -100,15 +115,22 @@ internal sealed class DatabaseObjects
 
     private IEnumerable<CatalogComment> ListComments() =>
     [
-        .. (_spec?.SchemaComments ?? DatabaseSpec.NoTexts)
-            .Select(one => new CatalogComment(SchemaOids[one.Key], "pg_namespace", one.Value)),
+        .. SchemaComments().Select(one => new CatalogComment(SchemaOids[one.Key], "pg_namespace", one.Value)),
         .. Tables.Select(static table => new CatalogComment(table.Oid, "pg_class", table.Spec.Comment)),
         .. Tables.Where(static table => table.Spec.Columns.Any(static column => column.Comment is not null))
             .SelectMany(static table => table.Columns)
             .Select(static column => new CatalogComment(column.Relation.Oid, "pg_class", column.Spec!.Comment, column.Number)),
+        .. Sequences.Select(static sequence => new CatalogComment(sequence.Oid, "pg_class", sequence.Comment)),
         .. Indexes.Select(static index => new CatalogComment(index.Oid, "pg_class", index.Spec.Comment)),
         .. Constraints.Select(static one => new CatalogComment(one.Oid, "pg_constraint", one.Comment)),
     ];
+
+    private ImmutableSortedDictionary<string, string> SchemaComments()
+    {
+        var comments = _spec?.SchemaComments ?? DatabaseSpec.NoTexts;
+        return IsForDump && SchemaOids.ContainsKey(QualifiedNames.Public) && !comments.ContainsKey(QualifiedNames.Public)
+            ? comments.Add(QualifiedNames.Public, DumpCatalog.PublicComment) : comments;
+    }
 
     private List<BuiltInObject> ListSchemas()
     {
@@ -125,7 +147,7 @@ internal sealed class DatabaseObjects
         var oids = new ObjectOids();
         return
         [
-            .. Tables.SelectMany(table => table.Columns.Where(static column => column.HasDefault)
+            .. Tables.SelectMany(table => table.Columns.Where(column => column.HasDefault && (column.Number > 0 || !IsForDump))
                 .Select(column => (oids.Take(table.Info, $"default {column.Number}"), column))),
         ];
     }
@@ -135,7 +157,10 @@ internal sealed class DatabaseObjects
         .Where(table => SequenceObjects.Is(table.Spec) == areSequences).OrderBy(static table => table.Id);
 
     private CatalogSequence SequenceOf(TableInfo sequence) => new(
-        ObjectOids.Of(sequence.Identity), sequence.Spec.Name, sequence.Spec.Columns[0], () => OwnerOf(sequence));
+        ObjectOids.Of(sequence.Identity), sequence.Spec.Name, sequence.Spec.Columns[0], () => OwnerOf(sequence))
+    {
+        Comment = sequence.Spec.Comment,
+    };
 
     private CatalogColumn? OwnerOf(TableInfo sequence) =>
         Graph.OwnersOf(ObjectId.Of(sequence)).Select(owner => TablesById[owner.Record.Id].Columns[owner.Position]).FirstOrDefault();
@@ -150,11 +175,11 @@ internal sealed class DatabaseObjects
             Reference = new(key, parent),
         };
 
-    // The oids of PostgreSQL's own tables are below 10,000. Higher ones are its views.
     private sealed class SystemRelation(SystemTable table)
-        : CatalogRelation(table.Oid, table.Schema, table.Name, table.Oid < 10_000 ? RelationKind.Table : RelationKind.View)
+        : CatalogRelation(
+            table.Oid, table.Schema, table.Name, table.Oid < SystemTable.FirstViewOid ? RelationKind.Table : RelationKind.View)
     {
         protected override IEnumerable<CatalogColumn> ListColumns() =>
-            table.Columns.Select((column, i) => new CatalogColumn(this, i + 1, column.Name, column.Type));
+            table.Visible.Select((column, i) => new CatalogColumn(this, i + 1, column.Name, column.Type));
     }
 }

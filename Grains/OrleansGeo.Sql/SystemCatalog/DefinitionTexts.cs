@@ -14,6 +14,8 @@ internal static class DefinitionTexts
     {
         { Reference: var (key, parent) } => TablePrinter.ForeignKeyOf(key, catalog.NameOf(parent)),
         { Index: { } index } => $"{KeywordsOf(constraint.Kind)} {ListsOf(index, isPretty)}",
+        { Check.Expression: var written } when catalog.IsForDump =>
+            $"CHECK ({DumpCatalog.Qualified(written, catalog.Objects.ExtensionSchema)})",
         _ => $"{KeywordsOf(constraint.Kind)} ({OfCondition(constraint, isPretty)})",
     };
 
@@ -55,6 +57,8 @@ internal static class DefinitionTexts
             OfNextValue(catalog.NameOf(table.Sequences.First(one => one.Owner!.Name == column.Name))),
         { Spec: { UsedSequence: not null } spec, Relation: CatalogTable } =>
             catalog.NameOfSequenceIn(spec) is { } name ? OfNextValue(name) : spec.DefaultFunction,
+        { Spec.DefaultFunction: { } text } when catalog.IsForDump =>
+            TablePrinter.DefaultOf(DumpCatalog.Qualified(text, catalog.Objects.ExtensionSchema)),
         { Spec.DefaultFunction: { } text } => OfComputedDefault(text, column.Type),
         { Spec: { Default: { IsNull: false } value } spec } => OfFixedDefault(RowLayout.TypeOf(spec).ToSql(value, new()), column.Type),
         _ => null,

@@ -10,7 +10,10 @@ internal static class InformationSchema
     private const int SecondDigits = 6;
 
     public static SystemTable[] Create() =>
-        [Schemas(), Tables(), Columns(), Constraints(), Checks(), References(), KeyColumns(), ConstraintColumns()];
+    [
+        Schemas(), Tables(), Views(), Columns(), Constraints(), Checks(), References(), KeyColumns(), ConstraintColumns(),
+        ConstraintTables(),
+    ];
 
     private static string YesOrNo(bool value) => value ? "YES" : "NO";
 
@@ -53,6 +56,17 @@ internal static class InformationSchema
             .WithConstant("NO", "is_typed")
             .WithNameKey("table_name", static (objects, name) => TablesOf(objects.RelationsByName[name]))
             .Of(static catalog => TablesOf(catalog.Objects.Relations));
+
+    private static SystemTable Views() =>
+        new SystemTableBuilder<CatalogRelation>(13483, "information_schema.views", """
+            table_catalog table_schema table_name:name view_definition check_option is_updatable is_insertable_into is_trigger_updatable
+            is_trigger_deletable is_trigger_insertable_into:varchar
+            """)
+            .WithTable(static view => view)
+            .WithConstant("NONE", "check_option")
+            .WithConstant(
+                "NO", "is_updatable", "is_insertable_into", "is_trigger_updatable", "is_trigger_deletable", "is_trigger_insertable_into")
+            .Of(static catalog => catalog.Objects.Relations.Where(static one => one.Kind == RelationKind.View));
 
     private static IEnumerable<CatalogRelation> TablesOf(IEnumerable<CatalogRelation> relations) =>
         relations.Where(static one => one.Kind is RelationKind.Table or RelationKind.View);
@@ -172,6 +186,14 @@ internal static class InformationSchema
             .WithConstraint(static use => (use.Key.Table.Schema, use.Key.Name))
             .WithNameKey("table_name", static (objects, name) => UsedColumnsOf(objects.ConstraintsByUsedTableName[name]))
             .OfConstraints(UsedColumnsOf);
+
+    private static SystemTable ConstraintTables() =>
+        new SystemTableBuilder<CatalogConstraint>(13305, "information_schema.constraint_table_usage", """
+            table_catalog table_schema table_name constraint_catalog constraint_schema constraint_name:name
+            """)
+            .WithTable(static one => one.Reference?.Parent ?? one.Table)
+            .WithConstraint(static one => (one.Table.Schema, one.Name))
+            .OfConstraints(static all => all.Where(static one => one.Check is null));
 
     private static IEnumerable<(CatalogConstraint Key, CatalogColumn Column)> UsedColumnsOf(IEnumerable<CatalogConstraint> all) =>
         all.SelectMany(static one => (one.Reference?.Columns ?? one.Columns).Select(column => (one, column)));

@@ -5,8 +5,6 @@ namespace OrleansGeo.Sql;
 /// <summary>The tables of pg_catalog that describe the tables of the database and their parts.</summary>
 internal static class RelationTables
 {
-    private const long ClassesOid = 1259;
-
     public static SystemTable[] Create() =>
         [Classes(), Attributes(), Defaults(), Indexes(), Constraints(), Sequences(), Dependencies(), Comments(), TableList(), IndexList()];
 
@@ -21,7 +19,7 @@ internal static class RelationTables
             .With("relname", static one => one.Name)
             .WithCatalog("relnamespace", static (one, catalog) => catalog.Objects.SchemaOids[one.Schema])
             .With("relam", static one =>
-                one.Kind switch { RelationKind.Table => ServerTables.HeapOid, RelationKind.Index => ServerTables.BtreeOid, _ => 0 })
+                one.Kind switch { RelationKind.Table => ServerTables.HeapOid, RelationKind.Index => BuiltInObjects.BtreeOid, _ => 0 })
             .With("relhasindex", static one => one is CatalogTable { Indexes.IsEmpty: false })
             .With("relkind", static one => one.Kind)
             .With("relnatts", static one => one.Columns.Select(static column => column.Number).Append(0).Max())
@@ -46,7 +44,8 @@ internal static class RelationTables
             .With("attlen", static column => column.Type.Behavior.Length)
             .With("attnum", static column => column.Number)
             .With("attndims", static column => column.Type.Element is null ? 0 : 1)
-            .With("atttypmod", static column => WireTypes.ModifierOf(column.Type))
+            .WithCatalog("atttypmod", static (column, catalog) =>
+                catalog.Objects.Dump?.ModifierOf(column) ?? WireTypes.ModifierOf(column.Type))
             .With("attbyval", static column => column.Type.Behavior.IsPassedByValue)
             .With("attalign", static column => column.Type.Behavior.Alignment)
             .With("attstorage", static column => column.Type.Behavior.StorageStrategy)
@@ -83,7 +82,7 @@ internal static class RelationTables
             .With("indkey", static index => index.Elements
                 .Select(one => IndexSpec.IsLower(one) ? 0 : index.Table.ColumnOf(IndexSpec.ColumnOf(one)).Number))
             .With("indcollation", static index => index.Keys.Select(static column => (int)column.Type.Behavior.CollationOid))
-            .With("indclass", static index => index.Keys.Select(static _ => 0))
+            .With("indclass", static index => index.Columns.Take(index.Spec.Columns.Length).Select(OperatorClasses.OidOf))
             .With("indoption", static index => index.Keys.Select((_, i) => OptionOf(index.Spec.OrderAt(i))))
             .With("indexprs", static index => DefinitionTexts.OfExpressions(index))
             .WithConstant(true, "indimmediate", "indisvalid", "indisready", "indislive")
@@ -145,17 +144,19 @@ internal static class RelationTables
             .With("seqcycle", static one => one.Cycles)
             .Of(static catalog => catalog.Objects.Sequences);
 
-    // Clients find the column of a sequence here. Other dependencies are not listed.
     private static SystemTable Dependencies() =>
-        new SystemTableBuilder<CatalogSequence>(2608, "pg_depend", """
+        new SystemTableBuilder<CatalogDependency>(2608, "pg_depend", """
             classid objid:oid objsubid:int4 refclassid refobjid:oid refobjsubid:int4 deptype:char
             """)
-            .With("objid", static one => one.Oid)
-            .With("refobjid", static one => one.Owner!.Relation.Oid)
-            .With("refobjsubid", static one => one.Owner!.Number)
-            .With("deptype", static one => one.IsIdentity ? 'i' : 'a')
-            .WithConstant(ClassesOid, "classid", "refclassid")
-            .Of(static catalog => catalog.Objects.Sequences.Where(static one => one.Owner is not null));
+            .With("classid", static one => one.Dependent.Table)
+            .With("objid", static one => one.Dependent.Oid)
+            .With("refclassid", static one => one.Referenced.Table)
+            .With("refobjid", static one => one.Referenced.Oid)
+            .With("refobjsubid", static one => one.Referenced.Column)
+            .With("deptype", static one => one.Kind)
+            .WithOidKey("objid", static (objects, oid) => objects.Dependencies.ByDependent[oid])
+            .WithOidKey("refobjid", static (objects, oid) => objects.Dependencies.ByReferenced[oid])
+            .Of(static catalog => catalog.Objects.Dependencies.All);
 
     private static SystemTable Comments() =>
         new SystemTableBuilder<CatalogComment>(2609, "pg_description", "objoid classoid:oid objsubid:int4 description:text")

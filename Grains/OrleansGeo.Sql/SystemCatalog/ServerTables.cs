@@ -6,7 +6,6 @@ namespace OrleansGeo.Sql;
 internal static class ServerTables
 {
     public const long HeapOid = 2;
-    public const long BtreeOid = 403;
 
     private const long Role = BuiltInObjects.RoleOid;
     private const long TablespaceOid = 1663;
@@ -17,11 +16,14 @@ internal static class ServerTables
 
     public static SystemTable[] Create() =>
     [
-        Types(), Functions(), Databases(), DatabaseSettings(), Roles(), Collations(), Settings(),
+        Types(), Functions(), Databases(), DatabaseSettings(), Roles(), Users(), Collations(), Settings(),
         Named("nspname", 2615, "pg_namespace", "oid:oid nspname:name nspowner:oid nspacl:_text")
-            .WithConstant(Role, "nspowner").Of(static catalog => catalog.Schemas),
+            .WithCatalog("nspowner", static (schema, catalog) => IsDumpedPublic(schema, catalog) ? DumpCatalog.DatabaseOwnerOid : Role)
+            .WithCatalog("nspacl", static (schema, catalog) => IsDumpedPublic(schema, catalog) ? DumpCatalog.PublicPrivileges : null)
+            .Of(static catalog => catalog.Schemas),
         Named("amname", 2601, "pg_am", "oid:oid amname:name amhandler:regproc amtype:char")
-            .With("amtype", static method => method.Oid == HeapOid ? 't' : 'i').Of([new(HeapOid, "heap"), new(BtreeOid, "btree")]),
+            .With("amtype", static method => method.Oid == HeapOid ? 't' : 'i')
+            .Of([new(HeapOid, "heap"), new(BuiltInObjects.BtreeOid, "btree")]),
         Named("spcname", 1213, "pg_tablespace", """
             oid:oid spcname:name spcowner:oid spcacl spcoptions:_text
             """)
@@ -31,6 +33,9 @@ internal static class ServerTables
     private static SystemTableBuilder<BuiltInObject> Named(string nameColumn, long oid, string name, string columns) =>
         new SystemTableBuilder<BuiltInObject>(oid, name, columns)
             .With("oid", static one => one.Oid).With(nameColumn, static one => one.Name);
+
+    private static bool IsDumpedPublic(BuiltInObject schema, CatalogSnapshot catalog) =>
+        catalog.IsForDump && schema.Name == QualifiedNames.Public;
 
     private static SystemTable Types() =>
         new SystemTableBuilder<BuiltInType>(1247, "pg_type", """
@@ -48,6 +53,7 @@ internal static class ServerTables
             .With("typispreferred", static type => type.Type.IsPreferred())
             .With("typelem", static type => type.ElementOid)
             .With("typarray", static type => type.ArrayOid)
+            .With("typinput", static type => type.Input.Oid)
             .With("typreceive", static type => type.Receive.Oid)
             .With("typalign", static type => type.Type.Behavior.Alignment)
             .With("typstorage", static type => type.Type.Behavior.StorageStrategy)
@@ -68,7 +74,7 @@ internal static class ServerTables
             .WithConstant(s_catalog, "pronamespace").WithConstant(Role, "proowner").WithConstant(InternalLanguageOid, "prolang")
             .WithConstant('f', "prokind").WithConstant(true, "proisstrict").WithConstant('i', "provolatile")
             .WithConstant('s', "proparallel")
-            .Of(BuiltInObjects.Functions);
+            .Of([.. BuiltInObjects.Functions.Select(static one => new BuiltInObject(one.Oid, one.Name))]);
 
     private static SystemTable Databases() =>
         Named("datname", 1262, "pg_database", """
@@ -93,10 +99,22 @@ internal static class ServerTables
             rolvaliduntil:timestamptz rolbypassrls:bool rolconfig:_text oid:oid
             """)
             .With("oid", static oid => oid)
-            .WithContext("rolname", static (_, context) => context.User)
+            .WithContext("rolname", static (oid, context) => oid == Role ? context.User : DumpCatalog.DatabaseOwner)
             .WithContext("rolsuper", static (_, context) => CatalogSnapshot.Of(context).IsAdministrator)
             .WithContext("rolcreatedb", static (_, context) => CatalogSnapshot.Of(context).IsAdministrator)
             .WithConstant(true, "rolinherit", "rolcanlogin").WithConstant(-1, "rolconnlimit").WithConstant("********", "rolpassword")
+            .OfSession(static context => context.Catalog is CatalogSnapshot { IsForDump: true } ? [Role, DumpCatalog.DatabaseOwnerOid]
+                : [Role]);
+
+    private static SystemTable Users() =>
+        new SystemTableBuilder<long>(12014, "pg_user", """
+            usename:name usesysid:oid usecreatedb usesuper userepl usebypassrls:bool passwd:text valuntil:timestamptz useconfig:_text
+            """)
+            .With("usesysid", static oid => oid)
+            .WithContext("usename", static (_, context) => context.User)
+            .WithCatalog("usecreatedb", static (_, catalog) => catalog.IsAdministrator)
+            .WithCatalog("usesuper", static (_, catalog) => catalog.IsAdministrator)
+            .WithConstant("********", "passwd")
             .Of([Role]);
 
     // A query may run on another node, which does not know the cost of the last one.
@@ -122,5 +140,5 @@ internal static class ServerTables
             .With("collprovider", static collation => collation.Oid == BuiltInObjects.DefaultCollationOid ? 'd' : 'c')
             .WithConstant(s_catalog, "collnamespace").WithConstant(Role, "collowner").WithConstant(true, "collisdeterministic")
             .WithConstant(-1, "collencoding")
-            .Of([new(BuiltInObjects.DefaultCollationOid, "default"), new(BuiltInObjects.CCollationOid, "C"), new(951, "POSIX")]);
+            .Of(BuiltInObjects.Collations);
 }

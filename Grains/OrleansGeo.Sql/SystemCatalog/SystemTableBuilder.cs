@@ -59,6 +59,9 @@ internal sealed class SystemTableBuilder<T>(long oid, string name, string column
     public SystemTable Of(Func<CatalogSnapshot, IEnumerable<T>> items) =>
         Build(context => items(CatalogSnapshot.Of(context)), showsDefinitions: true);
 
+    /// <summary>Returns a table whose items depend only on the session.</summary>
+    public SystemTable OfSession(Func<EvaluationContext, IEnumerable<T>> items) => Build(items, showsDefinitions: false);
+
     /// <summary>Returns a table whose items running nodes have. Each statement loads them when it first scans the table.</summary>
     /// <param name="source">See <see cref="LiveReads.ReadAsync"/>. Several tables can share one.</param>
     /// <param name="items">Finds the items in its result, beside the node's thread.</param>
@@ -104,7 +107,8 @@ internal sealed class SystemTableBuilder<T>(long oid, string name, string column
             parsed.Push(new(parts[0], type, _roles.GetValueOrDefault(parts[0]), _keys.ContainsKey(parts[0])));
         }
 
-        return [.. parsed];
+        return oid < SystemTable.FirstViewOid ? [.. parsed, new("tableoid", SqlType.Oid, SystemColumnRole.TableOid, IsKey: false)]
+            : [.. parsed];
     }
 
     private SystemTable Build(Func<EvaluationContext, IEnumerable<T>> items, bool showsDefinitions)
@@ -114,7 +118,8 @@ internal sealed class SystemTableBuilder<T>(long oid, string name, string column
         Invariant.Holds(all.Count(column => _values.ContainsKey(column.Name)) == _values.Count);
         Invariant.Holds(all.Count(static column => column.IsKey) == _keys.Count);
         var values = all.Select(column => _values.GetValueOrDefault(column.Name)
-            ?? ((_, _) => schema == BuiltInObjects.CatalogSchema ? ZeroOf(column.Type) : null)).ToArray();
+            ?? ((_, _) => column.Role == SystemColumnRole.TableOid ? oid
+                : schema == BuiltInObjects.CatalogSchema ? ZeroOf(column.Type) : null)).ToArray();
         return new(oid, schema, table, all, showsDefinitions, (context, positions, key) => Find(context, key).Select(item =>
             positions.Select(position => ValueOf(values[position](item, context), all[position].Type)).ToArray()));
 

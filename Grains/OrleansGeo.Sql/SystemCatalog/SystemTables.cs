@@ -9,7 +9,8 @@ internal static class SystemTables
         new(static () =>
         [
             .. RelationTables.Create(), .. ServerTables.Create(), .. EmptyTables.Create(), .. InformationSchema.Create(),
-            .. SequenceViews.Create(), .. SessionViews.Create(), StatementTable.Create(),
+            .. SequenceViews.Create(), .. SessionViews.Create(), StatementTable.Create(), .. ExtensionTables.Create(),
+            .. RelationViews.Create(), OperatorClasses.Create(),
         ]);
 
     public static ImmutableArray<SystemTable> All => s_all.Value;

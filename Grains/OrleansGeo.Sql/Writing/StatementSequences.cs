@@ -55,10 +55,16 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
     }
 
     /// <inheritdoc cref="SequenceCounter.ReadLastAsync"/>
-    public async Task<(long Last, bool IsCalled)> ReadAsync(TableInfo sequence)
+    public async Task<(long Last, bool IsCalled)> ReadAsync(TableInfo table, int column)
     {
-        run.Scope.AddTable(sequence);
-        var (last, isCalled, error) = await new SequenceCounter(run.Core, sequence, 0).ReadLastAsync(run.Scope);
+        var counter = new SequenceCounter(run.Core, table, column);
+        if (transaction?.NextOf(counter) is not null)
+        {
+            throw SqlException.Unsupported("reading a sequence that its transaction has restarted");
+        }
+
+        run.Scope.AddTable(table);
+        var (last, isCalled, error) = await counter.ReadLastAsync(run.Scope);
         return error is null ? (last, isCalled) : throw Refused(error);
     }
 

@@ -70,8 +70,8 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         run.Request.Whole.Sql.Connection, await OnNodeAsync(() => Task.FromResult(run.Scope.View)), run.Request.Whole.Database,
         table is null ? null : StoreCatalog.InfoOf(table), column);
 
-    public async ValueTask<(long Last, bool IsCalled)> ReadSequenceAsync(SqlTable sequence) =>
-        await OnNodeAsync(() => Sequences.ReadAsync(StoreCatalog.InfoOf(sequence)));
+    public async ValueTask<(long Last, bool IsCalled)> ReadSequenceAsync(SqlTable table, int column) =>
+        await OnNodeAsync(() => Sequences.ReadAsync(StoreCatalog.InfoOf(table), column));
 
     private static ImmutableArray<Datum>[] UpdatedKeys(ReadOnlySpan<(int Index, RowChange Item)> changes)
     {

@@ -166,7 +166,7 @@ public sealed class SequenceObjectTests
         ok {Create}; {Insert}; ALTER SEQUENCE s OWNED BY t.id; CREATE TABLE d (id serial)
         0A000 CREATE TEMPORARY SEQUENCE x
         0A000 CREATE SEQUENCE x OWNED BY t.id
-        0A000 ALTER SEQUENCE s OWNER TO geo
+        0A000 COMMENT ON SEQUENCE d_id_seq IS 'a'
         0A000 ALTER SEQUENCE d_id_seq INCREMENT 2
         0A000 ALTER SEQUENCE d_id_seq SET SCHEMA public
         0A000 DROP SEQUENCE d_id_seq CASCADE

@@ -23,6 +23,7 @@ public sealed class CopyTests
     [InlineData("", "x\ty\n\\N\t\n", "x/y;null/")]
     [InlineData("", "x\ty\r\nz\tw", "x/y;z/w")]
     [InlineData("", "x\ty\rz\tw\r\\.\r", "x/y;z/w")]
+    [InlineData("", "x\ty\n\\.\n\n\n", "x/y")]
     [InlineData("", "\\b\\t\\\\N\\101\\x42\\xg\\q\\\nz\t\\\t\n\\.\n", "\u0008\t\\NABxgq\nz/\t")]
     [InlineData("", "\\303\\251\tab   \n", "\u00e9/ab ")]
     [InlineData("", "", "")]

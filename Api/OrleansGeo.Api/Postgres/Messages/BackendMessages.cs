@@ -76,7 +76,7 @@ internal static class BackendMessages
         {
             var column = columns[index];
             var isBinary = areBinary.Length == 1 ? areBinary[0] : index < areBinary.Length && areBinary[index];
-            writer.AddString(column.Name).AddInt32(0).AddInt16(0);
+            writer.AddString(column.Name).AddInt32(column.TableOid).AddInt16(column.ColumnNumber);
             writer.AddInt32(column.TypeOid).AddInt16(SizeOf(column.TypeOid)).AddInt32(column.TypeModifier).AddInt16(isBinary ? 1 : 0);
         }
 

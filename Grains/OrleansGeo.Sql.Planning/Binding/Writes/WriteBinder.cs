@@ -24,7 +24,7 @@ internal static class WriteBinder
         var relations = write is DeleteSyntax || write.Returning.IsEmpty
             ? rows.Relations
             : rows.Relations.SetItem(0, target.AsStored(rows.Relations[0]));
-        return BindReturning(write.Returning, rows.Plan, scope with { Relations = relations, Clause = Clause.Returning });
+        return BindReturning(write.Returning, rows.Plan, target.Table, scope with { Relations = relations, Clause = Clause.Returning });
     }
 
     private static BoundFrom BindUpdate(UpdateSyntax syntax, WriteTarget target)
@@ -77,6 +77,7 @@ internal static class WriteBinder
             if (syntax.RestartsIdentity && table.Columns.Any(column => column.OwnedSequence is not null))
                 throw SqlException.Unsupported("RESTART IDENTITY for a table that owns a sequence of CREATE SEQUENCE", syntax.Offset);
             var restarts = syntax.RestartsIdentity && table.Columns.Any(column => column.Default is ColumnDefault.Sequence);
+            scope.Statement.ChangesSequences |= restarts;
             if (restarts)
                 scope.Statement.SequenceTables.TryAdd(table.Name, table);
             deletes.Add(new ProjectNode(new DeleteNode(stored.Scan, table, stored.Handle) { RestartsSequences = restarts }, []));
@@ -107,7 +108,20 @@ internal static class WriteBinder
         return targets;
     }
 
-    private static BoundRows BindReturning(ImmutableArray<SelectItemSyntax> items, PlanNode plan, Scope scope)
+    // The values of a written row are computed, so only the text tells that one is a column of the table.
+    private static ShownColumn.Stored? SourceOf(ExpressionSyntax item, string name, SqlTable table, Scope scope)
+    {
+        var (qualifier, column) = item switch
+        {
+            StarSyntax star when !star.Qualifier.IsEmpty || scope.Relations.Length == 1 => (star.Qualifier, name),
+            ColumnSyntax named => (named.Qualifier, scope.Statement.ResolvedNames[named.Offset]),
+            _ => ([], null),
+        };
+        var position = table.Columns.Select(static one => one.Name).ToList().IndexOf(column!);
+        return position >= 0 && (qualifier.IsEmpty || qualifier[^1].Text == scope.Relations[0].Name) ? new(table, position) : null;
+    }
+
+    private static BoundRows BindReturning(ImmutableArray<SelectItemSyntax> items, PlanNode plan, SqlTable table, Scope scope)
     {
         var results = new List<Projection>();
         foreach (var item in items)
@@ -115,7 +129,8 @@ internal static class WriteBinder
             foreach (var (name, value) in TargetList.BindItem(item, scope))
             {
                 var known = scope.Resolver.Known(value);
-                results.Add(new(scope.AddColumn(name, known.Type), known));
+                var source = SourceOf(item.Expression, name, table, scope) ?? scope.Columns.SourceOf(value);
+                results.Add(new(scope.Columns.WithSource(scope.AddColumn(name, known.Type), source), known));
             }
 
             BindingBudget.CheckListLength(results.Count, item.Expression.Offset);

@@ -3,13 +3,16 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 /// <summary>Parses ALTER TABLE.</summary>
 internal static class AlterTableParser
 {
-    public static AlterTableStatement Parse(TokenCursor tokens)
+    public static DefinitionStatement Parse(TokenCursor tokens)
     {
         var ifExists = tokens.Accept("if", "exists");
         var table = FromParser.ParseTableName(tokens);
-        if (tokens.At("set", "schema"))
-            return new(table, ifExists, [Placed(tokens, ParseSchema)]);
-        return new(table, ifExists, tokens.At("rename") ? [Placed(tokens, ParseRename)] : tokens.TakeList(t => Placed(t, ParseAction)));
+        ImmutableArray<TableAction> actions = tokens.At("set", "schema") ? [Placed(tokens, ParseSchema)]
+            : tokens.At("rename") ? [Placed(tokens, ParseRename)]
+            : tokens.TakeList(t => Placed(t, ParseAction));
+        return actions is [TableAction.WithoutEffect { SetsOwner: true }]
+            ? new AccessStatement("ALTER TABLE") { Relations = [table], Kind = AccessKind.AnyRelation, IfExists = ifExists }
+            : new AlterTableStatement(table, ifExists, actions);
     }
 
     private static TableAction Placed(TokenCursor tokens, Func<TokenCursor, TableAction> parse)
@@ -46,6 +49,8 @@ internal static class AlterTableParser
 
     private static TableAction ParseAction(TokenCursor tokens)
     {
+        if (StorageOptionParser.TryParseOfTable(tokens) is { } option)
+            return option;
         if (tokens.Accept("add"))
             return ParseAdd(tokens);
         if (tokens.Accept("drop"))
@@ -68,8 +73,8 @@ internal static class AlterTableParser
                 ? throw SqlException.Unsupported($"changing the parameter {name.Text} in SQL", name.Offset)
                 : new TableAction.WithoutEffect();
         }
-        throw tokens.Current.Word is "set" or "enable" or "disable" or "force" or "no" or "cluster" or "inherit" or "of"
-            or "not" or "owner" or "replica" or "attach" or "detach" or "options" or "configure"
+        throw tokens.Current.Word is "set" or "enable" or "disable" or "force" or "no" or "inherit" or "of"
+            or "not" or "attach" or "detach" or "options" or "configure"
             ? Unsupported("ALTER TABLE", tokens) : tokens.Unexpected();
     }
 
@@ -93,6 +98,8 @@ internal static class AlterTableParser
 
     private static TableAction ParseColumnAction(TokenCursor tokens, Identifier column)
     {
+        if (StorageOptionParser.TryParseOfColumn(tokens, column) is { } option)
+            return option;
         if (tokens.Accept("type") || tokens.Accept("set", "data", "type"))
         {
             var (type, collation) = (TypeParser.Parse(tokens), ColumnParser.TryParseCollation(tokens));

@@ -9,7 +9,10 @@ internal static class ColumnParser
     public static ColumnDefinition Parse(TokenCursor tokens, List<ConstraintSyntax> constraints)
     {
         var column = new ColumnDefinition(tokens.TakeName(), TypeParser.Parse(tokens));
-        tokens.Refuse("COMPRESSION", "compression");
+        if (DumpNote.TryParse(tokens) is { } note)
+            column = column with { IsHidden = note.IsHidden, Noted = note.Table };
+        if (tokens.Accept("compression"))
+            StorageOptionParser.SkipCompression(tokens);
         while (true)
         {
             var offset = tokens.Offset;

@@ -12,13 +12,20 @@ internal static class CommentParser
             "schema" => new(CommentSubject.Schema, Unqualified(tokens.TakeName()), null, null),
             "table" => new(CommentSubject.Table, DefinitionParser.ParseName(tokens), null, null),
             "index" => new(CommentSubject.Index, DefinitionParser.ParseName(tokens), null, null),
+            "sequence" => new(CommentSubject.Sequence, DefinitionParser.ParseName(tokens), null, null),
             "column" => ParseColumn(tokens),
             "constraint" => ParseConstraint(tokens),
             _ => throw SqlException.Unsupported($"COMMENT ON {kind.ToUpperInvariant()}", start),
         };
+        return statement with { Comment = ParseText(tokens) };
+    }
+
+    /// <summary>Parses IS and the comment. Returns null for none.</summary>
+    public static string? ParseText(TokenCursor tokens)
+    {
         tokens.Expect("is");
         var text = tokens.Accept("null") ? "" : tokens.Current.Kind == TokenKind.String ? tokens.Take().Text : throw tokens.Unexpected();
-        return statement with { Comment = text.Length == 0 ? null : text };
+        return text.Length == 0 ? null : text;
     }
 
     private static TableSyntax Unqualified(Identifier name) => new(null, name, name.Offset);

@@ -27,14 +27,20 @@ internal static class CreateTableParser
         tokens.Expect(")");
         tokens.Refuse("INHERITS", "inherits");
         tokens.Refuse("PARTITION BY", "partition");
+        var own = ParseClauses(tokens);
+        var noted = columns.Select(static column => column.Noted).FirstOrDefault(static clauses => clauses is not null);
         return new CreateTableStatement(table, ifNotExists, [.. columns], [.. constraints])
         {
             Likes = [.. likes],
-            Parameters = ParseStorage(tokens),
-            Locality = tokens.Accept("locality") ? ParseLocality(tokens) : null,
-            SurvivesRegion = tokens.Accept("survive") ? ParseGoal(tokens) : null,
+            Parameters = [.. noted?.Parameters ?? [], .. own.Parameters],
+            Locality = own.Locality ?? noted?.Locality,
+            SurvivesRegion = own.SurvivesRegion ?? noted?.SurvivesRegion,
         };
     }
+
+    public static TableClauses ParseClauses(TokenCursor tokens) => new(
+        ParseStorage(tokens), tokens.Accept("locality") ? ParseLocality(tokens) : null,
+        tokens.Accept("survive") ? ParseGoal(tokens) : null);
 
     /// <summary>Parses the words after LOCALITY.</summary>
     public static LocalitySyntax ParseLocality(TokenCursor tokens)

@@ -81,7 +81,7 @@ internal static class DatabaseParser
         tokens.Accept("set");
         if (TryParseSetting(tokens, new()) is { } settings)
             return new DatabaseAction.Set(settings);
-        throw first.Word is "set" or "rename" or "owner" or "refresh" or "with" or "connection" or "allow_connections"
+        throw first.Word is "set" or "rename" or "refresh" or "with" or "connection" or "allow_connections"
             or "is_template" or "configure"
             ? SqlException.Unsupported($"ALTER DATABASE … {first.Text.ToUpperInvariant()}", first.Offset)
             : tokens.Unexpected();

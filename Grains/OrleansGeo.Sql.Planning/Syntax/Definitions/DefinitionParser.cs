@@ -4,7 +4,8 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 internal static class DefinitionParser
 {
     public static bool Begins(Token token) =>
-        token.Word is "create" or "alter" or "drop" or "comment" or "do" or "show" or "vacuum" or "analyze" or "analyse";
+        token.Word is "create" or "alter" or "drop" or "comment" or "do" or "show" or "vacuum" or "analyze" or "analyse" or "grant"
+            or "revoke";
 
     public static DefinitionStatement Parse(TokenCursor tokens)
     {
@@ -16,10 +17,14 @@ internal static class DefinitionParser
             "show" => ParseShow(tokens, verb.Offset),
             "vacuum" or "analyze" or "analyse" => ParseMaintenance(tokens, isVacuum: verb.Is("vacuum")),
             "create" when tokens.Accept("database") => DatabaseParser.ParseCreate(tokens),
-            "create" when tokens.Accept("table") => CreateTableParser.Parse(tokens),
+            "create" when tokens.Accept("table") || tokens.Accept("unlogged", "table") => CreateTableParser.Parse(tokens),
             "create" when tokens.At("index") || tokens.At("unique") => IndexParser.ParseCreate(tokens),
             "create" when tokens.Accept("schema") => SchemaParser.ParseCreate(tokens),
-            "create" when tokens.Accept("extension") => ParseCreateExtension(tokens, verb.Offset),
+            "create" when tokens.Accept("extension") => ExtensionParser.ParseCreate(tokens, verb.Offset),
+            "create" when tokens.Accept("unlogged", "sequence") => SequenceParser.Parse(tokens, verb),
+            "grant" or "revoke" => AccessParser.Parse(tokens, isGrant: verb.Is("grant")),
+            "alter" when tokens.Accept("default", "privileges") => AccessParser.ParseDefaults(tokens),
+            "alter" when AccessParser.TryParseOwner(tokens) is { } owner => owner,
             "alter" when tokens.Accept("schema") => SchemaParser.ParseAlter(tokens),
             "alter" when tokens.Accept("database") => DatabaseParser.ParseAlter(tokens),
             "alter" when tokens.Accept("table") => AlterTableParser.Parse(tokens),
@@ -28,7 +33,9 @@ internal static class DefinitionParser
             "drop" when tokens.Accept("table") => ParseDropTable(tokens),
             "drop" when tokens.Accept("index") => IndexParser.ParseDrop(tokens),
             "drop" when tokens.Accept("schema") => SchemaParser.ParseDrop(tokens),
+            "drop" when tokens.Accept("extension") => ExtensionParser.ParseDrop(tokens),
             "create" or "alter" or "drop" when tokens.Accept("sequence") => SequenceParser.Parse(tokens, verb),
+            "comment" when tokens.Accept("on", "extension") => ExtensionParser.ParseComment(tokens),
             "comment" => CommentParser.Parse(tokens, verb.Offset),
             "do" => DoParser.Parse(tokens),
             _ => throw RefuseOtherObject(tokens, verb),
@@ -48,16 +55,6 @@ internal static class DefinitionParser
 
     /// <summary>Takes CASCADE or RESTRICT. Returns true for CASCADE.</summary>
     public static bool ParseCascade(TokenCursor tokens) => !tokens.Accept("restrict") && tokens.Accept("cascade");
-
-    private static CreateExtensionStatement ParseCreateExtension(TokenCursor tokens, int start)
-    {
-        tokens.Accept("if", "not", "exists");
-        if (tokens.TakeName().Text != CreateExtensionStatement.Name)
-            throw SqlException.Unsupported("CREATE EXTENSION", start);
-        return tokens.Current.Word is "with" or "schema" or "version" or "cascade"
-            ? throw SqlException.Unsupported("an option of CREATE EXTENSION", tokens.Offset)
-            : new();
-    }
 
     private static DropTableStatement ParseDropTable(TokenCursor tokens)
     {

@@ -4,7 +4,7 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 /// <param name="Command">The tag of PostgreSQL's answer, such as <c>CREATE TABLE</c>.</param>
 internal abstract record DefinitionStatement(string Command) : SqlStatement(0, 0)
 {
-    /// <summary>False for SHOW, VACUUM, ANALYZE and CREATE EXTENSION.</summary>
+    /// <summary>False for SHOW, and for the statements without an effect, such as VACUUM and GRANT.</summary>
     public virtual bool Changes => true;
 
     /// <summary>True if it both changes the schema and uses rows, which only one transaction with a draft can do.</summary>
@@ -16,14 +16,6 @@ internal abstract record DefinitionStatement(string Command) : SqlStatement(0, 0
 
 /// <summary>A statement about a whole database, which need not be that of the request.</summary>
 internal abstract record DatabaseStatement(string Command, Identifier Name) : DefinitionStatement(Command);
-
-/// <summary>CREATE EXTENSION for the one extension that every database has.</summary>
-internal sealed record CreateExtensionStatement() : DefinitionStatement("CREATE EXTENSION")
-{
-    public const string Name = "pg_stat_statements";
-
-    public override bool Changes => false;
-}
 
 internal sealed record CreateDatabaseStatement(Identifier Name, bool IfNotExists, DatabaseSettings Settings)
     : DatabaseStatement("CREATE DATABASE", Name);
@@ -93,12 +85,13 @@ internal enum CommentSubject
     Schema,
     Table,
     Index,
+    Sequence,
     Column,
     Constraint,
 }
 
 /// <summary>COMMENT ON.</summary>
-/// <param name="Name">The schema, table or index.</param>
+/// <param name="Name">The schema or the relation.</param>
 /// <param name="Part">The column or constraint of the table; else null.</param>
 /// <param name="Comment">Null to remove the comment.</param>
 internal sealed record CommentStatement(CommentSubject Subject, TableSyntax Name, Identifier? Part, string? Comment)

@@ -25,7 +25,7 @@ internal static class IndexParser
     {
         var ifExists = tokens.Accept("if", "exists");
         var index = ParseIndexName(tokens);
-        if (tokens.Current.Word is "set" or "reset" or "attach" or "alter" or "depends" or "no" or "owner")
+        if (tokens.Current.Word is "set" or "reset" or "attach" or "alter" or "depends" or "no")
             throw SqlException.Unsupported($"ALTER INDEX … {tokens.Current.Text.ToUpperInvariant()}", tokens.Offset);
         tokens.Expect("rename", "to");
         return new(index, ifExists, tokens.TakeName());

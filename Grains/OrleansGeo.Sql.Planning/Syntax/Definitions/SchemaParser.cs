@@ -17,7 +17,6 @@ internal static class SchemaParser
     public static RenameSchemaStatement ParseAlter(TokenCursor tokens)
     {
         var schema = tokens.TakeName();
-        tokens.Refuse("ALTER SCHEMA … OWNER TO", "owner", "to");
         tokens.Expect("rename", "to");
         return new(schema, tokens.TakeName());
     }

@@ -11,12 +11,10 @@ internal static class SequenceParser
         var name = DefinitionParser.ParseName(tokens);
         if (verb.Is("create"))
             return new CreateSequenceStatement(name, isExcused, ParseOptions(tokens));
-        tokens.Refuse("OWNER TO", "owner", "to");
-        tokens.Refuse("SET LOGGED", "set", "logged");
-        tokens.Refuse("SET UNLOGGED", "set", "unlogged");
         var alter = new AlterSequenceStatement(name, isExcused, new());
         return tokens.Accept("rename", "to") ? alter with { NewName = tokens.TakeName() }
             : tokens.Accept("set", "schema") ? alter with { NewSchema = tokens.TakeName() }
+            : tokens.Accept("set", "logged") || tokens.Accept("set", "unlogged") ? alter
             : AtOption(tokens) ? alter with { Options = ParseOptions(tokens) }
             : throw tokens.Unexpected();
     }

@@ -19,6 +19,9 @@ internal sealed record ColumnDefinition(Identifier Name, TypeSyntax Type)
 
     /// <summary>CockroachDB's NOT VISIBLE.</summary>
     public bool IsHidden { get; init; }
+
+    /// <summary>The clauses of its table that its <see cref="DumpNote"/> has, or null.</summary>
+    public TableClauses? Noted { get; init; }
 }
 
 /// <summary>GENERATED … AS IDENTITY, with the options that were given.</summary>
@@ -169,6 +172,15 @@ internal abstract record TableAction
     /// <summary>Sets the goal of the table; null for that of the database.</summary>
     public sealed record SetSurvival(bool? SurvivesRegion) : TableAction;
 
-    /// <summary>A change of PostgreSQL's storage parameters.</summary>
-    public sealed record WithoutEffect : TableAction;
+    /// <summary>A change of the owner, or of the way in which PostgreSQL stores or replicates the table.</summary>
+    public sealed record WithoutEffect : TableAction
+    {
+        /// <summary>A column that must exist, or null.</summary>
+        public Identifier? Column { get; init; }
+
+        /// <summary>An index that must exist, or null.</summary>
+        public Identifier? Index { get; init; }
+
+        public bool SetsOwner { get; init; }
+    }
 }

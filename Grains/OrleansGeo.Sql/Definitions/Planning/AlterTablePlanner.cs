@@ -112,9 +112,29 @@ internal sealed class AlterTablePlanner(TableSteps steps)
             case TableAction.SetSurvival set:
                 _placement.SetGoal(NewTables.GoalOf(set.SurvivesRegion));
                 break;
-            case not TableAction.WithoutEffect:
+            case TableAction.WithoutEffect option:
+                Check(option);
+                break;
+            default:
                 _columns.Change(action);
                 break;
+        }
+    }
+
+    private void Check(TableAction.WithoutEffect option)
+    {
+        if (option.Column is { } column)
+        {
+            _table.ColumnOf(column);
+        }
+        else if (option.Index is { } index && !PrimaryKeys.IndexNamesOf(_table.Spec).Contains(index.Text))
+        {
+            throw new SqlException(
+                SqlStates.UndefinedObject, $"index \"{index.Text}\" for table \"{_table.LocalName}\" does not exist", index.Offset);
+        }
+        else if (option.SetsOwner)
+        {
+            steps.Plan.Notices.Add(AccessStatement.Warning);
         }
     }
 

@@ -1,4 +1,5 @@
 using OrleansGeo.Schema;
+using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -177,10 +178,12 @@ internal sealed class ColumnPlanner(TableSteps steps)
         {
             case TableAction.AddIdentity add:
                 var column = _table.ColumnOf(add.Column);
-                var sequence = ColumnSpecs.SequenceOf(add.Identity, column, _table);
+                var name = OtherNameOf(add.Identity, column);
+                var sequence = ColumnSpecs.SequenceOf(name is null ? add.Identity : add.Identity with { Name = null }, column, _table);
                 steps.SetSequence(column.Name, column.Nullable ? throw Wrong(add.Column, "must be NOT NULL before identity can be added")
                     : column is { Sequence: null, Default: null, DefaultFunction: null } ? sequence
                     : throw Wrong(add.Column, "already has a default or an identity"));
+                NameSequence(column, name);
                 break;
             case TableAction.SetGenerated set:
                 steps.SetSequence(set.Column.Text, _table.ColumnOf(set.Column) is var identity && IsIdentity(identity)
@@ -196,6 +199,22 @@ internal sealed class ColumnPlanner(TableSteps steps)
             case TableAction.DropIdentity drop:
                 steps.Plan.Skip(drop.IfExists, Wrong(drop.Column, "is not an identity column"));
                 break;
+        }
+    }
+
+    // A dump gives an identity the name that it had before its table or column was renamed.
+    private Identifier? OtherNameOf(IdentitySyntax identity, ColumnSpec column) =>
+        _table.Catalog.Version >= ClusterVersion.Third && identity.Name is { } given
+        && given.Name.Text != SerialNames.Of(_table.Spec, column)
+        && (given.Schema is not { } schema || schema.Text == QualifiedNames.SchemaOf(_table.Spec.Name)) ? given.Name : null;
+
+    private void NameSequence(ColumnSpec column, Identifier? name)
+    {
+        if (name is { } given)
+        {
+            steps.Plan.Add(_table.Catalog.IsTaken(QualifiedNames.Beside(_table.Spec.Name, given.Text))
+                ? throw DefinitionCatalog.Exists(given)
+                : new DefinitionStep.OnSequence(new SequenceChange.RenameSerial(_table.Name, column.Name, given.Text)));
         }
     }
 

@@ -12,6 +12,7 @@ internal sealed class CommentPlanner(DefinitionCatalog catalog, CommentStatement
         {
             CommentSubject.Schema => OfSchema(statement.Name.Name),
             CommentSubject.Index => OfIndex(statement.Name),
+            CommentSubject.Sequence => StepOf(SequenceOf(statement.Name).Spec, CommentTarget.Table),
             _ => OfPart(new(catalog, catalog.FindTable(statement.Name) ?? throw catalog.Missing(statement.Name), new())),
         };
 
@@ -23,6 +24,10 @@ internal sealed class CommentPlanner(DefinitionCatalog catalog, CommentStatement
                 SqlStates.LimitExceeded, $"the comments of all schemas can have {TableComments.CharsMax} characters", statement.Offset)
             : new(catalog.Database.Name, new(name.Text, Existed: true, Exists: true) { Comment = statement.Comment, KeepsTables = true });
     }
+
+    private TableInfo SequenceOf(TableSyntax name) => catalog.FindSerial(name) is not null
+        ? throw SqlException.Unsupported("a comment on the sequence of a serial or identity column", name.Offset)
+        : catalog.FindSequence(name) ?? throw catalog.Missing(name);
 
     private DefinitionStep.Comment OfIndex(TableSyntax name)
     {

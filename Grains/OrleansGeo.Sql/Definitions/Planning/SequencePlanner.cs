@@ -29,6 +29,9 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
                     ? throw DefinitionCatalog.Exists(next)
                     : new SequenceChange.RenameSerial(new(catalog.Database.Name, table.Name), column.Name, next.Text));
                 break;
+            case AlterSequenceStatement { NewSchema: null } alter
+                when alter.Options == new SequenceOptions() && catalog.FindSerial(alter.Name) is not null:
+                break;
             case AlterSequenceStatement alter when catalog.FindSerial(alter.Name) is var (table, column):
                 RestartSerial(alter, table, column);
                 break;

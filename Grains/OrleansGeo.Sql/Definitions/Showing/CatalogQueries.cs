@@ -11,9 +11,11 @@ internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest req
     public Task<SqlResult> RunAsync(DefinitionStatement statement) => statement switch
     {
         ShowStatement show => ShowAsync(show, show.Database is { } named ? QualifiedNames.PartOf(named.Text) : request.Database),
-        CreateExtensionStatement => Task.FromResult(
-            new SqlResult([], []) { Notices = [$"{CreateExtensionStatement.Name} is built in, so nothing was created"] }),
-        _ => CheckAsync((MaintenanceStatement)statement),
+        ExtensionStatement { Schema: { } schema } extension =>
+            CheckAsync(catalog => ObjectChecks.Check(catalog, schema), new([], []) { Notices = extension.Remarks }),
+        ExtensionStatement extension => Task.FromResult(new SqlResult([], []) { Notices = extension.Remarks }),
+        AccessStatement access => CheckAsync(access),
+        _ => CheckAsync(catalog => ObjectChecks.Check(catalog, (MaintenanceStatement)statement), new([], [])),
     };
 
     private static SqlResultColumn Text(string name) => new(name, SqlType.Text.Name);
@@ -125,23 +127,30 @@ internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest req
         return request.Scope.View;
     }
 
-    private async Task<SqlResult> CheckAsync(MaintenanceStatement statement)
+    private async Task<SqlResult> CheckAsync(AccessStatement statement)
+    {
+        if (SessionSettings.ValueOf(request.Connection?.Settings ?? SqlSession.NoSettings, SessionSettings.ReadOnly) == "on")
+        {
+            throw SqlErrors.ReadOnly(statement.Offset);
+        }
+
+        StepErrors.Require(DefinitionRunner.RefusalOf(request, statement));
+        foreach (var database in statement.Databases.Where(static name => name.Text != CatalogSnapshot.DefaultDatabase))
+        {
+            await _calls.ReadAsync(new GetDatabase(QualifiedNames.PartOf(database.Text)));
+        }
+
+        var done = new SqlResult([], []) { Warnings = [AccessStatement.Warning] };
+        return statement is { Relations.IsEmpty: true, Schemas.IsEmpty: true } ? done
+            : await CheckAsync(catalog => ObjectChecks.Check(catalog, statement), done);
+    }
+
+    // The check returns a notice if IF EXISTS excuses a missing object.
+    private async Task<SqlResult> CheckAsync(Func<DefinitionCatalog, string?> check, SqlResult done)
     {
         var spec = (await _calls.ReadAsync(new GetDatabase(request.Database))).Spec;
         var view = await CurrentViewAsync(request.Database);
-        return await core.Host.ScanBesideAsync(() =>
-        {
-            var catalog = CatalogOf(spec, view);
-            foreach (var (name, columns) in statement.Tables)
-            {
-                var table = new TableDraft(catalog, catalog.FindTable(name) ?? throw catalog.Missing(name), new());
-                foreach (var column in columns)
-                {
-                    table.ColumnOf(column);
-                }
-            }
-
-            return new SqlResult([], []);
-        });
+        return await core.Host.ScanBesideAsync(
+            () => check(CatalogOf(spec, view)) is { } notice ? new([], []) { Notices = [notice] } : done);
     }
 }

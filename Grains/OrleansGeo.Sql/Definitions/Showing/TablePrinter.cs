@@ -20,11 +20,16 @@ internal static class TablePrinter
             .. spec.ForeignKeys.Where(static key => !key.IsTentative)
                 .Select(key => NameOf(key.Name) + ForeignKeyOf(key, TableOf(key.ReferencedTable, omitsPublic))),
         ];
+        return $"CREATE TABLE {TableOf(spec.Name, omitsPublic)} (\n    {string.Join(",\n    ", parts)}\n) {ClausesOf(spec)}";
+    }
+
+    /// <summary>Returns the clauses after the columns.</summary>
+    public static string ClausesOf(TableSpec spec)
+    {
         var parameters = string.Join(", ", ParametersOf(spec).Where(static one => one.Value is not (null or ""))
             .Select(static one => $"{one.Name} = {Quoted(one.Value!)}"));
-        return $"CREATE TABLE {TableOf(spec.Name, omitsPublic)} (\n    {string.Join(",\n    ", parts)}\n)"
-            + (parameters.Length == 0 ? "" : $" WITH ({parameters})")
-            + $" LOCALITY {LocalityOf(spec.Locality)}"
+        return (parameters.Length == 0 ? "" : $"WITH ({parameters}) ")
+            + $"LOCALITY {LocalityOf(spec.Locality)}"
             + (spec.Survive is { } goal ? $" SURVIVE {(goal == SurvivalGoal.Region ? "REGION" : "ZONE")} FAILURE" : "");
     }
 
@@ -78,13 +83,13 @@ internal static class TablePrinter
             + (options.Length == 0 ? "" : $" ({options[1..]})");
     }
 
-    // A keyword ends a default, so an expression with one needs parentheses.
-    private static string DefaultOf(string text) =>
+    /// <summary>Returns an expression as it can follow DEFAULT. A keyword would end it there, so it then gets parentheses.</summary>
+    public static string DefaultOf(string text) =>
         Lexer.Split(text).Exists(static token => token.Word is "not" or "and" or "or" or "is" or "isnull" or "notnull" or "between" or "in"
             or "like" or "ilike" or "at" or "collate") ? $"({text})" : text;
 
-    // A comment at the end would hide the rest of its line.
-    private static string Trimmed(string expression) => expression[..Lexer.Split(expression)[^2].End];
+    /// <summary>Returns an expression without a comment at its end, which would hide the rest of its line.</summary>
+    public static string Trimmed(string expression) => expression[..Lexer.Split(expression)[^2].End];
 
     /// <summary>Returns the expression that computes the region.</summary>
     public static string RuleOf(RegionRule rule, TableSpec table) => rule.Cases is [var only] ? Quoted(only.Region)

@@ -25,7 +25,8 @@ public sealed class PostgresScriptTests(ReferenceServer server) : IClassFixture<
     // PostgreSQL has no localities, and takes no parameters for several statements. Ours get their types as these literals do.
     private static string TextOf(TranscriptEntry entry) => Regex.Replace(
         Regex.Replace(entry.Sql, " LOCALITY [^;]+", ""), @"\$(\d+)",
-        match => LiteralOf(entry.Parameters()[int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture) - 1]));
+        match => entry.Parameters().IsEmpty ? match.Value
+            : LiteralOf(entry.Parameters()[int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture) - 1]));
 
     private static string LiteralOf(Datum value) => value.IsNull ? "NULL"
         : value.Type == DatumType.String ? $"'{value.AsString().Replace("'", "''", StringComparison.Ordinal)}'"

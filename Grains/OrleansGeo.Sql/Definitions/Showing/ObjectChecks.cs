@@ -1,0 +1,68 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Fails if a statement without an effect names an object that does not exist. Each method returns the notice for IF EXISTS, or null. Pure.
+/// </summary>
+internal static class ObjectChecks
+{
+    public static string? Check(DefinitionCatalog catalog, Identifier schema) =>
+        !SearchPath.IsBuiltIn(schema.Text) && catalog.CheckSchema(schema) is { } missing ? throw missing : null;
+
+    public static string? Check(DefinitionCatalog catalog, MaintenanceStatement statement)
+    {
+        foreach (var (name, columns) in statement.Tables)
+        {
+            CheckTable(catalog, name, columns);
+        }
+
+        return null;
+    }
+
+    public static string? Check(DefinitionCatalog catalog, AccessStatement statement)
+    {
+        foreach (var schema in statement.Schemas)
+        {
+            Check(catalog, schema);
+        }
+
+        foreach (var name in statement.Relations)
+        {
+            if (KindOf(catalog, name) is not { } kind)
+            {
+                return statement.IfExists ? $"{catalog.Missing(name).Message}, skipping" : throw catalog.Missing(name);
+            }
+
+            if ((statement.Kind, kind) is (AccessKind.Sequence, not RelationKind.Sequence) or (AccessKind.Index, not RelationKind.Index)
+                or (AccessKind.TableOrSequence, RelationKind.Index))
+            {
+                throw new SqlException(
+                    SqlStates.WrongObjectType, $"\"{name.Name.Text}\" is of another kind than {statement.Command} needs", name.Offset);
+            }
+
+            if (!statement.Columns.IsEmpty)
+            {
+                CheckTable(catalog, name, statement.Columns);
+            }
+        }
+
+        return null;
+    }
+
+    private static RelationKind? KindOf(DefinitionCatalog catalog, TableSyntax name) =>
+        catalog.FindSerial(name) is not null ? RelationKind.Sequence
+        : catalog.Resolve(name) is not { } stored ? null
+        : catalog.HasSequence(stored) ? RelationKind.Sequence
+        : catalog.HasTable(stored) ? RelationKind.Table
+        : RelationKind.Index;
+
+    private static void CheckTable(DefinitionCatalog catalog, TableSyntax name, ImmutableArray<Identifier> columns)
+    {
+        var table = new TableDraft(catalog, catalog.FindTable(name) ?? throw catalog.Missing(name), new());
+        foreach (var column in columns)
+        {
+            table.ColumnOf(column);
+        }
+    }
+}

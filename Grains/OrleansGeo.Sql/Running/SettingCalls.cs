@@ -1,0 +1,53 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Checks and collects the calls of set_config in one statement. They travel with its result, and the node of the connection applies them.
+/// That may be after the commit, so all that could fail there is refused here.
+/// </summary>
+internal sealed class SettingCalls(PartRun run)
+{
+    private readonly List<SqlSettingChange> _changes = [];
+
+    public ImmutableArray<SqlSettingChange> Changes => [.. _changes];
+
+    /// <summary>Returns the value in its usual form.</summary>
+    /// <exception cref="SqlException">The setting cannot be changed here, or cannot have the value.</exception>
+    public SqlValue Call(SqlValue[] arguments)
+    {
+        if (arguments[0].IsNull || arguments[1].IsNull)
+        {
+            throw SqlException.Unsupported("set_config with a name or value that is null");
+        }
+
+        var name = arguments[0].AsText.ToLowerInvariant();
+        var settings = CheckPlace(name);
+        var value = SessionSettings.Read(name, arguments[1].AsText)!;
+        var isLocal = !arguments[2].IsNull && arguments[2].IsTrue;
+        _changes.RemoveAll(earlier => earlier.Name == name && (earlier.IsLocal || !isLocal));
+        _changes.Add(new(name, value, isLocal));
+        return settings.Keys.Union(_changes.Select(static one => one.Name)).Count() <= SessionSettings.CountMax ? SqlValue.Text(value)
+            : throw new SqlException(SqlStates.LimitExceeded, $"a connection can change {SessionSettings.CountMax} settings");
+    }
+
+    // Returns the settings before the statement.
+    private ImmutableSortedDictionary<string, string> CheckPlace(string name)
+    {
+        var (request, use) = (run.Request, run.Request.Part.SettingsUse);
+        if (request.Whole.Sql.Connection is not { } connection || use == SettingsUse.None || request.StatementBegan is not null)
+        {
+            throw SqlException.Unsupported("set_config, other than in a query or write of a connection to the port of SQL,");
+        }
+
+        // An older node of the connection would not apply the change, and the pieces of a large result do not carry it.
+        return run.Core.View.Version < ClusterVersion.Third
+                ? throw new SqlException(SqlStates.WrongObjectState, "set_config needs the cluster version 3; upgrade all nodes first")
+            : run.Emit is not null ? throw RequestRun.ResultTooLarge()
+            : name is SessionSettings.Isolation or SessionSettings.ReadOnly or SessionSettings.Optimistic or SessionSettings.Levels
+                ? throw new SqlException(SqlStates.FeatureNotSupported, $"set_config of {name} is not supported; use SET")
+            : use == SettingsUse.ChangesAndComputes && name is "timezone" or "datestyle" or "intervalstyle" or SearchPath.Setting
+                ? throw SqlException.Unsupported($"set_config of {name} in a statement that also computes other values")
+            : connection.Settings;
+    }
+}

@@ -1,0 +1,86 @@
+using System.Text;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// The ways in which the system tables differ for pg_dump, so that its output has all values and all placement, and loads into both
+/// PostgreSQL and OrleansGeo. See docs/adr/0064.
+/// </summary>
+internal sealed class DumpCatalog
+{
+    /// <summary>pg_dump writes statements for the schema public unless it has the owner, privileges and comment of a new one.</summary>
+    public const long DatabaseOwnerOid = 6171;
+
+    public const string DatabaseOwner = "pg_database_owner";
+    public const string PublicComment = "standard public schema";
+
+    // No type has this modifier, or a lower one.
+    private const int FirstModifier = -2;
+
+    private readonly List<string> _notedTypes = [];
+    private readonly Dictionary<(long Table, int Column), int> _modifiers = [];
+
+    public DumpCatalog(IEnumerable<CatalogTable> tables)
+    {
+        foreach (var column in tables.SelectMany(static table => table.Columns))
+        {
+            if (ClausesOf(column) is { Length: > 0 } clauses)
+            {
+                _modifiers[(column.Relation.Oid, column.Number)] = FirstModifier - _notedTypes.Count;
+                _notedTypes.Add($"{column.Type} {DumpNote.Write(clauses)}");
+            }
+        }
+    }
+
+    public static ImmutableArray<string> PublicPrivileges { get; } = [$"{DatabaseOwner}=UC/{DatabaseOwner}", $"=U/{DatabaseOwner}"];
+
+    /// <summary>True for the settings that pg_dump always gives to its connections. Its user can choose any application_name.</summary>
+    public static bool IsWantedBy(SqlConnection? connection) => connection?.Settings is { } settings
+        && settings.GetValueOrDefault("synchronize_seqscans") == "off" && settings.GetValueOrDefault(SearchPath.Setting) == "";
+
+    /// <summary>Returns the extensions whose functions the defaults and checks of a table call.</summary>
+    public static IEnumerable<BuiltInExtension> ExtensionsOf(TableSpec table) =>
+        table.Columns.Select(static column => column.DefaultFunction).OfType<string>()
+            .Concat(table.Checks.Select(static check => check.Expression))
+            .SelectMany(CallsIn).Select(static call => BuiltInExtension.OfFunction(call.Name.Text)!);
+
+    /// <summary>Returns an expression as it was written, with the schema of the functions of extensions. A dump has no path.</summary>
+    public static string Qualified(string expression, string schema)
+    {
+        var (text, result, copied) = (TablePrinter.Trimmed(expression), new StringBuilder(), 0);
+        foreach (var (start, name) in CallsIn(text))
+        {
+            result.Append(text, copied, start - copied).Append(schema).Append('.');
+            copied = name.Offset;
+        }
+
+        return result.Append(text, copied, text.Length - copied).ToString();
+    }
+
+    /// <summary>Returns the modifier that stands for the type of a column and its note; null if it has no note.</summary>
+    public int? ModifierOf(CatalogColumn column) =>
+        _modifiers.TryGetValue((column.Relation.Oid, column.Number), out var modifier) ? modifier : null;
+
+    /// <inheritdoc cref="ISystemCatalog.DescribeNotedType"/>
+    public string? DescribeType(long modifier) =>
+        FirstModifier - modifier is >= 0 and var index && index < _notedTypes.Count ? _notedTypes[(int)index] : null;
+
+    // The first column also has the clauses of its table, unless a new table gets them anyway.
+    private static string ClausesOf(CatalogColumn column)
+    {
+        var table = column.Number == 1 ? TablePrinter.ClausesOf(((CatalogTable)column.Relation).Spec) : null;
+        var isUsual = table is null || table == $"LOCALITY {TablePrinter.LocalityOf(new TableLocality.Regional())}";
+        return $"{(column is { Number: > 0, Spec.Hidden: true } ? "NOT VISIBLE" : "")}{(isUsual ? "" : $" TABLE {table}")}".TrimStart();
+    }
+
+    // A call starts at its schema, if it has one.
+    private static IEnumerable<(int Start, Token Name)> CallsIn(string expression)
+    {
+        var tokens = Lexer.Split(expression);
+        return tokens.Index()
+            .Where(one => one.Item.Kind is TokenKind.Word or TokenKind.QuotedName && tokens[one.Index + 1].Is("(")
+                && BuiltInExtension.OfFunction(one.Item.Text) is not null)
+            .Select(one => (tokens[one.Index >= 2 && tokens[one.Index - 1].Is(".") ? one.Index - 2 : one.Index].Offset, one.Item));
+    }
+}

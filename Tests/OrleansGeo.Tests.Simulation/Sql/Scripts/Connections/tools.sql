@@ -1,0 +1,119 @@
+-- The system tables and functions that drivers and ORMs read.
+DROP TABLE IF EXISTS regional, zonal;
+> DROP TABLE
+CREATE TABLE a (id serial PRIMARY KEY, code varchar(9) UNIQUE, n int CHECK (n > 0));
+> CREATE TABLE
+CREATE TABLE b (id bigint GENERATED ALWAYS AS IDENTITY, a int REFERENCES a);
+> CREATE TABLE
+CREATE INDEX ON b (a, id);
+> CREATE INDEX
+SELECT to_regtype('hstore'), to_regtype('int4'), to_regtype('pg_catalog."varchar"[]'), 'trigger'::regtype;
+> to_regtype: regtype | to_regtype: regtype | to_regtype: regtype | regtype: regtype
+> NULL | integer | character varying[] | trigger
+SELECT generate_subscripts(ARRAY[7, 8], 1), generate_subscripts(ARRAY[7, 8, 9], 1, true), generate_subscripts(ARRAY[7], 2);
+> generate_subscripts: integer | generate_subscripts: integer | generate_subscripts: integer
+> 1 | 3 | NULL
+> 2 | 2 | NULL
+> NULL | 1 | NULL
+SELECT generate_subscripts(indkey, 1), unnest(indkey) FROM pg_index WHERE indrelid = 'b'::regclass;
+> generate_subscripts: integer | unnest: smallint
+> 0 | 2
+> 1 | 1
+SELECT quote_literal('it''s'), quote_literal('a\b'), quote_literal(1.50), quote_literal(true), quote_literal(NULL);
+> quote_literal: text | quote_literal: text | quote_literal: text | quote_literal: text | quote_literal: text
+> ''it''s'' | E'a\\b' | ''1.50'' | ''true'' | NULL
+SELECT setting FROM pg_settings WHERE name = 'max_index_keys';
+> setting: text
+> 32
+SELECT indexrelid::regclass, opcname, opcdefault FROM pg_index JOIN pg_opclass c ON c.oid = indclass[0]
+WHERE indrelid IN ('a'::regclass, 'b'::regclass);
+> indexrelid: regclass | opcname: name | opcdefault: boolean
+> a_code_key | text_ops | t
+> a_pkey | int4_ops | t
+> b_a_id_idx | int4_ops | t
+SELECT typinput, typinput = 'array_in(cstring,oid,integer)'::regprocedure, typinput = 'pg_catalog.array_in'::regproc,
+typinput::regprocedure, typname[0] FROM pg_type WHERE typname IN ('_int4', 'date');
+> typinput: regproc | ?column?: boolean | ?column?: boolean | typinput: regprocedure | typname: "char"
+> array_in | t | t | array_in(cstring,oid,integer) | _
+> date_in | f | f | date_in(cstring) | d
+SELECT attname, pg_get_serial_sequence(attrelid::regclass::text, attname) FROM pg_attribute WHERE attrelid = 'b'::regclass AND attnum > 0;
+> attname: name | pg_get_serial_sequence: text
+> a | NULL
+> id | public.b_id_seq
+SELECT (current_database() || '.public.a')::regclass;
+> regclass: regclass
+> a
+SELECT has_schema_privilege('public', 'USAGE'), has_schema_privilege(current_user, 'public', 'create'), pg_has_role(current_user, 'USAGE');
+> has_schema_privilege: boolean | has_schema_privilege: boolean | pg_has_role: boolean
+> t | t | t
+SELECT has_schema_privilege('missing', 'USAGE');
+> ERROR 3F000
+SELECT has_schema_privilege('public', 'SELECT');
+> ERROR 22023
+SELECT pg_collation_is_visible(oid) FROM pg_collation WHERE collname = 'C';
+> pg_collation_is_visible: boolean
+> t
+SELECT pg_indexam_has_property(oid, 'can_order') FROM pg_am WHERE amname = 'btree';
+> pg_indexam_has_property: boolean
+> t
+SELECT catcode, catdesc, baredesc, count(*) FROM pg_get_keywords() GROUP BY 1, 2, 3;
+> catcode: "char" | catdesc: text | baredesc: text | count: bigint
+> C | unreserved (cannot be function or type name) | can be bare label | 48
+> C | unreserved (cannot be function or type name) | requires AS | 3
+> R | reserved | can be bare label | 55
+> R | reserved | requires AS | 22
+> T | reserved (can be function or type name) | can be bare label | 20
+> T | reserved (can be function or type name) | requires AS | 3
+> U | unreserved | can be bare label | 298
+> U | unreserved | requires AS | 11
+SELECT * FROM pg_options_to_table(ARRAY['a=1=2', 'b']) WITH ORDINALITY;
+> option_name: text | option_value: text | ordinality: bigint
+> a | 1=2 | 1
+> b | NULL | 2
+SELECT replace(acldefault('d', datdba)::text, pg_get_userbyid(datdba), 'o') FROM pg_database WHERE datname = current_database();
+> replace: text
+> {=Tc/o,o=CTc/o}
+SELECT n.tableoid::regclass, c.tableoid FROM pg_namespace n LEFT JOIN pg_class c ON false WHERE nspname = 'public';
+> tableoid: regclass | tableoid: oid
+> pg_namespace | NULL
+SELECT relname FROM pg_statio_all_tables WHERE schemaname = 'public';
+> relname: name
+> a
+> b
+SELECT relname, indexrelname FROM pg_stat_user_indexes;
+> relname: name | indexrelname: name
+> a | a_code_key
+> a | a_pkey
+> b | b_a_id_idx
+SELECT table_name::text, constraint_name::text FROM information_schema.constraint_table_usage WHERE table_schema = 'public';
+> table_name: text | constraint_name: text
+> a | a_code_key
+> a | a_pkey
+> a | b_a_fkey
+SELECT (SELECT count(*) FROM information_schema.views WHERE table_schema = 'public'), (SELECT count(*) FROM pg_policies),
+(SELECT count(*) FROM pg_user WHERE usename = current_user);
+> count: bigint | count: bigint | count: bigint
+> 0 | 0 | 1
+SELECT lanname FROM pg_language WHERE lanispl;
+> lanname: name
+> plpgsql
+SELECT name, default_version FROM pg_available_extensions WHERE name IN ('pgcrypto', 'plpgsql');
+> name: name | default_version: text
+> pgcrypto | 1.3
+> plpgsql | 1.0
+SELECT classid::regclass, refobjid::regclass, refobjsubid, deptype FROM pg_depend
+WHERE refobjid IN ('a'::regclass, 'b'::regclass, 'a_pkey'::regclass, 'a_id_seq'::regclass) AND classid <> 'pg_type'::regclass;
+> classid: regclass | refobjid: regclass | refobjsubid: integer | deptype: "char"
+> pg_attrdef | a | 1 | a
+> pg_attrdef | a_id_seq | 0 | n
+> pg_class | a | 1 | a
+> pg_class | b | 1 | a
+> pg_class | b | 1 | i
+> pg_class | b | 2 | a
+> pg_constraint | a | 1 | a
+> pg_constraint | a | 1 | n
+> pg_constraint | a | 2 | a
+> pg_constraint | a | 3 | a
+> pg_constraint | a | 3 | n
+> pg_constraint | a_pkey | 0 | n
+> pg_constraint | b | 2 | a
