@@ -45,3 +45,13 @@ SELECT ROW(1) EXCEPT SELECT ROW(1.0);
 SELECT count(*) FROM (SELECT ROW(1) UNION ALL SELECT ROW(1.0)) x;
 SELECT count(*) FROM (SELECT ROW(1) AS x) a JOIN (SELECT ROW(1.0) AS x) b USING (x);
 SELECT ARRAY[a] = ARRAY[b] FROM (SELECT 1 AS x) a, (SELECT 1 AS y) b;
+
+-- set_config and prepared statements meet the same settings.
+SELECT set_config('DateStyle', 'SQL', false);
+SELECT set_config('TimeZone', 'asia/tokyo', false);
+PREPARE shown (timestamptz) AS SELECT $1, $1::date;
+EXECUTE shown ('01/02/2024 23:00');
+SET TimeZone = 'UTC';
+EXECUTE shown ('01/02/2024 23:00+09');
+SELECT (information_schema._pg_expandarray(ARRAY[7, 8])).n, to_jsonb(n) -> 'nspname' AS name FROM pg_namespace n WHERE nspname = 'public';
+SELECT to_jsonb(n) ? 'tableoid' AS shown FROM pg_namespace n WHERE nspname = 'public';
