@@ -32,7 +32,8 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
     private const int UncalledId = 3;
 
     // Otherwise every insert into a table that is regional by row would ask one region.
-    private const int RegionalBlock = 256;
+    public const int RegionalBlock = 256;
+
     private const int BlockMax = 10_000;
     private const int ExactAdvancesMax = 3;
 

@@ -12,14 +12,48 @@ internal static class StoredLiterals
     // Each trial binds the whole expression.
     private const int TrialsMax = 32;
 
+    // With these, each literal that depends on a setting has another value than with the defaults.
+    private static readonly TimeSettings s_foreign = TimeSettings.Default with
+    {
+        Zone = Zone.Fixed(Calendar.Hour / 7),
+        DateOrder = DateOrder.Dmy,
+        IntervalForm = IntervalForm.SqlStandard,
+    };
+
+    public delegate Expression Binding(ExpressionSyntax syntax, EvaluationContext context);
+
     /// <summary>Returns the text with each such literal in a form that no setting changes.</summary>
     /// <param name="written">The expression.</param>
     /// <param name="bound">Its meaning in the session.</param>
     /// <param name="session">The context in which it was bound.</param>
     /// <param name="bind">Binds an expression in the same place, with another context.</param>
     /// <exception cref="SqlException">No text has the same meaning.</exception>
-    public static string Fix(
-        WrittenExpression written, Expression bound, EvaluationContext session, Func<ExpressionSyntax, EvaluationContext, Expression> bind)
+    public static string Fix(WrittenExpression written, Expression bound, EvaluationContext session, Binding bind) =>
+        Rewrite(written, bound, session, reader: new(), bind);
+
+    /// <summary>Does the same for a stored text, so that it keeps its meaning in a server with any settings.</summary>
+    /// <exception cref="SqlException">No text has the same meaning.</exception>
+    public static string Export(string stored, Binding bind)
+    {
+        var written = new WrittenExpression(SchemaExpressions.Parse(stored), stored);
+        return Rewrite(written, bind(written.Syntax, new()), writer: new(), reader: new() { Times = s_foreign }, bind);
+    }
+
+    /// <summary>Returns the usual text of the value that a literal has in a context; null if it has none.</summary>
+    public static string? TryRead(string text, SqlType type, EvaluationContext context)
+    {
+        try
+        {
+            return type.Format(type.Parse(text, context));
+        }
+        catch (SqlException)
+        {
+            return null;
+        }
+    }
+
+    private static string Rewrite(
+        WrittenExpression written, Expression bound, EvaluationContext writer, EvaluationContext reader, Binding bind)
     {
         var constants = ConstantsOf(bound).ToList();
         var times = constants.FindAll(static one => (one.Type.Element ?? one.Type).Kind is >= TypeKind.Date and <= TypeKind.Interval);
@@ -43,25 +77,12 @@ internal static class StoredLiterals
         return wrong == 0 ? Replace(written.Text, changes)
             : throw SqlException.Unsupported("one text for values of several types of time in a definition", written.Syntax.Offset);
 
-        string? ChangedText(string literal) => types.Select(type => (Type: type, Text: TryRead(literal, type, session)))
-            .FirstOrDefault(one => values.Contains(one) && one.Text != TryRead(literal, one.Type, new())).Text;
+        string? ChangedText(string literal) => types.Select(type => (Type: type, Text: TryRead(literal, type, writer)))
+            .FirstOrDefault(one => values.Contains(one) && one.Text != TryRead(literal, one.Type, reader)).Text;
 
         int CountWrong(List<(Token Token, string? Text)> some) =>
-            constants.Zip(ConstantsOf(bind(SchemaExpressions.Parse(Replace(written.Text, some)), new())))
+            constants.Zip(ConstantsOf(bind(SchemaExpressions.Parse(Replace(written.Text, some)), reader)))
                 .Count(static one => one.First != one.Second);
-    }
-
-    /// <summary>Returns the usual text of the value that a literal has in a context; null if it has none.</summary>
-    public static string? TryRead(string text, SqlType type, EvaluationContext context)
-    {
-        try
-        {
-            return type.Format(type.Parse(text, context));
-        }
-        catch (SqlException)
-        {
-            return null;
-        }
     }
 
     private static string Replace(string written, List<(Token Token, string? Text)> changes)

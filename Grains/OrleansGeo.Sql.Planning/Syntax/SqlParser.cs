@@ -58,6 +58,8 @@ internal static class SqlParser
         var onlyChanges = query is SelectSyntax select
             && select.Items.Count(static item => item.Expression is CallSyntax { Name: GatewayFunction.SetConfig }) == select.Items.Length;
         var isOneCall = onlyChanges && calls == 1 && query is SelectSyntax { From: null };
+        onlyChanges = isOneCall || (onlyChanges && ((SelectSyntax)query).Items.All(static item =>
+            ((CallSyntax)item.Expression).Arguments.All(static one => one is LiteralSyntax or ParameterSyntax or ColumnSyntax)));
         return !isOneCall && tokens.HasCallFrom(start, "current_setting")
             ? throw SqlException.Unsupported("current_setting beside set_config, other than in the arguments of its only call,", start)
             : onlyChanges ? SettingsUse.OnlyChanges : SettingsUse.ChangesAndComputes;

@@ -100,6 +100,14 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         return (Queries ?? block.State).ReadAt;
     }
 
+    /// <summary>
+    /// True if one of some tables is newer than an exported snapshot, or if a table of that snapshot was dropped. The system tables show
+    /// the present, so a dump would then lack the rows that have moved between such tables.
+    /// </summary>
+    public bool HasOtherTables(TableInfo[] tables) => IsExported && _timestamp is { Partitions: var known }
+        && (Array.Exists(tables, table => !table.Partitions.All(one => known.Contains(one.Id)))
+            || sql.Core.View.Dropped.Values.Any(dropped => dropped.Info.Partitions.Any(one => known.Contains(one.Id))));
+
     /// <summary>Returns the timestamp of a pinned block if a plan should be made again without the younger indexes; else null.</summary>
     public HlcTimestamp? FindTimeBeforeIndex(PartPlan plan)
     {

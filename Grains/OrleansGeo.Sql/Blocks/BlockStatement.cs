@@ -206,6 +206,12 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             return await AttemptAsync(request);
         }
 
+        // A dump must have the rows of the moment at which it lists the tables.
+        if (plan.ReadsDefinitions && !block.Snapshot.IsExported && DumpCatalog.IsWantedBy(text.Connection))
+        {
+            await block.Snapshot.TryExportAsync(scope, request.Part.IsReadOnly);
+        }
+
         await block.Snapshot.BeginRunAsync(scope, plan, request.Part.IsReadOnly);
         if (request.IndexedAt is null && block.Snapshot.FindTimeBeforeIndex(plan) is { } at)
         {

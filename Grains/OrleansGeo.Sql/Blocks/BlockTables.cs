@@ -71,6 +71,12 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
             tables = await FindAsync(_core, scope, request.Whole, statement);
         }
 
+        if (DumpCatalog.IsWantedBy(request.Whole.Sql.Connection) && block.Snapshot.HasOtherTables(tables))
+        {
+            throw new StoreFailedException(
+                SqlErrors.SerializationFailure("a table was created or dropped while the dump began; start it again", facts: null));
+        }
+
         foreach (var table in tables.Where(table => block.Draft?.Has(table.Id) != true && block.State.Tables.Find(table.Id) is null))
         {
             block.State.Tables.Add(table);

@@ -10,6 +10,7 @@ namespace OrleansGeo.Sql;
 internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
 {
     private const int CountMax = 10_000;
+    private const int ColumnChars = 32;
     private const int CharsMax = 4 << 20;
 
     private SqlSession Session => machine.State.Session;
@@ -39,6 +40,9 @@ internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
         machine.Completed(result);
     }
 
+    // A short text with * can have many columns, which take memory too.
+    private static int CharsOf(SqlPreparedStatement one) => one.Text.Length + (ColumnChars * one.Description.Columns.Length);
+
     private static int OidOf(TypeSyntax type)
     {
         try
@@ -59,13 +63,14 @@ internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
         var description = described.Value
             ?? throw new StoreFailedException(SqlErrors.InText(described.Error!, request.Whole.Sql.Text, prepare.Start));
         var all = link.Prepared ??= new(StringComparer.Ordinal);
-        if (all.Count >= CountMax || all.Values.Sum(static one => one.Text.Length) + prepare.Text.Length > CharsMax)
+        var prepared = new SqlPreparedStatement(prepare.Text, description);
+        if (all.Count >= CountMax || all.Values.Sum(CharsOf) + CharsOf(prepared) > CharsMax)
         {
             throw new SqlException(
                 SqlStates.LimitExceeded, $"a connection can prepare {CountMax} statements of {CharsMax} characters; deallocate some");
         }
 
-        machine.Completed(all.TryAdd(prepare.Name.Text, new(prepare.Text, description)) ? new([], []) { Command = prepare.Tag }
+        machine.Completed(all.TryAdd(prepare.Name.Text, prepared) ? new([], []) { Command = prepare.Tag }
             : throw new SqlException(SqlStates.DuplicateStatement, $"prepared statement \"{prepare.Name.Text}\" already exists"));
     }
 

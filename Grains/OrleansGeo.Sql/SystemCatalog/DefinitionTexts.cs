@@ -14,8 +14,8 @@ internal static class DefinitionTexts
     {
         { Reference: var (key, parent) } => TablePrinter.ForeignKeyOf(key, catalog.NameOf(parent)),
         { Index: { } index } => $"{KeywordsOf(constraint.Kind)} {ListsOf(index, isPretty)}",
-        { Check.Expression: var written } when catalog.IsForDump =>
-            $"CHECK ({DumpCatalog.Qualified(written, catalog.Objects.ExtensionSchema)})",
+        { Check: { } check } when catalog.IsForDump =>
+            $"CHECK ({DumpCatalog.Qualified(constraint.Table.Export(check), catalog.Objects.ExtensionSchema)})",
         _ => $"{KeywordsOf(constraint.Kind)} ({OfCondition(constraint, isPretty)})",
     };
 
@@ -58,11 +58,14 @@ internal static class DefinitionTexts
         { Spec: { UsedSequence: not null } spec, Relation: CatalogTable } =>
             catalog.NameOfSequenceIn(spec) is { } name ? OfNextValue(name) : spec.DefaultFunction,
         { Spec.DefaultFunction: { } text } when catalog.IsForDump =>
-            TablePrinter.DefaultOf(DumpCatalog.Qualified(text, catalog.Objects.ExtensionSchema)),
+            TablePrinter.DefaultOf(DumpCatalog.Qualified(Export(text, column.Type), catalog.Objects.ExtensionSchema)),
         { Spec.DefaultFunction: { } text } => OfComputedDefault(text, column.Type),
         { Spec: { Default: { IsNull: false } value } spec } => OfFixedDefault(RowLayout.TypeOf(spec).ToSql(value, new()), column.Type),
         _ => null,
     };
+
+    private static string Export(string function, SqlType type) =>
+        StoredLiterals.Export(function, (syntax, context) => SchemaExpressions.BindDefault(syntax, type, context));
 
     // The stored value has the modifiers of its column. Most likely it was written without the padding, and as a plain number.
     private static string OfFixedDefault(SqlValue value, SqlType type) => ExpressionTexts.Print(type.Kind switch

@@ -140,9 +140,14 @@ internal static class RelationTables
             .With("seqincrement", static one => one.Spec.Increment)
             .With("seqmax", static one => one.Limits.Max)
             .With("seqmin", static one => one.Limits.Min)
-            .With("seqcache", static one => one.Spec.Cache ?? 1)
+            .WithCatalog("seqcache", static (one, catalog) => one.Spec.Cache ?? (catalog.IsForDump ? DefaultBlockOf(one) : 1))
             .With("seqcycle", static one => one.Cycles)
             .Of(static catalog => catalog.Objects.Sequences);
+
+    // A restored sequence has the cache that its dump names.
+    private static int DefaultBlockOf(CatalogSequence sequence) =>
+        sequence.Owner is { Spec.Sequence: not null, Relation: CatalogTable { Spec.Locality: TableLocality.RegionalByRow } }
+            ? SequenceCounter.RegionalBlock : 1;
 
     private static SystemTable Dependencies() =>
         new SystemTableBuilder<CatalogDependency>(2608, "pg_depend", """

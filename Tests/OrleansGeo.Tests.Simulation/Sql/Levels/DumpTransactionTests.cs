@@ -37,6 +37,42 @@ public sealed class DumpTransactionTests
     }
 
     [Long]
+    [Theory]
+    [InlineData("CREATE TABLE archive AS SELECT * FROM sales; DELETE FROM sales", "sales", "10")]
+    [InlineData("CREATE TABLE archive AS SELECT * FROM sales; DELETE FROM sales", "sales, archive", "40001")]
+    [InlineData("UPDATE sales SET v = 20; DROP TABLE stock", "sales", "40001")]
+    public void A_dump_has_the_rows_of_the_moment_at_which_it_lists_the_tables(string change, string locked, string result)
+    {
+        var story = new LevelStory();
+        var dump = story.Begin(Europe, $"SET search_path = ''; SET synchronize_seqscans = off; {BeginDump}");
+        Assert.Null(story.Ask(dump, "SELECT relname FROM pg_class").Error);
+        story.Begin(1, $"BEGIN; {change}; COMMIT");
+
+        var tables = string.Join(", ", locked.Split(", ").Select(static name => $"public.{name}"));
+        Assert.Equal(result, story.Send(dump, $"LOCK TABLE {tables} IN ACCESS SHARE MODE; SELECT sum(v) FROM public.sales"));
+    }
+
+    [Long]
+    [Fact]
+    public void A_dump_has_times_and_caches_that_no_other_server_or_table_reads_differently()
+    {
+        const string Create = """
+            CREATE TABLE visits (
+                id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, at timestamptz CHECK (at >= '2024-01-01'),
+                due timestamptz DEFAULT greatest(now(), '2030-01-01')) LOCALITY REGIONAL BY ROW
+            """;
+        const string Select = """
+            SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname = 'visits_at_check';
+            SELECT pg_get_expr(adbin, adrelid) LIKE '%''2030-01-01 00:00:00+00''%' FROM pg_attrdef WHERE adnum = 3;
+            SELECT seqcache FROM pg_sequence
+            """;
+        var story = new LevelStory();
+        story.Begin(1, Create);
+        var dump = story.Begin(1, "SET search_path = ''; SET synchronize_seqscans = off");
+        Assert.Equal("CHECK (at >= '2024-01-01 00:00:00+00'); t; 256", story.Send(dump, Select));
+    }
+
+    [Long]
     [Fact]
     public void A_shared_lock_delays_a_change_of_the_table_but_no_write()
     {
