@@ -44,7 +44,7 @@ public sealed class DumpTransactionTests
     public void A_dump_has_the_rows_of_the_moment_at_which_it_lists_the_tables(string change, string locked, string result)
     {
         var story = new LevelStory();
-        var dump = story.Begin(Europe, $"SET search_path = ''; SET synchronize_seqscans = off; {BeginDump}");
+        var dump = story.Begin(Europe, $"SELECT set_config('search_path', '', false); SET synchronize_seqscans = off; {BeginDump}");
         Assert.Null(story.Ask(dump, "SELECT relname FROM pg_class").Error);
         story.Begin(1, $"BEGIN; {change}; COMMIT");
 
@@ -68,7 +68,7 @@ public sealed class DumpTransactionTests
             """;
         var story = new LevelStory();
         story.Begin(1, Create);
-        var dump = story.Begin(1, "SET search_path = ''; SET synchronize_seqscans = off");
+        var dump = story.Begin(1, "SELECT set_config('search_path', '', false); SET synchronize_seqscans = off");
         Assert.Equal("CHECK (at >= '2024-01-01 00:00:00+00'); t; 256", story.Send(dump, Select));
     }
 
