@@ -7,6 +7,7 @@ namespace OrleansGeo.Tests.Simulation.Sql.Levels;
 public sealed class DumpTransactionTests
 {
     private const string BeginDump = "BEGIN; SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY";
+    private const string SetUpDump = "SELECT set_config('search_path', '', false); SET synchronize_seqscans = off";
     private const string Export = "SELECT pg_export_snapshot()";
 
     [Fact]
@@ -44,8 +45,8 @@ public sealed class DumpTransactionTests
     public void A_dump_has_the_rows_of_the_moment_at_which_it_lists_the_tables(string change, string locked, string result)
     {
         var story = new LevelStory();
-        var dump = story.Begin(Europe, $"SELECT set_config('search_path', '', false); SET synchronize_seqscans = off; {BeginDump}");
-        Assert.Null(story.Ask(dump, "SELECT relname FROM pg_class").Error);
+        var dump = story.Begin(Europe, SetUpDump);
+        Assert.Null(story.Ask(dump, $"{BeginDump}; SELECT relname FROM pg_class").Error);
         story.Begin(1, $"BEGIN; {change}; COMMIT");
 
         var tables = string.Join(", ", locked.Split(", ").Select(static name => $"public.{name}"));
@@ -68,7 +69,7 @@ public sealed class DumpTransactionTests
             """;
         var story = new LevelStory();
         story.Begin(1, Create);
-        var dump = story.Begin(1, "SELECT set_config('search_path', '', false); SET synchronize_seqscans = off");
+        var dump = story.Begin(1, SetUpDump);
         Assert.Equal("CHECK (at >= '2024-01-01 00:00:00+00'); t; 256", story.Send(dump, Select));
     }
 
