@@ -79,7 +79,8 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
             if (run.Commit != CommitCause.None && outcomes.Error is { Kind: GeoErrorKind.OutcomeUnknown })
             {
                 session.ForbidSentCommits();
-                session.DelayReleases(block.HasDraft ? EndDraftsAsync(session.Id) : Task.CompletedTask);
+                var mayHaveDraft = block.HasDraft || Array.Exists(run.Queries, query => LargeTruncation.MayApply(_core, query.Part));
+                session.DelayReleases(mayHaveDraft ? EndDraftsAsync(session.Id) : Task.CompletedTask);
             }
 
             scope.SetRemaining(mayWaitLong ? remaining : scope.Remaining);

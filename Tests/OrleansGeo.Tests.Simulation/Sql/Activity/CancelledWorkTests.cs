@@ -61,21 +61,13 @@ public sealed class CancelledWorkTests
 
     [Fact]
     [ShowsPlantedBug(AdvisorySession.BugReleasesBeforeDraft, "the change may still take effect")]
-    public void A_lock_outlasts_a_change_of_the_schema_with_an_unknown_outcome()
-    {
-        var holder = _story.Connect(West, "holder", "BEGIN; SELECT pg_advisory_xact_lock(1); CREATE TABLE made ()");
-        var next = _story.Locks.StartWaiting(_story.Connect(1, "next").Sql, Lock);
-        var isDelayed = false;
-        using var cancel = new CancellationTokenSource();
-        Host.Cluster.Net.Delays = message => message is RangeRequest { Operation.Unwrapped: RangeOperation.Write write }
-            && write.Writes.Any(static one => one.Kind == WriteKind.Delete) && (isDelayed = true) ? 3_000_000 : 0;
-        var commit = _story.Locks.Start(() => holder.Sql.QueryAsync("COMMIT", cancel.Token));
-        Host.RunUntil(() => isDelayed, 10_000, "no publication began");
-        cancel.Cancel();
+    public void A_lock_outlasts_a_change_of_the_schema_with_an_unknown_outcome() => CancelPublication("CREATE TABLE made ()", "COMMIT");
 
-        Assert.Null(_story.Locks.Finish(next).Error);
-        Assert.True(Host.NodeOf(new(1)).System.Drafts.IsEmpty, "the change may still take effect");
-        Assert.Equal("40003", _story.Locks.Finish(commit).State);
+    [Fact]
+    public void A_lock_outlasts_a_truncation_that_is_sent_with_its_commit()
+    {
+        _story.Connect(1, "owner", "CREATE TABLE made (id int GENERATED ALWAYS AS IDENTITY (CACHE 10))");
+        CancelPublication("SELECT FROM made", "TRUNCATE made RESTART IDENTITY; COMMIT");
     }
 
     [Fact]
@@ -135,5 +127,22 @@ public sealed class CancelledWorkTests
         Host.RunFor(500);
         Ok(Host.Ask(1, store => store.DescribeSqlAsync(
             SqlHost.Database, holder.Sql.Session, "SELECT pg_advisory_unlock($1)", [], SqlHost.Patient, default)));
+    }
+
+    private void CancelPublication(string first, string last)
+    {
+        var holder = _story.Connect(West, "holder", $"BEGIN; SELECT pg_advisory_xact_lock(1); {first}");
+        var next = _story.Locks.StartWaiting(_story.Connect(1, "next").Sql, Lock);
+        var isDelayed = false;
+        using var cancel = new CancellationTokenSource();
+        Host.Cluster.Net.Delays = message => message is RangeRequest { Operation.Unwrapped: RangeOperation.Write write }
+            && write.Writes.Any(static one => one.Kind == WriteKind.Delete) && (isDelayed = true) ? 3_000_000 : 0;
+        var commit = _story.Locks.Start(() => holder.Sql.QueryAsync(last, cancel.Token));
+        Host.RunUntil(() => isDelayed, 10_000, "no publication began");
+        cancel.Cancel();
+
+        Assert.Null(_story.Locks.Finish(next).Error);
+        Assert.True(Host.NodeOf(new(1)).System.Drafts.IsEmpty, "the change may still take effect");
+        Assert.Equal("40003", _story.Locks.Finish(commit).State);
     }
 }
