@@ -5,7 +5,7 @@ internal static class PrivilegeFunctions
 {
     private const string GrantOption = " with grant option";
 
-    // Of the roles that every PostgreSQL has, clients ask for these.
+    // Clients ask for these predefined roles of PostgreSQL.
     private static readonly string[] s_predefined = ["pg_monitor", "pg_read_all_settings", "pg_read_all_stats", "pg_signal_backend"];
 
     public static void AddTo(FunctionCatalog catalog)

@@ -259,7 +259,7 @@ internal sealed partial class DateTimeParser
 
     private bool TryReadMoment(string word)
     {
-        // Of "epoch today", the later word counts.
+        // In "epoch today", the second word replaces the first.
         _special = TimeWords.IsKeyword(word) ? null : _special;
         switch (word)
         {

@@ -66,7 +66,7 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
     private async Task<GeoError?> ConfirmAsync(RequestState scope) =>
         draft.IsStored ? await core.RefreshSystemAsync(scope) ?? draft.FindLoss() : null;
 
-    // The record must name the session before the commit asks it, so that whoever takes its locks away finds the draft.
+    // The record must name the session before the commit checks its locks. A node that removes these locks then finds the draft.
     private async Task<GeoError?> StoreSessionAsync(RequestState scope) =>
         draft.Record.AdvisorySession == (core.View.Drafts.GetValueOrDefault(draft.Record.Id)?.AdvisorySession ?? 0)
         || PlantedBug.Is(BugOmitsLateSession)

@@ -4,7 +4,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Checks and collects the calls of set_config in one statement. They travel with its result, and the node of the connection applies them.
-/// That may be after the commit, so all that could fail there is refused here.
+/// It may do so after the commit, so this class refuses each call that could fail there.
 /// </summary>
 internal sealed class SettingCalls(PartRun run)
 {
@@ -54,7 +54,8 @@ internal sealed class SettingCalls(PartRun run)
             : run.Emit is not null ? throw RequestRun.ResultTooLarge()
             : name is SessionSettings.Isolation or SessionSettings.ReadOnly or SessionSettings.Optimistic or SessionSettings.Levels
                 ? throw new SqlException(SqlStates.FeatureNotSupported, $"set_config of {name} is not supported; use SET")
-            : use == SettingsUse.ChangesAndComputes && name is "timezone" or "datestyle" or "intervalstyle" or SearchPath.Setting
+            : use == SettingsUse.ChangesAndComputes && name is SessionTimes.Zone or DateStyle or SessionTimes.IntervalStyle
+                or SearchPath.Setting
                 ? throw SqlException.Unsupported($"set_config of {name} in a statement that also computes other values")
             : connection.Settings;
     }

@@ -11,13 +11,13 @@ internal static class SessionTimes
 {
     public const string Zone = "timezone";
     public const string DateStyle = "datestyle";
+    public const string IntervalStyle = "intervalstyle";
     public const string DefaultZone = "UTC";
     public const string DefaultDateStyle = "ISO, MDY";
 
     /// <summary>The reason why <see cref="AreNew"/> settings need the newest cluster version.</summary>
     public const string VersionNeed = "TimeZone, DateStyle or IntervalStyle is not the default";
 
-    private const string IntervalStyle = "intervalstyle";
     private const string IntervalPrefix = "interval";
     private const int KeptMax = 4 << 10;
     private const int OffsetHoursMax = 168;

@@ -39,13 +39,13 @@ internal static class NewerValues
             return "the table has newer properties of SQL, such as the order of an index";
         }
 
-        if (table.Checks.FirstOrDefault(check => IsNewer(CompiledCheck.Bind(check, table).Bound)) is { } found)
+        var checks = table.Checks.Select(check => (Spec: check, CompiledCheck.Bind(check, table).Bound)).ToList();
+        if (checks.Find(static check => IsNewer(check.Bound)).Spec is { } found)
         {
             return $"the check {found.Name} uses the type json, or a newer function";
         }
 
-        if (table.Checks.FirstOrDefault(check => !ReleasedTimeForms.Suffice(check.Expression, CompiledCheck.Bind(check, table).Bound))
-            is { } timed)
+        if (checks.Find(static check => !ReleasedTimeForms.Suffice(check.Spec.Expression, check.Bound)).Spec is { } timed)
         {
             return $"the check {timed.Name} has a date or time in another form than that of ISO 8601";
         }

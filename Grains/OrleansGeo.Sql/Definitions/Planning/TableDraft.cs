@@ -61,8 +61,6 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
         Spec.Locality is TableLocality.RegionalByRow { As: { } rule } && rule.Cases.Any(one => one.When.Any(test => test.Column == column));
 
     /// <summary>Binds a condition. The id of each column is its position.</summary>
-    public Expression Bind(ExpressionSyntax condition) => Bind(condition, context);
-
     public Expression Bind(ExpressionSyntax condition, EvaluationContext other) => SchemaExpressions.BindCheck(
         condition, Spec.Name, [.. Spec.Columns.Select(static one => new SqlColumn(one.Name, RowLayout.TypeOf(one).Sql, one.Nullable))],
         other);

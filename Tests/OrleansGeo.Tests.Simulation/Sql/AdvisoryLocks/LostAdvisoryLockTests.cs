@@ -180,7 +180,7 @@ public sealed class LostAdvisoryLockTests
         return connection;
     }
 
-    // The transaction is in the home region. Its node goes on sending the publication, which the paused session has confirmed.
+    // The transaction is in the home region. The session confirms its commit and is paused, while that node repeats the publication.
     private void PauseInPublication(string block)
     {
         const string Count = "SELECT count(*) FROM pg_tables WHERE tablename = 'made'";
