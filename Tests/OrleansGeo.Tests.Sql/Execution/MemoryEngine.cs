@@ -34,7 +34,10 @@ internal sealed class MemoryEngine(MemoryTables tables) : IQueryHost
     {
         var context = CreateContext();
         context.Parameters = [.. parameters.Select(parameter => parameter.Value)];
-        return new(SqlParser.Parse(sql).Single(), tables, [.. parameters.Select(parameter => parameter.Type)], context, Options);
+        var statement = SqlParser.Parse(sql).Single();
+        if (statement is not (QueryStatement or ExplainStatement))
+            throw SqlException.Unsupported("a statement that is not a query or a write, on tables in memory,", statement.Offset);
+        return new(statement, tables, [.. parameters.Select(parameter => parameter.Type)], context, Options);
     }
 
     /// <summary>Runs one statement. The counts of the tables begin at zero.</summary>
