@@ -21,7 +21,7 @@ internal static class RowVersion
         ColumnName, [SqlType.Any], SqlType.Xid, FunctionTraits.Stable | FunctionTraits.AcceptsNulls | FunctionTraits.Variadic, _ => Hash);
 
     private static readonly ScalarFunction s_written = new(
-        ColumnName, [], SqlType.Xid, FunctionTraits.Volatile, _ => static call => SqlValue.Int64(call.Context.OwnRowVersion!()));
+        ColumnName, [], SqlType.Xid, FunctionTraits.Volatile, _ => static call => SqlValue.Int64(call.Context.OwnRowVersion!.Show()));
 
     /// <summary>The version of the rows that the statement writes.</summary>
     public static Expression OfWrittenRow { get; } = new Call(s_written, [], SqlType.Xid);
@@ -67,4 +67,11 @@ internal static class RowVersion
         TypeKind.Jsonb or TypeKind.Array when StoredType.Declared(type).TryStore(value) is { } stored => stored.AsJson(),
         _ => type.Format(value),
     };
+}
+
+/// <summary>The <see cref="RowVersion"/> of the rows that a transaction writes.</summary>
+internal interface IOwnRowVersion
+{
+    /// <summary>Returns the version. The commit then stores it with the rows.</summary>
+    uint Show();
 }

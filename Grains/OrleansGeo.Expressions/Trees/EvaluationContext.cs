@@ -71,8 +71,8 @@ internal sealed class EvaluationContext
     /// <summary>Makes UUIDs unpredictable, and gives them more random bits than the seed of <see cref="Random"/> has.</summary>
     public ImmutableArray<byte> UuidSecret { get; init; } = [];
 
-    /// <summary>Returns the <see cref="RowVersion"/> of the rows that the transaction writes. Null without a transaction.</summary>
-    public Func<uint>? OwnRowVersion { get; set; }
+    /// <summary>Null without a transaction.</summary>
+    public IOwnRowVersion? OwnRowVersion { get; set; }
 
     public TimeSettings Times { get; set; } = TimeSettings.Default;
 

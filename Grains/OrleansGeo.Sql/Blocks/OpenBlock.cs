@@ -270,7 +270,14 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             RollBackTo($"{back}");
         }
 
-        var names = step.Savepoints.Select(static number => $"{number}").ToList();
+        if (!step.Savepoints.IsEmpty || State.Savepoints.Count > 0)
+        {
+            KeepSavepoints([.. step.Savepoints.Select(static number => $"{number}")]);
+        }
+    }
+
+    private void KeepSavepoints(List<string> names)
+    {
         State.Savepoints.RemoveAll(one => !names.Contains(one.Name));
         foreach (var name in names.Where(name => !State.Savepoints.Exists(one => one.Name == name)))
         {

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using OrleansGeo.Requests;
 
 namespace OrleansGeo.Sql;
@@ -62,7 +63,7 @@ internal sealed class OpenBlocks(SqlServices sql)
     public ValueTask<SqlStepAnswer> StepAsync(RequestState scope, BlockStep blockStep)
     {
         var request = blockStep.Request;
-        var (step, id) = (request.Step, new Key([.. request.Step.Id]));
+        var (step, id) = (request.Step, KeyOf(request.Step.Id));
         var known = _registry.Find(id);
         var entry = known?.Database == request.Database ? known as Entry : null;
         if (request is { Statements.IsEmpty: true, Step.End: SqlStepEnd.Discard })
@@ -103,6 +104,8 @@ internal sealed class OpenBlocks(SqlServices sql)
         return entry is not null && step.Number >= entry.NextNumber ? RunAsync(scope, entry, blockStep) : new(s_lost);
     }
 
+    private static Key KeyOf(ImmutableArray<byte> id) => new(ImmutableCollectionsMarshal.AsArray(id)!);
+
     private static ValueTask<SqlStepAnswer> Ended(GeoError? error) => new(new SqlStepAnswer([], error, IsOpen: false));
 
     // After ROLLBACK, the next statement of the client must not meet an index that the draft has prepared.
@@ -118,7 +121,7 @@ internal sealed class OpenBlocks(SqlServices sql)
         scope.Origin.IsConnection ? scope.Origin : new(WorkOrigin.PidOf(sql.Core.Host.Self.Id.Value, 0), scope.Began);
 
     private Entry? Find(string database, ImmutableArray<byte> id) =>
-        _registry.Find(new([.. id])) is Entry entry && entry.Database == database ? entry : null;
+        _registry.Find(KeyOf(id)) is Entry entry && entry.Database == database ? entry : null;
 
     // The step has a deadline of its own. It ends early if a later step arrives, or if its connection stops asking for it.
     private async ValueTask<SqlStepAnswer> StepBeyondCallAsync(RequestState scope, StepSqlBlock request)

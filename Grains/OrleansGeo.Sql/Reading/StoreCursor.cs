@@ -63,7 +63,7 @@ internal sealed class StoreCursor : IRowCursor
 
     /// <summary>Returns the xmin of a row. Only the writes of the running transaction have no timestamp yet.</summary>
     public static SqlValue VersionOf(HlcTimestamp version, uint stamp, EvaluationContext context) =>
-        SqlValue.Int64(version == HlcTimestamp.Zero ? context.OwnRowVersion!() : stamp != 0 ? stamp : RowVersion.Of(version));
+        SqlValue.Int64(version == HlcTimestamp.Zero ? context.OwnRowVersion!.Show() : stamp != 0 ? stamp : RowVersion.Of(version));
 
     public async ValueTask<IReadOnlyList<SqlValue[]>?> NextAsync()
     {

@@ -6,7 +6,7 @@ using OrleansGeo.Sql.Planning.Catalog;
 namespace OrleansGeo.Sql;
 
 /// <summary>One execution of the statements of a transaction, which collects their rows.</summary>
-internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, IQueryHost
+internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, IQueryHost, IOwnRowVersion
 {
     /// <summary>The maximum size of all results of a request.</summary>
     public const long ResultBytesMax = 16L << 20;
@@ -39,6 +39,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     /// <summary>Returns the reason why the statements must end, such as their deadline; or null. Call it on the node's thread.</summary>
     public GeoError? Obstacle() =>
         run.Scope.IsOver ? SqlErrors.OutOfTime : run.Memory.Set(_heldBytes + ResultBytes + (_transaction?.Bytes ?? 0));
+
+    uint IOwnRowVersion.Show() => _transaction!.ShowRowVersion(_context.Random);
 
     IRowCursor IRowSource.Open(TableRead read)
     {
@@ -76,7 +78,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         }
 
         run.Taken.BeginAttempt();
-        _context.OwnRowVersion = _transaction is null ? null : ShowRowVersion;
+        _context.OwnRowVersion = _transaction is null ? null : this;
         var results = new SqlResult[run.Prepared.Queries.Length];
         for (var i = 0; i < results.Length; i++)
         {
@@ -86,8 +88,6 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
         return new(ImmutableCollectionsMarshal.AsImmutableArray(results));
     }
-
-    private uint ShowRowVersion() => _transaction!.ShowRowVersion(_context.Random);
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResult> CollectAsync(PreparedQuery query, ResultShape shape)

@@ -39,7 +39,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         _mayStream = run.MayStream;
         if (queries is [{ IsDefinition: true }])
         {
-            var step = await DefineAsync(part => StepAsync(part, queries, commits: false).AsTask());
+            var step = await DefineInBlockAsync(queries);
             sql.Audit(step.Changes, step.Error, scope);
             state.NoteQueries(hasQueried: true, scope.RoundTrips);
             return new(step.Results, step.Error);
@@ -47,7 +47,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
         // A step of its own has the time of a change of the schema.
         if (state.Block.HasDroppedKeys && (commits || Array.Exists(queries, static query => query.Writes))
-            && (await DefineAsync(part => StepAsync(part, [], commits: false).AsTask())).Error is { } unfinished)
+            && (await DefineInBlockAsync([])).Error is { } unfinished)
         {
             return new([], unfinished);
         }
@@ -170,6 +170,9 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
         return isSent;
     }
+
+    private Task<SqlStepAnswer> DefineInBlockAsync(SessionQuery[] queries) =>
+        DefineAsync(part => StepAsync(part, queries, commits: false).AsTask());
 
     private RequestState BeginPart()
     {

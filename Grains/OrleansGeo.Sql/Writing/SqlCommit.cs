@@ -28,7 +28,9 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
         error ??= notBefore is { } lowest && lowest > (state.ReadAt ?? HlcTimestamp.Zero)
             ? await new OpenReads(core, rows.TransactionReads).MoveTimestampAsync(scope, state, lowest)
             : null;
-        error ??= state.RandomKeys is { } random ? await random.ReadShownAsync(core, new(core, rows.TransactionReads), scope, state) : null;
+        error ??= state.RandomKeys is { HasShown: true } random
+            ? await random.ReadShownAsync(core, new(core, rows.TransactionReads), scope, state)
+            : null;
         if (error is not null)
         {
             return (default, [], error);

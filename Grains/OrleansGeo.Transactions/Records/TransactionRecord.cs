@@ -67,9 +67,14 @@ internal sealed record RequestName(ImmutableArray<byte> Id, ImmutableArray<byte>
     /// <summary>Reads what <see cref="Write"/> wrote.</summary>
     public static RequestName Read(ref CodecReader reader)
     {
-        var (id, hash, retain) = (reader.ReadBytes().ToArray(), reader.ReadBytes().ToArray(), reader.ReadInt64());
-        var answer = retain == AnswerFollows ? reader.ReadBytes().ToArray() : [];
-        return new([.. id], [.. hash], retain == AnswerFollows ? reader.ReadInt64() : retain) { Answer = [.. answer] };
+        var (id, hash, retain) = (reader.ReadBytes().ToImmutableArray(), reader.ReadBytes().ToImmutableArray(), reader.ReadInt64());
+        if (retain != AnswerFollows)
+        {
+            return id.IsEmpty && hash.IsEmpty && retain == 0 ? None : new(id, hash, retain);
+        }
+
+        var answer = reader.ReadBytes().ToImmutableArray();
+        return new(id, hash, reader.ReadInt64()) { Answer = answer };
     }
 }
 

@@ -79,7 +79,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         var (taken, areKept) = (skipped.Count == 0 ? rows : Without(rows, skipped), true);
         foreach (var (key, _) in taken)
         {
-            areKept &= transaction.TryUseKept(key) is not null;
+            areKept &= transaction.TryUseKept(key);
             _locks.Need(isNeeded ? holder.Locks.FindGranted(key, request.Strength) : null);
         }
 
@@ -98,7 +98,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     /// <summary>Marks a row as needed if it is already locked and read. Returns false if the caller must lock it.</summary>
     public bool TryNeed(Key key, LockStrength strength)
     {
-        var isLocked = transaction.Nearby is null && !MustAskFor(key, strength) && transaction.TryUseKept(key) is not null;
+        var isLocked = transaction.Nearby is null && !MustAskFor(key, strength) && transaction.TryUseKept(key);
         _locks.Need(isLocked ? holder.Locks.FindGranted(key, strength) : null);
         return isLocked;
     }
@@ -358,7 +358,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
             return null;
         }
 
-        var latest = answers.Max(static answer => answer.ReadAt);
+        var latest = answers is [var only] ? only.ReadAt : answers.Max(static answer => answer.ReadAt);
         core.Host.TryObserve(latest);
         if (FindChanged(answers) is { } changed)
         {

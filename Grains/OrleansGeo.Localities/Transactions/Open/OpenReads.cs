@@ -72,9 +72,9 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     public async ValueTask<(FoundValue? Found, GeoError? Error)> ReadAsync(
         RequestState scope, OpenTransaction transaction, Key place, string table, ImmutableArray<Datum> key)
     {
-        if (transaction.TryUseKept(place) is { } kept)
+        if (transaction.TryUseKept(place))
         {
-            return (kept, null);
+            return (transaction.Kept(place), null);
         }
 
         var (found, error) =

@@ -251,21 +251,18 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     public bool IsCheckedByWrite(Key key) => Writes.Find(key) is { } row && WriteOf(key, row) is not null;
 
     /// <summary>Returns what is stored under a key, if the transaction knows that without reading again; else null.</summary>
-    public FoundValue? Kept(Key key) =>
-        Limits.KeptBytesMax > 0 && _rows.TryGetValue(key, out var row) && (row.Value is not null || row.Version == HlcTimestamp.Zero)
-            ? new(key, row.Version, row.Value)
-            : null;
+    public FoundValue? Kept(Key key) => KeptRow(key) is { } row ? new(key, row.Version, row.Value) : null;
 
-    /// <summary>Returns <see cref="Kept"/>, and notes the use of the row. Returns null if rows can expire.</summary>
-    public FoundValue? TryUseKept(Key key)
+    /// <summary>Notes the use of a row that is <see cref="Kept"/>. Returns false for other rows, and if rows can expire.</summary>
+    public bool TryUseKept(Key key)
     {
-        var kept = Tables.HasExpiry ? null : Kept(key);
-        if (kept is not null)
+        var isKept = !Tables.HasExpiry && KeptRow(key) is not null;
+        if (isKept)
         {
             Statement?.NoteUsed(key);
         }
 
-        return kept;
+        return isKept;
     }
 
     /// <summary>Takes a key that is about to be written as free, if the transaction may do so and has not seen the key.</summary>
@@ -451,6 +448,11 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         _released.Clear();
         _readBytes = 0;
     }
+
+    private ReadRow? KeptRow(Key key) =>
+        Limits.KeptBytesMax > 0 && _rows.TryGetValue(key, out var row) && (row.Value is not null || row.Version == HlcTimestamp.Zero)
+            ? row
+            : null;
 
     // Without a limit of their own, savepoints count only where they may hold writes that the transaction has replaced.
     private long SavepointBytes()

@@ -17,6 +17,8 @@ internal sealed class RandomKeys
 
     public bool HasSecrets => _secretByTable.Count > 0;
 
+    public bool HasShown => _shown.Count > 0;
+
     /// <summary>The estimated memory.</summary>
     public long Bytes { get; private set; }
 
