@@ -38,6 +38,14 @@ public sealed record ForeignKeySpec(
     /// <summary>Its comment of SQL, or null.</summary>
     [StoredSince(3)]
     internal string? Comment { get; init; }
+
+    /// <summary>True if a transaction may put its checks off until the commit.</summary>
+    [StoredSince(3)]
+    internal bool IsDeferrable { get; init; }
+
+    /// <summary>True if a transaction does so unless it asks otherwise.</summary>
+    [StoredSince(3)]
+    internal bool IsInitiallyDeferred { get; init; }
 }
 
 /// <summary>The effect on a child when its parent is deleted, or gets other values in the referenced columns.</summary>

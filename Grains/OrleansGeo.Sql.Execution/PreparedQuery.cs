@@ -69,7 +69,7 @@ internal sealed class PreparedQuery
     public ImmutableArray<ShownColumn?> Sources { get; }
 
     /// <summary>False for a write without RETURNING. Other statements may return rows without columns.</summary>
-    public bool ReturnsRows => _explain is not null || _syntax is not WriteSyntax { Returning.IsEmpty: true };
+    public bool ReturnsRows => _explain is not null || _syntax is not (WriteSyntax { Returning.IsEmpty: true } or SetConstraintsSyntax);
 
     /// <summary>The form of the data that a COPY reads or returns; null for other statements.</summary>
     public CopyLayout? Copy { get; }
@@ -97,6 +97,9 @@ internal sealed class PreparedQuery
 
     public bool Truncates => Executes && _syntax is TruncateSyntax;
 
+    /// <summary>Null unless the statement is SET CONSTRAINTS, which the caller executes itself.</summary>
+    public SetConstraintsSyntax? ConstraintModes => _syntax as SetConstraintsSyntax;
+
     /// <summary>Whether the result depends on tables or databases that the statement does not name as its own.</summary>
     public bool ReadsDefinitions { get; }
 
@@ -107,6 +110,7 @@ internal sealed class PreparedQuery
         UpdateSyntax => "UPDATE",
         DeleteSyntax => "DELETE",
         TruncateSyntax => "TRUNCATE TABLE",
+        SetConstraintsSyntax => "SET CONSTRAINTS",
         _ => "SELECT",
     };
 

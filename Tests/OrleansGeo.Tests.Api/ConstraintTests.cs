@@ -66,6 +66,15 @@ public sealed class ConstraintTests(EngineApi engine) : IClassFixture<EngineApi>
         (await SendAsync("DELETE", $"{Staff}/rows/1")).Is(422);
         (await SendAsync("POST", $"{Staff}/foreign-keys/led/validate")).Is(202);
         (await SendAsync("POST", $"{Staff}/foreign-keys/other/validate")).IsProblem(404, "foreign-key-not-found", "name");
+
+        await ShowsAsync("ALTER CONSTRAINT led INITIALLY DEFERRED", """ "valid":true,"deferrable":"initially-deferred"}]""");
+
+        async Task ShowsAsync(string action, string end)
+        {
+            var path = Tables.Replace("tables", "sql", StringComparison.Ordinal);
+            (await SendAsync("POST", path, $$"""{"sql": "ALTER TABLE staff {{action}}"}""")).Is(200);
+            Assert.EndsWith(end.Trim(), $"{(await SendAsync("GET", Staff)).Json.GetProperty("foreignKeys")}", StringComparison.Ordinal);
+        }
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace OrleansGeo.Api.Views;
 
 /// <summary>A condition that every row must meet, as an expression of SQL on its columns. A row for which it is null passes.</summary>
@@ -22,9 +24,16 @@ internal sealed record ForeignKeyBody(
         ("set-null", ForeignKeyAction.SetNull),
     ];
 
+    /// <summary>Only in answers, and only for a key that SQL has declared deferrable: initially-immediate or initially-deferred.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Deferrable { get; init; }
+
     /// <summary>Creates the view.</summary>
     public static ForeignKeyBody Of(ForeignKeySpec key) =>
-        new(key.Name, key.Columns, key.ReferencedTable, key.ReferencedColumns, WordOf(key.OnDelete), WordOf(key.OnUpdate), key.Valid);
+        new(key.Name, key.Columns, key.ReferencedTable, key.ReferencedColumns, WordOf(key.OnDelete), WordOf(key.OnUpdate), key.Valid)
+        {
+            Deferrable = key.IsInitiallyDeferred ? "initially-deferred" : key.IsDeferrable ? "initially-immediate" : null,
+        };
 
     private static string WordOf(ForeignKeyAction action) => Array.Find(Actions, one => one.Value == action).Word;
 }

@@ -6,7 +6,8 @@ namespace OrleansGeo.Localities;
 /// </summary>
 /// <param name="transaction">The transaction.</param>
 /// <param name="written">The effects of the caller's own writes.</param>
-internal sealed class ActionOrder(OpenTransaction transaction, RowEffect[] written)
+/// <param name="deferred">The modes of the keys; null if none is deferred.</param>
+internal sealed class ActionOrder(OpenTransaction transaction, RowEffect[] written, DeferredChecks? deferred)
 {
     // The rows that the current action changes.
     private readonly Dictionary<Key, Turn> _turns = [];
@@ -16,10 +17,11 @@ internal sealed class ActionOrder(OpenTransaction transaction, RowEffect[] writt
     public ForeignKeyFault? Begin(ForeignKey key, List<FoundChild> children)
     {
         _turns.Clear();
+        var isCheckedNow = deferred?.DefersChildren(key.Child, key.Spec) != true;
         foreach (var (index, child) in children.Index())
         {
             var name = RowReferences.NameOf(child.Key.AsSpan());
-            if (FindWrite(key, name) is { } write && NamesLostParent(key, write, child.Parent))
+            if (isCheckedNow && FindWrite(key, name) is { } write && NamesLostParent(key, write, child.Parent))
             {
                 return ForeignKeyFault.NoParent(key, child.Parent.Values, write.Cause);
             }

@@ -33,6 +33,17 @@ internal sealed class ForeignKey(ForeignKeySpec spec, TableInfo child, Reference
             .Select(spec => Of(view, spec, child, parent)))
         .OfType<ForeignKey>();
 
+    /// <summary>Returns the key with the records that a view has of its tables; null if it was renamed, dropped or linked again.</summary>
+    public ForeignKey? In(SystemView view) => !view.Dropped.ContainsKey(child.Id)
+        && view.TableOf(child.Id)?.Info is { } table && table.Spec.ForeignKeys.FirstOrDefault(one => Is(table, one)) is { } same
+            ? Of(view, table, same)
+            : null;
+
+    /// <summary>True if it is a key of a table, in any version of that table.</summary>
+    public bool Is(TableInfo table, ForeignKeySpec key) =>
+        (table.Id, key.Name, key.Link!.Parent) == (child.Id, spec.Name, spec.Link!.Parent)
+        && key.Link.ColumnIds.SequenceEqual(spec.Link.ColumnIds) && key.Link.ParentColumnIds.SequenceEqual(spec.Link.ParentColumnIds);
+
     /// <summary>Returns the values of the parent that a row of the child names; null if there is no row, or if it names none.</summary>
     public Datum[]? ParentOf(Datum[]? row) => RowReferences.ValuesOf(row, Columns) is { } values ? WithoutPadding(values) : null;
 

@@ -2,7 +2,7 @@ namespace OrleansGeo.Localities;
 
 /// <summary>
 /// Enforces foreign keys for the unchecked writes of a transaction, on every path. It first executes the actions, level by level, and then
-/// checks the result.
+/// checks the result. It leaves the checks of deferred keys to <see cref="CheckDeferredAsync"/>.
 /// <para>
 /// <b>No race leaves an orphan.</b> The commit of a new child requires that its parent exists at the commit timestamp
 /// (<see cref="RequiredParents"/>). That is a read, so a deletion of the parent commits later. The deletion has scanned the span of the
@@ -19,13 +19,14 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
     private readonly ParentReads _parents = new(core, transactionReads);
 
     /// <summary>Applies the writes of a step with the actions that they cause; or applies none, and returns the error.</summary>
-    public async Task<GeoError?> WriteAsync(RequestState scope, OpenTransaction transaction, StepWrite[] writes, string caller)
+    public async Task<GeoError?> WriteAsync(
+        RequestState scope, OpenTransaction transaction, StepWrite[] writes, string caller, bool mayDefer)
     {
         var (before, isMade) = (transaction.Writes, false);
         try
         {
             var error = (await _writer.WriteAsync(scope, transaction, writes, caller))?.Error;
-            if (error is null && await EnforceAsync(scope, transaction, caller) is { } fault)
+            if (error is null && await EnforceAsync(scope, transaction, caller, mayDefer: mayDefer) is { } fault)
             {
                 error = fault.Cause is { } cause ? TransactionRefusals.Write(cause, fault.Whole) : fault.Error;
             }
@@ -44,18 +45,20 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
     /// <param name="transaction">The transaction.</param>
     /// <param name="caller">The region of new rows that name none.</param>
     /// <param name="isStatement">Whether the writes are those of one statement of SQL, which has PostgreSQL's order of actions.</param>
+    /// <param name="mayDefer">Whether <see cref="CheckDeferredAsync"/> follows before the commit.</param>
     public async Task<ForeignKeyFault?> EnforceAsync(
-        RequestState scope, OpenTransaction transaction, string caller, bool isStatement = false)
+        RequestState scope, OpenTransaction transaction, string caller, bool isStatement = false, bool mayDefer = false)
     {
         if (transaction.Writes.Unchecked.IsEmpty)
         {
             return null;
         }
 
+        var deferred = mayDefer ? transaction.Writes.Deferred : null;
         if (NearCascade.TryBegin(scope.View, transaction.Writes, core.Host.Self.Region) is { } near)
         {
             var before = transaction.Mark;
-            var fault = await RunAsync(scope, transaction, caller, isStatement, near);
+            var fault = await RunAsync(scope, transaction, caller, isStatement, deferred, near);
             if (fault is { Cause: null })
             {
                 return fault;
@@ -72,15 +75,46 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
             transaction.ReturnTo(before);
         }
 
-        return await RunAsync(scope, transaction, caller, isStatement, near: null);
+        return await RunAsync(scope, transaction, caller, isStatement, deferred, near: null);
+    }
+
+    /// <summary>Makes the deferred checks of some keys. Returns null if they hold; otherwise they stay pending.</summary>
+    public async Task<ForeignKeyFault?> CheckDeferredAsync(RequestState scope, OpenTransaction transaction, Predicate<ForeignKey> isDue)
+    {
+        var (view, writes) = (scope.View, transaction.Writes);
+        var due = writes.Deferred.Pending.FindAll(one => isDue(one.Key));
+        if (due.IsEmpty)
+        {
+            return null;
+        }
+
+        if (await core.RunAsync(due.Sum(static one => one.Count) > RowsOnThreadMax, () => DueChecks.Of(view, transaction, due))
+            is not var (losses, wanted))
+        {
+            return new(GatewayServices.Outdated);
+        }
+
+        ForeignKeyFault? orphan = null;
+        for (var i = 0; i < losses.Count && orphan is null; i++)
+        {
+            losses[i].Key.AddTo(scope);
+            orphan = await FindChildAsync(scope, transaction, losses[i].Key, losses[i].Parents);
+        }
+
+        // As in PostgreSQL, the error is that of the earlier write.
+        var fault = orphan is { Cause: null } ? orphan
+            : await _parents.RequireAsync(scope, transaction, orphan is null ? wanted : wanted.FindAll(one => one.Cause < orphan.Cause))
+                ?? orphan;
+        transaction.Writes = fault is null ? writes.With(writes.Deferred.Without(isDue)) : writes;
+        return fault;
     }
 
     private async Task<ForeignKeyFault?> RunAsync(
-        RequestState scope, OpenTransaction transaction, string caller, bool isStatement, NearCascade? near)
+        RequestState scope, OpenTransaction transaction, string caller, bool isStatement, DeferredChecks? deferred, NearCascade? near)
     {
         var written = await TakeEffectsAsync(transaction, writes => RowEffect.Of(writes, isStatement));
         var (effects, losses) = (written.ToList(), new List<(ForeignKey Key, LostParent[] Parents)>());
-        var (moved, order) = (new MovedChildren(effects, effects.Count), new ActionOrder(transaction, written));
+        var (moved, order) = (new MovedChildren(effects, effects.Count), new ActionOrder(transaction, written, deferred));
 
         // Two keys may change one row in turn. Its children must follow both changes, so the writes of each action are a step of their own.
         var steps = new Queue<(RowEffect[] Effects, int Depth)>([(written, 0)]);
@@ -121,7 +155,8 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
             }
         }
 
-        return await FindOrphanAsync(scope, transaction, losses, effects) ?? await RequireParentsAsync(scope, transaction, effects);
+        return await FindOrphanAsync(scope, transaction, losses, effects, deferred)
+            ?? await RequireParentsAsync(scope, transaction, losses, effects, deferred);
     }
 
     private async Task<RowEffect[]> TakeEffectsAsync(OpenTransaction transaction, Func<WriteBuffer, RowEffect[]> convert)
@@ -203,23 +238,23 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
     };
 
     private async Task<ForeignKeyFault?> FindOrphanAsync(
-        RequestState scope, OpenTransaction transaction, List<(ForeignKey Key, LostParent[] Parents)> losses, List<RowEffect> effects)
+        RequestState scope, OpenTransaction transaction, List<(ForeignKey Key, LostParent[] Parents)> losses, List<RowEffect> effects,
+        DeferredChecks? deferred)
     {
         var kept = new List<(ForeignKey Key, LostParent[] Parents)>();
         foreach (var (key, lost) in losses)
         {
             var parents = await core.RunAsync(
-                lost.Length > RowsOnThreadMax, () => Array.FindAll(lost, parent => MustHaveNoChildren(transaction, key, parent)));
+                lost.Length > RowsOnThreadMax,
+                () => Array.FindAll(lost, parent => deferred?.Defers(key, parent) != true && MustHaveNoChildren(transaction, key, parent)));
             if (parents.Length == 0)
             {
                 continue;
             }
 
-            var (children, error) = await _children.FindAsync(scope, transaction, key, parents, countMax: 1, needsWholeRows: false);
-            error ??= children.Count > 0 ? await AwaitRemovalAsync(scope, transaction, key.Child, children[0]) : null;
-            if (error is not null || children.Count > 0)
+            if (await FindChildAsync(scope, transaction, key, parents) is { } fault)
             {
-                return error is null ? ForeignKeyFault.HasChild(key, children[0].Parent) : ForeignKeyFault.Of(key, error, parents[0].Cause);
+                return fault;
             }
 
             kept.Add((key, parents));
@@ -229,6 +264,16 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
             : await core.RunAsync(effects.Count > RowsOnThreadMax, () => ActionOrder.FindLateAction(kept, effects));
     }
 
+    private async Task<ForeignKeyFault?> FindChildAsync(
+        RequestState scope, OpenTransaction transaction, ForeignKey key, LostParent[] parents)
+    {
+        var (children, error) = await _children.FindAsync(scope, transaction, key, parents, countMax: 1, needsWholeRows: false);
+        error ??= children.Count > 0 ? await AwaitRemovalAsync(scope, transaction, key.Child, children[0]) : null;
+        return error is not null ? ForeignKeyFault.Of(key, error, parents[0].Cause)
+            : children.Count > 0 ? ForeignKeyFault.HasChild(key, children[0].Parent)
+            : null;
+    }
+
     // Another transaction may be deleting the child. The statement then begins again.
     private static async Task<GeoError?> AwaitRemovalAsync(
         RequestState scope, OpenTransaction transaction, TableInfo table, FoundChild child) =>
@@ -236,10 +281,22 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
             ? (await locks.Keys.ShareRowsAsync(scope, table, new RowLocations(table, child.Key, name).Places, LockWaiting.Wait)).Error
             : null;
 
-    private async Task<ForeignKeyFault?> RequireParentsAsync(RequestState scope, OpenTransaction transaction, List<RowEffect> effects)
+    // It also notes the deferred checks of both directions.
+    private async Task<ForeignKeyFault?> RequireParentsAsync(
+        RequestState scope, OpenTransaction transaction, List<(ForeignKey Key, LostParent[] Parents)> losses, List<RowEffect> effects,
+        DeferredChecks? deferred)
     {
         var view = scope.View;
-        var wanted = await core.RunAsync(effects.Count > RowsOnThreadMax, () => WantedParent.Of(view, effects));
-        return wanted is null ? new(GatewayServices.Outdated) : await _parents.RequireAsync(scope, transaction, wanted);
+        var (wanted, next) = await core.RunAsync(
+            effects.Count > RowsOnThreadMax,
+            () => (WantedParent.Of(view, effects, deferred),
+                deferred is null ? transaction.Writes.Deferred : deferred.WithLosses(losses).WithChildren(view, effects)));
+        if (wanted is null || next is null)
+        {
+            return new(GatewayServices.Outdated);
+        }
+
+        transaction.Writes = transaction.Writes.With(next);
+        return await _parents.RequireAsync(scope, transaction, wanted);
     }
 }

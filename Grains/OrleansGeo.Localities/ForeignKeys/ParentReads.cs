@@ -10,14 +10,17 @@ internal sealed record WantedParent(ForeignKey Key, Datum[] Values, int Cause)
     public ImmutableArray<Key> Places { get; } = Key.Parent.PlacesOf(Values);
 
     /// <summary>Returns the parents of the rows that name new ones, each once; null if the record of a table is outdated.</summary>
-    public static List<WantedParent>? Of(SystemView view, List<RowEffect> effects)
+    /// <param name="view">The catalog.</param>
+    /// <param name="effects">The writes.</param>
+    /// <param name="deferred">The modes of the keys, whose deferred ones are left out; null if none is deferred.</param>
+    public static List<WantedParent>? Of(SystemView view, List<RowEffect> effects, DeferredChecks? deferred)
     {
         var (latest, wanted) = (new Dictionary<Key, Datum[]?>(), new List<WantedParent>());
         effects.ForEach(effect => latest[effect.Row.Name] = effect.After);
         foreach (var rows in effects.Where(static effect => effect.After is not null).GroupBy(static effect => effect.Row.Table.Id))
         {
             var table = rows.First().Row.Table;
-            foreach (var spec in table.Spec.ForeignKeys)
+            foreach (var spec in table.Spec.ForeignKeys.Where(one => deferred?.DefersChildren(table, one) != true))
             {
                 if (ForeignKey.Of(view, table, spec) is not { } key)
                 {

@@ -93,10 +93,8 @@ internal sealed record RowEffect(RowLocations Row, Datum[]? Before, Datum[]? Aft
     public bool HasNew(int[] positions) =>
         RowReferences.ValuesOf(After, positions) is { } values && !AreSame(values, RowReferences.ValuesOf(Predecessor, positions));
 
-    private static bool AreSame(Datum[] values, Datum[]? others) =>
-        others is not null && RowReferences.NameOf(values) == RowReferences.NameOf(others);
-
-    private static Datum[]? Current(WriteBuffer writes, RowLocations row)
+    /// <summary>Returns the columns of foreign keys in a row that a transaction writes; null if it has deleted the row.</summary>
+    public static Datum[]? Current(WriteBuffer writes, RowLocations row)
     {
         foreach (var place in row.Places)
         {
@@ -108,6 +106,9 @@ internal sealed record RowEffect(RowLocations Row, Datum[]? Before, Datum[]? Aft
 
         return null;
     }
+
+    private static bool AreSame(Datum[] values, Datum[]? others) =>
+        others is not null && RowReferences.NameOf(values) == RowReferences.NameOf(others);
 }
 
 /// <summary>The values of referenced columns that a parent has given up.</summary>

@@ -10,7 +10,7 @@ internal sealed record CommentChange(TableRef Table, TableComment Comment);
 /// <summary>One change of a table or schema.</summary>
 /// <param name="Request">
 /// The request of REST with the same effect, or a <see cref="TableReplacement"/>, <see cref="SchemaChange"/>,
-/// <see cref="SequenceChange"/> or <see cref="CommentChange"/>.
+/// <see cref="SequenceChange"/>, <see cref="CommentChange"/> or <see cref="ForeignKeyChange"/>.
 /// </param>
 internal sealed record TableEdit(object Request)
 {
@@ -87,6 +87,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         SchemaChange change => ChangeSchema(change),
         SequenceChange change => Change(change.Table, table => ChangeSequence(table, change)),
         CommentChange change => Change(change.Table, table => SetComment(table, change.Comment)),
+        ForeignKeyChange change => Change(change.Table, table => ChangeForeignKey(table, change)),
         _ => throw new ArgumentOutOfRangeException(nameof(edit)),
     };
 
@@ -120,6 +121,11 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
                 SqlStates.LimitExceeded, "invalid", $"the comments of a table can have {TableComments.CharsMax} characters", "sql")
             : Write(table, IndexSteps.Newer(table) with { Spec = spec });
     }
+
+    private GeoError? ChangeForeignKey(TableInfo table, ForeignKeyChange change) =>
+        table.Spec.ForeignKeys.Any(key => key.Name == change.Name)
+            ? Write(table, ForeignKeyStates.Change(IndexSteps.Newer(table), key => key.Name == change.Name, change.ApplyTo))
+            : Successors.Changed;
 
     // A new table has no rows, and the parents of its keys are closed before it is published.
     private GeoError? Create(TableSpec spec)

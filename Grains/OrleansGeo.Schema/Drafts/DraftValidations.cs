@@ -127,6 +127,6 @@ internal sealed class DraftValidations(GatewayServices core, DraftServices servi
         scope.AddTable(table);
         return await services.MoveTimestampAsync(scope, draft, core.Host.Clock)
             ?? await new ForeignKeyEnforcer(core, services.Rows.TransactionReads, services.Rows.Reads)
-                .WriteAsync(scope, draft.Transaction, writes, region);
+                .WriteAsync(scope, draft.Transaction, writes, region, mayDefer: false);
     }
 }

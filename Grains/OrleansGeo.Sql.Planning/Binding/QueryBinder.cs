@@ -47,6 +47,8 @@ internal static class QueryBinder
             return SelectBinder.Bind(CopyBinder.QueryOf(copy, scope), scope);
         if (query is WriteSyntax write)
             return WriteBinder.Bind(write, scope);
+        if (query is SetConstraintsSyntax)
+            return SelectBinder.Bind(new([], query.Offset), scope);
         Locking.Check(query, scope);
         var rows = query is SetOperationSyntax set ? SetOperationBinder.Bind(set, scope, defined) : BindValues((ValuesSyntax)query, scope);
         if (query is { OrderBy.IsEmpty: true, Limit: null, Skip: null })

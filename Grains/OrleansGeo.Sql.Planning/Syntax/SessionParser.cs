@@ -57,7 +57,6 @@ internal static class SessionParser
         _ = isLocal || tokens.At("session", "authorization") || tokens.Accept("session");
         if (tokens.Accept("transaction", "snapshot"))
             return ParseSnapshot(tokens);
-        tokens.Refuse("SET CONSTRAINTS", "constraints");
         tokens.Refuse("SET ROLE", "role");
         tokens.Refuse("SET XML OPTION", "xml", "option");
         if (tokens.Accept("transaction"))

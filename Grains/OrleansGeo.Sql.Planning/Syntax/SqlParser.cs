@@ -16,7 +16,9 @@ internal static class SqlParser
             if (tokens.Accept(";"))
                 continue;
             var start = tokens.Offset;
-            if (SessionParser.TryParse(tokens) is { } session)
+            if (tokens.At("set", "constraints") && !tokens.Peek(2).Is("."))
+                statements.Add(StatementOf(ForeignKeyParser.ParseSetConstraints(tokens), start, tokens));
+            else if (SessionParser.TryParse(tokens) is { } session)
                 statements.Add(session);
             else if (DefinitionParser.Begins(tokens.Current))
                 statements.Add(DefinitionParser.Parse(tokens));

@@ -50,6 +50,10 @@ internal sealed record DeleteSyntax(TableSyntax Table, FromSyntax? Using, Expres
 internal sealed record TruncateSyntax(ImmutableArray<TableSyntax> Tables, bool RestartsIdentity, bool Cascades, int Offset)
     : WriteSyntax(Tables[0], Offset);
 
+/// <summary>SET CONSTRAINTS. It counts as a query without rows, because it acts on the transaction, wherever that runs.</summary>
+/// <param name="Names">The constraints; empty for all.</param>
+internal sealed record SetConstraintsSyntax(ImmutableArray<TableSyntax> Names, bool IsDeferred, int Offset) : QuerySyntax(Offset);
+
 /// <summary>A column that gets a value.</summary>
 /// <param name="HasField">Whether a dot and another name follow, as if the column were of a composite type.</param>
 internal readonly record struct TargetSyntax(Identifier Name, bool HasField);

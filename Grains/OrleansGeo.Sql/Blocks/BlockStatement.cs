@@ -231,7 +231,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         {
             return await ExecuteAsync(run);
         }
-        catch (Exception failure) when (plan.ReadsRows && MayComeFromStaleRows(request.ErrorOf(failure)))
+        catch (Exception failure) when ((plan.ReadsRows || plan.SetsConstraints) && MayComeFromStaleRows(request.ErrorOf(failure)))
         {
             block.State.Nearby!.HasEnded = true;
             throw new StoreFailedException(OpenTransactionErrors.Conflict("a statement has failed on rows that may be outdated"));

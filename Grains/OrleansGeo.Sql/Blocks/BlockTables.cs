@@ -118,7 +118,8 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
             return false;
         }
 
-        var followsKeys = plan.FirstWritten is not null && plan.Tables.SelectMany(TableWait.LinkedTo).Any();
+        var followsKeys = plan.SetsConstraints ? !block.State.Writes.Deferred.Pending.IsEmpty
+            : plan.FirstWritten is not null && plan.Tables.SelectMany(TableWait.LinkedTo).Any();
         long[] own = [.. plan.Tables.Select(static table => table.Id).Where(draft.Has)];
         long[] open =
         [

@@ -30,6 +30,9 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <summary>Test builds only: a block that has only locked rows commits without a check of its locks.</summary>
     public const string BugLocksCountAsReads = "locks.count-as-reads";
 
+    private static readonly SqlText s_checkAll = new("SET CONSTRAINTS ALL IMMEDIATE", []);
+    private static readonly ScriptPart s_checkAllPart = Script.ParsePart(s_checkAll.Text)[0];
+
     private ImmutableSortedDictionary<string, string> _settings = SqlSession.NoSettings;
     private HlcTimestamp _committedAt;
     private AdvisoryClient? _advisory;
@@ -60,8 +63,9 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <inheritdoc cref="SqlCommit.HasTriedToChange"/>
     public bool HasTriedToChange { get; set; }
 
-    /// <summary>True while no statement has used a table, or exported the snapshot.</summary>
-    public bool IsEmpty => State.Tables.All.Count == 0 && Draft is null && !Snapshot.IsExported;
+    /// <summary>True while no statement has used a table, exported the snapshot, or set the mode of a constraint.</summary>
+    public bool IsEmpty => State.Tables.All.Count == 0 && Draft is null && !Snapshot.IsExported
+        && ReferenceEquals(State.Writes.Deferred, DeferredChecks.None);
 
     /// <summary>True also under snapshot isolation, which locks and writes in the same way.</summary>
     public bool IsReadCommitted => Snapshot.Queries is not null || SessionSettings.IsReadCommitted(_settings);
@@ -147,7 +151,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         }
 
         // A commit with an unknown outcome may still be on its way, so its random keys must stay secret.
-        error = request.Step.End == SqlStepEnd.Discard ? null : await CommitAsync(scope);
+        error = request.Step.End == SqlStepEnd.Discard ? null : await EndAsync(scope);
         var isSecret = error is { Kind: GeoErrorKind.OutcomeUnknown } && random.HasSecrets;
         return new(isSecret ? [] : results.DrainToImmutable(), error, IsOpen: false)
         {
@@ -290,6 +294,16 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         {
             return error;
         }
+    }
+
+    private Task<GeoError?> EndAsync(RequestState scope) =>
+        State.Writes.Deferred.Pending.IsEmpty ? CommitAsync(scope) : CheckAndCommitAsync(scope);
+
+    // As a statement, the checks wait for locks, and begin again after a conflict.
+    private async Task<GeoError?> CheckAndCommitAsync(RequestState scope)
+    {
+        scope.Draft = Draft;
+        return (await new BlockStatement(sql, this, scope, s_checkAll).RunAsync(s_checkAllPart)).Error ?? await CommitAsync(scope);
     }
 
     private async Task<GeoError?> CommitAsync(RequestState scope)

@@ -1,6 +1,4 @@
-using OrleansGeo.Requests;
 using OrleansGeo.Rights;
-using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -92,9 +90,6 @@ internal sealed class DefinitionRunner(SqlServices sql)
         statement is DatabaseStatement named ? QualifiedNames.PartOf(named.Name.Text) : request.Database;
 
     private TableInfo? HeldTableOf(DefinitionPlan plan) => plan.Steps
-        .Select(static step => (step.Request as TableRequest<TableInfo>)?.Table ?? (step.Request as TableRequest<OperationInfo>)?.Table
-            ?? (step.Request as TableReplacement)?.Table ?? (step.Request as CommentChange)?.Table
-            ?? (step.Request as SequenceChange)?.Table)
-        .Select(name => name is { } table ? sql.Core.View.FindTable(table)?.Info : null)
+        .Select(step => step.Table is { } table ? sql.Core.View.FindTable(table)?.Info : null)
         .FirstOrDefault(static table => table?.Hold is not null);
 }

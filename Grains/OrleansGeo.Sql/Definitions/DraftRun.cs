@@ -64,6 +64,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             var inputs = new DefaultInputs(_core.Host.WallTime, scope.Region ?? _core.Host.Self.Region, 0);
             var edits = new CatalogEdits(view, draft.Database.Spec, firstId, inputs, _core.Host.Prng.Fork(0));
             var causes = await _core.Host.ScanBesideAsync(() => Apply(plan, edits));
+            var deferred = PendingDefinitions.Follow(draft.Transaction.Writes.Deferred, plan, view, edits);
 
             var read = edits.Work.SelectMany(static work => work.Tables).Select(static table => table.Id);
             error = await _holds.HoldAsync(scope, view, edits.Changed.Keys.Concat(read).Concat(edits.NeededSequences));
@@ -72,7 +73,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
                 StepErrors.Require(error);
                 try
                 {
-                    await CompleteAsync(scope, edits, causes, isOnlyStep: plan.Steps.Count == 1);
+                    await CompleteAsync(scope, edits, causes, deferred, isOnlyStep: plan.Steps.Count == 1);
                     return plan.Notices;
                 }
                 catch (SqlException failure) when (plan.NeedsRewrite(failure))
@@ -147,10 +148,12 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
         return causes;
     }
 
-    private async Task CompleteAsync(RequestState scope, CatalogEdits edits, List<DefinitionStep> causes, bool isOnlyStep)
+    private async Task CompleteAsync(
+        RequestState scope, CatalogEdits edits, List<DefinitionStep> causes, DeferredChecks deferred, bool isOnlyStep)
     {
         var (transaction, before) = (draft.Transaction, draft.Transaction.Mark);
         draft.Define(edits.Changed);
+        transaction.Writes = transaction.Writes.With(deferred);
         transaction.Schemas = edits.Schemas.Aggregate(transaction.Schemas, DatabaseSchemas.Add);
         draft.UpdateTransaction();
         foreach (var (work, step) in edits.Work.Zip(causes))

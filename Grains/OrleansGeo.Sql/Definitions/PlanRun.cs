@@ -78,7 +78,7 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
 
     // The draft rewrites a table whose key was dropped.
     private static bool NeedsDraft(DefinitionStep step) =>
-        step.Request is SchemaChange or CommentChange or SequenceChange or TableReplacement
+        step.Request is SchemaChange or CommentChange or SequenceChange or ForeignKeyChange or TableReplacement
             or CreateTable { Spec.Columns: [{ SequenceLimits: not null }] }
             or AlterTable { Alteration: TableAlteration.NamePrimaryKey { Name: "" } }
         || (step.Request is CreateTable create && create.Spec.Columns.Any(static column => column.SequenceName is not null));

@@ -113,6 +113,9 @@ internal sealed class PartPlan
     /// <summary>See <see cref="BlindUpdate"/>.</summary>
     public bool IsBlindUpdate { get; }
 
+    /// <summary>True if its only statement is SET CONSTRAINTS, which may read the tables of the deferred checks.</summary>
+    public bool SetsConstraints => Queries is [{ ConstraintModes: not null }];
+
     public static ImmutableArray<TableInfo> TablesOf(IEnumerable<PreparedQuery> queries) =>
         [.. queries.SelectMany(static query => query.Tables).Select(StoreCatalog.InfoOf).DistinctBy(static table => table.Id)];
 }

@@ -80,7 +80,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         var results = new SqlResult[run.Prepared.Queries.Length];
         for (var i = 0; i < results.Length; i++)
         {
-            var result = await CollectAsync(run.Prepared.Queries[i], run.Prepared.Plan.Results[i]);
+            var result = await ExecuteAsync(run.Prepared.Queries[i], run.Prepared.Plan.Results[i]);
             results[i] = _calls?.Finish(result) ?? result;
         }
 
@@ -88,6 +88,19 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     }
 
     private uint ShowRowVersion() => _transaction!.ShowRowVersion(_context.Random);
+
+    private ValueTask<SqlResult> ExecuteAsync(PreparedQuery query, ResultShape shape)
+    {
+        if (query.Truncates)
+        {
+            PendingDefinitions.RequireNone(_transaction!.Deferred, query.WrittenTables.Select(StoreCatalog.InfoOf));
+        }
+
+        return query.ConstraintModes is null ? CollectAsync(query, shape) : SetConstraintsAsync(query);
+    }
+
+    private async ValueTask<SqlResult> SetConstraintsAsync(PreparedQuery query) =>
+        await _thread.OnNodeAsync(() => new ConstraintModes(run, query).SetAsync(_transaction));
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResult> CollectAsync(PreparedQuery query, ResultShape shape)
@@ -120,7 +133,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
         if (_transaction is { HasUncheckedWrites: true })
         {
-            await _thread.OnNodeAsync(_transaction.EndStatementAsync);
+            await _thread.OnNodeAsync<bool>(query.Truncates ? _transaction.EndTruncationAsync : _transaction.EndStatementAsync);
         }
 
         if (query.Command == "EXPLAIN")

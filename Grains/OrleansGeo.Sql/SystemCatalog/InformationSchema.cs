@@ -135,7 +135,9 @@ internal static class InformationSchema
             .WithTable(static one => one.Table)
             .With("constraint_type", static one => DefinitionTexts.KeywordsOf(one.Kind))
             .With("nulls_distinct", static one => one.Kind == ConstraintKind.Unique ? "YES" : null)
-            .WithConstant("NO", "is_deferrable", "initially_deferred").WithConstant("YES", "enforced")
+            .With("is_deferrable", static one => one.Reference is { Key.IsDeferrable: true } ? "YES" : "NO")
+            .With("initially_deferred", static one => one.Reference is { Key.IsInitiallyDeferred: true } ? "YES" : "NO")
+            .WithConstant("YES", "enforced")
             .WithNameKey("table_name", static (objects, name) => objects.ConstraintsByTableName[name])
             .OfConstraints(static all => all);
 

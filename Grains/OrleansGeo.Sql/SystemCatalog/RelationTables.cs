@@ -110,6 +110,8 @@ internal static class RelationTables
             .With("connoinherit", static one => one.Check is null)
             .With("conkey", static one => one.Columns.Select(static column => column.Number))
             .With("conbin", static one => one.Check is null ? null : DefinitionTexts.OfCondition(one, isPretty: true))
+            .With("condeferrable", static one => one.Reference?.Key.IsDeferrable ?? false)
+            .With("condeferred", static one => one.Reference?.Key.IsInitiallyDeferred ?? false)
             .With("convalidated", static one => one.Reference?.Key.Valid ?? true)
             .With("confrelid", static one => one.Reference?.Parent.Oid ?? 0)
             .With("confkey", static one => one.Reference?.Columns.Select(static column => column.Number))

@@ -69,6 +69,9 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     /// <summary>True if <see cref="EndStatementAsync"/> has work to do.</summary>
     public bool HasUncheckedWrites => !_state.Writes.Unchecked.IsEmpty;
 
+    /// <inheritdoc cref="WriteBuffer.Deferred"/>
+    public DeferredChecks Deferred => _state.Writes.Deferred;
+
     /// <summary>True if the client gets the results of the statement before the commit.</summary>
     public bool ShowsResults => _state.RandomKeys is { AreResultsHeld: false } && !PlantedBug.Is(RandomKeys.BugTrustsShown);
 
@@ -81,6 +84,8 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     public IEnumerable<Key> KeysSeen => _state.Writes.Select(static write => write.Key)
         .Concat(_state.Rows.Where(static row => row.Value.Version != HlcTimestamp.Zero).Select(static row => row.Key))
         .Concat(_state.Spans.All.Select(static span => span.Start));
+
+    private ForeignKeyEnforcer Enforcer => new(_core, _rows.TransactionReads, _rows.Reads);
 
     private bool HasReadTooMuch => _state.ScannedRows + _state.Rows.Count > RowsReadMax;
 
@@ -229,21 +234,20 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     }
 
     /// <summary>Enforces the foreign keys for the writes of a statement. If that fails, its writes must not be committed.</summary>
-    public async Task<bool> EndStatementAsync()
-    {
-        // Only now is it known where the deleted rows are. Each level of their cascade would cost round trips from here.
-        if (_mayFollowCascade && Locks is null && NearCascade.IsCausedBy(_scope.View, _state.Writes)
-            && _core.Homes.OfKeys(_state.Writes.Select(static write => write.Key)) is { } home)
-        {
-            throw new RowsElsewhereException(home);
-        }
+    public Task<bool> EndStatementAsync() => EnforceAsync(mayDefer: true);
 
-        var firstCascaded = _state.Writes.NextOrder;
-        var fault = await new ForeignKeyEnforcer(_core, _rows.TransactionReads, _rows.Reads)
-            .EnforceAsync(_scope, _state, _caller, isStatement: true);
-        var error = fault?.Whole ?? (Locks is null ? null : await Locks.LockEntriesAsync(_scope));
-        (error is null ? Snapshot : null)?.RequireCascadesSeen(firstCascaded);
-        return error is null ? true : throw new StoreFailedException(SqlErrors.OfRefusal(error));
+    /// <summary>Does the same for a TRUNCATE. It has deleted all children too, and so leaves no checks.</summary>
+    public Task<bool> EndTruncationAsync() => EnforceAsync(mayDefer: false);
+
+    /// <summary>Sets the mode of some foreign keys, or with null that of all. IMMEDIATE makes their deferred checks.</summary>
+    public async Task SetModeAsync(IReadOnlySet<ForeignKeyName>? keys, bool isDeferred)
+    {
+        _state.Writes = _state.Writes.With(Deferred.WithMode(keys, isDeferred));
+        if (!isDeferred
+            && await Enforcer.CheckDeferredAsync(_scope, _state, key => keys?.Contains(ForeignKeyName.Of(key)) != false) is { } fault)
+        {
+            throw new StoreFailedException(SqlErrors.OfRefusal(fault.Whole));
+        }
     }
 
     /// <summary>Returns the <see cref="RowVersion"/> of the rows that this transaction writes, and lets the commit store it.</summary>
@@ -289,6 +293,22 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
         }
 
         return rows;
+    }
+
+    private async Task<bool> EnforceAsync(bool mayDefer)
+    {
+        // Only now is it known where the deleted rows are. Each level of their cascade would cost round trips from here.
+        if (_mayFollowCascade && Locks is null && NearCascade.IsCausedBy(_scope.View, _state.Writes)
+            && _core.Homes.OfKeys(_state.Writes.Select(static write => write.Key)) is { } home)
+        {
+            throw new RowsElsewhereException(home);
+        }
+
+        var firstCascaded = _state.Writes.NextOrder;
+        var fault = await Enforcer.EnforceAsync(_scope, _state, _caller, isStatement: true, mayDefer);
+        var error = fault?.Whole ?? (Locks is null ? null : await Locks.LockEntriesAsync(_scope));
+        (error is null ? Snapshot : null)?.RequireCascadesSeen(firstCascaded);
+        return error is null ? true : throw new StoreFailedException(SqlErrors.OfRefusal(error));
     }
 
     private async ValueTask<bool[]> LockAsync(RowLocations?[] rows, RowLocking locking, LockStrength strength)

@@ -134,6 +134,9 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         try
         {
             results = await statements.RunAsync();
+            await (transaction.Deferred.Pending.IsEmpty || run.Request.Part.IsRolledBack
+                ? default(ValueTask)
+                : new(transaction.SetModeAsync(keys: null, isDeferred: false)));
             state.Pinned = null;
             await (locking?.EndStatementAsync(hasFailed: false) ?? default);
         }

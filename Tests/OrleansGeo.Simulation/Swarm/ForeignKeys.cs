@@ -6,7 +6,8 @@ namespace OrleansGeo.Simulation.Swarm;
 
 /// <summary>
 /// Clients insert children while others delete, change and move their parents, over SQL, blocks, single writes, batches and transactions.
-/// The foreign key of the grandchildren is dropped and added meanwhile. No row may lack its parent while its key is valid.
+/// The foreign key of the grandchildren is dropped and added meanwhile. No row may lack its parent while its key is valid. In some runs,
+/// the key of the children is deferred.
 /// </summary>
 internal sealed class ForeignKeys : SwarmFeature
 {
@@ -14,6 +15,7 @@ internal sealed class ForeignKeys : SwarmFeature
     private const string Inserted = "children inserted";
     private const string Refused = "writes refused by a foreign key";
     private const string Added = "foreign keys added";
+    private const string Deferred = "foreign keys deferred";
     private const int Parents = 4;
     private const int Children = 8;
 
@@ -29,7 +31,10 @@ internal sealed class ForeignKeys : SwarmFeature
     // Only then do deletions cascade through several tables that are regional by row, which chance alone would rarely give.
     private bool _cascadesByRow;
 
-    public override IEnumerable<string> Events => [Inserted, Refused, Added];
+    public override IEnumerable<string> Events => [Inserted, Refused, Added, Deferred];
+
+    // With a generator of its own, the other runs keep their draws. The constant leaves all kept seeds among those.
+    private bool Defers => new Prng(Run.World.Seed ^ 0xDEFB4).Chance(0.4);
 
     public override async Task SetUpAsync()
     {
@@ -59,7 +64,8 @@ internal sealed class ForeignKeys : SwarmFeature
         RepeatAsync(500, () => ChangeAsync("children", Children, Parents)),
         RepeatAsync(500, () => ChangeAsync(s_grandchildren.Table, Children, Children)),
         RepeatAsync(400, () => AuditAsync(hasSecondKey: false)),
-        RepeatAsync(1_500, ToggleKeyAsync));
+        RepeatAsync(1_500, ToggleKeyAsync),
+        Defers ? RepeatAsync(6_000, ChangeTimingAsync) : Task.CompletedTask);
 
     public override Task CheckAsync() => AuditAsync(hasSecondKey: false);
 
@@ -114,11 +120,33 @@ internal sealed class ForeignKeys : SwarmFeature
 
         var connection = new SimSqlConnection(store, Database) { Options = new(TimeSpan.FromSeconds(3)) };
         var locking = $"SELECT FROM parents WHERE id = {Prng.Between(1, Parents)} {Pick(Enum.GetValues<LockStrength>()).Clause()}";
-        var reply = await connection.QueryAsync($"BEGIN ISOLATION LEVEL READ COMMITTED; {(Prng.Chance(0.3) ? locking : "")}; {sql}");
+        var (level, statements) = Defers ? (Pick(["READ COMMITTED", "SERIALIZABLE"]), WithDeferral(sql)) : ("READ COMMITTED", sql);
+        var reply = await connection.QueryAsync($"BEGIN ISOLATION LEVEL {level}; {(Prng.Chance(0.3) ? locking : "")}; {statements}");
         await (Prng.Chance(0.1) ? DelayAsync(2_000, 4_000) : DelayAsync(1, 300));
         var commit = await connection.QueryAsync("COMMIT");
         await connection.QueryAsync("ROLLBACK");
         return reply.Error ?? commit.Error;
+    }
+
+    private string WithDeferral(string sql)
+    {
+        var (parent, child) = (Prng.Between(1, Parents), Prng.Between(1, Children));
+        string[] later =
+        [
+            "", $"UPSERT INTO parents (id, u) VALUES ({parent}, {parent})", $"DELETE FROM children WHERE up = {parent}",
+            $"UPDATE children SET id = {child} WHERE id = {Prng.Between(1, Children)}", "SET CONSTRAINTS ALL IMMEDIATE",
+            "SAVEPOINT s; DELETE FROM children; SET CONSTRAINTS ALL IMMEDIATE; ROLLBACK TO s",
+        ];
+        return $"{Pick(["", "SET CONSTRAINTS ALL DEFERRED"])}; {sql}; {Pick(later)}";
+    }
+
+    // It is refused until the cluster has the newest version.
+    private async Task ChangeTimingAsync()
+    {
+        var change = $"ALTER TABLE children ALTER CONSTRAINT \"to-parent\" {(Prng.Chance(0.8) ? "INITIALLY DEFERRED" : "DEFERRABLE")}";
+        var done = await TryAsync(
+            change, (store, options) => store.ExecuteSqlAsync(Database, new(change, []), ReadBound.Strong, options, default));
+        Run.World.Count(Deferred, done is null ? 0 : 1);
     }
 
     // The pause gives others the time to change what the step has found.

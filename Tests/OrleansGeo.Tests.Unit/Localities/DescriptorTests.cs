@@ -79,7 +79,7 @@ public sealed class DescriptorTests
                 .Select(static one => SystemRecords.Encode(3, (DatabaseSpec)one.Value)));
         byte[] all = [.. records.Where(static record => record[1] == (byte)ClusterVersion.Third).SelectMany(static record => record)];
 
-        Assert.Equal("3a0202f06f17d8e3", Convert.ToHexStringLower(SHA256.HashData(all))[..16]);
+        Assert.Equal("4bcad0ef001a3a40", Convert.ToHexStringLower(SHA256.HashData(all))[..16]);
     }
 
     [Fact]

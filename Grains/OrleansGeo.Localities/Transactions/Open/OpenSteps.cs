@@ -168,7 +168,7 @@ internal sealed class OpenSteps(
             return Fail(scope, unmapped);
         }
 
-        return await _writer.WriteAsync(scope, transaction, writes, caller) is { } refused
+        return await _writer.WriteAsync(scope, transaction, writes, caller, mayDefer: true) is { } refused
             ? Fail(scope, refused)
             : Ok(scope, transaction, new TransactionAnswer.Written([.. writes.Select(static write => write.Row.Key)]));
 
@@ -205,6 +205,11 @@ internal sealed class OpenSteps(
 
     private async Task<GeoResult<TransactionAnswer>> CommitAsync(RequestState scope, OpenTransaction transaction)
     {
+        if (await _writer.CheckDeferredAsync(scope, transaction, static _ => true) is { } fault)
+        {
+            return Fail(scope, fault.Whole);
+        }
+
         // A commit that is in doubt must be found again, so its anchor stays.
         var body = new OpenBody(core, _reads, transaction, transaction.Anchor);
         if (transaction is { Anchor: null, IsInDoubt: false } && ConcealedKeys.AnchorOf(core, body.Plan) is { } anchor)

@@ -168,8 +168,8 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     public KeyWrite? Patch { get; set; }
 
     /// <summary>The estimated memory of all its keys and values.</summary>
-    public long Bytes =>
-        _readBytes + Parents.Bytes + Writes.HeapBytes + (RandomKeys?.Bytes ?? 0) + (Savepoints.Count == 0 ? 0 : SavepointBytes());
+    public long Bytes => _readBytes + Parents.Bytes + Writes.HeapBytes + Writes.Deferred.Bytes + (RandomKeys?.Bytes ?? 0)
+        + (Savepoints.Count == 0 ? 0 : SavepointBytes());
 
     /// <summary>The oldest first. Each has the number of locks that the transaction had kept.</summary>
     public List<(string Name, WriteMark Mark, int Locks)> Savepoints { get; } = [];

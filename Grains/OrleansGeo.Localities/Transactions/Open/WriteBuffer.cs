@@ -53,7 +53,13 @@ internal sealed class WriteBuffer : IEnumerable<KeyValuePair<Key, WrittenRow>>
     public int NextOrder { get; private init; }
 
     /// <summary>The writes for which foreign keys are still to be enforced. A transaction that has some must not commit.</summary>
-    public ImmutableList<UncheckedWrite> Unchecked { get; private set; } = [];
+    public ImmutableList<UncheckedWrite> Unchecked => OpenChecks.Unchecked;
+
+    /// <summary>The checks of foreign keys that wait for the commit. They are here so that they are undone with the writes.</summary>
+    public DeferredChecks Deferred => OpenChecks.Deferred;
+
+    // One field for both, because every write makes a buffer.
+    private Checks OpenChecks { get; set; } = Checks.None;
 
     /// <summary>Returns the write of a key; null if there is none.</summary>
     public WrittenRow? Find(Key key) => PositionOf(key) is >= 0 and var position ? _writes[position].Value : null;
@@ -72,17 +78,15 @@ internal sealed class WriteBuffer : IEnumerable<KeyValuePair<Key, WrittenRow>>
             HeapBytes = HeapBytes + added.HeapBytes - removed.HeapBytes,
             ReplacedHeapBytes = ReplacedHeapBytes + removed.HeapBytes,
             NextOrder = Math.Max(NextOrder, row.Order + 1),
-            Unchecked = Unchecked,
+            OpenChecks = OpenChecks,
         };
     }
 
     /// <summary>Replaces <see cref="Unchecked"/>.</summary>
-    public WriteBuffer With(ImmutableList<UncheckedWrite> writes)
-    {
-        var copy = (WriteBuffer)MemberwiseClone();
-        copy.Unchecked = writes;
-        return copy;
-    }
+    public WriteBuffer With(ImmutableList<UncheckedWrite> writes) => With(new Checks(writes, Deferred));
+
+    /// <summary>Replaces <see cref="Deferred"/>.</summary>
+    public WriteBuffer With(DeferredChecks deferred) => ReferenceEquals(deferred, Deferred) ? this : With(new Checks(Unchecked, deferred));
 
     /// <summary>Returns the writes in a span, in ascending order.</summary>
     public IEnumerable<KeyValuePair<Key, WrittenRow>> In(KeySpan span)
@@ -112,7 +116,19 @@ internal sealed class WriteBuffer : IEnumerable<KeyValuePair<Key, WrittenRow>>
         key.Length + (row.Value?.Length ?? 0),
         HeapSize.EntryBytes + HeapSize.Of(key) + HeapSize.Of(row.Key) + HeapSize.Of(row.Value));
 
+    private WriteBuffer With(Checks checks)
+    {
+        var copy = (WriteBuffer)MemberwiseClone();
+        copy.OpenChecks = checks;
+        return copy;
+    }
+
     private int FirstFrom(Key key) => PositionOf(key) is var position && position < 0 ? ~position : position;
 
     private int PositionOf(Key key) => _writes.BinarySearch(new(key, null!), s_byKey);
+
+    private sealed record Checks(ImmutableList<UncheckedWrite> Unchecked, DeferredChecks Deferred)
+    {
+        public static Checks None { get; } = new([], DeferredChecks.None);
+    }
 }

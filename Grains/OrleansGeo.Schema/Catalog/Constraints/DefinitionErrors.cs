@@ -32,6 +32,11 @@ internal static class DefinitionErrors
             error = await core.RequireVersionAsync(scope, ClusterVersion.Third, $"an index has {element}", null);
         }
 
+        if (error is null && table.ForeignKeys.FirstOrDefault(static key => key.IsDeferrable) is { } deferrable)
+        {
+            error = await core.RequireVersionAsync(scope, ClusterVersion.Third, $"the foreign key {deferrable.Name} can be deferred", null);
+        }
+
         return WithState(error);
     }
 

@@ -57,7 +57,8 @@ internal static class AlterTableParser
             return ParseDrop(tokens);
         if (tokens.Accept("validate", "constraint"))
             return new TableAction.ValidateConstraint(tokens.TakeName());
-        tokens.Refuse("ALTER CONSTRAINT", "alter", "constraint");
+        if (tokens.Accept("alter", "constraint"))
+            return ParseAlterConstraint(tokens);
         if (tokens.Accept("alter", "primary", "key"))
             return ParsePrimaryKey(tokens);
         if (tokens.Accept("alter", "column") || tokens.Accept("alter"))
@@ -77,6 +78,9 @@ internal static class AlterTableParser
             or "not" or "attach" or "detach" or "options" or "configure"
             ? Unsupported("ALTER TABLE", tokens) : tokens.Unexpected();
     }
+
+    private static TableAction.AlterConstraint ParseAlterConstraint(TokenCursor tokens) =>
+        new(tokens.TakeName(), ForeignKeyParser.ParseAttributes(tokens, mayRepeat: true, mayBeUntested: false).Timing);
 
     private static TableAction ParseAdd(TokenCursor tokens)
     {

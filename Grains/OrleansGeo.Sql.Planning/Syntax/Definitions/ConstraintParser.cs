@@ -34,8 +34,8 @@ internal static class ConstraintParser
         if (tokens.At("references"))
         {
             var key = ForeignKeyParser.Parse(tokens, name, [column], offset);
-            SkipTiming(tokens);
-            return key;
+            var (timing, _) = ForeignKeyParser.ParseAttributes(tokens, mayRepeat: false, mayBeUntested: false);
+            return key with { Timing = timing };
         }
         if (tokens.At("check"))
             return ParseCheck(tokens, name, offset);
@@ -70,10 +70,8 @@ internal static class ConstraintParser
     private static ForeignKeySyntax ParseForeignKey(TokenCursor tokens, Identifier? name, int offset)
     {
         var key = ForeignKeyParser.Parse(tokens, name, DefinitionParser.ParseNames(tokens), offset);
-        SkipDeferral(tokens);
-        var isUntested = tokens.Accept("not", "valid");
-        SkipDeferral(tokens);
-        return key with { IsUntested = isUntested };
+        var (timing, isUntested) = ForeignKeyParser.ParseAttributes(tokens, mayRepeat: true, mayBeUntested: true);
+        return key with { Timing = timing, IsUntested = isUntested };
     }
 
     private static IndexForm? TryParseKeyForm(TokenCursor tokens)
@@ -110,16 +108,12 @@ internal static class ConstraintParser
 
     private static void SkipTiming(TokenCursor tokens)
     {
-        SkipDeferral(tokens);
-        tokens.Refuse("NOT VALID", "not", "valid");
-    }
-
-    private static void SkipDeferral(TokenCursor tokens)
-    {
+        const string Feature = "a deferrable constraint other than a foreign key";
         do
         {
-            tokens.Refuse("a deferrable constraint", "deferrable");
-            tokens.Refuse("a deferrable constraint", "initially", "deferred");
+            tokens.Refuse(Feature, "deferrable");
+            tokens.Refuse(Feature, "initially", "deferred");
+            tokens.Refuse("NOT VALID", "not", "valid");
         }
         while (tokens.Accept("not", "deferrable") || tokens.Accept("initially", "immediate"));
     }

@@ -1,6 +1,6 @@
 namespace OrleansGeo.Sql.Planning.Syntax;
 
-/// <summary>Parses REFERENCES and what follows it.</summary>
+/// <summary>Parses REFERENCES and what follows it, and SET CONSTRAINTS.</summary>
 internal static class ForeignKeyParser
 {
     public static ForeignKeySyntax Parse(TokenCursor tokens, Identifier? name, ImmutableArray<Identifier> columns, int offset)
@@ -21,6 +21,52 @@ internal static class ForeignKeyParser
         var onDelete = TryParseAction(tokens, "delete");
         onUpdate ??= TryParseAction(tokens, "update");
         return key with { OnDelete = onDelete ?? default, OnUpdate = onUpdate ?? default };
+    }
+
+    /// <summary>Parses [NOT] DEFERRABLE, INITIALLY and NOT VALID, in any order.</summary>
+    /// <param name="tokens">The tokens.</param>
+    /// <param name="mayRepeat">Whether a clause may come twice, as it may everywhere but after a column.</param>
+    /// <param name="mayBeUntested">Whether NOT VALID is allowed.</param>
+    public static (ConstraintTiming Timing, bool IsUntested) ParseAttributes(TokenCursor tokens, bool mayRepeat, bool mayBeUntested)
+    {
+        var (isDeferrable, isDeferred, isUntested) = (default(bool?), default(bool?), false);
+        while (true)
+        {
+            var offset = tokens.Offset;
+            bool Set(bool? earlier, bool value) => earlier is null || (mayRepeat && earlier == value) ? value
+                : throw new SqlException(SqlStates.SyntaxError, "conflicting or redundant constraint properties", offset);
+            if (!mayBeUntested)
+                tokens.Refuse("NOT VALID", "not", "valid");
+            if (tokens.Accept("not", "valid"))
+                isUntested = true;
+            else if (tokens.Accept("deferrable"))
+                isDeferrable = Set(isDeferrable, true);
+            else if (tokens.Accept("not", "deferrable"))
+                isDeferrable = Set(isDeferrable, false);
+            else if (tokens.Accept("initially"))
+                isDeferred = Set(isDeferred, ParseMode(tokens));
+            else
+                return (new(isDeferrable ?? isDeferred == true, isDeferred == true), isUntested);
+            if (isDeferrable == false && isDeferred == true)
+                throw new SqlException(SqlStates.SyntaxError, "a constraint that is INITIALLY DEFERRED must be DEFERRABLE", offset);
+        }
+    }
+
+    /// <summary>Parses SET CONSTRAINTS.</summary>
+    public static SetConstraintsSyntax ParseSetConstraints(TokenCursor tokens)
+    {
+        var offset = tokens.Offset;
+        tokens.Expect("set", "constraints");
+        return new(tokens.Accept("all") ? [] : tokens.TakeList(DefinitionParser.ParseName), ParseMode(tokens), offset);
+    }
+
+    // Returns true for DEFERRED.
+    private static bool ParseMode(TokenCursor tokens)
+    {
+        if (tokens.Accept("deferred"))
+            return true;
+        tokens.Expect("immediate");
+        return false;
     }
 
     private static ReferentialAction? TryParseAction(TokenCursor tokens, string change)

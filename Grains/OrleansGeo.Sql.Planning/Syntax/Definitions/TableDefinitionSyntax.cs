@@ -65,7 +65,12 @@ internal sealed record ForeignKeySyntax(
 
     /// <summary>NOT VALID.</summary>
     public bool IsUntested { get; init; }
+
+    public ConstraintTiming Timing { get; init; }
 }
+
+/// <summary>DEFERRABLE and INITIALLY DEFERRED.</summary>
+internal readonly record struct ConstraintTiming(bool IsDeferrable, bool IsInitiallyDeferred);
 
 internal enum IndexForm
 {
@@ -160,6 +165,8 @@ internal abstract record TableAction
     public sealed record DropConstraint(bool IfExists, Identifier Constraint, bool Cascades) : TableAction;
 
     public sealed record ValidateConstraint(Identifier Constraint) : TableAction;
+
+    public sealed record AlterConstraint(Identifier Constraint, ConstraintTiming Timing) : TableAction;
 
     public sealed record RenameConstraint(Identifier Constraint, Identifier Name) : TableAction;
 

@@ -97,6 +97,9 @@ internal sealed class AlterTablePlanner(TableSteps steps)
             case TableAction.ValidateConstraint validate:
                 _constraints.Validate(validate.Constraint);
                 break;
+            case TableAction.AlterConstraint alter:
+                _constraints.Alter(alter.Constraint, alter.Timing);
+                break;
             case TableAction.RenameConstraint rename:
                 _constraints.Rename(rename.Constraint, rename.Name);
                 break;

@@ -1,3 +1,4 @@
+using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -63,6 +64,18 @@ internal sealed class ConstraintPlanner(TableSteps steps)
             throw !_table.HasConstraint(name.Text) ? Missing(name) : new(
                 SqlStates.WrongObjectType, $"constraint \"{name.Text}\" is not a foreign key or check constraint", name.Offset);
         }
+    }
+
+    public void Alter(Identifier name, ConstraintTiming timing)
+    {
+        if (!IsForeignKey(name.Text))
+        {
+            throw !_table.HasConstraint(name.Text) ? Missing(name) : new(
+                SqlStates.WrongObjectType, $"constraint \"{name.Text}\" is not a foreign key constraint", name.Offset);
+        }
+
+        ForeignKeySteps.Change(
+            steps, new ForeignKeyChange.SetTiming(_table.Name, name.Text, timing.IsDeferrable, timing.IsInitiallyDeferred));
     }
 
     public void Rename(Identifier constraint, Identifier name)

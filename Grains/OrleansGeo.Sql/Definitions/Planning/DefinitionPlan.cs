@@ -63,6 +63,11 @@ internal abstract record DefinitionStep
     /// <summary>The step in the audit log.</summary>
     public abstract AuditName Audited { get; }
 
+    /// <summary>The existing table that it changes; null if there is none.</summary>
+    public TableRef? Table => (Request as TableRequest<TableInfo>)?.Table ?? (Request as TableRequest<OperationInfo>)?.Table
+        ?? (Request as TableReplacement)?.Table ?? (Request as CommentChange)?.Table ?? (Request as SequenceChange)?.Table
+        ?? (Request as ForeignKeyChange)?.Table;
+
     /// <summary>True if a draft can make the change. Those of databases and of placement move data, which no rollback undoes.</summary>
     public bool FitsDraft => this is not OnDatabase && Request is not (ChangeDatabase or MoveTable);
 
@@ -98,6 +103,14 @@ internal abstract record DefinitionStep
         public override object Request => Change;
 
         public override AuditName Audited => new("setComment", $"{Change.Table.Database}/{Change.Table.Table}");
+    }
+
+    /// <summary>Changes when a foreign key is checked. Only a draft can do that.</summary>
+    public sealed record OnForeignKey(ForeignKeyChange Change) : DefinitionStep
+    {
+        public override object Request => Change;
+
+        public override AuditName Audited => new("changeForeignKey", $"{Change.Table.Database}/{Change.Table.Table}/{Change.Name}");
     }
 
     /// <summary>Changes or drops a sequence. Only a draft can do that.</summary>

@@ -40,6 +40,8 @@ internal static class ForeignKeySpecs
         var key = new ForeignKeySpec(name, NamesOf(columns), parent.Name, NamesOf(referenced), Of(syntax.OnDelete), Of(syntax.OnUpdate))
         {
             Valid = !syntax.IsUntested,
+            IsDeferrable = syntax.Timing.IsDeferrable,
+            IsInitiallyDeferred = syntax.Timing.IsInitiallyDeferred,
         };
         table.Spec = table.Spec with { ForeignKeys = table.Spec.ForeignKeys.Add(key) };
         return key;

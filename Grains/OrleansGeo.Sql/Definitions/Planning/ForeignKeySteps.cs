@@ -1,4 +1,5 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Schema.Drafts;
 
 namespace OrleansGeo.Sql;
 
@@ -12,6 +13,11 @@ internal static class ForeignKeySteps
             now => now.Spec.ForeignKeys.Any(one => one.Name == key.Name && one.Valid == key.Valid)));
 
     public static void Validate(TableSteps steps, string name) => steps.Plan.Add(ValidationOf(steps.Before, name));
+
+    /// <summary>Adds the step that changes when a key is checked.</summary>
+    public static void Change(TableSteps steps, ForeignKeyChange change) => steps.Plan.Add(
+        steps.Table.Catalog.Version >= ClusterVersion.Third ? new DefinitionStep.OnForeignKey(change) : throw new SqlException(
+            SqlStates.WrongObjectState, "this change of a foreign key needs the newest build on all nodes", steps.Plan.Offset));
 
     /// <summary>Tests the valid keys that refer to a column again, if its new type has taken their validity.</summary>
     public static void ValidateReferrers(TableSteps steps, string column)

@@ -35,7 +35,7 @@ internal sealed class RewritePlanner(TableInfo before)
     public void Replace(DefinitionPlan plan, TableSpec next)
     {
         var drops = plan.Steps.FindAll(static step => step.Request is AlterTable { Alteration: TableAlteration.DropForeignKey });
-        var later = plan.Steps.FindAll(static step => step.Request is AddForeignKey or ValidateForeignKey);
+        var later = plan.Steps.FindAll(static step => step.Request is AddForeignKey or ValidateForeignKey or ForeignKeyChange);
         plan.Steps.Clear();
         plan.Steps.AddRange(drops);
         ImmutableArray<ColumnOrigin> origins = [.. next.Columns.Select(column => _origins[column.Name])];

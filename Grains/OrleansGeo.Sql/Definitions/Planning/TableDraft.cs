@@ -169,8 +169,11 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
         && (stored == Spec.Name || catalog.HasTable(stored) || PrimaryKeys.IndexNamesOf(Spec).Contains(name)
             || catalog.OwnersOf(stored).Any(owner => owner.Name != Spec.Name));
 
-    public bool HasConstraint(string name) => name == PrimaryKeys.NameOfStored(Spec) || Spec.Checks.Any(check => check.Name == name)
-        || Spec.Indexes.Any(index => index.Name == name && index.Role != IndexRole.Index) || Spec.ForeignKeys.Any(key => key.Name == name);
+    public static bool HasConstraint(TableSpec table, string name) => name == PrimaryKeys.NameOfStored(table)
+        || table.Checks.Any(check => check.Name == name) || table.Indexes.Any(index => index.Name == name && index.Role != IndexRole.Index)
+        || table.ForeignKeys.Any(key => key.Name == name);
+
+    public bool HasConstraint(string name) => HasConstraint(Spec, name);
 
     public string FreeConstraintName(Identifier name) => !HasConstraint(name.Text) ? name.Text : throw new SqlException(
         SqlStates.DuplicateObject, $"constraint \"{name.Text}\" for relation \"{LocalName}\" already exists", name.Offset);

@@ -50,7 +50,8 @@ internal static class TablePrinter
     /// <summary>Returns a foreign key without its name, as PostgreSQL prints it.</summary>
     public static string ForeignKeyOf(ForeignKeySpec key, string parent) =>
         $"FOREIGN KEY {ListOf(key.Columns)} REFERENCES {parent}{ListOf(key.ReferencedColumns)}"
-        + $"{ActionOf("UPDATE", key.OnUpdate)}{ActionOf("DELETE", key.OnDelete)}{(key.Valid ? "" : " NOT VALID")}";
+        + $"{ActionOf("UPDATE", key.OnUpdate)}{ActionOf("DELETE", key.OnDelete)}{(key.IsDeferrable ? " DEFERRABLE" : "")}"
+        + $"{(key.IsInitiallyDeferred ? " INITIALLY DEFERRED" : "")}{(key.Valid ? "" : " NOT VALID")}";
 
     private static string ActionOf(string change, ForeignKeyAction action) =>
         action == ForeignKeyAction.NoAction ? "" : $" ON {change} {DefinitionTexts.KeywordsOf(action)}";

@@ -7,7 +7,8 @@ namespace OrleansGeo.Tests.Simulation.Sql.Scripts;
 [Long]
 public sealed class ConnectionScriptTests
 {
-    public static TheoryData<string> Names => [.. ScriptFiles.Names("Connections"), "Schemas/namespaces.sql", "Schemas/do.sql"];
+    public static TheoryData<string> Names =>
+        [.. ScriptFiles.Names("Connections"), "Schemas/namespaces.sql", "Schemas/do.sql", "Schemas/deferred.sql"];
 
     // The connection is far from the tables, so other nodes execute its statements.
     [Theory]
