@@ -46,6 +46,14 @@ public sealed record ForeignKeySpec(
     /// <summary>True if a transaction does so unless it asks otherwise.</summary>
     [StoredSince(3)]
     internal bool IsInitiallyDeferred { get; init; }
+
+    /// <summary>True after DISABLE TRIGGER ALL of its table. New children are then checked at the commit.</summary>
+    [StoredSince(3)]
+    internal bool IsChildDisabled { get; init; }
+
+    /// <summary>True after the same of the referenced table. No action runs, and the commit seeks the children of lost parents.</summary>
+    [StoredSince(3)]
+    internal bool IsParentDisabled { get; init; }
 }
 
 /// <summary>The effect on a child when its parent is deleted, or gets other values in the referenced columns.</summary>

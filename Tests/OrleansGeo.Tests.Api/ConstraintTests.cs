@@ -68,6 +68,7 @@ public sealed class ConstraintTests(EngineApi engine) : IClassFixture<EngineApi>
         (await SendAsync("POST", $"{Staff}/foreign-keys/other/validate")).IsProblem(404, "foreign-key-not-found", "name");
 
         await ShowsAsync("ALTER CONSTRAINT led INITIALLY DEFERRED", """ "valid":true,"deferrable":"initially-deferred"}]""");
+        await ShowsAsync("ALTER CONSTRAINT led, DISABLE TRIGGER ALL", """ "valid":true,"disabledTriggers":"both"}]""");
 
         async Task ShowsAsync(string action, string end)
         {

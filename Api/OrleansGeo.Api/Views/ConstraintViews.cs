@@ -12,7 +12,8 @@ internal sealed record CheckBody(string Name, string Expression)
 /// <summary>
 /// Requires that each row without a null in <c>columns</c> names a row of <c>referencedTable</c>: by its primary key, or by the
 /// <c>referencedColumns</c> of a unique index. <c>onDelete</c> and <c>onUpdate</c> are no-action, restrict, cascade or set-null. With
-/// <c>valid</c> false, new writes must meet the key, but the existing rows are not known to.
+/// <c>valid</c> false, new writes must meet the key, but the existing rows are not known to. Only answers have the members that SQL
+/// sets: <c>deferrable</c> is initially-immediate or initially-deferred, and <c>disabledTriggers</c> is child, parent or both.
 /// </summary>
 internal sealed record ForeignKeyBody(
     string Name, ImmutableArray<string> Columns, string ReferencedTable, ImmutableArray<string>? ReferencedColumns = null,
@@ -24,15 +25,18 @@ internal sealed record ForeignKeyBody(
         ("set-null", ForeignKeyAction.SetNull),
     ];
 
-    /// <summary>Only in answers, and only for a key that SQL has declared deferrable: initially-immediate or initially-deferred.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Deferrable { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? DisabledTriggers { get; init; }
 
     /// <summary>Creates the view.</summary>
     public static ForeignKeyBody Of(ForeignKeySpec key) =>
         new(key.Name, key.Columns, key.ReferencedTable, key.ReferencedColumns, WordOf(key.OnDelete), WordOf(key.OnUpdate), key.Valid)
         {
             Deferrable = key.IsInitiallyDeferred ? "initially-deferred" : key.IsDeferrable ? "initially-immediate" : null,
+            DisabledTriggers = key.IsChildDisabled ? key.IsParentDisabled ? "both" : "child" : key.IsParentDisabled ? "parent" : null,
         };
 
     private static string WordOf(ForeignKeyAction action) => Array.Find(Actions, one => one.Value == action).Word;

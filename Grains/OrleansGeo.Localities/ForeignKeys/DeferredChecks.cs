@@ -54,11 +54,11 @@ internal sealed record DeferredChecks
     private int NextOrder { get; init; }
 
     /// <summary>True if the new children of a key are not checked at once.</summary>
-    public bool DefersChildren(TableInfo table, ForeignKeySpec key) => IsDeferred(table, key);
+    public bool DefersChildren(TableInfo table, ForeignKeySpec key) => key.IsChildDisabled || IsDeferred(table, key);
 
     /// <summary>True if the children of a lost parent are not sought at once. RESTRICT and the actions are never deferred.</summary>
     public bool Defers(ForeignKey key, LostParent parent) =>
-        parent.ActionOf(key) == ForeignKeyAction.NoAction && IsDeferred(key.Child, key.Spec);
+        key.Spec.IsParentDisabled || (parent.ActionOf(key) == ForeignKeyAction.NoAction && IsDeferred(key.Child, key.Spec));
 
     /// <summary>Sets the mode of some keys, or with null that of all present and future ones. It makes no check.</summary>
     public DeferredChecks WithMode(IEnumerable<ForeignKeyName>? keys, bool isDeferred) => keys is null

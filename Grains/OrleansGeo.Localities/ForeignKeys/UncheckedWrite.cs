@@ -120,5 +120,6 @@ internal sealed record LostParent(Datum[] Values, Datum[]? Next, int Cause)
     /// <summary>See <see cref="RowEffect.Turn"/>.</summary>
     public Turn? Turn { get; init; }
 
-    public ForeignKeyAction ActionOf(ForeignKey key) => Next is null ? key.Spec.OnDelete : key.Spec.OnUpdate;
+    public ForeignKeyAction ActionOf(ForeignKey key) =>
+        key.Spec.IsParentDisabled ? ForeignKeyAction.NoAction : Next is null ? key.Spec.OnDelete : key.Spec.OnUpdate;
 }

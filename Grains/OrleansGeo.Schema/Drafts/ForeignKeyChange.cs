@@ -14,4 +14,11 @@ internal abstract record ForeignKeyChange(TableRef Table, string Name)
         public override ForeignKeySpec ApplyTo(ForeignKeySpec key) =>
             key with { IsDeferrable = IsDeferrable, IsInitiallyDeferred = IsInitiallyDeferred };
     }
+
+    /// <summary>DISABLE or ENABLE TRIGGER ALL, of the table of the key or of its parent.</summary>
+    public sealed record SetTriggers(TableRef Table, string Name, bool IsOfParent, bool IsDisabled) : ForeignKeyChange(Table, Name)
+    {
+        public override ForeignKeySpec ApplyTo(ForeignKeySpec key) =>
+            IsOfParent ? key with { IsParentDisabled = IsDisabled } : key with { IsChildDisabled = IsDisabled };
+    }
 }

@@ -5,7 +5,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Lets the deferred checks of a transaction follow its changes of the schema. As in PostgreSQL, a table whose writes wait for checks can
-/// only be renamed. The other table of their key may change in any way that keeps the key as it is. Pure.
+/// be renamed, but its rows and keys cannot be redefined. The other table of their key may change in any way that keeps the key. Pure.
 /// </summary>
 internal static class PendingDefinitions
 {
@@ -68,7 +68,7 @@ internal static class PendingDefinitions
     }
 
     // A key that is dropped is judged with its checks.
-    private static bool KeepsRows(DefinitionStep step) => step.Request is CommentChange or AlterTable
+    private static bool KeepsRows(DefinitionStep step) => step.Request is CommentChange or ForeignKeyChange.SetTriggers or AlterTable
     {
         Alteration: TableAlteration.Rename or TableAlteration.DropFormerName or TableAlteration.RenameColumn
             or TableAlteration.DropFormerColumnName or TableAlteration.RenameForeignKey or TableAlteration.RenameCheck

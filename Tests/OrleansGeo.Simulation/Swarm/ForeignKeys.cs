@@ -7,7 +7,7 @@ namespace OrleansGeo.Simulation.Swarm;
 /// <summary>
 /// Clients insert children while others delete, change and move their parents, over SQL, blocks, single writes, batches and transactions.
 /// The foreign key of the grandchildren is dropped and added meanwhile. No row may lack its parent while its key is valid. In some runs,
-/// the key of the children is deferred.
+/// the key of the children is deferred, or its triggers are disabled.
 /// </summary>
 internal sealed class ForeignKeys : SwarmFeature
 {
@@ -143,7 +143,9 @@ internal sealed class ForeignKeys : SwarmFeature
     // It is refused until the cluster has the newest version.
     private async Task ChangeTimingAsync()
     {
-        var change = $"ALTER TABLE children ALTER CONSTRAINT \"to-parent\" {(Prng.Chance(0.8) ? "INITIALLY DEFERRED" : "DEFERRABLE")}";
+        var change = Prng.Chance(0.7)
+            ? $"ALTER TABLE children ALTER CONSTRAINT \"to-parent\" {(Prng.Chance(0.8) ? "INITIALLY DEFERRED" : "DEFERRABLE")}"
+            : $"ALTER TABLE {Pick(["parents", "children"])} {(Prng.Chance(0.7) ? "DISABLE" : "ENABLE")} TRIGGER ALL";
         var done = await TryAsync(
             change, (store, options) => store.ExecuteSqlAsync(Database, new(change, []), ReadBound.Strong, options, default));
         Run.World.Count(Deferred, done is null ? 0 : 1);

@@ -137,6 +137,18 @@ public sealed class DeferredKeyTests
     }
 
     [Fact]
+    public void Disabled_triggers_stop_the_actions_but_leave_no_orphan()
+    {
+        var family = new FamilyStory(880_064);
+        family.Create("parents ON DELETE CASCADE");
+        family.Run("INSERT INTO children VALUES (1, 1)");
+        family.Run("ALTER TABLE parents DISABLE TRIGGER ALL; ALTER TABLE children DISABLE TRIGGER ALL");
+        Assert.Equal("1 1", family.Run("DELETE FROM parents; INSERT INTO parents VALUES (1); SELECT * FROM children"));
+        Assert.Equal("foreign-key-violation", family.Story.Send(FamilyStory.Parents, FamilyStory.Delete(1), 2).Error?.Code);
+        Assert.Equal("foreign-key-violation", family.Story.Send(FamilyStory.Children, FamilyStory.Child(2, 8), 2).Error?.Code);
+    }
+
+    [Fact]
     [Long]
     public void A_backup_and_an_undone_drop_keep_the_timing()
     {
@@ -165,6 +177,7 @@ public sealed class DeferredKeyTests
             "CREATE TABLE more (up int REFERENCES parents DEFERRABLE)",
             "ALTER TABLE children ADD FOREIGN KEY (id) REFERENCES parents INITIALLY DEFERRED",
             "ALTER TABLE children ALTER CONSTRAINT up DEFERRABLE",
+            "ALTER TABLE parents DISABLE TRIGGER ALL",
         ];
         Assert.All(changes, change => Assert.Equal("55000", StateOf(change)));
         Assert.Equal("23503", StateOf("SET CONSTRAINTS ALL DEFERRED; INSERT INTO children VALUES (1, 9); INSERT INTO parents VALUES (9)"));

@@ -32,7 +32,8 @@ internal static class DefinitionErrors
             error = await core.RequireVersionAsync(scope, ClusterVersion.Third, $"an index has {element}", null);
         }
 
-        if (error is null && table.ForeignKeys.FirstOrDefault(static key => key.IsDeferrable) is { } deferrable)
+        var deferrable = table.ForeignKeys.FirstOrDefault(static key => key.IsDeferrable || key.IsChildDisabled || key.IsParentDisabled);
+        if (error is null && deferrable is not null)
         {
             error = await core.RequireVersionAsync(scope, ClusterVersion.Third, $"the foreign key {deferrable.Name} can be deferred", null);
         }

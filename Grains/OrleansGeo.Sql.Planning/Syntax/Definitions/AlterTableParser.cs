@@ -59,6 +59,8 @@ internal static class AlterTableParser
             return new TableAction.ValidateConstraint(tokens.TakeName());
         if (tokens.Accept("alter", "constraint"))
             return ParseAlterConstraint(tokens);
+        if (TryParseTriggers(tokens) is { } triggers)
+            return triggers;
         if (tokens.Accept("alter", "primary", "key"))
             return ParsePrimaryKey(tokens);
         if (tokens.Accept("alter", "column") || tokens.Accept("alter"))
@@ -81,6 +83,18 @@ internal static class AlterTableParser
 
     private static TableAction.AlterConstraint ParseAlterConstraint(TokenCursor tokens) =>
         new(tokens.TakeName(), ForeignKeyParser.ParseAttributes(tokens, mayRepeat: true, mayBeUntested: false).Timing);
+
+    // No table has triggers of users.
+    private static TableAction? TryParseTriggers(TokenCursor tokens)
+    {
+        if (tokens.Accept("enable", "always", "trigger") || tokens.Accept("enable", "replica", "trigger"))
+            return new TableAction.SetTriggers(tokens.TakeName(), IsDisabled: false);
+        var isDisabled = tokens.Accept("disable", "trigger");
+        if (!isDisabled && !tokens.Accept("enable", "trigger"))
+            return null;
+        return tokens.Accept("user") ? new TableAction.WithoutEffect()
+            : new TableAction.SetTriggers(tokens.Accept("all") ? null : tokens.TakeName(), isDisabled);
+    }
 
     private static TableAction ParseAdd(TokenCursor tokens)
     {

@@ -170,6 +170,9 @@ internal abstract record TableAction
 
     public sealed record RenameConstraint(Identifier Constraint, Identifier Name) : TableAction;
 
+    /// <summary>DISABLE or ENABLE TRIGGER, of one trigger or with null of ALL.</summary>
+    public sealed record SetTriggers(Identifier? Trigger, bool IsDisabled) : TableAction;
+
     public sealed record Rename(Identifier Name) : TableAction;
 
     public sealed record SetSchema(Identifier Schema) : TableAction;

@@ -19,6 +19,25 @@ internal static class ForeignKeySteps
         steps.Table.Catalog.Version >= ClusterVersion.Third ? new DefinitionStep.OnForeignKey(change) : throw new SqlException(
             SqlStates.WrongObjectState, "this change of a foreign key needs the newest build on all nodes", steps.Plan.Offset));
 
+    /// <summary>Disables or enables the side that a table has in each key from or to it.</summary>
+    public static void SetTriggers(TableSteps steps, bool isDisabled)
+    {
+        var (table, own) = (steps.Table.Name, steps.Table.Spec.ForeignKeys);
+        var referrers = KeysTo(steps.Before, steps.Table.Catalog.Objects)
+            .Where(one => one.Record.Id != steps.Before.Id && !steps.Plan.DroppedKeys.Contains((one.Record.Id, one.Key.Name)))
+            .Select(one => (Child: table with { Table = one.Record.Spec.Name }, one.Key))
+            .Concat(own.Where(key => key.ReferencedTable == table.Table).Select(key => (Child: table, Key: key)));
+        foreach (var key in own)
+        {
+            Change(steps, new ForeignKeyChange.SetTriggers(table, key.Name, IsOfParent: false, isDisabled));
+        }
+
+        foreach (var (child, key) in referrers)
+        {
+            Change(steps, new ForeignKeyChange.SetTriggers(child, key.Name, IsOfParent: true, isDisabled));
+        }
+    }
+
     /// <summary>Tests the valid keys that refer to a column again, if its new type has taken their validity.</summary>
     public static void ValidateReferrers(TableSteps steps, string column)
     {
