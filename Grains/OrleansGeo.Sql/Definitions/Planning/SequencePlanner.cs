@@ -1,6 +1,7 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Schema;
 using OrleansGeo.Schema.Drafts;
+using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -30,7 +31,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
                     : new SequenceChange.RenameSerial(new(catalog.Database.Name, table.Name), column.Name, next.Text));
                 break;
             case AlterSequenceStatement { NewSchema: null } alter
-                when alter.Options == new SequenceOptions() && catalog.FindSerial(alter.Name) is not null:
+                when catalog.FindSerial(alter.Name) is var (_, column) && ChangesNothing(alter.Options, column):
                 break;
             case AlterSequenceStatement alter when catalog.FindSerial(alter.Name) is var (table, column):
                 RestartSerial(alter, table, column);
@@ -68,6 +69,10 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
             Rename(sequence, QualifiedNames.Join(schema.Text, QualifiedNames.LocalOf(sequence.Spec.Name)), schema.Offset);
         }
     }
+
+    // The sequence of a column always has the type of that column.
+    private static bool ChangesNothing(SequenceOptions options, ColumnSpec column) => options == new SequenceOptions { Type = options.Type }
+        && (options.Type is null || SchemaExpressions.TypeOf(options.Type) == RowLayout.TypeOf(column).Sql);
 
     private void Add(SequenceChange change) => plan.Add(new DefinitionStep.OnSequence(change));
 
