@@ -93,10 +93,8 @@ internal sealed record RowEffect(RowLocations Row, Datum[]? Before, Datum[]? Aft
     public bool HasNew(int[] positions) =>
         RowReferences.ValuesOf(After, positions) is { } values && !AreSame(values, RowReferences.ValuesOf(Predecessor, positions));
 
-    private static bool AreSame(Datum[] values, Datum[]? others) =>
-        others is not null && RowReferences.NameOf(values) == RowReferences.NameOf(others);
-
-    private static Datum[]? Current(WriteBuffer writes, RowLocations row)
+    /// <summary>Returns the columns of foreign keys in a row that a transaction writes; null if it has deleted the row.</summary>
+    public static Datum[]? Current(WriteBuffer writes, RowLocations row)
     {
         foreach (var place in row.Places)
         {
@@ -108,6 +106,9 @@ internal sealed record RowEffect(RowLocations Row, Datum[]? Before, Datum[]? Aft
 
         return null;
     }
+
+    private static bool AreSame(Datum[] values, Datum[]? others) =>
+        others is not null && RowReferences.NameOf(values) == RowReferences.NameOf(others);
 }
 
 /// <summary>The values of referenced columns that a parent has given up.</summary>
@@ -119,5 +120,6 @@ internal sealed record LostParent(Datum[] Values, Datum[]? Next, int Cause)
     /// <summary>See <see cref="RowEffect.Turn"/>.</summary>
     public Turn? Turn { get; init; }
 
-    public ForeignKeyAction ActionOf(ForeignKey key) => Next is null ? key.Spec.OnDelete : key.Spec.OnUpdate;
+    public ForeignKeyAction ActionOf(ForeignKey key) =>
+        key.Spec.IsParentDisabled ? ForeignKeyAction.NoAction : Next is null ? key.Spec.OnDelete : key.Spec.OnUpdate;
 }

@@ -65,7 +65,12 @@ internal sealed record ForeignKeySyntax(
 
     /// <summary>NOT VALID.</summary>
     public bool IsUntested { get; init; }
+
+    public ConstraintTiming Timing { get; init; }
 }
+
+/// <summary>DEFERRABLE and INITIALLY DEFERRED.</summary>
+internal readonly record struct ConstraintTiming(bool IsDeferrable, bool IsInitiallyDeferred);
 
 internal enum IndexForm
 {
@@ -161,7 +166,12 @@ internal abstract record TableAction
 
     public sealed record ValidateConstraint(Identifier Constraint) : TableAction;
 
+    public sealed record AlterConstraint(Identifier Constraint, ConstraintTiming Timing) : TableAction;
+
     public sealed record RenameConstraint(Identifier Constraint, Identifier Name) : TableAction;
+
+    /// <summary>DISABLE or ENABLE TRIGGER, of one trigger or with null of ALL.</summary>
+    public sealed record SetTriggers(Identifier? Trigger, bool IsDisabled) : TableAction;
 
     public sealed record Rename(Identifier Name) : TableAction;
 
