@@ -45,6 +45,7 @@ internal static class SqlStates
     public const string IdleInTransaction = "25P03";
     public const string UndefinedStatement = "26000";
     public const string DependentObjects = "2BP01";
+    public const string UndefinedCursor = "34000";
     public const string ExternalRoutineFailed = "39000";
     public const string UndefinedSavepoint = "3B001";
     public const string InvalidCatalogName = "3D000";
@@ -72,6 +73,7 @@ internal static class SqlStates
     public const string ReservedName = "42939";
     public const string UndefinedTable = "42P01";
     public const string UndefinedParameter = "42P02";
+    public const string DuplicateCursor = "42P03";
     public const string DuplicateDatabase = "42P04";
     public const string DuplicateStatement = "42P05";
     public const string DuplicateSchema = "42P06";
@@ -79,6 +81,7 @@ internal static class SqlStates
     public const string AmbiguousParameter = "42P08";
     public const string AmbiguousAlias = "42P09";
     public const string InvalidColumnReference = "42P10";
+    public const string InvalidCursorDefinition = "42P11";
     public const string InvalidTableDefinition = "42P16";
     public const string InvalidObjectDefinition = "42P17";
     public const string IndeterminateDatatype = "42P18";
@@ -98,5 +101,6 @@ internal static class SqlStates
     public const string QueryCanceled = "57014";
     public const string AdminShutdown = "57P01";
     public const string CannotConnectNow = "57P03";
+    public const string IoError = "58030";
     public const string SnapshotTooOld = "72000";
 }

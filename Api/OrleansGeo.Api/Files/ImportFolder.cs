@@ -1,8 +1,8 @@
 namespace OrleansGeo.Api.Files;
 
 /// <summary>
-/// The folder that holds files while they are imported. A host registers it as a service; otherwise the temporary folder of the system is
-/// used.
+/// The folder that holds files while they are imported, and the rows of large cursors of SQL. A host registers it as a service; otherwise
+/// the temporary folder of the system is used.
 /// </summary>
 /// <param name="Path">The folder, which must exist.</param>
 public sealed record ImportFolder(string Path)

@@ -85,6 +85,14 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         return Failed(reported);
     }
 
+    /// <summary>Writes an error after which the transaction has failed already.</summary>
+    public QueryOutcome Failed(GeoError error)
+    {
+        session.CheckNotTerminated(error);
+        writer.ErrorResponse(error);
+        return new(HasFailed: true);
+    }
+
     // Runs the steps before one, or up to it, if later ones depend on their outcome.
     private async ValueTask<QueryOutcome> DivideAsync(int index)
     {
@@ -305,8 +313,7 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
                 writer.CommandComplete(result.Command, 0);
                 return default;
             case CursorState.Suspended when _batch.Count == 0 && session.Status == SqlSessionStatus.Failed:
-                return Failed(PostgresError.Of(
-                    PostgresError.InFailedTransaction, "current transaction is aborted, commands ignored until end of transaction block"));
+                return Failed(PostgresError.BlockHasFailed);
             case CursorState.Suspended:
                 session.Link.ForgetCancel();
                 session.Link.BeginTransfer();
@@ -340,11 +347,4 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
 
     private static GeoError CannotRun(Portal portal) =>
         PostgresError.Of(PostgresError.WrongObjectState, $"portal \"{portal.Name}\" cannot be run");
-
-    private QueryOutcome Failed(GeoError error)
-    {
-        session.CheckNotTerminated(error);
-        writer.ErrorResponse(error);
-        return new(HasFailed: true);
-    }
 }

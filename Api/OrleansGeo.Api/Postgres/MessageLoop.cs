@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using OrleansGeo.Api.Files;
 using OrleansGeo.Api.Postgres.Messages;
 using OrleansGeo.Sql;
 
@@ -13,15 +14,19 @@ internal sealed class MessageLoop : IDisposable
     private readonly ConnectionCaller _caller;
     private readonly PendingSteps _steps;
     private readonly ExtendedQueries _extended;
+    private readonly CursorPortals _cursors;
     private PendingCopy? _copy;
     private bool _skipsToSync;
     private bool _isReady;
 
-    public MessageLoop(MessageReader reader, MessageWriter writer, StoreSession session, ConnectionCaller caller, PostgresLimits limits)
+    public MessageLoop(
+        MessageReader reader, MessageWriter writer, StoreSession session, ConnectionCaller caller, PostgresLimits limits,
+        ImportFolder folder)
     {
         (_reader, _writer, _session, _caller) = (reader, writer, session, caller);
         _steps = new(limits);
         _extended = new(_steps, session, writer);
+        session.Link.Port = _cursors = new(_steps, _extended, session, writer, folder);
     }
 
     /// <summary>Runs until the client ends the connection.</summary>
@@ -35,7 +40,8 @@ internal sealed class MessageLoop : IDisposable
             var end = _isReady && !_session.HasBlock ? stopping : stopped;
             end.ThrowIfCancellationRequested();
             var message = _reader.Read();
-            if (_caller.Hold(_steps.Bytes + (_copy?.Bytes ?? 0) + _reader.MessageBytes) is { } tooMuch)
+            var heldBytes = _steps.Bytes + (_copy?.Bytes ?? 0) + (_session.Link.Cursors?.Bytes ?? 0);
+            if (_caller.Hold(heldBytes + _reader.MessageBytes) is { } tooMuch)
             {
                 throw new ConnectionEndedException(_session.Report(tooMuch));
             }
@@ -59,8 +65,12 @@ internal sealed class MessageLoop : IDisposable
         }
     }
 
-    /// <summary>Ends the queries of suspended portals.</summary>
-    public void Dispose() => _extended.EndStreams(ofDroppedOnly: false);
+    /// <summary>Ends the queries of suspended portals, and closes the cursors.</summary>
+    public void Dispose()
+    {
+        _extended.EndStreams(ofDroppedOnly: false);
+        _session.Link.Cursors?.Dispose();
+    }
 
     private ValueTask HandleAsync(FrontendMessage message)
     {
@@ -82,7 +92,8 @@ internal sealed class MessageLoop : IDisposable
             _ when _skipsToSync => default,
             FrontendMessage.Query or FrontendMessage.Invalid { IsSimple: true } => QueryAsync(message),
             FrontendMessage.Flush => FlushAsync(),
-            _ => _steps.Add(message) is not null ? AddAgainAsync(message) : _steps.IsFull ? FlushAsync() : default,
+            _ when _cursors.MayNameCursor(message) || _steps.Add(message) is not null => AddAgainAsync(message),
+            _ => _steps.IsFull ? FlushAsync() : default,
         };
     }
 
@@ -108,7 +119,16 @@ internal sealed class MessageLoop : IDisposable
     // The earlier messages are answered first. They may fail, or free the name or the space that this one needs.
     private async ValueTask AddAgainAsync(FrontendMessage message)
     {
-        if (await RunStepsBeforeAsync(message) && _steps.Add(message) is { } error)
+        if (!await RunStepsBeforeAsync(message))
+        {
+            return;
+        }
+
+        if (await _cursors.TryAnswerAsync(message) is { } outcome)
+        {
+            await FollowAsync(outcome);
+        }
+        else if (_steps.Add(message) is { } error)
         {
             await FollowAsync(await _extended.RefuseAsync(error));
         }
@@ -181,7 +201,7 @@ internal sealed class MessageLoop : IDisposable
         {
             if (result.Encoded is { Copy: null })
             {
-                _writer.RowDescription(result.Columns, []);
+                _writer.RowDescription(result.Columns, result.Subject == ISqlCursors.BinaryRows ? [true] : []);
             }
 
             if (await new ResultCursor(_session, result).WriteAsync(_writer) is { } interruption)

@@ -120,6 +120,12 @@ internal sealed class PendingSteps(PostgresLimits limits)
     /// <summary>True until a portal is closed, replaced or dropped.</summary>
     public bool Has(Portal portal) => _portals.Has(portal);
 
+    /// <summary>True if a message so far has made a portal with a name.</summary>
+    public bool HasPortal(string name) => _portals.Find(name) is not null;
+
+    /// <summary>True if that portal was made before the running statement.</summary>
+    public bool HasConfirmed(string name) => _portals.Find(name) is { IsConfirmed: true };
+
     /// <summary>Counts the rows that a portal keeps.</summary>
     public void Grow(Portal portal, long bytes) => _portals.Grow(portal, bytes);
 

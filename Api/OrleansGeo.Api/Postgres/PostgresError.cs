@@ -27,6 +27,9 @@ internal static class PostgresError
     public const string OutcomeUnknown = "40003";
     public const string InternalError = "XX000";
 
+    public static GeoError BlockHasFailed { get; } =
+        Of(InFailedTransaction, "current transaction is aborted, commands ignored until end of transaction block");
+
     /// <summary>Creates an error.</summary>
     public static GeoError Of(string state, string message) =>
         new(GeoErrorKind.Invalid, "sql-error", message, Facts: ImmutableSortedDictionary<string, string>.Empty.Add(SqlFacts.State, state));

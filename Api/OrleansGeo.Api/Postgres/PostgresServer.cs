@@ -7,6 +7,7 @@ using System.Security.Cryptography;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using OrleansGeo.Api.Access.Callers;
+using OrleansGeo.Api.Files;
 using OrleansGeo.Api.Postgres.Messages;
 using OrleansGeo.Sql;
 
@@ -21,6 +22,7 @@ internal sealed partial class PostgresServer
     private readonly IServiceProvider _services;
     private readonly IGeoStore _store;
     private readonly PostgresLimits _limits;
+    private readonly ImportFolder _folder;
     private readonly TimeProvider _time;
     private readonly CancellationToken _started;
     private readonly ILogger _log;
@@ -32,6 +34,7 @@ internal sealed partial class PostgresServer
     {
         (_services, _store, _limits, _log) = (services, store, limits, log);
         _time = services.GetRequiredService<TimeProvider>();
+        _folder = services.GetService<ImportFolder>() ?? new(Path.GetTempPath());
         _started = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted;
         var meter = meters.Create(GeoDiagnostics.MeterName + ".Sql");
         _sessions = new(store, limits, meter);
@@ -159,7 +162,7 @@ internal sealed partial class PostgresServer
             transport.Writer.AuthenticationOk();
             key = _sessions.Add(link, await session.StartAsync(link));
             transport.Writer.BackendKeyData(key.ProcessId, key.Secret);
-            using var messages = new MessageLoop(transport.Reader, transport.Writer, session, caller, _limits);
+            using var messages = new MessageLoop(transport.Reader, transport.Writer, session, caller, _limits, _folder);
             await messages.RunAsync(ending.BetweenTransactions, ending.BetweenMessages);
         }
         catch (OperationCanceledException) when (ending.Stopping.IsCancellationRequested || session.Termination is not null)

@@ -121,6 +121,10 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
                 ? _session with { Block = block with { HasFailed = true } }
                 : _session with { Block = null, Settings = block.SettingsBefore },
             []));
+        if (!HasBlock)
+        {
+            Link.Cursors?.EndBlock(isCommitted: false);
+        }
     }
 
     /// <summary>See <see cref="SqlBlock.Report"/>.</summary>

@@ -15,6 +15,12 @@ internal sealed class SqlSessionLink(int secret, Action onCancel, Action onEnd)
     /// <summary>The statements of PREPARE, by their names; null before the first. Used on the node's thread.</summary>
     public Dictionary<string, SqlPreparedStatement>? Prepared { get; set; }
 
+    /// <summary>The cursors of DECLARE; null before the first.</summary>
+    public ISqlCursors? Cursors { get; set; }
+
+    /// <summary>Null if its cursors must fit into memory.</summary>
+    public ISqlCursorPort? Port { get; set; }
+
     /// <summary>Its process id. The node sets it in the first batch.</summary>
     public int Pid { get; set; }
 

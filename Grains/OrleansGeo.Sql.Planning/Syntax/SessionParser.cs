@@ -26,7 +26,9 @@ internal static class SessionParser
             "execute" when tokens.Accept("execute") =>
                 new Execute(tokens.TakeName(), tokens.At("(") ? tokens.TakeListInParentheses(ExpressionParser.Parse) : []),
             "deallocate" => ParseDeallocate(tokens),
-            "close" when tokens.Accept("close", "all") => new Cleanup("CLOSE CURSOR ALL"),
+            "fetch" or "move" => CursorParser.ParseFetch(tokens),
+            "close" when tokens.Accept("close") =>
+                tokens.Accept("all") ? new Cleanup("CLOSE CURSOR ALL") : new Close(tokens.TakeName().Text),
             "unlisten" when tokens.Accept("unlisten", "*") => new Cleanup("UNLISTEN"),
             _ => null,
         };

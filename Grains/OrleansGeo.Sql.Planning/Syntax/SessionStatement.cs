@@ -42,6 +42,16 @@ internal abstract record SessionStatement(string Tag) : SqlStatement(0, 0)
 
     public sealed record Execute(Identifier Name, ImmutableArray<ExpressionSyntax> Arguments) : SessionStatement("EXECUTE");
 
+    /// <summary>FETCH or MOVE.</summary>
+    public sealed record Fetch(string Cursor, FetchDirection Direction, long Count, bool IsMove)
+        : SessionStatement(IsMove ? "MOVE" : "FETCH")
+    {
+        /// <summary>The count of ALL.</summary>
+        public const long All = long.MaxValue;
+    }
+
+    public sealed record Close(string Cursor) : SessionStatement("CLOSE CURSOR");
+
     /// <summary>Removes prepared statements or portals, which the connection has, or objects that cannot exist.</summary>
     /// <param name="Subject">The name of the prepared statement of a DEALLOCATE.</param>
     public sealed record Cleanup(string Tag, string? Subject = null) : SessionStatement(Tag);

@@ -22,6 +22,8 @@ internal static class SqlParser
                 statements.Add(DefinitionParser.Parse(tokens));
             else if (tokens.At("copy"))
                 statements.Add(CopyParser.Parse(tokens));
+            else if (tokens.At("declare"))
+                statements.Add(CursorParser.ParseDeclare(tokens));
             else if (TransactionParser.TryParse(tokens) is { } control)
                 statements.Add(control);
             else

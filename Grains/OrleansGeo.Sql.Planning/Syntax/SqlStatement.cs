@@ -28,6 +28,9 @@ internal sealed record QueryStatement(QuerySyntax Query, int Offset, int Length)
     /// <summary>Null unless the statement is a COPY.</summary>
     public CopySyntax? Copy { get; init; }
 
+    /// <summary>Null unless the statement is a DECLARE.</summary>
+    public CursorSyntax? Cursor { get; init; }
+
     /// <summary>The argument of AS OF SYSTEM TIME. Only the first SELECT of the main query may have one, and it holds for all.</summary>
     public ExpressionSyntax? AsOfSystemTime => FirstOperand(Query) is SelectSyntax select ? select.AsOfSystemTime : null;
 

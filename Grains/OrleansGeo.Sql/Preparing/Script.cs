@@ -42,6 +42,9 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
     /// <summary>True if it calls a function of advisory locks. It is then not forwarded, and never runs as a stream.</summary>
     public bool CallsAdvisoryFunctions => AdvisoryUse != AdvisoryUse.None;
 
+    /// <summary>Null unless its only statement is a DECLARE.</summary>
+    public CursorSyntax? Cursor => Statements is [QueryStatement query] ? query.Cursor : null;
+
     /// <summary>How its only statement calls set_config.</summary>
     public SettingsUse SettingsUse => Statements switch
     {
@@ -150,6 +153,11 @@ internal sealed class Script
             throw new SqlException(
                 SqlStates.FeatureNotSupported,
                 "COPY needs a connection to the port of SQL; over REST, use the import or the export of a table", statement.Offset);
+        }
+
+        if (statement is QueryStatement { Cursor: not null })
+        {
+            throw new SqlException(SqlStates.FeatureNotSupported, "a cursor needs a connection to the port of SQL", statement.Offset);
         }
 
         var definition = statement is DefinitionStatement { Changes: true } change ? change : null;

@@ -92,12 +92,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResult> CollectAsync(PreparedQuery query, ResultShape shape)
     {
-        if (run.Request.Whole.Sql.Connection is { ResultTypes: [_, ..] described } && !shape.Has(described))
-        {
-            // Drivers know this text, and prepare the statement again.
-            throw new SqlException(SqlStates.FeatureNotSupported, "cached plan must not change result type");
-        }
-
+        shape.CheckDescribed(run.Request.Whole.Sql.Connection);
         var meter = new WorkMeter(run.Core, run.Scope);
         var rows = query.ReturnsRows ? RowsOf(query, shape) : null;
         var sink = new StoreSink(run, _thread, _transaction, this);
@@ -142,6 +137,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     private IResultRows RowsOf(PreparedQuery query, ResultShape shape) => (query.Copy, run.Request.Whole.Sql.Connection) switch
     {
         ({ } copy, _) => new CopyRows(copy, _context),
+        _ when run.Request.Part.Cursor is not null => new DeclaredRows(shape),
         (_, { } connection) => new ConnectionRows(shape, connection.BinaryColumns, _context),
         _ => new RequestRows(shape, _context),
     };

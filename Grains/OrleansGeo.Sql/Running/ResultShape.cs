@@ -16,8 +16,18 @@ internal sealed class ResultShape((string Name, SqlType Type)[] columns, IReadOn
 
     public static ResultShape Of(PreparedQuery query) => new([.. query.Columns.Select(static one => (one.Name, one.Type))], query.Sources);
 
-    /// <summary>True if the columns have the types with these oids.</summary>
-    public bool Has(ImmutableArray<int> oids)
+    /// <summary>Checks that the columns have the types that were described to the client.</summary>
+    /// <exception cref="SqlException">They have others.</exception>
+    public void CheckDescribed(SqlConnection? connection)
+    {
+        if (connection is { ResultTypes: [_, ..] described } && !Has(described))
+        {
+            // Drivers know this text, and prepare the statement again.
+            throw new SqlException(SqlStates.FeatureNotSupported, "cached plan must not change result type");
+        }
+    }
+
+    private bool Has(ImmutableArray<int> oids)
     {
         for (var i = 0; i < Math.Min(oids.Length, Types.Length); i++)
         {

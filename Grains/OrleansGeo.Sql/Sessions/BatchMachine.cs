@@ -165,6 +165,8 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     {
         _results.Add(_at.Index, ParserNotices.AddTo(result, _at.Statement));
         _at.Advance();
+        OpenCursors.Of(State.Session)?.Follow(result);
+        _ = LargeResult.HasRest(result) ? Pause() : null;
     }
 
     /// <summary>Returns the answer, after the last action.</summary>
@@ -191,6 +193,9 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         State.Enter(_at.Statement, nowUnixMs);
         return _at.Statement switch
         {
+            QueryStatement { Cursor: { } cursor } when _at.Alone is { } part =>
+                _queued.Count > 0 ? Run(CommitCause.None) : Declare(part, cursor),
+
             // A block in the past has no open transaction, so each of its queries runs alone.
             QueryStatement or ExplainStatement when _queued.Count > 0 && State.SystemTime is not null => Run(CommitCause.None),
             QueryStatement or ExplainStatement => _at.Alone is { } part ? Queue(part) : new SessionAction.Parse(_at.Text),
@@ -208,7 +213,10 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
             SessionStatement.RollBackTo back => RollBackTo(back),
             SessionStatement.Set set when Version < ClusterVersion.Third => SetBesideOlderNodes(set),
             SessionStatement.Execute when _at.Query is { } bound => Queue(bound.Part),
-            SessionStatement.Execute when _results.IsFull => batch.MayPause ? Pause() : throw RequestRun.ResultTooLarge(),
+            SessionStatement.Execute or SessionStatement.Fetch when _results.IsFull =>
+                batch.MayPause ? Pause() : throw RequestRun.ResultTooLarge(),
+            SessionStatement.Fetch or SessionStatement.Close =>
+                new SessionAction.UseCursor((SessionStatement)_at.Statement, TextOf("").Connection!, _at.Command.IsSimple),
             SessionStatement.Prepare or SessionStatement.Execute =>
                 new SessionAction.UsePrepared(TextOf(_at.Command.Text), _at.Parsed, (SessionStatement)_at.Statement),
             SessionStatement.Cleanup or SessionStatement.DiscardAll when State.Session.Link?.Prepared is not null =>
@@ -266,6 +274,14 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         _queued.Add(query);
         _at.Advance();
         return null;
+    }
+
+    // The rows are collected after the query, which may still fail then. So no commit of other work goes with it.
+    private SessionAction? Declare(ScriptPart part, CursorSyntax cursor)
+    {
+        CursorDeclaration.Check(State.Session, cursor, hasOtherStatements: _at.Parsed!.Statements.Length > 1);
+        var isWhole = !Block.IsExplicit && !HasWorkToCommit() && _at.IsLast;
+        return Queue(part) ?? (isWhole || _queued.Count == 0 ? null : Run(CommitCause.None, mayStream: true));
     }
 
     private SessionAction? Control(TransactionStatement control)
@@ -459,7 +475,9 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         Caller = batch.Caller,
         CallerOpenMax = batch.CallerOpenMax,
         GatewayRegion = region,
-        Connection = new(State.Session.User, State.Changed, Block.BeganUnixMs, _at.Command.ParameterTypes, _at.Command.BinaryColumns)
+        Connection = new(
+            State.Session.User, CursorTable.SettingsFor(State, text), Block.BeganUnixMs, _at.Command.ParameterTypes,
+            _at.Command.BinaryColumns)
         {
             ResultTypes = _at.Command.ResultTypes,
         },

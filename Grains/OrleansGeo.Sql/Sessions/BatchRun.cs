@@ -54,6 +54,11 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         // Only a failed statement leaves such rows. An error of their removal would replace the answer with the session.
         scope.RowsToRemove = null;
         var answer = _machine.ToAnswer(sql.Core.Host.Self.Id.Value);
+        if (answer.Session is { Block: null, Link.Cursors: { } cursors })
+        {
+            cursors.EndBlock(isCommitted: answer.Error is null && !request.Batch.EndsWithError);
+        }
+
         return scope.Ok(scope.IsCancelled && answer.Error is { } late
             ? answer with { Error = SessionErrors.OfCancelled(late, request.Batch.Session.Link?.Ending) }
             : answer);
@@ -87,6 +92,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         SessionAction.Define define => DefineAsync(define),
         SessionAction.LockTables locking => LockTablesAsync(locking),
         SessionAction.UsePrepared use => new(new PreparedStatements(sql, _machine).UseAsync(PartOf(use.Sql, use.Part), use.Statement)),
+        SessionAction.UseCursor use => UseCursorAsync(use),
         SessionAction.Deallocate deallocate => DeallocateAsync(deallocate.Result),
         SessionAction.RollBack => new(Transaction.RollBackAsync()),
         SessionAction.ReleaseRows release => ReleaseRowsAsync(release.Result),
@@ -95,6 +101,9 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     };
 
     private async ValueTask ParseAsync(string text) => _machine.Parsed((await sql.Scripts.ParseAsync(text, isPart: true))[0]);
+
+    private async ValueTask UseCursorAsync(SessionAction.UseCursor use) =>
+        _machine.Completed(await new CursorStatements(sql, request, _machine.State, Transaction).ExecuteAsync(use));
 
     private ValueTask DeallocateAsync(SqlResult result)
     {
@@ -123,6 +132,11 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         }
 
         Count(meter, run, outcomes);
+        if (run.Queries is [{ Part.Cursor: { } cursor }] && outcomes.Error is null)
+        {
+            outcomes = await new CursorDeclaration(sql, request, _machine.State, cursor).FinishAsync(Transaction, run, outcomes);
+        }
+
         _machine.Ran(run, outcomes);
     }
 
@@ -155,9 +169,14 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         }
     }
 
-    // An older node may execute the statements. It would find the tables of public, and ignore the levels and the zone.
+    // An older node may execute the statements. It would refuse a cursor, find the tables of public, and ignore the levels and the zone.
     private static string? NewSettingOf(SessionQuery[] queries)
     {
+        if (queries is [{ Part.Cursor: not null }])
+        {
+            return "a statement declares a cursor";
+        }
+
         if (Array.Exists(queries, LacksPublic))
         {
             return "search_path does not have the schema public";

@@ -9,10 +9,10 @@ internal sealed class Descriptions(SqlServices sql)
 {
     public async Task<GeoResult<SqlDescription>> DescribeAsync(RequestState scope, DescribeSql request)
     {
-        if (request.Session is { Link.Prepared: not null, Status: not SqlSessionStatus.Failed }
-            && await FindPreparedAsync(request) is { } prepared)
+        if (request.Session is { Link: { Prepared: not null } or { Cursors: not null }, Status: not SqlSessionStatus.Failed }
+            && await FindInSessionAsync(request) is { } known)
         {
-            return scope.Ok(prepared.Description with { ParameterTypes = request.ParameterTypes });
+            return scope.Ok(known with { ParameterTypes = request.ParameterTypes });
         }
 
         // Only the node of a block knows the tables of its draft.
@@ -43,13 +43,19 @@ internal sealed class Descriptions(SqlServices sql)
         return [.. request.ParameterTypes, .. new int[count - request.ParameterTypes.Length]];
     }
 
-    // A mistake is reported when the text is bound.
-    private async Task<SqlPreparedStatement?> FindPreparedAsync(DescribeSql request)
+    // Only this node knows the prepared statements and the cursors. A mistake is reported when the text is bound.
+    private async Task<SqlDescription?> FindInSessionAsync(DescribeSql request)
     {
         try
         {
             var part = (await sql.Scripts.ParseWithLiteralsAsync(request.Text, isPart: true))[0];
-            return part.Statements is [SessionStatement.Execute execute] ? PreparedStatements.Find(request.Session, execute) : null;
+            return part.Statements switch
+            {
+                [SessionStatement.Execute execute] => PreparedStatements.Find(request.Session, execute)?.Description,
+                [SessionStatement.Fetch { IsMove: false } fetch]
+                    when request.Session.Link!.Cursors?.ColumnsOf(fetch.Cursor) is { } columns => new([], columns, ReturnsRows: true),
+                _ => null,
+            };
         }
         catch (SqlException)
         {
@@ -84,12 +90,15 @@ internal sealed class Descriptions(SqlServices sql)
 
             // The columns are the same for every database, and the caller may not read the others.
             ShowStatement show => Of(await sql.DefineAsync(RequestOf([]), show with { Database = null })),
-            QueryStatement or ExplainStatement =>
-                await sql.Preparer.DescribeAsync(RequestOf(await sql.Core.Host.ScanBesideAsync(() => TypesOf(request)))),
+            QueryStatement { Cursor: not null } => await OfQueryAsync() with { Columns = [], ReturnsRows = false },
+            QueryStatement or ExplainStatement => await OfQueryAsync(),
             _ => Of(new([], [])),
         };
 
         SqlDescription Of(SqlResult result) => new(request.ParameterTypes, ConnectionRows.Of(result, []).Columns, !result.Columns.IsEmpty);
+
+        async Task<SqlDescription> OfQueryAsync() =>
+            await sql.Preparer.DescribeAsync(RequestOf(await sql.Core.Host.ScanBesideAsync(() => TypesOf(request))));
 
         PartRequest RequestOf(ImmutableArray<int> types)
         {

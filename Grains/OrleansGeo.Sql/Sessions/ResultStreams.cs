@@ -26,29 +26,14 @@ internal sealed class ResultStreams(SqlServices sql)
     /// <param name="prepared">Its plan.</param>
     /// <param name="timeout">The time for all pieces together, without the pauses of the client.</param>
     /// <param name="block">Its block; null if it has none.</param>
-    public async Task<GeoResult<SqlResult>> BeginAsync(PartRequest request, PreparedPart prepared, TimeSpan? timeout, StreamedBlock? block)
-    {
-        var share = _limit.Open(request.Scope);
-        if (share.Set(1) is { } refusal)
-        {
-            share.Dispose();
-            return request.Scope.Fail<SqlResult>(SqlErrors.WithState(refusal));
-        }
+    public Task<GeoResult<SqlResult>> BeginAsync(PartRequest request, PreparedPart prepared, TimeSpan? timeout, StreamedBlock? block) =>
+        StartAsync(
+            request.Scope, request.Whole.Database, timeout, block,
+            (stream, own) => RunAsync(stream, request with { Scope = own }, prepared));
 
-        var node = new byte[sizeof(int)];
-        BinaryPrimitives.WriteInt32BigEndian(node, sql.Core.Host.Self.Id.Value);
-        var stream = new Stream([.. node, .. sql.Core.RandomId()], request.Whole.Database, share)
-        {
-            Block = block,
-            TimeLeft = timeout ?? GeoLimits.KeepVersionsMin,
-        };
-
-        // Tables keep their old versions for at least this time.
-        var options = request.Scope.Options with { Timeout = GeoLimits.KeepVersionsMin, Origin = request.Scope.Origin };
-        _byId.Add(new([.. stream.Id]), stream);
-        _ = RunAsync(stream, request with { Scope = new(sql.Core.Host, options, request.Scope.Session, stream.Ending.Token) }, prepared);
-        return await TakeAsync(request.Scope, stream);
-    }
+    /// <summary>Does the same for a FETCH. The rows that it has encoded so far are the first piece.</summary>
+    public Task<GeoResult<SqlResult>> BeginAsync(RequestState scope, string database, TimeSpan? timeout, FetchedRows rows) =>
+        StartAsync(scope, database, timeout, block: null, (stream, own) => RunAsync(stream, own, rows));
 
     /// <summary>Returns the next piece of a result, or ends its query.</summary>
     public async Task<GeoResult<SqlResult>> FetchAsync(RequestState scope, FetchSqlRows request)
@@ -70,6 +55,31 @@ internal sealed class ResultStreams(SqlServices sql)
         stream.Piece = new();
         stream.Asked.SetResult(!request.Ends);
         return request.Ends ? scope.Ok(new SqlResult([], [])) : await TakeAsync(scope, stream);
+    }
+
+    private async Task<GeoResult<SqlResult>> StartAsync(
+        RequestState scope, string database, TimeSpan? timeout, StreamedBlock? block, Func<Stream, RequestState, Task> run)
+    {
+        var share = _limit.Open(scope);
+        if (share.Set(1) is { } refusal)
+        {
+            share.Dispose();
+            return scope.Fail<SqlResult>(SqlErrors.WithState(refusal));
+        }
+
+        var node = new byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32BigEndian(node, sql.Core.Host.Self.Id.Value);
+        var stream = new Stream([.. node, .. sql.Core.RandomId()], database, share)
+        {
+            Block = block,
+            TimeLeft = timeout ?? GeoLimits.KeepVersionsMin,
+        };
+
+        // Tables keep their old versions for at least this time.
+        var options = scope.Options with { Timeout = GeoLimits.KeepVersionsMin, Origin = scope.Origin };
+        _byId.Add(new([.. stream.Id]), stream);
+        _ = run(stream, new(sql.Core.Host, options, scope.Session, stream.Ending.Token));
+        return await TakeAsync(scope, stream);
     }
 
     private async Task<GeoResult<SqlResult>> TakeAsync(RequestState scope, Stream stream)
@@ -111,10 +121,38 @@ internal sealed class ResultStreams(SqlServices sql)
         }
         finally
         {
-            _byId.Remove(new([.. stream.Id]));
-            stream.Share.Dispose();
-            stream.Piece.TrySetResult(last);
+            End(stream, last);
         }
+    }
+
+    private async Task RunAsync(Stream stream, RequestState scope, FetchedRows rows)
+    {
+        (SqlResult?, GeoError?) last = (null, SqlErrors.OutOfTime);
+        try
+        {
+            while (rows.HasMore)
+            {
+                StepErrors.Require(scope.IsOver ? SqlErrors.OutOfTime : await EmitAsync(stream, scope, rows.TakePiece()));
+                await sql.Core.Host.ScanBesideAsync(rows.Advance);
+            }
+
+            last = (rows.TakePiece(), null);
+        }
+        catch (Exception failure) when (SqlErrors.OfFailure(failure, "") is { } error)
+        {
+            last = (null, error);
+        }
+        finally
+        {
+            End(stream, last);
+        }
+    }
+
+    private void End(Stream stream, (SqlResult?, GeoError?) last)
+    {
+        _byId.Remove(new([.. stream.Id]));
+        stream.Share.Dispose();
+        stream.Piece.TrySetResult(last);
     }
 
     // The statement was counted with its first piece.

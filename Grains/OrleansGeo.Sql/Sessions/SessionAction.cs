@@ -38,7 +38,7 @@ internal abstract record SessionAction
     /// <param name="Queries">The statements, perhaps none.</param>
     /// <param name="Commit">Why the transaction commits after them.</param>
     /// <param name="MayStream">True if only a commit can follow in the batch, so that an error may still follow the rows of a
-    /// result.</param>
+    /// result. Also true for a DECLARE, whose rows are collected before the next statement.</param>
     public sealed record Run(SessionQuery[] Queries, CommitCause Commit, bool MayStream) : SessionAction;
 
     /// <summary>Evaluate the AS OF SYSTEM TIME of a block; see <see cref="BatchMachine.FoundSystemTime"/>.</summary>
@@ -55,6 +55,9 @@ internal abstract record SessionAction
 
     /// <summary>Execute PREPARE, or bind EXECUTE; see <see cref="BatchMachine.Completed"/> and <see cref="BatchMachine.Bound"/>.</summary>
     public sealed record UsePrepared(SqlText Sql, ScriptPart Part, SessionStatement Statement) : SessionAction;
+
+    /// <summary>Execute FETCH, MOVE or CLOSE; see <see cref="BatchMachine.Completed"/>.</summary>
+    public sealed record UseCursor(SessionStatement Statement, SqlConnection Connection, bool IsSimple) : SessionAction;
 
     /// <summary>Remove the prepared statements that a result names, and then pass it to <see cref="BatchMachine.Completed"/>.</summary>
     public sealed record Deallocate(SqlResult Result) : SessionAction;

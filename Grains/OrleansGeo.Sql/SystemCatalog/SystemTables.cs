@@ -10,7 +10,7 @@ internal static class SystemTables
         [
             .. RelationTables.Create(), .. ServerTables.Create(), .. EmptyTables.Create(), .. InformationSchema.Create(),
             .. SequenceViews.Create(), .. SessionViews.Create(), StatementTable.Create(), .. ExtensionTables.Create(),
-            .. RelationViews.Create(), OperatorClasses.Create(),
+            .. RelationViews.Create(), OperatorClasses.Create(), CursorTable.Create(),
         ]);
 
     public static ImmutableArray<SystemTable> All => s_all.Value;

@@ -36,6 +36,22 @@ public sealed class LargeResultTests
         Assert.Equal(($"{Rows - 10}", ""), (_story.Send(connection, "SELECT count(*) FROM items"), _story.Send(connection, "COMMIT")));
     }
 
+    [Theory]
+    [InlineData(Serializable, false)]
+    [InlineData(ReadCommitted, false)]
+    [InlineData(Serializable, true)]
+    public void A_cursor_collects_a_large_result_from_the_node_of_its_block(string level, bool isOptimistic)
+    {
+        var connection = new SimSqlConnection(_story.Host.StoreOf(new(Europe))!, SqlHost.Database, isOptimistic);
+        connection.Session.Link!.Port = new FilesInMemory();
+        var declare = "DECLARE c CURSOR FOR SELECT id, repeat('x', 3000) FROM items ORDER BY id";
+        Assert.Equal("", _story.Send(connection, $"BEGIN ISOLATION LEVEL {level}; DELETE FROM items WHERE id > {Rows - 10}; {declare}"));
+        Assert.Equal("", _story.Send(connection, $"DELETE FROM items WHERE id > {Rows - 20}"));
+        _story.Host.RunFor(2_000);
+
+        Assert.StartsWith($"{Rows - 10} xxx", _story.Send(connection, "FETCH LAST c; COMMIT"), StringComparison.Ordinal);
+    }
+
     [Fact]
     [ShowsPlantedBug(LargeResult.BugSkipsReads, "a commit has relied on an outdated row")]
     public void The_pieces_are_of_one_timestamp_and_the_commit_checks_all()
@@ -211,4 +227,13 @@ public sealed class LargeResultTests
         _story.Host.Ask(node, store => store.FetchSqlRowsAsync(SqlHost.Database, after.Encoded!.Rest, false, SqlHost.Patient, default));
 
     private void Must(string text) => Ok(_story.Host.Query(1, text));
+
+    private sealed class FilesInMemory : ISqlCursorPort
+    {
+        public bool HasPortal(string name) => false;
+
+        public Stream CreateFile() => new MemoryStream();
+
+        public bool HasRoomFor(long bytes) => true;
+    }
 }

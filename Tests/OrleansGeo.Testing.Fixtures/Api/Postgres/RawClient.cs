@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
+using System.Text.Unicode;
 using OrleansGeo.Api.Postgres.Messages;
 
 namespace OrleansGeo.Tests.Api.Postgres;
@@ -79,6 +80,10 @@ public sealed class RawClient(Stream stream) : IAsyncDisposable
 
     public RawClient Run(string text, params object[] values) => Parse(text).Bind("", "", values).Describe('P').Execute();
 
+    /// <summary>Runs a statement without parameters, and asks for its rows in the binary format.</summary>
+    public RawClient RunBinary(string text) =>
+        Parse(text).Message('B', "", "", (short)0, (short)0, (short)1, (short)1).Describe('P').Execute();
+
     public RawClient Sync() => Message('S');
 
     public async Task SendAsync(byte[]? more = null)
@@ -139,7 +144,7 @@ public sealed class RawClient(Stream stream) : IAsyncDisposable
         for (var left = type is 'T' or 'D' or 't' ? body.ReadUInt16() : 0; left > 0; left--)
         {
             items.Add(type == 'T' ? ReadColumn(ref body)
-                : type == 't' ? $"{body.ReadInt32()}" : body.ReadInt32() is >= 0 and var length ? body.ReadText(length) : "null");
+                : type == 't' ? $"{body.ReadInt32()}" : body.ReadInt32() is >= 0 and var length ? TextOf(body.ReadBytes(length)) : "null");
         }
 
         var shown = type switch
@@ -165,9 +170,12 @@ public sealed class RawClient(Stream stream) : IAsyncDisposable
     private static string ReadColumn(ref MessageBody body)
     {
         var (name, _, _, type) = (body.ReadString(), body.ReadInt32(), body.ReadUInt16(), body.ReadInt32());
-        body.ReadBytes(8);
-        return $"{name}:{type}";
+        return $"{name}:{type}{(body.ReadBytes(8)[^1] == 1 ? " binary" : "")}";
     }
+
+    // Binary values are shown in hexadecimal.
+    private static string TextOf(ReadOnlySpan<byte> bytes) =>
+        Utf8.IsValid(bytes) && !bytes.Contains((byte)0) ? Encoding.UTF8.GetString(bytes) : $"0x{Convert.ToHexStringLower(bytes)}";
 
     private string ReadReport(ref MessageBody body)
     {

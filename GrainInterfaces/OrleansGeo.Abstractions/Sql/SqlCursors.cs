@@ -1,0 +1,33 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>The cursors of a connection. The node uses them during a batch, and the SQL port between batches.</summary>
+internal interface ISqlCursors : IDisposable
+{
+    /// <summary>The <see cref="SqlResult.Subject"/> of a FETCH whose cursor has chosen the binary format.</summary>
+    const string BinaryRows = "binary";
+
+    /// <summary>Their approximate memory.</summary>
+    long Bytes { get; }
+
+    /// <summary>Returns the columns of a cursor; null if there is no such cursor.</summary>
+    ImmutableArray<SqlResultColumn>? ColumnsOf(string name);
+
+    /// <summary>Closes a cursor. Returns false if there is none.</summary>
+    bool Close(string name);
+
+    /// <summary>Closes the cursors that end with their transaction.</summary>
+    void EndBlock(bool isCommitted);
+}
+
+/// <summary>The services of the SQL port for the cursors of one connection. The node calls them during a batch, on any thread.</summary>
+internal interface ISqlCursorPort
+{
+    /// <summary>True if the client has made a portal with Bind. Portals and cursors share their names.</summary>
+    bool HasPortal(string name);
+
+    /// <summary>Creates a file that is removed when it is closed.</summary>
+    Stream CreateFile();
+
+    /// <summary>Returns whether the disk of these files has room for further bytes.</summary>
+    bool HasRoomFor(long bytes);
+}

@@ -1,0 +1,77 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Executes FETCH, MOVE and CLOSE, on the node of the connection.</summary>
+internal sealed class CursorStatements(SqlServices sql, ExecuteSqlBatch request, SessionState state, SessionTransaction transaction)
+{
+    private static readonly TimeSpan s_blockUseInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Returns the result, or its first piece.</summary>
+    /// <exception cref="SqlException">The statement is wrong, or its rows could not be read.</exception>
+    /// <exception cref="StoreFailedException">The transaction has ended, or the statement has reached a limit.</exception>
+    public async Task<SqlResult> ExecuteAsync(SessionAction.UseCursor use)
+    {
+        if (use.Statement is SessionStatement.Close close)
+        {
+            return state.Session.Link?.Cursors?.Close(close.Cursor) == true ? new([], []) { Command = close.Tag }
+                : throw Missing(close.Cursor);
+        }
+
+        var fetch = (SessionStatement.Fetch)use.Statement;
+        var cursor = OpenCursors.Of(state.Session)?.Find(fetch.Cursor) ?? throw Missing(fetch.Cursor);
+        if (cursor.HasFailed)
+        {
+            throw new SqlException(SqlStates.WrongObjectState, $"portal \"{fetch.Cursor}\" cannot be run");
+        }
+
+        await UseBlockAsync(OpenCursors.Of(state.Session)!);
+        cursor.HasFailed = true;
+        var range = cursor.Position.Move(fetch);
+        if (fetch.IsMove)
+        {
+            cursor.HasFailed = false;
+            return new([], []) { Command = fetch.Tag, RowCount = range.Count };
+        }
+
+        var rows = new FetchedRows(cursor, range, use.Connection, isBinary: use.IsSimple && cursor.Facts.Syntax.IsBinary);
+        return await transaction.LimitedAsync(part => ReadAsync(part, rows));
+    }
+
+    private SqlException Missing(string name) => state.Session.Link?.Port?.HasPortal(name) == true
+        ? SqlException.Unsupported("FETCH, MOVE or CLOSE of a portal that Bind has made")
+        : new(SqlStates.UndefinedCursor, $"cursor \"{name}\" does not exist");
+
+    // The rows are here, so the open transaction would seem idle. An empty step would start the rewrite for dropped keys.
+    private async Task UseBlockAsync(OpenCursors cursors)
+    {
+        var time = sql.Core.Host.Time;
+        if (state.Block is { Transaction: not null, HasDroppedKeys: false }
+            && time.GetElapsedTime(cursors.UsedBlockAt) >= s_blockUseInterval)
+        {
+            StepErrors.Require((await transaction.RunAsync(new([], CommitCause.None, MayStream: false))).Error);
+            cursors.UsedBlockAt = time.GetTimestamp();
+        }
+    }
+
+    private async Task<SqlResult> ReadAsync(RequestState scope, FetchedRows rows)
+    {
+        using var memory = sql.Memory.Open(scope);
+        for (var bytes = 0L; rows.HasMore;)
+        {
+            if (bytes > RequestRun.ResultBytesMax)
+            {
+                var timeout = SessionSettings.DurationOf(state.Changed, SessionSettings.StatementTimeout);
+                var first = request.Batch.MayPause ? await sql.Streams.BeginAsync(scope, request.Database, timeout, rows)
+                    : throw RequestRun.ResultTooLarge();
+                return first.Value ?? throw new StoreFailedException(first.Error!);
+            }
+
+            bytes += await sql.Core.Host.ScanBesideAsync(rows.Advance);
+            StepErrors.Require(scope.IsOver ? SqlErrors.OutOfTime : memory.Set(bytes));
+        }
+
+        return rows.TakePiece();
+    }
+}
