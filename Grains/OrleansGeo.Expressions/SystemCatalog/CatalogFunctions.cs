@@ -128,12 +128,16 @@ internal static class CatalogFunctions
         }
     }
 
+    private static SqlValue FormatType(Invocation call) => call[0].IsNull ? default
+        : NameOfType(call) is var name && call.Context.Catalog is { } known ? SqlValue.Text(known.InWritten(name))
+        : SqlValue.Text(name);
+
     // The name "character" would mean char(1), so a column without a length shows "bpchar".
-    private static SqlValue FormatType(Invocation call) => call[0].IsNull ? default : SqlValue.Text(
+    private static string NameOfType(Invocation call) =>
         BuiltInObjects.FindType(call[0].AsInt64) is not { } known ? call[0].AsInt64 == 0 ? "-" : "???"
         : call[1].IsNull ? known.Display
         : call[1].AsInt64 < -1 && call.Context.Catalog?.DescribeNotedType(call[1].AsInt64) is { } noted ? noted
         : WireTypes.WithModifier(known.Type, (int)call[1].AsInt64) is { HasModifiers: true } modified ? modified.ToString()
         : (known.Type.Element ?? known.Type).Kind == TypeKind.Char ? known.Display.Replace("character", "bpchar")
-        : known.Display);
+        : known.Display;
 }

@@ -41,6 +41,9 @@ internal interface ISystemCatalog
     /// <summary>Returns the type of a column with its note for a dump, by the modifier that stands for both; otherwise null.</summary>
     string? DescribeNotedType(long modifier);
 
+    /// <summary>Returns a type or an expression with the quotes that the session wants around names.</summary>
+    string InWritten(string text) => text;
+
     /// <summary>Returns the comment of an object, or null.</summary>
     /// <param name="column">The number of a column, or 0 for the object itself.</param>
     /// <param name="table">The system table that lists the object; null for any.</param>

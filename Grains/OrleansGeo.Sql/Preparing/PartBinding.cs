@@ -49,6 +49,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     {
         Path = Path,
         IsForDump = DumpCatalog.IsWantedBy(request.Sql.Connection),
+        QuotesAll = request.Sql.Connection?.Settings.GetValueOrDefault(DumpQuotes.Setting) == "on",
     };
 
     public long? ClockUnixMicroseconds => (node.Clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;

@@ -46,6 +46,7 @@ internal static class PostgresSettings
         Only("default_table_access_method", "heap"),
         Only("default_tablespace", "", "pg_default"),
         Only("default_with_oids", "off", "false"),
+        Only(DumpQuotes.Setting, "off", "false"),
         Only("transaction_timeout", "0"),
     ];
 
@@ -63,7 +64,7 @@ internal static class PostgresSettings
         log_parameter_max_length log_parameter_max_length_on_error log_parser_stats log_planner_stats log_replication_commands log_statement
         log_statement_sample_rate log_statement_stats log_temp_files log_transaction_sample_rate logical_decoding_work_mem
         maintenance_io_concurrency max_parallel_workers max_stack_depth min_parallel_index_scan_size min_parallel_table_scan_size
-        password_encryption quote_all_identifiers recursive_worktable_factor restrict_nonsystem_relation_kind role seed
+        password_encryption recursive_worktable_factor restrict_nonsystem_relation_kind role seed
         session_preload_libraries session_replication_role ssl_renegotiation_limit stats_fetch_consistency tcp_keepalives_count
         tcp_keepalives_idle tcp_keepalives_interval tcp_user_timeout temp_file_limit temp_tablespaces timezone_abbreviations trace_notify
         trace_sort track_activities track_counts track_functions track_io_timing track_wal_io_timing transaction_deferrable

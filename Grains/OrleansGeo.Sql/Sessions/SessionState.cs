@@ -353,7 +353,8 @@ internal sealed class SessionState(SqlSession session)
     {
         foreach (var (name, given) in changes)
         {
-            var value = SessionSettings.Read(name, name == SessionTimes.DateStyle ? WholeDateStyle(given) : given);
+            var value = DumpQuotes.TryRead(name, given, this)
+                ?? SessionSettings.Read(name, name == SessionTimes.DateStyle ? WholeDateStyle(given) : given);
             if (name is SessionSettings.Optimistic or SessionSettings.Levels && Block.IsExplicit)
             {
                 CheckModeMayChange(name, value);

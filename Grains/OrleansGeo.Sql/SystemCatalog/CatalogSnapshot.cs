@@ -22,6 +22,9 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
     /// <inheritdoc cref="DatabaseObjects.IsForDump"/>
     public bool IsForDump { get; init; }
 
+    /// <summary>True for a dump with <see cref="DumpQuotes"/>.</summary>
+    public bool QuotesAll { get; init; }
+
     public DatabaseObjects Objects => field ??= DatabaseObjects.Of(view, database, IsForDump);
 
     public IReadOnlyList<BuiltInObject> Schemas => Objects.Schemas;
@@ -52,7 +55,13 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
     }
 
     /// <summary>Returns the name of a relation as a statement must write it, with its schema unless the path leads to it.</summary>
-    public string NameOf(CatalogRelation relation) => IsOnPath(relation) ? Identifiers.Quote(relation.Name) : relation.QualifiedName;
+    public string NameOf(CatalogRelation relation) =>
+        InGenerated(IsOnPath(relation) ? Identifiers.Quote(relation.Name) : relation.QualifiedName);
+
+    /// <summary>Returns a text with the quotes that the session wants. Its keywords must be in capitals.</summary>
+    public string InGenerated(string text) => QuotesAll ? DumpQuotes.InGenerated(text) : text;
+
+    public string InWritten(string text) => QuotesAll ? DumpQuotes.InWritten(text) : text;
 
     /// <summary>Does the same for the sequence in the default of a column; null if the database does not have it.</summary>
     public string? NameOfSequenceIn(ColumnSpec column) =>
@@ -65,12 +74,14 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     public string? DescribeIndex(long oid, long column, bool isPretty) =>
         Objects.RelationsByOid.GetValueOrDefault(oid) is not CatalogIndex index ? null
-        : column == 0 ? DefinitionTexts.Of(index, isPretty, this)
+        : column == 0 ? InGenerated(DefinitionTexts.Of(index, isPretty, this))
         : column > 0 && column <= index.Elements.Length ? DefinitionTexts.OfElement(index.Table, index.Elements[(int)column - 1], isPretty)
         : "";
 
     public string? DescribeConstraint(long oid, bool isPretty) =>
-        Objects.ConstraintsByOid.GetValueOrDefault(oid) is { } constraint ? DefinitionTexts.Of(constraint, isPretty, this) : null;
+        Objects.ConstraintsByOid.GetValueOrDefault(oid) is not { } constraint ? null
+        : constraint.Check is null ? InGenerated(DefinitionTexts.Of(constraint, isPretty, this))
+        : InWritten(DefinitionTexts.Of(constraint, isPretty, this));
 
     public string? NameOfOwnedSequence(string table, string column)
     {

@@ -36,8 +36,11 @@ internal sealed class DumpCatalog
     public static ImmutableArray<string> PublicPrivileges { get; } = [$"{DatabaseOwner}=UC/{DatabaseOwner}", $"=U/{DatabaseOwner}"];
 
     /// <summary>True for the settings that pg_dump always gives to its connections. Its user can choose any application_name.</summary>
-    public static bool IsWantedBy(SqlConnection? connection) => connection?.Settings is { } settings
-        && settings.GetValueOrDefault("synchronize_seqscans") == "off" && settings.GetValueOrDefault(SearchPath.Setting) == "";
+    public static bool IsWantedBy(SqlConnection? connection) => connection is not null && IsWantedBy(connection.Settings);
+
+    /// <inheritdoc cref="IsWantedBy(SqlConnection)"/>
+    public static bool IsWantedBy(ImmutableSortedDictionary<string, string> settings) =>
+        settings.GetValueOrDefault("synchronize_seqscans") == "off" && settings.GetValueOrDefault(SearchPath.Setting) == "";
 
     /// <summary>Returns the extensions whose functions the defaults and checks of a table call.</summary>
     public static IEnumerable<BuiltInExtension> ExtensionsOf(TableSpec table) =>

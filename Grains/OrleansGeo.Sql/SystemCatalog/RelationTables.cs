@@ -63,7 +63,8 @@ internal static class RelationTables
             .With("oid", static one => one.Oid)
             .With("adrelid", static one => one.Column.Relation.Oid)
             .With("adnum", static one => one.Column.Number)
-            .WithCatalog("adbin", static (one, catalog) => DefinitionTexts.OfDefault(one.Column, catalog))
+            .WithCatalog("adbin", static (one, catalog) =>
+                DefinitionTexts.OfDefault(one.Column, catalog) is { } text ? catalog.InWritten(text) : null)
             .WithOidKey("adrelid", static (objects, oid) => objects.DefaultsByTable[oid])
             .Of(static catalog => catalog.Objects.Defaults);
 

@@ -61,6 +61,25 @@ public sealed partial class PgDumpTests(ReferenceServer server) : IClassFixture<
         Assert.Equal(expected, TextOf(AddressOf(target)));
     }
 
+    [Theory]
+    [InlineData("--inserts")]
+    [InlineData("--column-inserts")]
+    [InlineData("--quote-all-identifiers")]
+    public async Task A_database_is_equal_after_dumps_with_an_option(string option)
+    {
+        await using var source = await ReferenceDatabase.CreateAsync(server.Connect(), Shop);
+        await using var target = await ReferenceDatabase.CreateAsync(server.Connect(), "");
+        using var silo = await StartAsync();
+        var (first, second) = (Create("first"), Create("second"));
+
+        Load(first, Dump(AddressOf(source), "plain", option));
+        Load(second, Dump(first, "plain", option));
+        Load(AddressOf(target), Dump(second, "plain", "--no-owner", option));
+
+        Assert.Equal(TextOf(AddressOf(source), option), TextOf(AddressOf(target), option));
+        Assert.Equal(NamesOf(TextOf(AddressOf(source), option)), NamesOf(TextOf(second, option)));
+    }
+
     [Fact]
     public async Task A_dump_has_localities_and_hidden_values_in_a_form_that_PostgreSQL_loads()
     {
@@ -95,7 +114,15 @@ public sealed partial class PgDumpTests(ReferenceServer server) : IClassFixture<
 
     private static void Load(string database, string file) => Run("psql", "-X", "-v", "ON_ERROR_STOP=1", "-d", database, "-f", file);
 
-    private static string TextOf(string database) => RandomKey().Replace(Run("pg_dump", "--no-owner", "-d", database), "");
+    private static string TextOf(string database, params string[] options) =>
+        RandomKey().Replace(Run("pg_dump", ["--no-owner", "-d", database, .. options]), "");
+
+    // The lines whose names the server writes.
+    private static string[] NamesOf(string dump) =>
+    [
+        .. dump.Split('\n').Where(static line => line.Contains("ADD CONSTRAINT", StringComparison.Ordinal)
+            || line.StartsWith("CREATE INDEX", StringComparison.Ordinal) || line.Contains("nextval", StringComparison.Ordinal)),
+    ];
 
     [GeneratedRegex(@"^\\(un)?restrict .*$", RegexOptions.Multiline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex RandomKey();
