@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using OrleansGeo.Api.Postgres.Messages;
 using OrleansGeo.Sql;
 
@@ -15,9 +16,10 @@ internal readonly record struct PendingStep(
 /// Collects the messages of extended queries. Their names take effect at once, because later messages use them. If a message is never
 /// answered because of an earlier error, its effect is undone.
 /// </summary>
-internal sealed class PendingSteps(PostgresLimits limits)
+internal sealed partial class PendingSteps(PostgresLimits limits)
 {
     private const int KeptStepsMax = 256;
+    private const int SettingCharsMax = 256;
 
     private readonly List<PendingStep> _steps = [];
     private readonly PreparedObjects<PreparedStatement> _statements = new();
@@ -25,13 +27,20 @@ internal sealed class PendingSteps(PostgresLimits limits)
     private long _pendingBytes;
     private int _savepoints;
 
+    // True once the connection has prepared a statement that may change its encoding.
+    private bool _hasParsedEncoding;
+
     public int Count => _steps.Count;
 
     /// <summary>The approximate memory of steps, statements and portals.</summary>
     public long Bytes => Math.Max(_pendingBytes, _statements.Bytes + _portals.Bytes);
 
     /// <summary>True if the steps must run before more are collected.</summary>
-    public bool IsFull => _steps.Count >= limits.PendingMessagesMax || _pendingBytes >= limits.PendingBytesMax;
+    public bool IsFull => _steps.Count >= limits.PendingMessagesMax || _pendingBytes >= limits.PendingBytesMax || ChangesEncoding;
+
+    // The next message must be read in the new encoding.
+    private bool ChangesEncoding => _hasParsedEncoding
+        && _steps is [.., { Message: FrontendMessage.Execute, Portal.Statement.Text: var text }] && SetsEncoding().IsMatch(text);
 
     public PendingStep this[int index] => _steps[index];
 
@@ -152,6 +161,7 @@ internal sealed class PendingSteps(PostgresLimits limits)
     private GeoError? AddParse(FrontendMessage.Parse parse)
     {
         var statement = new PreparedStatement(parse.Statement, parse.Text, parse.ParameterTypes);
+        _hasParsedEncoding |= parse.Text.Length <= SettingCharsMax && SetsEncoding().IsMatch(parse.Text);
         return statement.Name.Length > 0 && _statements.Find(statement.Name) is not null
             ? PostgresError.Of(PostgresError.DuplicateStatement, $"prepared statement \"{statement.Name}\" already exists")
             : CheckSpace(statement, _statements.Count, limits.StatementsMax, "prepared statements")
@@ -205,4 +215,10 @@ internal sealed class PendingSteps(PostgresLimits limits)
         _pendingBytes += bytes;
         return null;
     }
+
+    [GeneratedRegex(
+        @"^\s*(?:(?:re)?set\s+(?:(?:session|local)\s+)?(?:""?client_encoding|names)\b"
+        + @"|select\s+(?:pg_catalog\.)?set_config\s*\(\s*'client_encoding)",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex SetsEncoding();
 }

@@ -149,7 +149,10 @@ internal sealed partial class PostgresServer
         ConnectionContext connection, PostgresTransport transport, StartupPacket.Startup startup, ConnectionCaller caller,
         ConnectionEnding ending)
     {
-        var session = new StoreSession(_store, caller, startup.Database, new(startup.User, startup.Settings));
+        var session = new StoreSession(_store, caller, startup.Database, new(startup.User, startup.Settings))
+        {
+            OnEncoding = encoding => transport.Reader.ClientEncoding = transport.Writer.ClientEncoding = encoding,
+        };
         await using var onClose = connection.ConnectionClosed.Register(session.Abandon);
         await using var onStop = ending.Stopped.Register(session.Abandon);
         var link = new SqlSessionLink(RandomNumberGenerator.GetInt32(int.MinValue, int.MaxValue), session.CancelCall, ending.Terminate)

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using OrleansGeo.Api.Requests;
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql;
 
 namespace OrleansGeo.Api.Postgres;
@@ -22,6 +23,9 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
 
     /// <summary>Its link to the node, from the start on.</summary>
     public SqlSessionLink Link => _options.Link!;
+
+    /// <summary>Takes the encoding of the client at the start, and after each change. Null stands for UTF-8.</summary>
+    public required Action<ClientEncoding?> OnEncoding { get; init; }
 
     public SqlSessionStatus Status => _session.Status;
 
@@ -255,7 +259,15 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     private SqlBatchAnswer Accept(SqlBatchAnswer answer)
     {
         _session = answer.Session;
-        _reported = answer.Reported.IsEmpty ? _reported : _reported.SetItems(answer.Reported);
+        if (!answer.Reported.IsEmpty)
+        {
+            _reported = _reported.SetItems(answer.Reported);
+            if (answer.Reported.TryGetValue(ClientEncoding.Setting, out var name))
+            {
+                OnEncoding(ClientEncoding.Find(name));
+            }
+        }
+
         return answer;
     }
 

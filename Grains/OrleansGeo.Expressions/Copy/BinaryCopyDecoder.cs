@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace OrleansGeo.Expressions;
 
 /// <summary>Reads the binary format of COPY. As in PostgreSQL the trailer may be missing, because some clients send none.</summary>
-internal sealed class BinaryCopyDecoder(CopyLayout layout, ReadOnlyMemory<byte> data) : CopyDecoder(layout)
+internal sealed class BinaryCopyDecoder(CopyLayout layout, ReadOnlyMemory<byte> data, Recoder? recoder) : CopyDecoder(layout)
 {
     private const int IgnoredFlags = 0xFFFF;
 
@@ -33,7 +33,9 @@ internal sealed class BinaryCopyDecoder(CopyLayout layout, ReadOnlyMemory<byte> 
         for (var i = 0; i < row.Length; i++)
         {
             Column = Columns[i];
-            row[i] = ReadInt32() is var length and not WireWriter.NullLength ? Read(Column.Type, Take(length), context) : SqlValue.Null;
+            row[i] = ReadInt32() is var length and not WireWriter.NullLength
+                ? Read(Column.Type, TakeValue(length), context)
+                : SqlValue.Null;
         }
 
         return true;
@@ -64,6 +66,8 @@ internal sealed class BinaryCopyDecoder(CopyLayout layout, ReadOnlyMemory<byte> 
     }
 
     private int ReadInt32() => BinaryPrimitives.ReadInt32BigEndian(Take(sizeof(int)));
+
+    private ReadOnlySpan<byte> TakeValue(int length) => recoder is null ? Take(length) : recoder.Binary(Column!.Type, Take(length));
 
     private ReadOnlySpan<byte> Take(int length)
     {

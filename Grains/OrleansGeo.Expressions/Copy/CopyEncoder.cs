@@ -10,6 +10,8 @@ internal sealed class CopyEncoder(CopyLayout layout, EvaluationContext context)
 
     private readonly CopyOptions _options = layout.Options;
     private readonly ArrayBufferWriter<byte> _buffer = new();
+    private readonly SqlType[] _types = [.. layout.Columns.Select(static column => column.Type)];
+    private readonly Recoder? _recoder = layout.Options.RecoderFor(context, isInput: false);
     private readonly string _special =
         layout.Options.Delimiter + (layout.Options.Format == CopyFormat.Csv ? $"{layout.Options.Quote}\r\n" : $"\\{Controls}");
 
@@ -26,13 +28,14 @@ internal sealed class CopyEncoder(CopyLayout layout, EvaluationContext context)
             return Line(i => row[i].IsNull ? null : layout.Columns[i].Type.Format(row[i], context), mayForceQuotes: true);
         }
 
-        BeginBinary((short)layout.Columns.Length);
+        var start = BeginBinary((short)layout.Columns.Length);
         for (var i = 0; i < layout.Columns.Length; i++)
         {
             _buffer.WriteBinaryField(layout.Columns[i].Type, row[i]);
         }
 
-        return [.. _buffer.WrittenSpan];
+        return _recoder is null ? [.. _buffer.WrittenSpan]
+            : [.. _buffer.WrittenSpan[..start], .. _recoder.Row(_buffer.WrittenSpan[start..], _types)];
     }
 
     /// <summary>Returns the messages after the rows.</summary>
@@ -47,8 +50,8 @@ internal sealed class CopyEncoder(CopyLayout layout, EvaluationContext context)
         return [[.. _buffer.WrittenSpan]];
     }
 
-    // Npgsql expects the header and the first row in one message, as PostgreSQL sends them.
-    private void BeginBinary(short fields)
+    // Npgsql expects the header and the first row in one message, as PostgreSQL sends them. Returns the length of that header.
+    private int BeginBinary(short fields)
     {
         _buffer.ResetWrittenCount();
         if (!_hasBegun)
@@ -61,6 +64,7 @@ internal sealed class CopyEncoder(CopyLayout layout, EvaluationContext context)
         }
 
         _buffer.WriteNumber(fields);
+        return _buffer.WrittenCount - sizeof(short);
     }
 
     private ImmutableArray<byte> Line(Func<int, string?> textOf, bool mayForceQuotes)
@@ -84,7 +88,7 @@ internal sealed class CopyEncoder(CopyLayout layout, EvaluationContext context)
         }
 
         _buffer.WriteText("\n");
-        return [.. _buffer.WrittenSpan];
+        return [.. _recoder is null ? _buffer.WrittenSpan : _recoder.Text(_buffer.WrittenSpan)];
     }
 
     private void WriteEscaped(ReadOnlySpan<char> text)

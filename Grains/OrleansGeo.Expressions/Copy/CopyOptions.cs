@@ -29,6 +29,13 @@ internal sealed record CopyOptions(CopyFormat Format)
     public char Quote { get; init; } = '"';
 
     public char Escape { get; init; } = '"';
+
+    /// <summary>The usual name of the option ENCODING; null for the encoding of the client.</summary>
+    public string? Encoding { get; init; }
+
+    /// <summary>Returns the converter of the texts; null if they need none. As in PostgreSQL, binary data ignores the option.</summary>
+    public Recoder? RecoderFor(EvaluationContext context, bool isInput) =>
+        Encoding is null || Format == CopyFormat.Binary ? Recoder.Of(context, isInput) : Recoder.Of(Encoding, isInput);
 }
 
 /// <summary>A column of the data of a COPY.</summary>

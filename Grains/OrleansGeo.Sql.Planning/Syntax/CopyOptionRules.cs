@@ -1,3 +1,5 @@
+using OrleansGeo.Primitives;
+
 namespace OrleansGeo.Sql.Planning.Syntax;
 
 /// <summary>An option of COPY as it was written. It has a value, columns, a star, or none of them.</summary>
@@ -32,8 +34,6 @@ internal sealed class CopyOptionRules(List<CopyOption> given, bool isFrom)
                 throw Error(SqlStates.InvalidParameterValue, "format", $"COPY format \"{ValueLimits.Excerpt(other)}\" not recognized"),
         };
         _ = IsOn("freeze");
-        if (Text("encoding")?.Replace("-", "", StringComparison.Ordinal).ToUpperInvariant() is not (null or "UTF8" or "UNICODE"))
-            throw SqlException.Unsupported("an encoding of COPY other than UTF8", Find("encoding")!.Offset);
         given.ForEach(CheckUse);
         var (usual, quote) = (new CopyOptions(_format), Character("quote") ?? '"');
         var options = usual with
@@ -41,6 +41,7 @@ internal sealed class CopyOptionRules(List<CopyOption> given, bool isFrom)
             Delimiter = Character("delimiter") ?? usual.Delimiter,
             Null = Text("null") ?? usual.Null,
             Header = Header(),
+            Encoding = Encoding(),
             Quote = quote,
             Escape = Character("escape") ?? quote,
         };
@@ -105,6 +106,11 @@ internal sealed class CopyOptionRules(List<CopyOption> given, bool isFrom)
                 ? throw Error(SqlStates.FeatureNotSupported, "header", "cannot specify HEADER in BINARY mode")
             : header;
     }
+
+    private string? Encoding() => Text("encoding") is not { } name ? null : ClientEncoding.NameOf(name)
+        ?? throw (ClientEncoding.IsUnsupported(name)
+            ? SqlException.Unsupported($"the encoding {ValueLimits.Excerpt(name)}", Find("encoding")!.Offset)
+            : Error(SqlStates.InvalidParameterValue, "encoding", "argument to option \"encoding\" must be a valid encoding name"));
 
     private bool IsOn(string name) => Find(name) is { } option && (option.IsBare || option.Value?.ToLowerInvariant() switch
     {

@@ -23,7 +23,7 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
         if (!statement.Changes)
         {
             var shown = await sql.DefineAsync(request, statement);
-            return text.Connection is null ? shown : ConnectionRows.Of(shown, text.Connection.BinaryColumns);
+            return text.Connection is null ? shown : ConnectionRows.Of(shown, text.Connection.BinaryColumns, text.Connection.Settings);
         }
 
         var draft = await BeginAsync(statement);

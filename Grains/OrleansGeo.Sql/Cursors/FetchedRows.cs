@@ -7,7 +7,7 @@ internal sealed class FetchedRows
 
     private readonly OpenCursor _cursor;
     private readonly ResultShape _shape;
-    private readonly IDivisibleRows _rows;
+    private readonly ConnectionRows _rows;
     private readonly SqlResult _empty;
     private CursorRange _left;
 
@@ -22,7 +22,8 @@ internal sealed class FetchedRows
         (_cursor, _left) = (cursor, range);
         _shape = new([.. cursor.Columns.Select(static column => (column.Name, TypeNames.FindByOid(column.TypeOid)!))]);
         _shape.CheckDescribed(connection);
-        _rows = new ConnectionRows(_shape, isBinary ? [true] : connection.BinaryColumns, new() { Times = SessionTimes.Of(connection) });
+        _rows = ConnectionRows.Create(
+            _shape, isBinary ? [true] : connection.BinaryColumns, new() { Times = SessionTimes.Of(connection) }, connection.Settings);
         _empty = new(cursor.Columns, []) { Command = "FETCH", RowCount = range.Count, Subject = isBinary ? ISqlCursors.BinaryRows : null };
     }
 

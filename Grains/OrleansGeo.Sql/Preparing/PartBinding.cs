@@ -87,6 +87,12 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
                 return Datum.Null;
             }
 
+            // Its bytes would be read in the encoding of the client.
+            if (Recoder.HasText(type) && Recoder.Of(context, isInput: true) is not null)
+            {
+                return Datum.FromString(type.Format(value, context));
+            }
+
             type.Behavior.WriteBinary(bytes, value);
             return Datum.FromBytes(bytes.WrittenSpan.ToArray());
         })];

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Text;
 
 namespace OrleansGeo.Sql;
 
@@ -82,6 +83,8 @@ internal static class StatementParameters
         DatumType.None => SqlValue.Null,
         DatumType.String when type.Kind == TypeKind.Unknown => SqlValue.Text(value.AsString()),
         DatumType.String => context.ParseBounded(type, value.AsString()),
+        DatumType.Bytes when oid != 0 && !Ascii.IsValid(value.AsBytes()) && Recoder.HasText(type)
+            && Recoder.Of(context, isInput: true) is { } recoder => type.ReadBinary(recoder.Binary(type, value.AsBytes()), context),
         DatumType.Bytes when oid != 0 => type.ReadBinary(value.AsBytes(), context),
         _ => throw new SqlException(SqlStates.IndeterminateDatatype, "a parameter in the binary format needs a type"),
     };

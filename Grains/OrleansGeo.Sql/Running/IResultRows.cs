@@ -1,3 +1,4 @@
+using System.Text;
 using OrleansGeo.Sql.Execution;
 
 namespace OrleansGeo.Sql;
@@ -51,7 +52,7 @@ internal sealed class RequestRows(ResultShape shape, EvaluationContext context) 
 }
 
 /// <summary>The rows for a connection of PostgreSQL's protocol.</summary>
-internal sealed class ConnectionRows(ResultShape shape, ImmutableArray<bool> binaryColumns, EvaluationContext context) : IDivisibleRows
+internal class ConnectionRows(ResultShape shape, ImmutableArray<bool> binaryColumns, EvaluationContext context) : IDivisibleRows
 {
     private const int RowOverheadBytes = 32;
 
@@ -63,8 +64,16 @@ internal sealed class ConnectionRows(ResultShape shape, ImmutableArray<bool> bin
 
     public int Count { get; private set; }
 
+    /// <summary>Returns rows in the encoding that the settings of a connection name.</summary>
+    /// <exception cref="SqlException">The formats do not fit the columns, or that encoding lacks a character of their names.</exception>
+    public static ConnectionRows Create(
+        ResultShape shape, ImmutableArray<bool> binaryColumns, EvaluationContext context,
+        ImmutableSortedDictionary<string, string> settings) => SessionSettings.RecoderOf(settings, isInput: false) is { } recoder
+            ? new RecodedRows(shape, binaryColumns, context, recoder)
+            : new ConnectionRows(shape, binaryColumns, context);
+
     /// <summary>Converts the result of a statement about the catalog or the session.</summary>
-    public static SqlResult Of(SqlResult result, ImmutableArray<bool> binaryColumns)
+    public static SqlResult Of(SqlResult result, ImmutableArray<bool> binaryColumns, ImmutableSortedDictionary<string, string> settings)
     {
         if (result.Columns.IsEmpty)
         {
@@ -73,8 +82,7 @@ internal sealed class ConnectionRows(ResultShape shape, ImmutableArray<bool> bin
 
         var (texts, context) = (SqlType.Text.ToArray(), new EvaluationContext());
         SqlType[] types = [.. result.Columns.Select(column => column.Type == texts.Name ? texts : SqlType.Named(column.Type))];
-        var rows = new ConnectionRows(
-            new([.. result.Columns.Select((column, i) => (column.Name, types[i]))]), binaryColumns, context);
+        var rows = Create(new([.. result.Columns.Select((column, i) => (column.Name, types[i]))]), binaryColumns, context, settings);
         foreach (var row in result.Rows)
         {
             rows.Add([.. row.Select((value, i) => StoredType.Declared(types[i]).ToSql(value, context))]);
@@ -86,7 +94,7 @@ internal sealed class ConnectionRows(ResultShape shape, ImmutableArray<bool> bin
     public long Add(SqlValue[] row)
     {
         Count++;
-        _rows.Add(_encoder.Encode(row));
+        _rows.Add(Encode(row));
         return _rows[^1].Length + RowOverheadBytes;
     }
 
@@ -94,6 +102,31 @@ internal sealed class ConnectionRows(ResultShape shape, ImmutableArray<bool> bin
 
     public SqlResult ToResult() =>
         new(shape.ForConnections, []) { Encoded = new(_rows.DrainToImmutable(), Copy: null) };
+
+    protected virtual ImmutableArray<byte> Encode(SqlValue[] row) => _encoder.Encode(row);
+}
+
+/// <summary>The rows for a connection whose encoding is not UTF-8.</summary>
+internal sealed class RecodedRows : ConnectionRows
+{
+    private readonly Recoder _recoder;
+    private readonly SqlType[] _sentTypes;
+
+    public RecodedRows(ResultShape shape, ImmutableArray<bool> binaryColumns, EvaluationContext context, Recoder recoder)
+        : base(shape, binaryColumns, context)
+    {
+        _recoder = recoder;
+        _sentTypes =
+            [.. shape.Types.Select((type, i) => binaryColumns is [true] || binaryColumns.ElementAtOrDefault(i) ? type : SqlType.Text)];
+
+        // The port converts the names, but only after the commit.
+        foreach (var column in shape.ForConnections)
+        {
+            recoder.Text(Encoding.UTF8.GetBytes(column.Name));
+        }
+    }
+
+    protected override ImmutableArray<byte> Encode(SqlValue[] row) => _recoder.Row(base.Encode(row).AsSpan(), _sentTypes);
 }
 
 /// <summary>The data of a COPY TO STDOUT.</summary>

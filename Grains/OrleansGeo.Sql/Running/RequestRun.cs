@@ -138,7 +138,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     {
         ({ } copy, _) => new CopyRows(copy, _context),
         _ when run.Request.Part.Cursor is not null => new DeclaredRows(shape),
-        (_, { } connection) => new ConnectionRows(shape, connection.BinaryColumns, _context),
+        (_, { } connection) => ConnectionRows.Create(shape, connection.BinaryColumns, _context, connection.Settings),
         _ => new RequestRows(shape, _context),
     };
 

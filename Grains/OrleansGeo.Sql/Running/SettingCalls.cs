@@ -55,7 +55,7 @@ internal sealed class SettingCalls(PartRun run)
             : name is SessionSettings.Isolation or SessionSettings.ReadOnly or SessionSettings.Optimistic or SessionSettings.Levels
                 ? throw new SqlException(SqlStates.FeatureNotSupported, $"set_config of {name} is not supported; use SET")
             : use == SettingsUse.ChangesAndComputes && name is SessionTimes.Zone or DateStyle or SessionTimes.IntervalStyle
-                or SearchPath.Setting
+                or SearchPath.Setting or ClientEncoding.Setting
                 ? throw SqlException.Unsupported($"set_config of {name} in a statement that also computes other values")
             : connection.Settings;
     }

@@ -157,7 +157,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
                 : result;
         }
 
-        Completed(ConnectionRows.Of(result, _at.Command.BinaryColumns));
+        Completed(ConnectionRows.Of(result, _at.Command.BinaryColumns, State.Changed));
     }
 
     /// <summary>Takes the result of the current statement.</summary>
@@ -211,6 +211,9 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
                 ? new SessionAction.LockTables(TextOf(_at.Command.Text), new(_at.Index, _at.Start, TextOf(_at.Text), alone), locking)
                 : new SessionAction.Parse(_at.Text),
             SessionStatement.RollBackTo back => RollBackTo(back),
+
+            // The port writes the names of the earlier columns in the encoding that the batch leaves.
+            SessionStatement.Set { Name: ClientEncoding.Setting } when batch.MayPause && _results.HasRows => Pause(),
             SessionStatement.Set set when Version < ClusterVersion.Third => SetBesideOlderNodes(set),
             SessionStatement.Execute when _at.Query is { } bound => Queue(bound.Part),
             SessionStatement.Execute or SessionStatement.Fetch when _results.IsFull =>
@@ -221,7 +224,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
                 new SessionAction.UsePrepared(TextOf(_at.Command.Text), _at.Parsed, (SessionStatement)_at.Statement),
             SessionStatement.Cleanup or SessionStatement.DiscardAll when State.Session.Link?.Prepared is not null =>
                 new SessionAction.Deallocate(State.Execute((SessionStatement)_at.Statement)),
-            var other => Complete(ConnectionRows.Of(State.Execute((SessionStatement)other), _at.Command.BinaryColumns)),
+            var other => Complete(ConnectionRows.Of(State.Execute((SessionStatement)other), _at.Command.BinaryColumns, State.Changed)),
         };
     }
 
@@ -375,7 +378,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
 
     // A SQL port without a node may send the next batch to an older node, which would ignore the setting. The error undoes it.
     private SessionAction? SetBesideOlderNodes(SessionStatement.Set set) =>
-        State.Execute(set) is var result && SessionTimes.AreNew(State.Changed)
+        State.Execute(set) is var result && SessionSettings.VersionNeedOf(State.Changed) is not null
             ? throw new SqlException(SqlStates.WrongObjectState, $"this value of {set.Name} needs the newest build on all nodes")
             : Complete(result);
 

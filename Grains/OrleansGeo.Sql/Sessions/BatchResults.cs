@@ -25,6 +25,9 @@ internal sealed class BatchResults(SqlBatch batch)
     /// <summary>True if the results so far leave no room for others.</summary>
     public bool IsFull => _bytes > RequestRun.ResultBytesMax;
 
+    /// <summary>True if a statement so far has columns.</summary>
+    public bool HasRows => _results.Exists(static one => one.Result.Encoded is not null);
+
     /// <summary>Records that a command was reached, which may have no statements.</summary>
     public void Reach(int command) => _reached = Math.Max(_reached, command + 1);
 

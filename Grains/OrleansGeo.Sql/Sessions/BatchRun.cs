@@ -70,8 +70,8 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         {
             var (database, refusal) = await sql.Preparer.FindDatabaseAsync(scope, request.Database);
             _machine.State.Start(database?.Spec.SessionDefaults ?? SqlSession.NoSettings);
-            return refusal is null && SessionTimes.AreNew(_machine.State.Changed)
-                && await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, SessionTimes.VersionNeed, "sql") is { } early
+            return refusal is null && SessionSettings.VersionNeedOf(_machine.State.Changed) is { } need
+                && await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, need, "sql") is { } early
                     ? SqlErrors.WithState(early, SqlStates.WrongObjectState)
                     : refusal;
         }
@@ -169,7 +169,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         }
     }
 
-    // An older node may execute the statements. It would refuse a cursor, find the tables of public, and ignore the levels and the zone.
+    // An older node may execute the statements. It would refuse a cursor, find the tables of public, and ignore the newer settings.
     private static string? NewSettingOf(SessionQuery[] queries)
     {
         if (queries is [{ Part.Cursor: not null }])
@@ -182,9 +182,12 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             return "search_path does not have the schema public";
         }
 
-        if (Array.Exists(queries, static query => SessionTimes.AreNew(query.Sql.Connection!.Settings)))
+        foreach (var query in queries)
         {
-            return SessionTimes.VersionNeed;
+            if (SessionSettings.VersionNeedOf(query.Sql.Connection!.Settings) is { } need)
+            {
+                return need;
+            }
         }
 
         var hasLevels = Array.Exists(queries, static query => SessionSettings.HasPostgresLevels(query.Sql.Connection!.Settings));

@@ -95,7 +95,8 @@ internal sealed class Descriptions(SqlServices sql)
             _ => Of(new([], [])),
         };
 
-        SqlDescription Of(SqlResult result) => new(request.ParameterTypes, ConnectionRows.Of(result, []).Columns, !result.Columns.IsEmpty);
+        SqlDescription Of(SqlResult result) =>
+            new(request.ParameterTypes, ConnectionRows.Of(result, [], SqlSession.NoSettings).Columns, !result.Columns.IsEmpty);
 
         async Task<SqlDescription> OfQueryAsync() =>
             await sql.Preparer.DescribeAsync(RequestOf(await sql.Core.Host.ScanBesideAsync(() => TypesOf(request))));

@@ -36,7 +36,11 @@ internal static class SessionSettings
         new(Application, "", static value => value) { IsReported = true },
         Flag(CommitsBeforeDefinition, "off"),
         OneOf("bytea_output", "hex").Lacking("escape"),
-        new("client_encoding", "UTF8", ReadEncoding, "UTF8 or SQL_ASCII") { IsReported = true, IsValidInPostgres = IsEncoding },
+        new(ClientEncoding.Setting, "UTF8", ClientEncoding.NameOf, "an encoding such as UTF8, LATIN1 or WIN1252")
+        {
+            IsReported = true,
+            IsValidInPostgres = ClientEncoding.IsUnsupported,
+        },
         OneOf(MessageLevel, "notice", "warning", "error", "log", "debug1", "debug2", "debug3", "debug4", "debug5")
             .Lacking("debug", "info"),
         new("DateStyle", SessionTimes.DefaultDateStyle, static value => SessionTimes.ReadDateStyle(value),
@@ -99,6 +103,16 @@ internal static class SessionSettings
     /// <summary>Returns the search path of a connection in a database with some schemas. A request of REST has the default.</summary>
     public static SearchPath PathOf(SqlConnection? connection, ImmutableArray<string> schemas) => SearchPath.Of(
         connection?.Settings.GetValueOrDefault(SearchPath.Setting), connection?.User ?? EvaluationContext.DefaultUser, schemas);
+
+    /// <summary>Returns the converter between UTF-8 and the encoding of a client; null if it needs none.</summary>
+    public static Recoder? RecoderOf(ImmutableSortedDictionary<string, string> changed, bool isInput) =>
+        changed.TryGetValue(ClientEncoding.Setting, out var name) ? Recoder.Of(name, isInput) : null;
+
+    /// <summary>Returns why some settings need the newest cluster version, because older nodes ignore them; null if they do not.</summary>
+    public static string? VersionNeedOf(ImmutableSortedDictionary<string, string> changed) =>
+        SessionTimes.AreNew(changed) ? SessionTimes.VersionNeed
+        : RecoderOf(changed, isInput: false) is null ? null
+        : $"{ClientEncoding.Setting} is not UTF8";
 
     public static string DisplayName(string name) => ByName.GetValueOrDefault(name)?.Name ?? name;
 
@@ -205,16 +219,4 @@ internal static class SessionSettings
 
     private static Setting Lacking(this Setting setting, params string[] values) =>
         setting with { IsValidInPostgres = value => Find(values, value) is not null };
-
-    // As in PostgreSQL, SQL_ASCII means that nothing is converted.
-    private static string? ReadEncoding(string value) => value.Trim('\'').ToUpperInvariant() switch
-    {
-        "UTF8" or "UTF-8" or "UNICODE" => "UTF8",
-        "SQL_ASCII" => "SQL_ASCII",
-        _ => null,
-    };
-
-    private static bool IsEncoding(string value) =>
-        string.Concat(value.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant() is var name
-        && (name is "utf8" or "sqlascii" || PostgresSettings.Encodings.Contains(name));
 }

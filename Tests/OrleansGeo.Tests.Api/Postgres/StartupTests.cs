@@ -230,6 +230,18 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
     }
 
     [Fact]
+    public async Task Client_encoding_converts_queries_and_results()
+    {
+        await using var host = await PostgresHost.StartAsync(shop);
+        await using var client = await RawClient.OpenAsync(host.Port);
+        await client.Startup("user", "ann", "database", "shop", "client_encoding", "WIN1252").ReadAsync();
+
+        client.Message('Q', "SELECT ascii('"u8.ToArray(), '\u0080', "') a, chr(233) b; SELECT chr(1078)");
+
+        Assert.Equal("columns a:23 b:25, row 8364 0xe9, SELECT 1, ERROR 22P05, ready I", await client.ReadAsync());
+    }
+
+    [Fact]
     public async Task Token_is_a_password_until_it_expires()
     {
         var clock = new HandClock();

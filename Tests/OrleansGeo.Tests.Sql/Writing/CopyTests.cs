@@ -107,7 +107,7 @@ public sealed class CopyTests
     [InlineData("t FROM 'rows.csv'")]
     [InlineData("t TO PROGRAM 'gzip'")]
     [InlineData("t FROM STDIN WHERE id > 1")]
-    [InlineData("t FROM STDIN (ENCODING 'LATIN1')")]
+    [InlineData("t FROM STDIN (ENCODING 'SJIS')")]
     [InlineData("t FROM STDIN (ON_ERROR ignore)")]
     public void Other_forms_are_not_supported(string statement) =>
         Assert.Equal(SqlStates.FeatureNotSupported, Assert.Throws<SqlException>(() => _engine.Prepare($"COPY {statement}")).State);
@@ -154,7 +154,7 @@ public sealed class CopyTests
         {
             try
             {
-                var decoder = CopyDecoder.Create(layout, data);
+                var decoder = CopyDecoder.Create(layout, new() { CopyData = data });
                 return [.. Enumerable.Range(0, int.MaxValue).Select(_ => decoder.Next(new())!).TakeWhile(static row => row is not null)];
             }
             catch (SqlException refusal)

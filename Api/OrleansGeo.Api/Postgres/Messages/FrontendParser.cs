@@ -22,9 +22,9 @@ internal static class FrontendParser
     };
 
     /// <summary>Parses the content of a message. The result keeps no reference to the bytes.</summary>
-    public static FrontendMessage Read(byte type, ReadOnlySpan<byte> bytes)
+    public static FrontendMessage Read(byte type, ReadOnlySpan<byte> bytes, ClientEncoding? encoding = null)
     {
-        var body = new MessageBody(bytes);
+        var body = new MessageBody(bytes, encoding);
         FrontendMessage message = (char)type switch
         {
             'Q' => new Query(body.ReadString()),

@@ -1,11 +1,12 @@
 using System.Buffers.Binary;
 using System.Text;
 using System.Text.Unicode;
+using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Postgres.Messages;
 
 /// <summary>Reads the fields of a message. After the first error, all fields are zero or empty.</summary>
-internal ref struct MessageBody(ReadOnlySpan<byte> bytes)
+internal ref struct MessageBody(ReadOnlySpan<byte> bytes, ClientEncoding? encoding = null)
 {
     private ReadOnlySpan<byte> _rest = bytes;
 
@@ -64,6 +65,11 @@ internal ref struct MessageBody(ReadOnlySpan<byte> bytes)
     public string ReadText(int length)
     {
         var field = ReadBytes(length);
+        if (encoding is not null)
+        {
+            return Decode(field, encoding);
+        }
+
         if (Utf8.IsValid(field) && !field.Contains((byte)0))
         {
             return Encoding.UTF8.GetString(field);
@@ -88,5 +94,18 @@ internal ref struct MessageBody(ReadOnlySpan<byte> bytes)
         }
 
         return Error;
+    }
+
+    private string Decode(ReadOnlySpan<byte> field, ClientEncoding from)
+    {
+        try
+        {
+            return from.Decode(field);
+        }
+        catch (ClientEncodingException mistake)
+        {
+            Refuse(mistake.Message, mistake.State);
+            return "";
+        }
     }
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Postgres.Messages;
 
@@ -17,6 +18,9 @@ internal sealed class MessageReader(PipeReader input)
 
     /// <summary>The length of the message that <see cref="Read"/> has returned or waits for; 0 if it is not known.</summary>
     public int MessageBytes { get; private set; }
+
+    /// <summary>The encoding of the next texts; null for UTF-8.</summary>
+    public ClientEncoding? ClientEncoding { get; set; }
 
     /// <summary>Waits for more bytes. Returns false if the client has closed the connection.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -84,7 +88,7 @@ internal sealed class MessageReader(PipeReader input)
         }
 
         var body = Take(HeaderBytes, length);
-        return FrontendParser.Read(header[0], body.IsSingleSegment ? body.FirstSpan : body.ToArray());
+        return FrontendParser.Read(header[0], body.IsSingleSegment ? body.FirstSpan : body.ToArray(), ClientEncoding);
     }
 
     // Returns the length of the content.

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Text;
+using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Postgres.Messages;
 
@@ -19,6 +20,9 @@ internal sealed class MessageWriter(PipeWriter output, CancellationToken abandon
 
     /// <summary>True if so much is buffered that the caller should flush.</summary>
     public bool IsFull => _unflushedBytes >= UnflushedBytesMax;
+
+    /// <summary>The encoding of the next texts; null for UTF-8.</summary>
+    public ClientEncoding? ClientEncoding { get; set; }
 
     /// <summary>Writes a whole message.</summary>
     public void Write(char type, ReadOnlySpan<byte> content = default)
@@ -57,6 +61,13 @@ internal sealed class MessageWriter(PipeWriter output, CancellationToken abandon
     /// <summary>Adds a text and its zero byte. A zero inside the text would begin another field, so it becomes a question mark.</summary>
     public MessageWriter AddString(ReadOnlySpan<char> text)
     {
+        // An error must keep its SQLSTATE, also if it has a character that the client lacks.
+        if (ClientEncoding is { } encoding)
+        {
+            encoding.Encode(text.ToString().Replace('\0', '?'), _fields, replaces: true);
+            return AddByte(0);
+        }
+
         var bytes = _fields.GetSpan(Encoding.UTF8.GetMaxByteCount(text.Length));
         var length = Encoding.UTF8.GetBytes(text, bytes);
         bytes[..length].Replace((byte)0, (byte)'?');

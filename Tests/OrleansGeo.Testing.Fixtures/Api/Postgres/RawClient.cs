@@ -25,6 +25,9 @@ public sealed class RawClient(Stream stream) : IAsyncDisposable
     /// <summary>The fields of the last error.</summary>
     public Dictionary<char, string> Error { get; } = [];
 
+    /// <summary>True to show each byte of a name or a message as one character, because the connection has another encoding.</summary>
+    public bool ShowsBytes { get; set; }
+
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public static async Task<RawClient> OpenAsync(int port)
@@ -139,7 +142,7 @@ public sealed class RawClient(Stream stream) : IAsyncDisposable
 
     private string? Show(char type, byte[] bytes)
     {
-        var body = new MessageBody(bytes);
+        var body = new MessageBody(bytes, ShowsBytes ? ClientEncoding.Find("LATIN1") : null);
         var items = new List<string>();
         for (var left = type is 'T' or 'D' or 't' ? body.ReadUInt16() : 0; left > 0; left--)
         {
@@ -159,7 +162,7 @@ public sealed class RawClient(Stream stream) : IAsyncDisposable
             'D' => $"row {string.Join(' ', items)}",
             't' => $"parameters {string.Join(' ', items)}".TrimEnd(),
             'E' or 'N' => ReadReport(ref body),
-            'd' => $"data {body.ReadText(body.Remaining).TrimEnd()}",
+            'd' => $"data {TextOf(body.ReadBytes(body.Remaining)).TrimEnd()}",
             'G' or 'H' when body.ReadBytes(body.Remaining).Length >= 3 => type == 'G' ? "copy in" : "copy out",
             _ => new[] { "parsed", "bound", "dropped", "no data", "suspended", "empty", "copy done" }["123nsIc".IndexOf(type)],
         };
@@ -173,7 +176,7 @@ public sealed class RawClient(Stream stream) : IAsyncDisposable
         return $"{name}:{type}{(body.ReadBytes(8)[^1] == 1 ? " binary" : "")}";
     }
 
-    // Binary values are shown in hexadecimal.
+    // Binary values and other encodings are shown in hexadecimal.
     private static string TextOf(ReadOnlySpan<byte> bytes) =>
         Utf8.IsValid(bytes) && !bytes.Contains((byte)0) ? Encoding.UTF8.GetString(bytes) : $"0x{Convert.ToHexStringLower(bytes)}";
 
