@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Authentication;
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Access.Callers;
+using OrleansGeo.Api.Access.Tokens;
 using OrleansGeo.Api.Postgres.Messages;
 using OrleansGeo.Requests;
 using OrleansGeo.Sql;
@@ -13,6 +14,8 @@ internal sealed class ConnectionCaller : IDisposable
 {
     // Memory is counted in such units, so that small statements take no lock for it.
     private const int MemoryUnitBytes = 64 << 10;
+
+    private static readonly TimeSpan s_tokenGrace = TimeSpan.FromMinutes(10);
 
     private readonly CallerUsage _usage;
     private readonly TimeProvider _time;
@@ -75,8 +78,9 @@ internal sealed class ConnectionCaller : IDisposable
     }
 
     /// <summary>Checks that the credential is still valid, and takes over changes of its rights and limits.</summary>
+    /// <param name="isInTransaction">True if the connection continues a transaction, which may outlast its token for some time.</param>
     /// <exception cref="ConnectionEndedException">It has expired, was removed, or may no longer read the database.</exception>
-    public void CheckCredential()
+    public void CheckCredential(bool isInTransaction)
     {
         if (_credential is ApiKey && _accepted!.Keys is { } keys && keys != _checkedKeys)
         {
@@ -84,7 +88,9 @@ internal sealed class ConnectionCaller : IDisposable
             _checkedKeys = keys;
         }
 
-        if (_credential?.Expiry(_time) is { } expired)
+        // A connection cannot renew its token. The end of a key is the decision of an operator, so it holds at once.
+        if (_credential?.Expiry(_time) is { } expired
+            && !(isInTransaction && _credential is Token && _time.GetUtcNow() < _credential.Expires + s_tokenGrace))
         {
             throw Refusal(expired.Message);
         }

@@ -56,7 +56,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<SqlBatchAnswer> ExecuteAsync(ImmutableArray<SqlCommand> commands, bool endsImplicitBlock)
     {
-        caller.CheckCredential();
+        caller.CheckCredential(HasBlock);
         var refusal = caller.BeginRequest();
         try
         {
@@ -78,7 +78,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     /// <summary>Binds a statement without executing it. After an error, the caller must call <see cref="FailBlockAsync"/>.</summary>
     public async Task<GeoResult<SqlDescription>> DescribeAsync(string text, ImmutableArray<int> parameterTypes)
     {
-        caller.CheckCredential();
+        caller.CheckCredential(HasBlock);
         if (caller.BeginRequest() is { } refusal)
         {
             return new(null, refusal, ResponseMeta.Local());
@@ -97,7 +97,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     /// <summary>Returns the next piece of a large result. The earlier ones must be written.</summary>
     public async Task<GeoResult<SqlResult>> FetchAsync(ImmutableArray<byte> stream)
     {
-        caller.CheckCredential();
+        caller.CheckCredential(isInTransaction: true);
         caller.ForgetAnswers();
         Link.BeginTransfer();
         var piece = Cancellation is { } cancelled ? new(null, cancelled, ResponseMeta.Local())

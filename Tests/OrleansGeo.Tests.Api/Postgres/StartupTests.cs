@@ -256,6 +256,30 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
     }
 
     [Fact]
+    public async Task Expired_token_lets_a_transaction_continue_for_ten_minutes()
+    {
+        var clock = new HandClock();
+        await using var issuer = await LoopbackIssuer.StartAsync(clock);
+        await using var host = await PostgresHost.StartAsync(
+            shop,
+            services => new SecuritySettings { Tokens = TokenHost.SettingsOf(issuer) }.AddTo(services.AddSingleton<TimeProvider>(clock)),
+            _authority.Issue("sql"));
+        var token = issuer.Token($$"""{"grants":["read:shop"],"exp":{{clock.GetUtcNow().AddMinutes(1).ToUnixTimeSeconds()}}}""");
+        await using var prompt = await SignInAsync(host, token);
+        await using var slow = await SignInAsync(host, token);
+        await prompt.Query("BEGIN").ReadAsync();
+        await slow.Query("BEGIN").ReadAsync();
+
+        clock.Advance(TimeSpan.FromMinutes(10));
+        Assert.Equal("parsed, parameters, columns a:23, ready T", await prompt.Parse("SELECT 1 a").Describe('S').Sync().ReadAsync());
+        Assert.Equal("COMMIT, ready I", await prompt.Query("COMMIT").ReadAsync());
+        Assert.Equal("FATAL 28P01, closed", await prompt.Query("BEGIN").ReadAsync());
+
+        clock.Advance(TimeSpan.FromMinutes(2));
+        Assert.Equal("FATAL 28P01, closed", await slow.Query("COMMIT").ReadAsync());
+    }
+
+    [Fact]
     public async Task Npgsql_runs_batches_and_prepared_statements_over_TLS()
     {
         var (key, t) = (_keys.Add("app", "write:shop"), await shop.NewTableAsync());
