@@ -32,6 +32,9 @@ internal sealed record SqlColumn(string Name, SqlType Type, bool IsNullable)
     /// <summary>Whether it is hidden and serves the store, as a region column does. It gets only a name that means nothing else.</summary>
     public bool IsImplicit { get; init; }
 
+    /// <summary>Whether it is the hidden key of a table without one. A dump has all other columns.</summary>
+    public bool IsRowId { get; init; }
+
     /// <summary>Gives a written value the spelling with which it is stored; null if the column keeps every value as it is.</summary>
     public ScalarFunction? AsStored { get; init; }
 

@@ -97,6 +97,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         return new(column.Name, type.Sql, column.Nullable && !layout.Table.IsKey(column.Name) && !isRegion)
         {
             IsHidden = column.Hidden,
+            IsRowId = PrimaryKeys.IsRowId(column),
             OwnedSequence = Objects.FindSequence(column.OwnedSequence)?.Spec.Name,
             SequenceName = column.SequenceName,
             IsImplicit = ImplicitColumns.IsImplicit(layout.Table, column),

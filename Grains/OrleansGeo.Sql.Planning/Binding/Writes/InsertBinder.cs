@@ -19,11 +19,9 @@ internal sealed class InsertBinder
 
     private InsertBinder(InsertSyntax syntax, WriteTarget target)
     {
-        var columns = target.Table.Columns;
-        (_syntax, _target, _given) = (syntax, target, new Expression?[columns.Length]);
+        (_syntax, _target, _given) = (syntax, target, new Expression?[target.Table.Columns.Length]);
         _listed = syntax.Source is CopyDataSyntax ? CopyBinder.ColumnsOf(target.Table, [.. syntax.Columns.Select(column => column.Name)])
-            : syntax.Columns.IsEmpty
-            ? [.. Enumerable.Range(0, columns.Length).Where(column => !columns[column].IsHidden)]
+            : syntax.Columns.IsEmpty ? UnlistedColumnsOf(syntax, target)
             : [.. syntax.Columns.Select(target.FindColumn)];
         var seen = new HashSet<int>();
         foreach (var (column, (name, _)) in _listed.Zip(syntax.Columns))
@@ -37,6 +35,15 @@ internal sealed class InsertBinder
 
     /// <summary>Returns the plan, and the row that RETURNING sees.</summary>
     public static BoundFrom Bind(InsertSyntax syntax, WriteTarget target) => new InsertBinder(syntax, target).Bind();
+
+    // pg_dump --inserts names no columns, and also gives the values of hidden ones. Its script has an empty search path.
+    private static ImmutableArray<int> UnlistedColumnsOf(InsertSyntax syntax, WriteTarget target)
+    {
+        var columns = target.Table.Columns;
+        var isDump = target.Scope.Statement.Catalog is { Path.Listed.IsEmpty: true } && syntax.Source is ValuesSyntax values
+            && values.Rows[0].Length == columns.Count(static column => !column.IsRowId);
+        return [.. Enumerable.Range(0, columns.Length).Where(column => isDump ? !columns[column].IsRowId : !columns[column].IsHidden)];
+    }
 
     private static bool IsRandom(Expression value) => value is Call { Function.Name: "gen_random_uuid" };
 

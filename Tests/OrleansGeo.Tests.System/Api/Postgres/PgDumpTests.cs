@@ -80,8 +80,10 @@ public sealed partial class PgDumpTests(ReferenceServer server) : IClassFixture<
         Assert.Equal(NamesOf(TextOf(AddressOf(source), option)), NamesOf(TextOf(second, option)));
     }
 
-    [Fact]
-    public async Task A_dump_has_localities_and_hidden_values_in_a_form_that_PostgreSQL_loads()
+    [Theory]
+    [InlineData]
+    [InlineData("--inserts", "--quote-all-identifiers")]
+    public async Task A_dump_has_localities_and_hidden_values_in_a_form_that_PostgreSQL_loads(params string[] options)
     {
         const string Show = "SHOW CREATE TABLE prices; SHOW CREATE TABLE visits";
         await using var other = await ReferenceDatabase.CreateAsync(server.Connect(), "");
@@ -89,7 +91,7 @@ public sealed partial class PgDumpTests(ReferenceServer server) : IClassFixture<
         var (source, copy) = (Create("source"), Create("copy"));
         Query(source, Placed);
 
-        var file = Dump(source, "plain", "--no-owner");
+        var file = Dump(source, "plain", ["--no-owner", .. options]);
         Load(copy, file);
         Load(AddressOf(other), file);
 
