@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using OrleansGeo.Api.Requests;
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql;
 
 namespace OrleansGeo.Api.Postgres;
@@ -22,6 +23,9 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
 
     /// <summary>Its link to the node, from the start on.</summary>
     public SqlSessionLink Link => _options.Link!;
+
+    /// <summary>Takes the encoding of the client at the start, and after each change. Null stands for UTF-8.</summary>
+    public required Action<ClientEncoding?> OnEncoding { get; init; }
 
     public SqlSessionStatus Status => _session.Status;
 
@@ -52,7 +56,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<SqlBatchAnswer> ExecuteAsync(ImmutableArray<SqlCommand> commands, bool endsImplicitBlock)
     {
-        caller.CheckCredential();
+        caller.CheckCredential(HasBlock);
         var refusal = caller.BeginRequest();
         try
         {
@@ -74,7 +78,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     /// <summary>Binds a statement without executing it. After an error, the caller must call <see cref="FailBlockAsync"/>.</summary>
     public async Task<GeoResult<SqlDescription>> DescribeAsync(string text, ImmutableArray<int> parameterTypes)
     {
-        caller.CheckCredential();
+        caller.CheckCredential(HasBlock);
         if (caller.BeginRequest() is { } refusal)
         {
             return new(null, refusal, ResponseMeta.Local());
@@ -93,7 +97,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     /// <summary>Returns the next piece of a large result. The earlier ones must be written.</summary>
     public async Task<GeoResult<SqlResult>> FetchAsync(ImmutableArray<byte> stream)
     {
-        caller.CheckCredential();
+        caller.CheckCredential(isInTransaction: true);
         caller.ForgetAnswers();
         Link.BeginTransfer();
         var piece = Cancellation is { } cancelled ? new(null, cancelled, ResponseMeta.Local())
@@ -121,6 +125,10 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
                 ? _session with { Block = block with { HasFailed = true } }
                 : _session with { Block = null, Settings = block.SettingsBefore },
             []));
+        if (!HasBlock)
+        {
+            Link.Cursors?.EndBlock(isCommitted: false);
+        }
     }
 
     /// <summary>See <see cref="SqlBlock.Report"/>.</summary>
@@ -251,7 +259,15 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     private SqlBatchAnswer Accept(SqlBatchAnswer answer)
     {
         _session = answer.Session;
-        _reported = answer.Reported.IsEmpty ? _reported : _reported.SetItems(answer.Reported);
+        if (!answer.Reported.IsEmpty)
+        {
+            _reported = _reported.SetItems(answer.Reported);
+            if (answer.Reported.TryGetValue(ClientEncoding.Setting, out var name))
+            {
+                OnEncoding(ClientEncoding.Find(name));
+            }
+        }
+
         return answer;
     }
 

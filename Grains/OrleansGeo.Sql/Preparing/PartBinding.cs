@@ -49,6 +49,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     {
         Path = Path,
         IsForDump = DumpCatalog.IsWantedBy(request.Sql.Connection),
+        QuotesAll = request.Sql.Connection?.Settings.GetValueOrDefault(DumpQuotes.Setting) == "on",
     };
 
     public long? ClockUnixMicroseconds => (node.Clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
@@ -84,6 +85,12 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             if (value.IsNull)
             {
                 return Datum.Null;
+            }
+
+            // Its bytes would be read in the encoding of the client.
+            if (Recoder.HasText(type) && Recoder.Of(context, isInput: true) is not null)
+            {
+                return Datum.FromString(type.Format(value, context));
             }
 
             type.Behavior.WriteBinary(bytes, value);

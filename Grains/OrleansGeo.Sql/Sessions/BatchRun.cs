@@ -54,6 +54,11 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         // Only a failed statement leaves such rows. An error of their removal would replace the answer with the session.
         scope.RowsToRemove = null;
         var answer = _machine.ToAnswer(sql.Core.Host.Self.Id.Value);
+        if (answer.Session is { Block: null, Link.Cursors: { } cursors })
+        {
+            cursors.EndBlock(isCommitted: answer.Error is null && !request.Batch.EndsWithError);
+        }
+
         return scope.Ok(scope.IsCancelled && answer.Error is { } late
             ? answer with { Error = SessionErrors.OfCancelled(late, request.Batch.Session.Link?.Ending) }
             : answer);
@@ -65,8 +70,8 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         {
             var (database, refusal) = await sql.Preparer.FindDatabaseAsync(scope, request.Database);
             _machine.State.Start(database?.Spec.SessionDefaults ?? SqlSession.NoSettings);
-            return refusal is null && SessionTimes.AreNew(_machine.State.Changed)
-                && await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, SessionTimes.VersionNeed, "sql") is { } early
+            return refusal is null && SessionSettings.VersionNeedOf(_machine.State.Changed) is { } need
+                && await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, need, "sql") is { } early
                     ? SqlErrors.WithState(early, SqlStates.WrongObjectState)
                     : refusal;
         }
@@ -87,6 +92,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         SessionAction.Define define => DefineAsync(define),
         SessionAction.LockTables locking => LockTablesAsync(locking),
         SessionAction.UsePrepared use => new(new PreparedStatements(sql, _machine).UseAsync(PartOf(use.Sql, use.Part), use.Statement)),
+        SessionAction.UseCursor use => UseCursorAsync(use),
         SessionAction.Deallocate deallocate => DeallocateAsync(deallocate.Result),
         SessionAction.RollBack => new(Transaction.RollBackAsync()),
         SessionAction.ReleaseRows release => ReleaseRowsAsync(release.Result),
@@ -95,6 +101,9 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     };
 
     private async ValueTask ParseAsync(string text) => _machine.Parsed((await sql.Scripts.ParseAsync(text, isPart: true))[0]);
+
+    private async ValueTask UseCursorAsync(SessionAction.UseCursor use) =>
+        _machine.Completed(await new CursorStatements(sql, request, _machine.State, Transaction).ExecuteAsync(use));
 
     private ValueTask DeallocateAsync(SqlResult result)
     {
@@ -123,6 +132,11 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         }
 
         Count(meter, run, outcomes);
+        if (run.Queries is [{ Part.Cursor: { } cursor }] && outcomes.Error is null)
+        {
+            outcomes = await new CursorDeclaration(sql, request, _machine.State, cursor).FinishAsync(Transaction, run, outcomes);
+        }
+
         _machine.Ran(run, outcomes);
     }
 
@@ -155,17 +169,25 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         }
     }
 
-    // An older node may execute the statements. It would find the tables of public, and ignore the levels and the zone.
+    // An older node may execute the statements. It would refuse a cursor, find the tables of public, and ignore the newer settings.
     private static string? NewSettingOf(SessionQuery[] queries)
     {
+        if (queries is [{ Part.Cursor: not null }])
+        {
+            return "a statement declares a cursor";
+        }
+
         if (Array.Exists(queries, LacksPublic))
         {
             return "search_path does not have the schema public";
         }
 
-        if (Array.Exists(queries, static query => SessionTimes.AreNew(query.Sql.Connection!.Settings)))
+        foreach (var query in queries)
         {
-            return SessionTimes.VersionNeed;
+            if (SessionSettings.VersionNeedOf(query.Sql.Connection!.Settings) is { } need)
+            {
+                return need;
+            }
         }
 
         var hasLevels = Array.Exists(queries, static query => SessionSettings.HasPostgresLevels(query.Sql.Connection!.Settings));

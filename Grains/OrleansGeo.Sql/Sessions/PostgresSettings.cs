@@ -46,6 +46,7 @@ internal static class PostgresSettings
         Only("default_table_access_method", "heap"),
         Only("default_tablespace", "", "pg_default"),
         Only("default_with_oids", "off", "false"),
+        Only(DumpQuotes.Setting, "off", "false"),
         Only("transaction_timeout", "0"),
     ];
 
@@ -63,7 +64,7 @@ internal static class PostgresSettings
         log_parameter_max_length log_parameter_max_length_on_error log_parser_stats log_planner_stats log_replication_commands log_statement
         log_statement_sample_rate log_statement_stats log_temp_files log_transaction_sample_rate logical_decoding_work_mem
         maintenance_io_concurrency max_parallel_workers max_stack_depth min_parallel_index_scan_size min_parallel_table_scan_size
-        password_encryption quote_all_identifiers recursive_worktable_factor restrict_nonsystem_relation_kind role seed
+        password_encryption recursive_worktable_factor restrict_nonsystem_relation_kind role seed
         session_preload_libraries session_replication_role ssl_renegotiation_limit stats_fetch_consistency tcp_keepalives_count
         tcp_keepalives_idle tcp_keepalives_interval tcp_user_timeout temp_file_limit temp_tablespaces timezone_abbreviations trace_notify
         trace_sort track_activities track_counts track_functions track_io_timing track_wal_io_timing transaction_deferrable
@@ -102,16 +103,6 @@ internal static class PostgresSettings
         unix_socket_directories unix_socket_group unix_socket_permissions vacuum_defer_cleanup_age wal_block_size wal_buffers
         wal_decode_buffer_size wal_keep_size wal_level wal_log_hints wal_receiver_create_temp_slot wal_receiver_status_interval
         wal_receiver_timeout wal_retrieve_retry_interval wal_segment_size wal_sync_method wal_writer_delay wal_writer_flush_after
-        """);
-
-    /// <summary>The names of encodings and their aliases, in lower case and without punctuation.</summary>
-    public static FrozenSet<string> Encodings { get; } = Identifiers.Words("""
-        abc alt big5 euccn eucjis2004 eucjp euckr euctw gb18030 gbk iso88591 iso885910 iso885913 iso885914 iso885915 iso885916 iso88592
-        iso88593 iso88594 iso88595 iso88596 iso88597 iso88598 iso88599 johab koi8 koi8r koi8u latin1 latin10 latin2 latin3 latin4 latin5
-        latin6 latin7 latin8 latin9 mskanji muleinternal shiftjis shiftjis2004 sjis tcvn tcvn5712 uhc vscii win win1250 win1251 win1252
-        win1253 win1254 win1255 win1256 win1257 win1258 win866 win874 win932 win936 win949 win950 windows1250 windows1251 windows1252
-        windows1253 windows1254 windows1255 windows1256 windows1257 windows1258 windows866 windows874 windows932 windows936 windows949
-        windows950
         """);
 
     private static Setting Only(string name, params string[] values) =>

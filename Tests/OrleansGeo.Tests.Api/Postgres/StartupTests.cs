@@ -230,6 +230,18 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
     }
 
     [Fact]
+    public async Task Client_encoding_converts_queries_and_results()
+    {
+        await using var host = await PostgresHost.StartAsync(shop);
+        await using var client = await RawClient.OpenAsync(host.Port);
+        await client.Startup("user", "ann", "database", "shop", "client_encoding", "WIN1252").ReadAsync();
+
+        client.Message('Q', "SELECT ascii('"u8.ToArray(), '\u0080', "') a, chr(233) b; SELECT chr(1078)");
+
+        Assert.Equal("columns a:23 b:25, row 8364 0xe9, SELECT 1, ERROR 22P05, ready I", await client.ReadAsync());
+    }
+
+    [Fact]
     public async Task Token_is_a_password_until_it_expires()
     {
         var clock = new HandClock();
@@ -241,6 +253,30 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
         await using var client = await SignInAsync(host, issuer.Token("""{"grants":["read:shop"]}"""));
         clock.Advance(TimeSpan.FromDays(1));
         Assert.Equal("FATAL 28P01, closed", await client.Query("SELECT 1").ReadAsync());
+    }
+
+    [Fact]
+    public async Task Expired_token_lets_a_transaction_continue_for_ten_minutes()
+    {
+        var clock = new HandClock();
+        await using var issuer = await LoopbackIssuer.StartAsync(clock);
+        await using var host = await PostgresHost.StartAsync(
+            shop,
+            services => new SecuritySettings { Tokens = TokenHost.SettingsOf(issuer) }.AddTo(services.AddSingleton<TimeProvider>(clock)),
+            _authority.Issue("sql"));
+        var token = issuer.Token($$"""{"grants":["read:shop"],"exp":{{clock.GetUtcNow().AddMinutes(1).ToUnixTimeSeconds()}}}""");
+        await using var prompt = await SignInAsync(host, token);
+        await using var slow = await SignInAsync(host, token);
+        await prompt.Query("BEGIN").ReadAsync();
+        await slow.Query("BEGIN").ReadAsync();
+
+        clock.Advance(TimeSpan.FromMinutes(10));
+        Assert.Equal("parsed, parameters, columns a:23, ready T", await prompt.Parse("SELECT 1 a").Describe('S').Sync().ReadAsync());
+        Assert.Equal("COMMIT, ready I", await prompt.Query("COMMIT").ReadAsync());
+        Assert.Equal("FATAL 28P01, closed", await prompt.Query("BEGIN").ReadAsync());
+
+        clock.Advance(TimeSpan.FromMinutes(2));
+        Assert.Equal("FATAL 28P01, closed", await slow.Query("COMMIT").ReadAsync());
     }
 
     [Fact]

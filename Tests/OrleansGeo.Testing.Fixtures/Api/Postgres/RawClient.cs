@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
+using System.Text.Unicode;
 using OrleansGeo.Api.Postgres.Messages;
 
 namespace OrleansGeo.Tests.Api.Postgres;
@@ -23,6 +24,9 @@ public sealed class RawClient(Stream stream) : IAsyncDisposable
 
     /// <summary>The fields of the last error.</summary>
     public Dictionary<char, string> Error { get; } = [];
+
+    /// <summary>True to show each byte of a name or a message as one character, because the connection has another encoding.</summary>
+    public bool ShowsBytes { get; set; }
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -79,6 +83,10 @@ public sealed class RawClient(Stream stream) : IAsyncDisposable
 
     public RawClient Run(string text, params object[] values) => Parse(text).Bind("", "", values).Describe('P').Execute();
 
+    /// <summary>Runs a statement without parameters, and asks for its rows in the binary format.</summary>
+    public RawClient RunBinary(string text) =>
+        Parse(text).Message('B', "", "", (short)0, (short)0, (short)1, (short)1).Describe('P').Execute();
+
     public RawClient Sync() => Message('S');
 
     public async Task SendAsync(byte[]? more = null)
@@ -134,12 +142,12 @@ public sealed class RawClient(Stream stream) : IAsyncDisposable
 
     private string? Show(char type, byte[] bytes)
     {
-        var body = new MessageBody(bytes);
+        var body = new MessageBody(bytes, ShowsBytes ? ClientEncoding.Find("LATIN1") : null);
         var items = new List<string>();
         for (var left = type is 'T' or 'D' or 't' ? body.ReadUInt16() : 0; left > 0; left--)
         {
             items.Add(type == 'T' ? ReadColumn(ref body)
-                : type == 't' ? $"{body.ReadInt32()}" : body.ReadInt32() is >= 0 and var length ? body.ReadText(length) : "null");
+                : type == 't' ? $"{body.ReadInt32()}" : body.ReadInt32() is >= 0 and var length ? TextOf(body.ReadBytes(length)) : "null");
         }
 
         var shown = type switch
@@ -154,7 +162,7 @@ public sealed class RawClient(Stream stream) : IAsyncDisposable
             'D' => $"row {string.Join(' ', items)}",
             't' => $"parameters {string.Join(' ', items)}".TrimEnd(),
             'E' or 'N' => ReadReport(ref body),
-            'd' => $"data {body.ReadText(body.Remaining).TrimEnd()}",
+            'd' => $"data {TextOf(body.ReadBytes(body.Remaining)).TrimEnd()}",
             'G' or 'H' when body.ReadBytes(body.Remaining).Length >= 3 => type == 'G' ? "copy in" : "copy out",
             _ => new[] { "parsed", "bound", "dropped", "no data", "suspended", "empty", "copy done" }["123nsIc".IndexOf(type)],
         };
@@ -165,9 +173,12 @@ public sealed class RawClient(Stream stream) : IAsyncDisposable
     private static string ReadColumn(ref MessageBody body)
     {
         var (name, _, _, type) = (body.ReadString(), body.ReadInt32(), body.ReadUInt16(), body.ReadInt32());
-        body.ReadBytes(8);
-        return $"{name}:{type}";
+        return $"{name}:{type}{(body.ReadBytes(8)[^1] == 1 ? " binary" : "")}";
     }
+
+    // Binary values and other encodings are shown in hexadecimal.
+    private static string TextOf(ReadOnlySpan<byte> bytes) =>
+        Utf8.IsValid(bytes) && !bytes.Contains((byte)0) ? Encoding.UTF8.GetString(bytes) : $"0x{Convert.ToHexStringLower(bytes)}";
 
     private string ReadReport(ref MessageBody body)
     {
