@@ -70,6 +70,18 @@ public sealed class ConsolePageTests
     }
 
     [Fact]
+    public async Task A_foreign_key_shows_its_timing_and_its_disabled_triggers()
+    {
+        await using var api = await StartAsync();
+        var key = new ForeignKeySpec("led", ["boss"], "staff", ["id"]) { IsDeferrable = true, IsParentDisabled = true };
+        var spec = new TableSpec("staff", [new("id", DatumType.Int64), new("boss", DatumType.Int64)], ["id"], new TableLocality.Regional());
+        api.Store.AddTable("geo", spec with { ForeignKeys = [key] });
+        var page = (await api.SendAsync("GET", "/console/tables/geo/staff/columns")).Is(200).Text;
+        Assert.Contains("Deferrable, initially immediate.", page, StringComparison.Ordinal);
+        Assert.Contains("Triggers of the parent are disabled", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Survival_shows_the_goal_and_the_loss_that_stops_ranges()
     {
         await using var api = await StartAsync();

@@ -48,6 +48,13 @@ public sealed class DeletionEffectsTests
             StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Disabled_triggers_of_a_parent_run_no_action() => Assert.Equal(
+        "Delete this row?\n\nThe deletion is refused if a reference remains in:\n• b",
+        Ask(
+            Table("b", Key("a", ForeignKeyAction.Cascade) with { IsParentDisabled = true }),
+            Table("c", Key("b", ForeignKeyAction.Cascade))));
+
     private static string Ask(params TableSpec[] others) => DeletionEffects.Question(s_parent, [s_parent, .. others]);
 
     private static ForeignKeySpec Key(string parent, ForeignKeyAction onDelete) => new($"to-{parent}", ["up"], parent, [], onDelete);

@@ -47,7 +47,7 @@ internal static class DeletionEffects
         }
     }
 
-    // ON UPDATE CASCADE passes a null on. A column that cannot be null refuses it.
+    // ON UPDATE CASCADE passes a null on. A column that cannot be null refuses it. Disabled triggers run no action.
     private static ForeignKeyAction ActionOf(Reference reference, bool isDeleted)
     {
         var (child, key) = reference;
@@ -55,6 +55,7 @@ internal static class DeletionEffects
             .All(column => column.Nullable && !child.PrimaryKey.Contains(column.Name, StringComparer.Ordinal));
         return (isDeleted ? key.OnDelete : key.OnUpdate) switch
         {
+            _ when key.IsParentDisabled => ForeignKeyAction.Restrict,
             ForeignKeyAction.Cascade when isDeleted => ForeignKeyAction.Cascade,
             ForeignKeyAction.Cascade or ForeignKeyAction.SetNull when takesNull => ForeignKeyAction.SetNull,
             _ => ForeignKeyAction.Restrict,
