@@ -122,10 +122,23 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
             : Write(table, IndexSteps.Newer(table) with { Spec = spec });
     }
 
-    private GeoError? ChangeForeignKey(TableInfo table, ForeignKeyChange change) =>
-        table.Spec.ForeignKeys.Any(key => key.Name == change.Name)
-            ? Write(table, ForeignKeyStates.Change(IndexSteps.Newer(table), key => key.Name == change.Name, change.ApplyTo))
-            : Successors.Changed;
+    // A write to the parent may ask no range of the child. So the parent's ranges too must refuse a node that has the former key.
+    private GeoError? ChangeForeignKey(TableInfo table, ForeignKeyChange change)
+    {
+        if (table.Spec.ForeignKeys.FirstOrDefault(key => key.Name == change.Name) is not { Link.Parent: var parentId })
+        {
+            return Successors.Changed;
+        }
+
+        var error = Write(table, ForeignKeyStates.Change(IndexSteps.Newer(table), key => key.Name == change.Name, change.ApplyTo));
+        if (error is not null || parentId == table.Id || change is ForeignKeyChange.SetTriggers { IsOfParent: false })
+        {
+            return error;
+        }
+
+        var parent = HeldTables.WithoutHold(View.TableOf(parentId)!.Info);
+        return Write(parent, IndexSteps.Newer(parent));
+    }
 
     // A new table has no rows, and the parents of its keys are closed before it is published.
     private GeoError? Create(TableSpec spec)
