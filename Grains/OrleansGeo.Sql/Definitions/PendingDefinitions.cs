@@ -39,7 +39,8 @@ internal static class PendingDefinitions
             }
         }
 
-        return names.Aggregate(deferred, static (all, one) => all.WithModeMoved(one.Key, one.Value))
+        var kept = plan.RecreatedKeys.Aggregate(deferred, static (all, key) => all.WithModeMoved(key, name: null));
+        return names.Aggregate(kept, static (all, one) => all.WithModeMoved(one.Key, one.Value))
             .WithPending([.. deferred.Pending.Select(one => Follow(one, names, before, edits)).OfType<PendingChecks>()]);
 
         TableInfo? TableOf(DefinitionStep step) => step.Table is { } name ? before.FindTable(name)?.Info : null;
@@ -68,12 +69,12 @@ internal static class PendingDefinitions
     }
 
     // A key that is dropped is judged with its checks.
-    private static bool KeepsRows(DefinitionStep step) => step.Request is CommentChange or ForeignKeyChange.SetTriggers or AlterTable
-    {
-        Alteration: TableAlteration.Rename or TableAlteration.DropFormerName or TableAlteration.RenameColumn
+    private static bool KeepsRows(DefinitionStep step) => step.Request is AlterTable alter
+        ? alter.Alteration is TableAlteration.Rename or TableAlteration.DropFormerName or TableAlteration.RenameColumn
             or TableAlteration.DropFormerColumnName or TableAlteration.RenameForeignKey or TableAlteration.RenameCheck
-            or TableAlteration.RenameIndex or TableAlteration.NamePrimaryKey { Name.Length: > 0 } or TableAlteration.DropForeignKey,
-    };
+            or TableAlteration.RenameIndex or TableAlteration.NamePrimaryKey { Name.Length: > 0 } or TableAlteration.DropForeignKey
+            or TableAlteration.RestartSequence
+        : step.Request is CommentChange or ForeignKeyChange.SetTriggers or SequenceChange or WorkOnIndex { Work: IndexWork.Drop };
 
     // A table names its successor only once that is published.
     private static TableInfo? NewestOf(CatalogEdits edits, TableInfo table) => !edits.Changed.ContainsKey(table.Id) ? table

@@ -13,6 +13,9 @@ internal sealed class DefinitionPlan
     /// <summary>The foreign keys that the steps drop, each by the id of its table and its name.</summary>
     public HashSet<(long Table, string Name)> DroppedKeys { get; } = [];
 
+    /// <summary>The foreign keys that count as new after the steps, so that no earlier SET CONSTRAINTS names them.</summary>
+    public List<ForeignKeyName> RecreatedKeys { get; } = [];
+
     /// <summary>The place in the text that the next steps come from.</summary>
     public int Offset { get; set; }
 

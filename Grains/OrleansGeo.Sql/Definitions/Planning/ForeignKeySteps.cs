@@ -22,19 +22,33 @@ internal static class ForeignKeySteps
     /// <summary>Disables or enables the side that a table has in each key from or to it.</summary>
     public static void SetTriggers(TableSteps steps, bool isDisabled)
     {
-        var (table, own) = (steps.Table.Name, steps.Table.Spec.ForeignKeys);
-        var referrers = KeysTo(steps.Before, steps.Table.Catalog.Objects)
-            .Where(one => one.Record.Id != steps.Before.Id && !steps.Plan.DroppedKeys.Contains((one.Record.Id, one.Key.Name)))
-            .Select(one => (Child: table with { Table = one.Record.Spec.Name }, one.Key))
-            .Concat(own.Where(key => key.ReferencedTable == table.Table).Select(key => (Child: table, Key: key)));
-        foreach (var key in own)
+        foreach (var key in steps.Table.Spec.ForeignKeys)
         {
-            Change(steps, new ForeignKeyChange.SetTriggers(table, key.Name, IsOfParent: false, isDisabled));
+            Change(steps, new ForeignKeyChange.SetTriggers(steps.Table.Name, key.Name, IsOfParent: false, isDisabled));
         }
 
-        foreach (var (child, key) in referrers)
+        foreach (var (child, key) in ReferrersOf(steps))
         {
-            Change(steps, new ForeignKeyChange.SetTriggers(child, key.Name, IsOfParent: true, isDisabled));
+            Change(steps, new ForeignKeyChange.SetTriggers(NameOf(child), key.Name, IsOfParent: true, isDisabled));
+        }
+    }
+
+    /// <summary>PostgreSQL creates the keys from and to a column again when it sets its type. That enables both their sides.</summary>
+    public static void Recreate(TableSteps steps, string column)
+    {
+        var own = steps.Table.Spec.ForeignKeys.Where(key => key.Columns.Contains(column)).Select(key => (Child: steps.Before, Key: key));
+        foreach (var (child, key) in own.Concat(ReferrersOf(steps).Where(one => one.Key.ReferencedColumns.Contains(column))))
+        {
+            steps.Plan.RecreatedKeys.Add(new(child.Identity, key.Name));
+            if (key.IsChildDisabled)
+            {
+                Change(steps, new ForeignKeyChange.SetTriggers(NameOf(child), key.Name, IsOfParent: false, IsDisabled: false));
+            }
+
+            if (key.IsParentDisabled)
+            {
+                Change(steps, new ForeignKeyChange.SetTriggers(NameOf(child), key.Name, IsOfParent: true, IsDisabled: false));
+            }
         }
     }
 
@@ -124,6 +138,16 @@ internal static class ForeignKeySteps
     private static IEnumerable<Dependency> KeysTo(TableInfo parent, ObjectGraph objects) =>
         objects.DependentsOf(ObjectId.Of(parent)).Where(static one => one.Dependent.Kind == ObjectKind.ForeignKey);
 
+    // The keys to a table after the steps so far.
+    private static IEnumerable<(TableInfo Child, ForeignKeySpec Key)> ReferrersOf(TableSteps steps) =>
+        KeysTo(steps.Before, steps.Table.Catalog.Objects)
+            .Where(one => one.Record.Id != steps.Before.Id && !steps.Plan.DroppedKeys.Contains((one.Record.Id, one.Key.Name)))
+            .Select(static one => (one.Record, one.Key))
+            .Concat(steps.Table.Spec.ForeignKeys.Where(key => key.ReferencedTable == steps.Table.Name.Table)
+                .Select(key => (steps.Before, key)));
+
+    private static TableRef NameOf(TableInfo table) => new(table.Database, table.Spec.Name);
+
     private static void DropDependent(DefinitionPlan plan, Dependency dependency, string what, bool cascades)
     {
         if (!plan.DroppedKeys.Contains((dependency.Record.Id, dependency.Key.Name)))
@@ -137,12 +161,12 @@ internal static class ForeignKeySteps
     {
         if (plan.DroppedKeys.Add((child.Id, key.Name)))
         {
-            var call = new AlterTable(new(child.Database, child.Spec.Name), new TableAlteration.DropForeignKey(key.Name));
+            var call = new AlterTable(NameOf(child), new TableAlteration.DropForeignKey(key.Name));
             plan.Add(new DefinitionStep.OnTable(call));
         }
     }
 
     private static DefinitionStep.Operation ValidationOf(TableInfo child, string name) => new(
-        new ValidateForeignKey(new(child.Database, child.Spec.Name), name),
+        new ValidateForeignKey(NameOf(child), name),
         view => view.TableOf(child.Id)?.Info.Spec.ForeignKeys.Any(key => key.Name == name && key.Valid) is true);
 }

@@ -56,6 +56,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
             throw SqlException.Unsupported("a change of a checked column that depends on TimeZone, DateStyle or IntervalStyle", Offset);
         }
 
+        ForeignKeySteps.Recreate(steps, _column.Name);
         if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound) && !usesSettings)
         {
             AddInPlace();

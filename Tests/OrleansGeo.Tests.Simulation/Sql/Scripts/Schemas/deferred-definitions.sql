@@ -1,0 +1,64 @@
+-- Changes of the schema beside pending checks and disabled triggers.
+CREATE TABLE p (id int PRIMARY KEY, n int);
+> CREATE TABLE
+CREATE TABLE c (id serial PRIMARY KEY, p int CONSTRAINT up REFERENCES p ON DELETE CASCADE INITIALLY DEFERRED, n int);
+> CREATE TABLE
+CREATE INDEX c_n ON c (n);
+> CREATE INDEX
+-- A sequence and an index are relations of their own.
+INSERT INTO c (p) VALUES (1); ALTER SEQUENCE c_id_seq RESTART 10; INSERT INTO c (p) VALUES (1); INSERT INTO p VALUES (1);
+> INSERT 0 1
+> ALTER SEQUENCE
+> INSERT 0 1
+> INSERT 0 1
+INSERT INTO c (p) VALUES (2); ALTER SEQUENCE c_id_seq RENAME TO ids; INSERT INTO p VALUES (2);
+> INSERT 0 1
+> ALTER SEQUENCE
+> INSERT 0 1
+INSERT INTO c (p) VALUES (3); DROP INDEX c_n; INSERT INTO p VALUES (3);
+> INSERT 0 1
+> DROP INDEX
+> INSERT 0 1
+SELECT id, p FROM c ORDER BY id;
+> id: integer | p: integer
+> 1 | 1
+> 10 | 1
+> 11 | 2
+> 12 | 3
+INSERT INTO c (p) VALUES (9); ALTER SEQUENCE ids RESTART 20;
+> ERROR 23503
+-- A new type creates the keys of its column again, with enabled triggers.
+ALTER TABLE p DISABLE TRIGGER ALL;
+> ALTER TABLE
+ALTER TABLE c ALTER p TYPE bigint;
+> ALTER TABLE
+DELETE FROM p WHERE id = 1; SELECT count(*) FROM c;
+> DELETE 1
+> count: bigint
+> 2
+ALTER TABLE p DISABLE TRIGGER ALL;
+> ALTER TABLE
+ALTER TABLE c ALTER p TYPE bigint;
+> ALTER TABLE
+DELETE FROM p WHERE id = 2; SELECT count(*) FROM c;
+> DELETE 1
+> count: bigint
+> 1
+ALTER TABLE c ALTER CONSTRAINT up DEFERRABLE INITIALLY IMMEDIATE, DISABLE TRIGGER ALL;
+> ALTER TABLE
+ALTER TABLE p ALTER id TYPE bigint;
+> ALTER TABLE
+INSERT INTO c (p) VALUES (4); INSERT INTO p VALUES (4);
+> ERROR 23503
+SET CONSTRAINTS up DEFERRED; ALTER TABLE c ALTER p TYPE int; INSERT INTO c (p) VALUES (5); INSERT INTO p VALUES (5);
+> ERROR 23503
+-- Other columns do not, and DISABLE comes after the types of its statement.
+ALTER TABLE p DISABLE TRIGGER ALL, ALTER id TYPE int;
+> ALTER TABLE
+ALTER TABLE p ALTER n TYPE text;
+> ALTER TABLE
+DELETE FROM p WHERE id = 3; INSERT INTO p VALUES (3); SELECT count(*) FROM c WHERE p = 3;
+> DELETE 1
+> INSERT 0 1
+> count: bigint
+> 1
