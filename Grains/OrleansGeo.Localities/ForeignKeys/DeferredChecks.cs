@@ -21,6 +21,9 @@ internal sealed record PendingChecks(ForeignKey Key)
 
     public int Count => Children.Count + Parents.Count;
 
+    /// <summary>The tables that the checks may read.</summary>
+    public IEnumerable<TableInfo> Tables => [Key.Child, Key.Parent.Table];
+
     /// <summary>True if writes of a table have caused some of the checks.</summary>
     public bool AreCausedBy(long table) =>
         (Key.Child.Id == table && !Children.IsEmpty) || (Key.Parent.Table.Id == table && !Parents.IsEmpty);
@@ -75,7 +78,19 @@ internal sealed record DeferredChecks
     public DeferredChecks Without(Predicate<ForeignKey> isChecked) => WithPending(Pending.RemoveAll(one => isChecked(one.Key)));
 
     /// <summary>Adds those of some lost parents that are deferred.</summary>
-    public DeferredChecks WithLosses(List<(ForeignKey Key, LostParent[] Parents)> losses)
+    public DeferredChecks WithLosses(List<(ForeignKey Key, LostParent[] Parents)> losses) =>
+        losses.Exists(static loss => MayBeDeferred(loss.Key.Spec)) ? AddLosses(losses) : this;
+
+    /// <summary>Adds the written rows whose checks are deferred. Returns null if the record of a table is outdated.</summary>
+    public DeferredChecks? WithChildren(SystemView view, List<RowEffect> effects) =>
+        !Pending.IsEmpty || effects.Exists(static effect => effect.Row.Table.Spec.ForeignKeys.Any(static key => MayBeDeferred(key)))
+            ? AddChildren(view, effects)
+            : this;
+
+    // Hot path: statements with only ordinary keys allocate nothing.
+    private static bool MayBeDeferred(ForeignKeySpec key) => key.IsDeferrable || key.IsChildDisabled || key.IsParentDisabled;
+
+    private DeferredChecks AddLosses(List<(ForeignKey Key, LostParent[] Parents)> losses)
     {
         var all = this;
         foreach (var (key, lost) in PlantedBug.Is(BugForgetsParents) ? [] : losses)
@@ -92,8 +107,7 @@ internal sealed record DeferredChecks
         return all;
     }
 
-    /// <summary>Adds the written rows whose checks are deferred. Returns null if the record of a table is outdated.</summary>
-    public DeferredChecks? WithChildren(SystemView view, List<RowEffect> effects)
+    private DeferredChecks? AddChildren(SystemView view, List<RowEffect> effects)
     {
         var all = this;
         foreach (var table in effects.Select(static effect => effect.Row.Table).DistinctBy(static table => table.Id))

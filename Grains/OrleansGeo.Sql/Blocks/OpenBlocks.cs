@@ -174,6 +174,7 @@ internal sealed class OpenBlocks(SqlServices sql)
         try
         {
             var part = scope.Fork(cancellation.Token);
+            step = CommitSettings.Apply(block, step, sql.Core.View.Version);
             var full = step.Request.Statements.IsEmpty ? null : _registry.CheckGrowth(entry);
             answer = await block.StepAsync(part, step, full);
             scope.Join([part]);

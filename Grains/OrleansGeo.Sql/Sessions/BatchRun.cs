@@ -197,7 +197,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private string? NewCallOf(SessionQuery[] queries) =>
         _machine.State.Block.Transaction is { } open && open.Node != sql.Core.Host.Self.Id.Value
         && Array.Exists(queries, query => query.Part.NeedsThisBuild(sql.Core.View.Version))
-            ? "a transaction in another region calls a function for sizes or statistics" : null;
+            ? "a transaction in another region has SET CONSTRAINTS, or calls a function for sizes or statistics" : null;
 
     private static bool LacksPublic(SessionQuery query) =>
         !SessionSettings.PathOf(query.Sql.Connection, DatabaseSpec.FirstSchemas).Listed.Contains(QualifiedNames.Public);

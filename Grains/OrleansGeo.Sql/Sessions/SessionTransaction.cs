@@ -326,7 +326,10 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     private static ScriptPart[] PartsOf(SessionQuery[] queries) => Array.ConvertAll(queries, static query => query.Part);
 
     private StepSqlBlock StepOf(SqlBlockHandle handle, SessionQuery[] queries, SqlStepEnd end) => new(
-        request.Database, ImmutableCollectionsMarshal.AsImmutableArray(Array.ConvertAll(queries, static query => query.Sql)),
+        request.Database,
+        queries is [] && end is SqlStepEnd.Commit or SqlStepEnd.None
+            ? CommitSettings.StatementsOf(state, _core.View.Version)
+            : ImmutableCollectionsMarshal.AsImmutableArray(Array.ConvertAll(queries, static query => query.Sql)),
         new(handle.Id, state.Block.Steps, _core.Host.Self.Id.Value, end)
         {
             RollBackTo = state.Block.RollBackTo,

@@ -147,17 +147,20 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
     // Otherwise the draft would have ever new transactions to wait for, and its fence would abort the last ones.
     private Task<GeoError?> AwaitTablesAsync(RequestState scope, OpenTransaction transaction, TransactionStep step)
     {
-        IEnumerable<string> names = transaction.AsOf is not null || PlantedBug.Is(BugEntersClosedTable) ? [] : step switch
+        var tables = transaction.AsOf is not null || PlantedBug.Is(BugEntersClosedTable) ? [] : step switch
         {
-            TransactionStep.Read read => read.Rows.Select(static row => row.Table),
-            TransactionStep.Scan scan => [scan.Table],
-            TransactionStep.Write write => write.Writes.Select(static one => one.Table),
+            TransactionStep.Read read => Find(read.Rows.Select(static row => row.Table)),
+            TransactionStep.Scan scan => Find([scan.Table]),
+            TransactionStep.Write write => Find(write.Writes.Select(static one => one.Table)),
+            TransactionStep.Commit => transaction.Writes.Deferred.Pending.SelectMany(static one => one.Tables),
             _ => [],
         };
-        var tables = names.Distinct().Select(name => core.View.FindTable(new(transaction.Database, name))?.Info).OfType<TableInfo>();
         var wait = new TableWait(core, holder: null);
         return wait.RunAsync(scope, () => new(wait.FindClosedTo(scope, transaction, tables, step is TransactionStep.Write) is { } closed
             ? TableObstacle.OfClosed(core.View, closed) : null));
+
+        IEnumerable<TableInfo> Find(IEnumerable<string> names) =>
+            names.Distinct().Select(name => core.View.FindTable(new(transaction.Database, name))?.Info).OfType<TableInfo>();
     }
 
     private static void Note(Entry entry, TransactionStep step, GeoResult<TransactionAnswer> result)
