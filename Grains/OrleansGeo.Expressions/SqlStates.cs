@@ -44,6 +44,7 @@ internal static class SqlStates
     public const string InFailedTransaction = "25P02";
     public const string IdleInTransaction = "25P03";
     public const string UndefinedStatement = "26000";
+    public const string InvalidPassword = "28P01";
     public const string DependentObjects = "2BP01";
     public const string UndefinedCursor = "34000";
     public const string ExternalRoutineFailed = "39000";

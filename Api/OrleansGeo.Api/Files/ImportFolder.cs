@@ -14,10 +14,13 @@ public sealed record ImportFolder(string Path)
     public long FreeBytesMin { get; init; } = 2L * 1024 * 1024 * 1024;
 
     /// <summary>Returns whether the disk has room for further bytes.</summary>
-    internal bool HasRoomFor(long bytes)
+    internal bool HasRoomFor(long bytes) => bytes <= FindRoom();
+
+    /// <summary>Returns the bytes that further files may have; negative if the disk is too full already.</summary>
+    internal long FindRoom()
     {
         var disk = new DriveInfo(Path);
-        return disk.AvailableFreeSpace - bytes >= Math.Min(FreeBytesMin, disk.TotalSize / 4);
+        return disk.AvailableFreeSpace - Math.Min(FreeBytesMin, disk.TotalSize / 4);
     }
 
     /// <summary>Creates a file that only this process can read, and that the system removes even if the process is killed.</summary>

@@ -79,8 +79,9 @@ internal sealed class ConnectionCaller : IDisposable
 
     /// <summary>Checks that the credential is still valid, and takes over changes of its rights and limits.</summary>
     /// <param name="isInTransaction">True if the connection continues a transaction, which may outlast its token for some time.</param>
+    /// <returns>True if it has expired, so that only this transaction may continue.</returns>
     /// <exception cref="ConnectionEndedException">It has expired, was removed, or may no longer read the database.</exception>
-    public void CheckCredential(bool isInTransaction)
+    public bool CheckCredential(bool isInTransaction)
     {
         if (_credential is ApiKey && _accepted!.Keys is { } keys && keys != _checkedKeys)
         {
@@ -88,12 +89,15 @@ internal sealed class ConnectionCaller : IDisposable
             _checkedKeys = keys;
         }
 
-        // A connection cannot renew its token. The end of a key is the decision of an operator, so it holds at once.
-        if (_credential?.Expiry(_time) is { } expired
-            && !(isInTransaction && _credential is Token && _time.GetUtcNow() < _credential.Expires + s_tokenGrace))
+        if (_credential?.Expiry(_time) is not { } expired)
         {
-            throw Refusal(expired.Message);
+            return false;
         }
+
+        // A connection cannot renew its token. The end of a key is the decision of an operator, so it holds at once.
+        return isInTransaction && _credential is Token && _time.GetUtcNow() < _credential.Expires + s_tokenGrace
+            ? true
+            : throw Refusal(expired.Message);
     }
 
     /// <summary>Starts counting a request. Returns an error if a limit is exceeded; then the request is not counted.</summary>
@@ -139,6 +143,9 @@ internal sealed class ConnectionCaller : IDisposable
 
     /// <summary>Sets the memory that the connection uses. Returns an error if it has grown, and the caller is above its limit.</summary>
     public GeoError? Hold(long bytes) => Count(_ownBytes = bytes);
+
+    /// <summary>See <see cref="CallerUsage.AddFileBytes"/>. Any thread may call it.</summary>
+    public long AddFileBytes(long bytes) => _usage.AddFileBytes(_id, bytes);
 
     public void Dispose() => Hold(0);
 

@@ -6,13 +6,27 @@ namespace OrleansGeo.Api.Postgres;
 
 /// <summary>Answers the messages that name a cursor of DECLARE as a portal, and gives the node the files for such cursors.</summary>
 internal sealed class CursorPortals(
-    PendingSteps steps, ExtendedQueries extended, StoreSession session, MessageWriter writer, ImportFolder folder) : ISqlCursorPort
+    PendingSteps steps, ExtendedQueries extended, StoreSession session, MessageWriter writer, ImportFolder folder, ConnectionCaller caller,
+    PostgresLimits limits) : ISqlCursorPort
 {
     public bool HasPortal(string name) => steps.HasConfirmed(name);
 
     public Stream CreateFile() => folder.CreateFile();
 
-    public bool HasRoomFor(long bytes) => folder.HasRoomFor(bytes);
+    // The share is one of the room that the caller would find without its own files.
+    public bool TryReserve(long bytes)
+    {
+        var (room, held) = (folder.FindRoom(), caller.AddFileBytes(bytes));
+        if (held <= limits.CursorDiskShare * (room + held - bytes))
+        {
+            return true;
+        }
+
+        Release(bytes);
+        return false;
+    }
+
+    public void Release(long bytes) => caller.AddFileBytes(-bytes);
 
     /// <summary>True if a message must wait for the earlier ones, because these may declare or close a cursor with its name.</summary>
     public bool MayNameCursor(FrontendMessage message) => message switch

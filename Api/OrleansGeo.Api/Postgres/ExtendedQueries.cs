@@ -27,6 +27,9 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
     // The portal that the steps so far have bound or executed last.
     private Portal? _current;
 
+    // The last description of a FETCH. The steps before the next one are answered before it is replaced.
+    private SqlDescription? _fetch;
+
     /// <summary>Runs and removes all steps.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<QueryOutcome> RunAsync(bool endsImplicitBlock)
@@ -125,9 +128,10 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
     {
         var (message, statement, portal, _) = steps[index];
         statement ??= portal?.Statement;
-        return statement is { Description: null } && message switch
+        var mayBeOutdated = statement is { Description.IsFetch: true } && portal is not null && message is FrontendMessage.Describe;
+        return (statement is { Description: null } || mayBeOutdated) && message switch
         {
-            FrontendMessage.Parse => !statement.IsExecuted,
+            FrontendMessage.Parse => !statement!.IsExecuted,
             FrontendMessage.Bind => portal!.NeedsTypes(),
             FrontendMessage.Describe => portal is null || (portal.Results is null && !IsExecutedNext(index)),
             _ => false,
@@ -142,7 +146,8 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
     private async Task<QueryOutcome> DescribeAsync(PreparedStatement statement)
     {
         var described = await session.DescribeAsync(statement.Text, statement.ParameterTypes);
-        statement.Description = described.Value;
+        statement.Description ??= described.Value;
+        _fetch = described.Value is { IsFetch: true } ? described.Value : null;
         statement.FixResultTypes(described.Value?.Columns ?? []);
         return described.IsOk ? default : await RefuseAsync(described.Error);
     }
@@ -278,8 +283,9 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
             case { Portal.Results: not null }:
                 writer.NoData();
                 break;
-            case { Portal: { Statement.Description: { } description } portal }:
-                WriteColumns(description.ReturnsRows ? description.Columns : null, portal.Bind.BinaryColumns);
+            case { Portal: { Statement.Description: { } first } portal }:
+                var present = first.IsFetch ? _fetch! : first;
+                WriteColumns(present.ReturnsRows ? present.Columns : null, portal.Bind.BinaryColumns);
                 break;
         }
     }

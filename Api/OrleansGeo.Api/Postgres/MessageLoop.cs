@@ -26,7 +26,8 @@ internal sealed class MessageLoop : IDisposable
         (_reader, _writer, _session, _caller) = (reader, writer, session, caller);
         _steps = new(limits);
         _extended = new(_steps, session, writer);
-        session.Link.Port = _cursors = new(_steps, _extended, session, writer, folder);
+        session.Link.Port = _cursors = new(_steps, _extended, session, writer, folder, caller, limits);
+        session.OnEncoding += _ => _steps.FollowEncoding();
     }
 
     /// <summary>Runs until the client ends the connection.</summary>
@@ -60,7 +61,7 @@ internal sealed class MessageLoop : IDisposable
             else
             {
                 _caller.CountReceived(_reader.MessageBytes);
-                await HandleAsync(message);
+                await (AwaitsEncoding(message) ? HandleAfterStepsAsync() : HandleAsync(message));
             }
         }
     }
@@ -70,6 +71,15 @@ internal sealed class MessageLoop : IDisposable
     {
         _extended.EndStreams(ofDroppedOnly: false);
         _session.Link.Cursors?.Dispose();
+    }
+
+    private bool AwaitsEncoding(FrontendMessage message) =>
+        _steps.Count > 0 && message is not FrontendMessage.CopyData && !_reader.IsLastAscii() && _steps.MayChangeEncoding();
+
+    private async ValueTask HandleAfterStepsAsync()
+    {
+        await FollowAsync(await _extended.RunAsync(endsImplicitBlock: false));
+        await HandleAsync(_reader.ReadLast());
     }
 
     private ValueTask HandleAsync(FrontendMessage message)

@@ -1,5 +1,7 @@
+using System.Text;
 using System.Text.RegularExpressions;
 using OrleansGeo.Api.Postgres.Messages;
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql;
 
 namespace OrleansGeo.Api.Postgres;
@@ -19,7 +21,6 @@ internal readonly record struct PendingStep(
 internal sealed partial class PendingSteps(PostgresLimits limits)
 {
     private const int KeptStepsMax = 256;
-    private const int SettingCharsMax = 256;
 
     private readonly List<PendingStep> _steps = [];
     private readonly PreparedObjects<PreparedStatement> _statements = new();
@@ -27,8 +28,8 @@ internal sealed partial class PendingSteps(PostgresLimits limits)
     private long _pendingBytes;
     private int _savepoints;
 
-    // True once the connection has prepared a statement that may change its encoding.
-    private bool _hasParsedEncoding;
+    // The number of steps at the start that are known to keep the encoding.
+    private int _neutralSteps;
 
     public int Count => _steps.Count;
 
@@ -36,11 +37,7 @@ internal sealed partial class PendingSteps(PostgresLimits limits)
     public long Bytes => Math.Max(_pendingBytes, _statements.Bytes + _portals.Bytes);
 
     /// <summary>True if the steps must run before more are collected.</summary>
-    public bool IsFull => _steps.Count >= limits.PendingMessagesMax || _pendingBytes >= limits.PendingBytesMax || ChangesEncoding;
-
-    // The next message must be read in the new encoding.
-    private bool ChangesEncoding => _hasParsedEncoding
-        && _steps is [.., { Message: FrontendMessage.Execute, Portal.Statement.Text: var text }] && SetsEncoding().IsMatch(text);
+    public bool IsFull => _steps.Count >= limits.PendingMessagesMax || _pendingBytes >= limits.PendingBytesMax;
 
     public PendingStep this[int index] => _steps[index];
 
@@ -58,6 +55,36 @@ internal sealed partial class PendingSteps(PostgresLimits limits)
         FrontendMessage.Invalid invalid => invalid.Error,
         _ => PostgresError.Of(PostgresError.ProtocolViolation, $"unexpected message {message.GetType().Name}"),
     };
+
+    /// <summary>Returns false if the connection certainly has the same encoding after the steps.</summary>
+    public bool MayChangeEncoding()
+    {
+        for (; _neutralSteps < _steps.Count; _neutralSteps++)
+        {
+            if (_steps[_neutralSteps] is { Message: FrontendMessage.Execute, Portal.Statement.Text: var text } && !KeepsSettings(text))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Drops the portals whose binary parameters the node would read in another encoding than that of their Bind.</summary>
+    public void FollowEncoding()
+    {
+        var unread = _portals.Confirmed().Concat(_steps.Select(static step => step.Portal).OfType<Portal>())
+            .Where(static portal => !portal.IsSent
+                && portal.Bind.Parameters.Any(static value => value.Type == DatumType.Bytes && !Ascii.IsValid(value.AsBytes())));
+        foreach (var portal in unread.ToList())
+        {
+            portal.IsDropped = true;
+            if (Has(portal))
+            {
+                _portals.Drop(portal);
+            }
+        }
+    }
 
     /// <summary>Removes all steps, and undoes those from an index on.</summary>
     public void Clear(int answered)
@@ -77,7 +104,7 @@ internal sealed partial class PendingSteps(PostgresLimits limits)
 
         _steps.Clear();
         _steps.Capacity = Math.Min(_steps.Capacity, KeptStepsMax);
-        _pendingBytes = 0;
+        (_pendingBytes, _neutralSteps) = (0, 0);
     }
 
     /// <summary>Marks a portal as confirmed when the server answers its Bind, and stores the current number of savepoints.</summary>
@@ -144,6 +171,10 @@ internal sealed partial class PendingSteps(PostgresLimits limits)
         PostgresError.UndefinedStatement,
         name.Length == 0 ? "unnamed prepared statement does not exist" : $"prepared statement \"{name}\" does not exist");
 
+    // In a query or a write, only a call of set_config changes a setting. U& could hide that name.
+    private static bool KeepsSettings(string text) => NeutralStart().IsMatch(text)
+        && !text.Contains("set_config", StringComparison.OrdinalIgnoreCase) && !text.Contains("u&\"", StringComparison.OrdinalIgnoreCase);
+
     // The portals of a released savepoint belong to the one before it.
     private void FollowSavepoints(int count, bool isRollback)
     {
@@ -161,7 +192,6 @@ internal sealed partial class PendingSteps(PostgresLimits limits)
     private GeoError? AddParse(FrontendMessage.Parse parse)
     {
         var statement = new PreparedStatement(parse.Statement, parse.Text, parse.ParameterTypes);
-        _hasParsedEncoding |= parse.Text.Length <= SettingCharsMax && SetsEncoding().IsMatch(parse.Text);
         return statement.Name.Length > 0 && _statements.Find(statement.Name) is not null
             ? PostgresError.Of(PostgresError.DuplicateStatement, $"prepared statement \"{statement.Name}\" already exists")
             : CheckSpace(statement, _statements.Count, limits.StatementsMax, "prepared statements")
@@ -216,9 +246,9 @@ internal sealed partial class PendingSteps(PostgresLimits limits)
         return null;
     }
 
+    // It skips only comments that cannot be nested.
     [GeneratedRegex(
-        @"^\s*(?:(?:re)?set\s+(?:(?:session|local)\s+)?(?:""?client_encoding|names)\b"
-        + @"|select\s+(?:pg_catalog\.)?set_config\s*\(\s*'client_encoding)",
+        @"^(?>[\s(]|--[^\r\n]*|/\*[^*/]*\*/)*(?:select|insert|update|delete|with|values|table|begin|start|savepoint|release)\b",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex SetsEncoding();
+    private static partial Regex NeutralStart();
 }

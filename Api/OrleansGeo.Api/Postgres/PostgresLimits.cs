@@ -27,6 +27,9 @@ internal sealed record PostgresLimits
     /// <summary>The maximum size of the prepared statements and portals of a connection, with their rows.</summary>
     public long PreparedBytesMax { get; init; } = 64L << 20;
 
+    /// <summary>The part of the room for temporary files that the cursors of one caller may fill.</summary>
+    public double CursorDiskShare { get; init; } = 0.25;
+
     /// <summary>The number of messages from which they are executed without waiting for Sync.</summary>
     public int PendingMessagesMax { get; init; } = 8_192;
 

@@ -25,7 +25,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     public SqlSessionLink Link => _options.Link!;
 
     /// <summary>Takes the encoding of the client at the start, and after each change. Null stands for UTF-8.</summary>
-    public required Action<ClientEncoding?> OnEncoding { get; init; }
+    public required Action<ClientEncoding?> OnEncoding { get; set; }
 
     public SqlSessionStatus Status => _session.Status;
 
@@ -56,7 +56,8 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<SqlBatchAnswer> ExecuteAsync(ImmutableArray<SqlCommand> commands, bool endsImplicitBlock)
     {
-        caller.CheckCredential(HasBlock);
+        // A node in another process does not see the link, so it would not stop at the end of the transaction.
+        Link.IsInLastTransaction = caller.CheckCredential(HasBlock && Link.Pid != 0);
         var refusal = caller.BeginRequest();
         try
         {

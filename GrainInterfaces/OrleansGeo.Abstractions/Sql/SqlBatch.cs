@@ -103,4 +103,8 @@ internal sealed record SqlDescription(ImmutableArray<int> ParameterTypes, Immuta
     /// <summary>The form of the data if the statement is a COPY; else null.</summary>
     [Since(3)]
     public SqlCopyRequest? Copy { get; init; }
+
+    /// <summary>True for a FETCH. Each of its portals has the columns of the cursor that has the name then.</summary>
+    [NotEncoded]
+    public bool IsFetch { get; init; }
 }

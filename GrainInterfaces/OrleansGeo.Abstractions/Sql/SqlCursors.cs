@@ -28,6 +28,9 @@ internal interface ISqlCursorPort
     /// <summary>Creates a file that is removed when it is closed.</summary>
     Stream CreateFile();
 
-    /// <summary>Returns whether the disk of these files has room for further bytes.</summary>
-    bool HasRoomFor(long bytes);
+    /// <summary>Counts further bytes of these files. Returns false if the disk, or the share of the caller, has no room for them.</summary>
+    bool TryReserve(long bytes);
+
+    /// <summary>Subtracts reserved bytes, when their file is closed.</summary>
+    void Release(long bytes);
 }

@@ -37,6 +37,9 @@ internal sealed class SqlSessionLink(int secret, Action onCancel, Action onEnd)
     /// <summary>True after that rollback. The node forgets the connection later.</summary>
     public bool IsClosed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>True if its token has expired. A batch then pauses at the end of the open transaction.</summary>
+    public bool IsInLastTransaction { get; set; }
+
     /// <summary>True while the node has a <see cref="SqlAdvisoryClaim.Session"/> for it.</summary>
     public bool HasAdvisoryLocks { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

@@ -19,10 +19,11 @@ internal static class CursorParser
 
         var isHoldable = !tokens.Accept("without", "hold") && tokens.Accept("with", "hold");
         tokens.Expect("for");
+        var locks = tokens.Locks = [];
         var statement = SqlParser.StatementOf(ParseQuery(tokens), start, tokens);
-        CheckOptions(options, isHoldable, statement.Query.Locks);
+        CheckOptions(options, isHoldable, locks);
         CheckEffects(statement);
-        var canScroll = !options.Contains("no scroll") && statement.Query.Locks.IsEmpty;
+        var canScroll = !options.Contains("no scroll") && locks.Count == 0;
         return statement with
         {
             Cursor = new(name) { IsBinary = options.Contains("binary"), CanScroll = canScroll, IsHoldable = isHoldable },
@@ -74,7 +75,7 @@ internal static class CursorParser
         return query is WriteSyntax ? throw new SqlException(SqlStates.SyntaxError, "DECLARE CURSOR needs a query", query.Offset) : query;
     }
 
-    private static void CheckOptions(HashSet<string> options, bool isHoldable, ImmutableArray<LockSyntax> locks)
+    private static void CheckOptions(HashSet<string> options, bool isHoldable, List<LockSyntax> locks)
     {
         if (options.IsSupersetOf(["scroll", "no scroll"]))
             throw new SqlException(SqlStates.InvalidCursorDefinition, "cannot specify both SCROLL and NO SCROLL");
@@ -86,7 +87,7 @@ internal static class CursorParser
             throw SqlException.Unsupported($"{first.Name} in a cursor with {(isHoldable ? "HOLD" : "SCROLL")}", first.Offset);
         if (options.Contains("insensitive"))
             throw new SqlException(SqlStates.InvalidCursorDefinition, $"an INSENSITIVE cursor cannot have {first.Name}", first.Offset);
-        if (locks.FirstOrDefault(static one => one.Locking == RowLocking.SkipLocked) is { } skipping)
+        if (locks.Find(static one => one.Locking == RowLocking.SkipLocked) is { } skipping)
             throw SqlException.Unsupported("SKIP LOCKED in a cursor", skipping.Offset);
     }
 

@@ -186,6 +186,7 @@ internal static class QueryParser
             var locking = tokens.Accept("nowait") ? RowLocking.NoWait
                 : tokens.Accept("skip", "locked") ? RowLocking.SkipLocked : RowLocking.Wait;
             locks.Add(new(strength, tables, locking, offset));
+            tokens.Locks?.Add(locks[^1]);
         }
 
         return locks.DrainToImmutable();

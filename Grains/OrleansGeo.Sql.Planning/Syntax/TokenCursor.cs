@@ -23,6 +23,9 @@ internal sealed class TokenCursor
     /// <summary>The tables after INTO that no statement has taken yet, each with the offset of its SELECT.</summary>
     public List<(int Select, TableSyntax Table)> Targets { get; } = [];
 
+    /// <summary>Collects the locking clauses, also those of subqueries; null if no statement needs them.</summary>
+    public List<LockSyntax>? Locks { get; set; }
+
     public Token Current => _tokens[_next];
 
     public int Offset => Current.Offset;

@@ -16,6 +16,11 @@ internal static class BlockErrors
         Detail = $"{error.Detail}; with autocommit_before_ddl = on, each change of the schema commits the rows before it",
     };
 
+    /// <summary>Returns the error for a change of the schema that would run after the last transaction of a token.</summary>
+    public static SqlException TokenHasExpired(DefinitionStatement statement) => new(
+        SqlStates.InvalidPassword,
+        $"this {statement.Command} is not transactional, and the token of this connection has expired; connect with a new one");
+
     /// <summary>Returns the error for a transaction that cannot have both a change of the schema and rows.</summary>
     public static SqlException NeedsBlock(DefinitionStatement statement) => new(
         SqlStates.FeatureNotSupported,

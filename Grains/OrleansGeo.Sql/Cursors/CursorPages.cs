@@ -14,7 +14,7 @@ internal sealed class CursorPages(ISqlCursorPort? port) : IDisposable
     private static readonly Comparer<Page> s_order = Comparer<Page>.Create(static (a, b) => a.FirstRow.CompareTo(b.FirstRow));
 
     private readonly List<Page> _pages = [];
-    private Stream? _file;
+    private CursorFile? _file;
     private long _keptBytes;
 
     public long Count { get; private set; }
@@ -43,7 +43,8 @@ internal sealed class CursorPages(ISqlCursorPort? port) : IDisposable
             }
             else
             {
-                _pages.Add(new(first, Write(page.Written, neededBytes), page.Length, Kept: null));
+                _file ??= new(port ?? throw CursorFile.NoRoom());
+                _pages.Add(new(first, _file.Write(page.Written, neededBytes), page.Length, Kept: null));
 
                 // One look at the disk serves all these rows.
                 neededBytes = 0;
@@ -62,7 +63,7 @@ internal sealed class CursorPages(ISqlCursorPort? port) : IDisposable
     {
         var found = _pages.BinarySearch(new(range.First, 0, 0, null), s_order);
         var page = _pages[found < 0 ? ~found - 1 : found];
-        var bytes = page.Kept ?? Load(page);
+        var bytes = page.Kept ?? _file!.Read(page.Offset, page.Length);
         var reader = new CodecReader(bytes);
         var rows = new List<ReadOnlyMemory<byte>>();
         var last = range.First + (range.Step * (range.Count - 1));
@@ -81,49 +82,6 @@ internal sealed class CursorPages(ISqlCursorPort? port) : IDisposable
 
     /// <summary>Removes the file. Any thread may call it.</summary>
     public void Dispose() => _file?.Dispose();
-
-    private static SqlException NoRoom() => new(
-        SqlStates.DiskFull, "the disk of this node has no room for the rows of the cursor; close other cursors, or select fewer rows");
-
-    // Returns the offset in the file.
-    private long Write(ReadOnlySpan<byte> page, long neededBytes)
-    {
-        try
-        {
-            if (port is null || (neededBytes > 0 && !port.HasRoomFor(neededBytes)))
-            {
-                throw NoRoom();
-            }
-
-            _file ??= port.CreateFile();
-            var offset = _file.Position;
-            _file.Write(page);
-            return offset;
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            throw new SqlException(SqlStates.IoError, "the node could not write the rows of the cursor to a temporary file");
-        }
-    }
-
-    private byte[] Load(Page page)
-    {
-        try
-        {
-            var bytes = new byte[page.Length];
-            _file!.Position = page.Offset;
-            _file.ReadExactly(bytes);
-            return bytes;
-        }
-        catch (ObjectDisposedException)
-        {
-            throw new SqlException(SqlStates.UndefinedCursor, "the cursor was closed before the client had read all rows of its FETCH");
-        }
-        catch (IOException)
-        {
-            throw new SqlException(SqlStates.IoError, "the node could not read the rows of the cursor from their temporary file");
-        }
-    }
 
     private readonly record struct Page(long FirstRow, long Offset, int Length, byte[]? Kept);
 }

@@ -27,15 +27,16 @@ internal sealed class CursorStatements(SqlServices sql, ExecuteSqlBatch request,
         }
 
         await UseBlockAsync(OpenCursors.Of(state.Session)!);
+        var rows = fetch.IsMove ? null : new FetchedRows(cursor, use.Connection, isBinary: use.IsSimple && cursor.Facts.Syntax.IsBinary);
         cursor.HasFailed = true;
         var range = cursor.Position.Move(fetch);
-        if (fetch.IsMove)
+        if (rows is null)
         {
             cursor.HasFailed = false;
             return new([], []) { Command = fetch.Tag, RowCount = range.Count };
         }
 
-        var rows = new FetchedRows(cursor, range, use.Connection, isBinary: use.IsSimple && cursor.Facts.Syntax.IsBinary);
+        rows.Begin(range);
         return await transaction.LimitedAsync(part => ReadAsync(part, rows));
     }
 
@@ -72,6 +73,7 @@ internal sealed class CursorStatements(SqlServices sql, ExecuteSqlBatch request,
             StepErrors.Require(scope.IsOver ? SqlErrors.OutOfTime : memory.Set(bytes));
         }
 
+        rows.Complete();
         return rows.TakePiece();
     }
 }

@@ -8,26 +8,27 @@ internal sealed class FetchedRows
     private readonly OpenCursor _cursor;
     private readonly ResultShape _shape;
     private readonly ConnectionRows _rows;
-    private readonly SqlResult _empty;
+    private SqlResult _empty;
     private CursorRange _left;
 
-    /// <summary>Prepares the rows of a range.</summary>
+    /// <summary>Checks that the client can get the rows. As in PostgreSQL, a prepared FETCH may have other columns each time.</summary>
     /// <param name="cursor">The cursor.</param>
-    /// <param name="range">The rows.</param>
     /// <param name="connection">The settings and the formats of the FETCH.</param>
     /// <param name="isBinary">True to ignore these formats, and use the binary one.</param>
-    /// <exception cref="SqlException">The client expects other columns.</exception>
-    public FetchedRows(OpenCursor cursor, CursorRange range, SqlConnection connection, bool isBinary)
+    /// <exception cref="SqlException">The formats or the encoding do not fit the columns.</exception>
+    public FetchedRows(OpenCursor cursor, SqlConnection connection, bool isBinary)
     {
-        (_cursor, _left) = (cursor, range);
+        _cursor = cursor;
         _shape = new([.. cursor.Columns.Select(static column => (column.Name, TypeNames.FindByOid(column.TypeOid)!))]);
-        _shape.CheckDescribed(connection);
         _rows = ConnectionRows.Create(
             _shape, isBinary ? [true] : connection.BinaryColumns, new() { Times = SessionTimes.Of(connection) }, connection.Settings);
-        _empty = new(cursor.Columns, []) { Command = "FETCH", RowCount = range.Count, Subject = isBinary ? ISqlCursors.BinaryRows : null };
+        _empty = new(cursor.Columns, []) { Command = "FETCH", Subject = isBinary ? ISqlCursors.BinaryRows : null };
     }
 
     public bool HasMore => _left.Count > 0;
+
+    /// <summary>Sets the rows to encode.</summary>
+    public void Begin(CursorRange range) => (_left, _empty) = (range, _empty with { RowCount = range.Count });
 
     /// <summary>Encodes further rows, and returns their memory. Call it beside the node's thread.</summary>
     /// <exception cref="SqlException">They could not be read or encoded.</exception>
@@ -44,10 +45,9 @@ internal sealed class FetchedRows
         return bytes;
     }
 
-    /// <summary>Returns and removes the encoded rows. With the last ones, the FETCH has succeeded. Call it on the node's thread.</summary>
-    public SqlResult TakePiece()
-    {
-        _cursor.HasFailed = HasMore;
-        return _empty with { Encoded = _rows.TakePiece().Encoded };
-    }
+    /// <summary>Returns and removes the encoded rows.</summary>
+    public SqlResult TakePiece() => _empty with { Encoded = _rows.TakePiece().Encoded };
+
+    /// <summary>Records that the connection gets the last piece, so that the cursor can continue. Call it on the node's thread.</summary>
+    public void Complete() => _cursor.HasFailed = false;
 }

@@ -32,6 +32,8 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
 
     private SqlBlock Block => State.Block;
 
+    private bool IsInLastTransaction => batch.Session is { Block: not null, Link.IsInLastTransaction: true };
+
     private bool HasStatement => !_results.HasEnded && !_at.IsAtEnd;
 
     /// <summary>Returns the next action; null when the batch has ended.</summary>
@@ -190,6 +192,11 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
             return new SessionAction.Parse(_at.Command.Text);
         }
 
+        if (State.Session.Block is null && IsInLastTransaction)
+        {
+            return Pause();
+        }
+
         State.Enter(_at.Statement, nowUnixMs);
         return _at.Statement switch
         {
@@ -343,6 +350,11 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         if (!definition.Changes || _at.HasCommittedBefore)
         {
             return define;
+        }
+
+        if (IsInLastTransaction)
+        {
+            throw BlockErrors.TokenHasExpired(definition);
         }
 
         // The default lets released migrations run. A connection that has set it asks for all or nothing.

@@ -53,7 +53,8 @@ internal sealed class Descriptions(SqlServices sql)
             {
                 [SessionStatement.Execute execute] => PreparedStatements.Find(request.Session, execute)?.Description,
                 [SessionStatement.Fetch { IsMove: false } fetch]
-                    when request.Session.Link!.Cursors?.ColumnsOf(fetch.Cursor) is { } columns => new([], columns, ReturnsRows: true),
+                    when request.Session.Link!.Cursors?.ColumnsOf(fetch.Cursor) is { } columns =>
+                    new([], columns, ReturnsRows: true) { IsFetch = true },
                 _ => null,
             };
         }
@@ -92,6 +93,7 @@ internal sealed class Descriptions(SqlServices sql)
             ShowStatement show => Of(await sql.DefineAsync(RequestOf([]), show with { Database = null })),
             QueryStatement { Cursor: not null } => await OfQueryAsync() with { Columns = [], ReturnsRows = false },
             QueryStatement or ExplainStatement => await OfQueryAsync(),
+            SessionStatement.Fetch { IsMove: false } => Of(new([], [])) with { IsFetch = true },
             _ => Of(new([], [])),
         };
 

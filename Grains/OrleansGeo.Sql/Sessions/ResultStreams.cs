@@ -91,6 +91,11 @@ internal sealed class ResultStreams(SqlServices sql)
             var limit = TimeSpan.FromTicks(Math.Clamp(stream.TimeLeft.Ticks, 0, remaining.Ticks));
             var (piece, error) = await stream.Piece.Task.WaitAsync(limit, time, scope.Cancellation);
             stream.TimeLeft -= time.GetElapsedTime(began);
+            if (error is null && !LargeResult.HasRest(piece!))
+            {
+                stream.OnLastPiece?.Invoke();
+            }
+
             return error is null ? scope.Ok(piece!) : scope.Fail<SqlResult>(SqlErrors.WithState(error));
         }
         catch (Exception late) when (late is TimeoutException or OperationCanceledException)
@@ -136,7 +141,7 @@ internal sealed class ResultStreams(SqlServices sql)
                 await sql.Core.Host.ScanBesideAsync(rows.Advance);
             }
 
-            last = (rows.TakePiece(), null);
+            (last, stream.OnLastPiece) = ((rows.TakePiece(), null), rows.Complete);
         }
         catch (Exception failure) when (SqlErrors.OfFailure(failure, "") is { } error)
         {
@@ -194,6 +199,9 @@ internal sealed class ResultStreams(SqlServices sql)
         public SharedLimit.Share Share => share;
 
         public StreamedBlock? Block { get; init; }
+
+        /// <summary>Called if the connection gets the last piece. It may have stopped waiting for it.</summary>
+        public Action? OnLastPiece { get; set; }
 
         /// <summary>The rest of <c>statement_timeout</c>.</summary>
         public TimeSpan TimeLeft { get; set; }

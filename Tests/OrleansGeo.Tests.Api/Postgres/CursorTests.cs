@@ -106,12 +106,32 @@ public sealed class CursorTests(ShopCluster shop) : IClassFixture<ShopCluster>
     [InlineData("SELECT pg_advisory_lock(1)")]
     [InlineData("SELECT set_config('a.b', 'c', false)")]
     [InlineData("SELECT 1 FROM t FOR UPDATE SKIP LOCKED")]
+    [InlineData("SELECT * FROM (SELECT 1 FROM t FOR UPDATE SKIP LOCKED) free")]
+    [InlineData("WITH free AS (SELECT 1 FROM t FOR UPDATE SKIP LOCKED) TABLE free")]
+    [InlineData("SELECT 1 WHERE 1 IN (SELECT 1 FROM t FOR SHARE SKIP LOCKED)")]
     public async Task A_query_whose_effects_belong_to_each_FETCH_is_refused(string query)
     {
         await using var host = await PostgresHost.StartAsync(shop);
         await using var client = await host.ConnectAsync();
 
         Assert.Equal("ERROR 0A000, ready I", await client.Query($"BEGIN; DECLARE c CURSOR FOR {query}").ReadAsync());
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("CURSOR WITH HOLD", "0A000")]
+    [InlineData("SCROLL CURSOR", "0A000")]
+    [InlineData("INSENSITIVE CURSOR", "42P11")]
+    [InlineData("CURSOR", "55000")]
+    public async Task A_lock_in_a_subquery_restricts_a_cursor(string kind, string state)
+    {
+        var table = await shop.NewTableAsync();
+        await using var host = await PostgresHost.StartAsync(shop);
+        await using var client = await host.ConnectAsync();
+
+        client.Query($"BEGIN; DECLARE c {kind} FOR SELECT * FROM (SELECT id FROM {table} FOR UPDATE) locked; FETCH PRIOR c");
+
+        Assert.Contains($"ERROR {state}", await client.ReadAsync(), StringComparison.Ordinal);
     }
 
     private static async Task<int[]> NumbersAsync(RawClient client) =>

@@ -89,6 +89,30 @@ public sealed class PostgresCursorTests(ShopCluster shop, ReferenceServer server
     }
 
     [Fact]
+    public async Task A_prepared_FETCH_has_the_columns_of_the_present_cursor()
+    {
+        await _both.SendAsync(static client => client.Parse("FETCH c", "early").Sync());
+        await _both.QueryAsync($"DECLARE c CURSOR WITH HOLD FOR {Five}");
+        await _both.SendAsync(static client => client.Parse("FETCH c", "f").Describe('S', "f").Bind("f").Execute().Sync());
+        await _both.QueryAsync("CLOSE c", "DECLARE c CURSOR WITH HOLD FOR SELECT 'a' || n AS a, n FROM generate_series(1, 9) n");
+        await _both.SendAsync(static client => client.Bind("f").Describe('P').Execute().Bind("f").Execute().Sync());
+        await _both.SendAsync(static client => client.Bind("f").Describe('P').Bind("early").Describe('P').Sync());
+    }
+
+    [Fact]
+    public async Task A_FETCH_with_wrong_formats_does_not_move_its_cursor()
+    {
+        await _both.QueryAsync($"DECLARE c CURSOR WITH HOLD FOR {Five}");
+        foreach (var client in new[] { _both.Reference, _both.Own })
+        {
+            client.Parse("FETCH c").Message('B', "", "", (short)0, (short)0, (short)2, (short)0, (short)0).Execute().Sync();
+            Assert.Contains("ERROR 08P01", await client.ReadAsync(), StringComparison.Ordinal);
+        }
+
+        await _both.QueryAsync("FETCH c");
+    }
+
+    [Fact]
     public async Task The_extended_protocol_has_parameters_descriptions_and_the_portal_of_a_cursor()
     {
         const string Declare = "DECLARE c CURSOR FOR SELECT n FROM generate_series(1, 20) n WHERE n > $1";

@@ -103,6 +103,53 @@ public sealed class PostgresEncodingTests(ShopCluster shop, ReferenceServer serv
     }
 
     [Theory]
+    [InlineData("", "/* first */ SET client_encoding = WIN1251")]
+    [InlineData("", "/* a /* b */ SELECT */ SET NAMES 'WIN1251'")]
+    [InlineData("", "SELECT SET_CONFIG($1, $2, false)", "client_encoding", "WIN1251")]
+    [InlineData("PREPARE p AS SELECT set_config('client_encoding', 'WIN1251', false)", "EXECUTE p")]
+    [InlineData("BEGIN; SET LOCAL client_encoding = WIN1251", "COMMIT")]
+    [InlineData("BEGIN; SET client_encoding = WIN1251", "ROLLBACK")]
+    [InlineData("BEGIN; SAVEPOINT s; SET client_encoding = UTF8", "ROLLBACK TO s")]
+    [InlineData("SET client_encoding = WIN1251", "RESET ALL")]
+    [InlineData("SET client_encoding = UTF8", "DISCARD ALL")]
+    public async Task A_pipeline_reads_each_text_in_the_encoding_of_its_time(string before, string change, params string[] values)
+    {
+        Func<RawClient, RawClient>[] uses =
+        [
+            static client => client.Message('P', "", Bytes("SELECT ascii('é')"), (short)0).Bind().Execute().Sync(),
+            static client => client.Parse("SELECT ascii($1)").Message('B', "", "", (short)0, (short)1, 1, 'é', (short)0).Execute().Sync(),
+            static client => client.Message('Q', Bytes("SELECT ascii('é')")),
+        ];
+        await using var both = await OpenAsync("LATIN1");
+        foreach (var use in uses)
+        {
+            await both.QueryAsync("DISCARD ALL", before);
+            await both.SendAsync(client => use(client.Run(change, values)));
+            await both.QueryAsync(change == "ROLLBACK TO s" ? "ROLLBACK" : "");
+        }
+    }
+
+    [Fact]
+    public async Task A_change_closes_a_portal_whose_binary_text_is_not_read_yet()
+    {
+        await using var both = await OpenAsync("LATIN1");
+        both.Own.Run("BEGIN").Parse("SELECT ascii($1)").Bind("", "p", new byte[] { 0xE9 }).Run("SET NAMES 'WIN1251'").Execute("p").Sync();
+
+        Assert.EndsWith("SET, ERROR 34000, ready E", await both.Own.ReadAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Texts_beyond_ASCII_do_not_divide_a_pipeline_of_queries()
+    {
+        await using var host = await PostgresHost.StartAsync(shop);
+        await using var client = await host.ConnectAsync();
+
+        await client.Run("BEGIN").Run("-- tag\nSELECT 'é' AS names").Run("/* tag */ SELECT $1", "é").Run("SELECT 'é'").Sync().ReadAsync();
+
+        Assert.Single(host.Requests);
+    }
+
+    [Theory]
     [InlineData("LATIN1", "", "é\t\\303\\251\n")]
     [InlineData("LATIN1", "(FORMAT csv, HEADER, ENCODING 'win1251')", "a,b\n\"é,\",ÿ\n")]
     [InlineData("UTF8", "(ENCODING 'latin-2')", "±\tb\n")]

@@ -269,14 +269,47 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
         await using var slow = await SignInAsync(host, token);
         await prompt.Query("BEGIN").ReadAsync();
         await slow.Query("BEGIN").ReadAsync();
+        await using var withoutNode = await SignInAsync(host, token);
+        await withoutNode.Query("BEGIN").ReadAsync();
+        host.Requests.Last().Options.Link!.Pid = 0;
 
         clock.Advance(TimeSpan.FromMinutes(10));
+        Assert.Equal("FATAL 28P01, closed", await withoutNode.Query("COMMIT").ReadAsync());
         Assert.Equal("parsed, parameters, columns a:23, ready T", await prompt.Parse("SELECT 1 a").Describe('S').Sync().ReadAsync());
         Assert.Equal("COMMIT, ready I", await prompt.Query("COMMIT").ReadAsync());
         Assert.Equal("FATAL 28P01, closed", await prompt.Query("BEGIN").ReadAsync());
 
         clock.Advance(TimeSpan.FromMinutes(2));
         Assert.Equal("FATAL 28P01, closed", await slow.Query("COMMIT").ReadAsync());
+    }
+
+    [Theory]
+    [Long]
+    [InlineData(true, "COMMIT; DROP TABLE #; BEGIN", "COMMIT, FATAL 28P01, closed")]
+    [InlineData(true, "ROLLBACK; BEGIN", "ROLLBACK, FATAL 28P01, closed")]
+    [InlineData(true, "INSERT INTO # VALUES (1); END; TABLE #", "INSERT 0 1, COMMIT, FATAL 28P01, closed")]
+    [InlineData(false, "COMMIT; DROP TABLE #; BEGIN", "COMMIT, parsed, bound, FATAL 28P01, closed")]
+    [InlineData(true, "COMMIT AND CHAIN", "ERROR 0A000, ready E")]
+    [InlineData(true, "SET autocommit_before_ddl = on; DROP TABLE #", "SET, ERROR 28P01, ready E")]
+    public async Task Expired_token_runs_nothing_after_its_transaction(bool isSimple, string text, string end)
+    {
+        var (clock, table) = (new HandClock(), await shop.NewTableAsync());
+        await using var issuer = await LoopbackIssuer.StartAsync(clock);
+        await using var host = await PostgresHost.StartAsync(
+            shop,
+            services => new SecuritySettings { Tokens = TokenHost.SettingsOf(issuer) }.AddTo(services.AddSingleton<TimeProvider>(clock)),
+            _authority.Issue("sql"));
+        var token = issuer.Token($$"""{"grants":["admin:shop"],"exp":{{clock.GetUtcNow().AddMinutes(1).ToUnixTimeSeconds()}}}""");
+        await using var client = await SignInAsync(host, token);
+        await client.Query("BEGIN").ReadAsync();
+        clock.Advance(TimeSpan.FromMinutes(10));
+
+        text = text.Replace("#", table, StringComparison.Ordinal);
+        var sent = isSimple ? client.Query(text) : text.Split(';').Aggregate(client, static (all, one) => all.Run(one)).Sync();
+
+        Assert.EndsWith(end, await sent.ReadAsync(), StringComparison.Ordinal);
+        await using var other = await SignInAsync(host, issuer.Token("""{"grants":["read:shop"]}"""));
+        Assert.DoesNotContain("ERROR", await other.Query($"TABLE {table}").ReadAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -43,13 +43,33 @@ public sealed class LargeResultTests
     public void A_cursor_collects_a_large_result_from_the_node_of_its_block(string level, bool isOptimistic)
     {
         var connection = new SimSqlConnection(_story.Host.StoreOf(new(Europe))!, SqlHost.Database, isOptimistic);
-        connection.Session.Link!.Port = new FilesInMemory();
+        connection.Session.Link!.Port = new FileInMemory();
         var declare = "DECLARE c CURSOR FOR SELECT id, repeat('x', 3000) FROM items ORDER BY id";
         Assert.Equal("", _story.Send(connection, $"BEGIN ISOLATION LEVEL {level}; DELETE FROM items WHERE id > {Rows - 10}; {declare}"));
         Assert.Equal("", _story.Send(connection, $"DELETE FROM items WHERE id > {Rows - 20}"));
         _story.Host.RunFor(2_000);
 
         Assert.StartsWith($"{Rows - 10} xxx", _story.Send(connection, "FETCH LAST c; COMMIT"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_FETCH_that_is_cancelled_at_its_last_rows_ends_its_cursor()
+    {
+        using var cancellation = new CancellationTokenSource();
+        var connection = new SimSqlConnection(_story.Host.StoreOf(new(1))!, SqlHost.Database);
+        connection.Session.Link!.Port = new FileInMemory(onEnd: cancellation.Cancel);
+        _story.Send(connection, "DECLARE c CURSOR WITH HOLD FOR SELECT repeat('x', 100000) FROM generate_series(1, 200)");
+
+        var piece = SendPausing(connection, "FETCH ALL c", skipped: 0).Results.Single();
+        while (piece is { Encoded.Rest: [_, ..] rest })
+        {
+            piece = _story.Host.Ask(1, store => store.FetchSqlRowsAsync(SqlHost.Database, rest, false, SqlHost.Patient, cancellation.Token))
+                .Value;
+        }
+
+        _story.Host.RunFor(100);
+        Assert.Null(piece);
+        Assert.Equal("55000", _story.Send(connection, "FETCH c"));
     }
 
     [Fact]
@@ -228,12 +248,27 @@ public sealed class LargeResultTests
 
     private void Must(string text) => Ok(_story.Host.Query(1, text));
 
-    private sealed class FilesInMemory : ISqlCursorPort
+    private sealed class FileInMemory(Action? onEnd = null) : MemoryStream, ISqlCursorPort
     {
         public bool HasPortal(string name) => false;
 
-        public Stream CreateFile() => new MemoryStream();
+        public Stream CreateFile() => this;
 
-        public bool HasRoomFor(long bytes) => true;
+        public bool TryReserve(long bytes) => true;
+
+        public void Release(long bytes)
+        {
+        }
+
+        public override int Read(Span<byte> buffer)
+        {
+            var count = base.Read(buffer);
+            if (Position == Length)
+            {
+                onEnd?.Invoke();
+            }
+
+            return count;
+        }
     }
 }

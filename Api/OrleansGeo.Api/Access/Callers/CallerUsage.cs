@@ -53,6 +53,9 @@ internal sealed class CallerUsage(CallerLimits limits, TimeProvider time)
     /// <summary>Ends a request, and subtracts all bytes that were counted for it.</summary>
     public void End(CallerId caller, long bytes) => Add(caller, new(0, -1, -bytes));
 
+    /// <summary>Adds to the bytes that the cursors of a caller have in files, and returns their sum.</summary>
+    public long AddFileBytes(CallerId caller, long bytes) => Add(caller, new(0, 0, 0, bytes)).FileBytes;
+
     private GeoError? Check(CallerId caller, Used used) => used.Bytes <= limits.BytesMax ? null : Refusal(
         $"the running requests of {caller} use more than {limits.BytesMax >> 20} MiB of memory on this node, which is the limit for one "
         + "caller; wait until some end");
@@ -64,7 +67,9 @@ internal sealed class CallerUsage(CallerLimits limits, TimeProvider time)
         lock (_lock)
         {
             ref var used = ref CollectionsMarshal.GetValueRefOrAddDefault(_callers, caller, out _);
-            used = new(used.Connections + more.Connections, used.Requests + more.Requests, used.Bytes + more.Bytes);
+            used = new(
+                used.Connections + more.Connections, used.Requests + more.Requests, used.Bytes + more.Bytes,
+                used.FileBytes + more.FileBytes);
             var now = used;
             if (now == default)
             {
@@ -75,5 +80,5 @@ internal sealed class CallerUsage(CallerLimits limits, TimeProvider time)
         }
     }
 
-    private readonly record struct Used(int Connections, int Requests, long Bytes);
+    private readonly record struct Used(int Connections, int Requests, long Bytes, long FileBytes = 0);
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using System.Text;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Postgres.Messages;
@@ -13,6 +14,7 @@ internal sealed class MessageReader(PipeReader input)
     private const int HeaderBytes = 1 + LengthBytes;
 
     private ReadOnlySequence<byte> _buffer;
+    private (byte Type, ReadOnlySequence<byte> Body) _last;
     private bool _hasBuffer;
     private bool _isCompleted;
 
@@ -87,8 +89,26 @@ internal sealed class MessageReader(PipeReader input)
             return null;
         }
 
-        var body = Take(HeaderBytes, length);
-        return FrontendParser.Read(header[0], body.IsSingleSegment ? body.FirstSpan : body.ToArray(), ClientEncoding);
+        _last = (header[0], Take(HeaderBytes, length));
+        return ReadLast();
+    }
+
+    /// <summary>Returns the last message in the present encoding. Call it before <see cref="FillAsync"/>.</summary>
+    public FrontendMessage ReadLast() =>
+        FrontendParser.Read(_last.Type, _last.Body.IsSingleSegment ? _last.Body.FirstSpan : _last.Body.ToArray(), ClientEncoding);
+
+    /// <summary>Returns whether the last message means the same in all encodings. Call it before <see cref="FillAsync"/>.</summary>
+    public bool IsLastAscii()
+    {
+        foreach (var segment in _last.Body)
+        {
+            if (!Ascii.IsValid(segment.Span))
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     // Returns the length of the content.
