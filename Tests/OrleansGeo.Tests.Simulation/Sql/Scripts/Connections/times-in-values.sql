@@ -17,8 +17,8 @@ SELECT e::text, row_to_json(e) FROM events e ORDER BY id;
 > e: text | row_to_json: json
 > (1,"31.03.2024 01:30:00 CET",02.01.2024,P1DT2H) | {"id":1,"at":"2024-03-31T01:30:00+01:00","day":"2024-01-02","took":"P1DT2H"}
 > (2,"31.03.2024 03:30:00 CEST",03.02.2024,PT-3M) | {"id":2,"at":"2024-03-31T03:30:00+02:00","day":"2024-02-03","took":"PT-3M"}
-SELECT e FROM events e ORDER BY id;
-> e:
+SELECT ROW(e.*) FROM events e ORDER BY id;
+> row: record
 > (1,"31.03.2024 01:30:00 CET",02.01.2024,P1DT2H)
 > (2,"31.03.2024 03:30:00 CEST",03.02.2024,PT-3M)
 SELECT json_agg(at ORDER BY id), json_object_agg(at, took ORDER BY id), jsonb_agg(e ORDER BY id) FROM events e;
