@@ -20,23 +20,11 @@ var output = new DirectoryInfo(AppContext.BaseDirectory);
 var tests = output.Parent!.Parent!.Parent!.Parent!;
 var projects = tests.EnumerateDirectories(Selection.ProjectPrefix + "*").SelectMany(static folder => folder.EnumerateFiles("*.csproj"))
     .Select(static file => Path.GetFileNameWithoutExtension(file.Name));
-var all = new List<ProjectResults>();
-foreach (var project in selection.Projects(projects))
+var lanes = selection.Projects(projects).GroupBy(selection.RunsBeside).Select(lane => RunInOrderAsync(lane, isBeside: lane.Key));
+var all = (await Task.WhenAll(lanes)).SelectMany(static lane => lane).ToList();
+if (stop.IsCancellationRequested)
 {
-    var (results, began) = (new ProjectResults(Console.WriteLine), Stopwatch.GetTimestamp());
-    var assembly = Path.Combine(tests.FullName, project, "bin", output.Parent.Name, output.Name, $"{project}.dll");
-    var code = await TestProcess.RunAsync(assembly, selection.Filter(project), results, stop.Token);
-    if (stop.IsCancellationRequested)
-    {
-        return ExitInterrupted;
-    }
-
-    results.End(project, code, selection.NeedsTestsIn(project));
-    if (results.Times.Count + results.Failures.Count > 0)
-    {
-        all.Add(results);
-        Console.WriteLine($"{project}: {Summary.Counts([results])} in {Stopwatch.GetElapsedTime(began).TotalSeconds:F0} s");
-    }
+    return ExitInterrupted;
 }
 
 if (all.Count == 0)
@@ -47,6 +35,30 @@ if (all.Count == 0)
 
 Console.WriteLine(string.Join('\n', Summary.Lines(all)));
 return all.Any(static results => results.Failures.Count > 0) ? ExitFailed : 0;
+
+async Task<List<ProjectResults>> RunInOrderAsync(IEnumerable<string> lane, bool isBeside)
+{
+    var ended = new List<ProjectResults>();
+    foreach (var project in lane)
+    {
+        var (results, began) = (new ProjectResults(Console.WriteLine), Stopwatch.GetTimestamp());
+        var assembly = Path.Combine(tests.FullName, project, "bin", output.Parent.Name, output.Name, $"{project}.dll");
+        var code = await TestProcess.RunAsync(assembly, selection.Filter(project), isBeside, results, stop.Token);
+        if (stop.IsCancellationRequested)
+        {
+            break;
+        }
+
+        results.End(project, code, selection.NeedsTestsIn(project));
+        if (results.Times.Count + results.Failures.Count > 0)
+        {
+            ended.Add(results);
+            Console.WriteLine($"{project}: {Summary.Counts([results])} in {Stopwatch.GetElapsedTime(began).TotalSeconds:F0} s");
+        }
+    }
+
+    return ended;
+}
 
 void Stop(PosixSignalContext signal)
 {

@@ -39,6 +39,11 @@ internal sealed record Selection(Tiers Tiers, string? Name)
         .OrderBy(static project => Array.IndexOf(s_slow, project[ProjectPrefix.Length..]))
         .ThenBy(static project => project, StringComparer.Ordinal);
 
+    /// <summary>
+    /// True if a project runs beside all others. They leave a fifth of two cores unused, and the simulations do not depend on real time.
+    /// </summary>
+    public bool RunsBeside(string project) => this == new Selection(Tiers.Default, null) && project == ProjectPrefix + "Simulation";
+
     /// <summary>True if a project must have a selected test.</summary>
     public bool NeedsTestsIn(string project) => Name is null && Tiers.HasFlag(TierOfProject(project));
 

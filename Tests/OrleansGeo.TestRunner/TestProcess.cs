@@ -8,15 +8,20 @@ internal static class TestProcess
     // Linux may divide the processor among sessions before it looks at the priority of a process. So the session gets that priority too.
     private const string StartInSession = """nice 2>/dev/null >/proc/self/autogroup; exec env --default-signal=INT "$@" """;
 
+    // It still gets a quarter of a busy processor, so no test reaches its time limit.
+    private const string LowPriority = "5";
+
     private static readonly TimeSpan s_progressPeriod = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Runs the tests to their end, or until <paramref name="stop"/> interrupts them, and returns the exit code.</summary>
-    public static async Task<int> RunAsync(string assembly, IEnumerable<string> filter, ProjectResults results, CancellationToken stop)
+    public static async Task<int> RunAsync(
+        string assembly, IEnumerable<string> filter, bool hasLowPriority, ProjectResults results, CancellationToken stop)
     {
         // In a session of its own, the process gets Ctrl-C once, from here. After a second one, xunit would leave the servers running.
         string[] tests = ["dotnet", "exec", assembly, "-noLogo", "-noColor", "-reporter", "json", .. filter];
-        using var process = Process.Start(new ProcessStartInfo("setsid", ["bash", "-c", StartInSession, "bash", .. tests])
+        string[] session = ["nice", "-n", hasLowPriority ? LowPriority : "0", "bash", "-c", StartInSession, "bash", .. tests];
+        using var process = Process.Start(new ProcessStartInfo("setsid", session)
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

@@ -32,6 +32,17 @@ public sealed class RunnerTests
     }
 
     [Theory]
+    [InlineData("", "Simulation")]
+    [InlineData("all", "")]
+    [InlineData("default Tls", "")]
+    public void Only_the_simulations_of_the_whole_default_tier_run_beside_other_projects(string words, string beside)
+    {
+        var selection = Selection.Parse(words.Split(' ', StringSplitOptions.RemoveEmptyEntries))!;
+        var projects = selection.Projects(["OrleansGeo.Tests.Api", "OrleansGeo.Tests.Simulation"]).Where(selection.RunsBeside);
+        Assert.Equal(beside, string.Join(' ', projects.Select(static project => project.Split('.')[^1])));
+    }
+
+    [Theory]
     [InlineData(0, "1 passed, 0 failed, 0 skipped", Started, "noise" + Passed, Ended, Finished)]
     [InlineData(1, "0 passed, 1 failed, 0 skipped", Started, Failed, Ended, Finished)]
     [InlineData(1, "1 passed, 1 failed, 0 skipped", Started, Passed, Ended, FixtureFailed, Finished)]
