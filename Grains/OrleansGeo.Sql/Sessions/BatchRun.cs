@@ -72,7 +72,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             _machine.State.Start(database?.Spec.SessionDefaults ?? SqlSession.NoSettings);
             return refusal is null && SessionSettings.VersionNeedOf(_machine.State.Changed) is { } need
                 && await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, need, "sql") is { } early
-                    ? SqlErrors.WithState(early, SqlStates.WrongObjectState)
+                    ? SqlErrors.OfVersion(early)
                     : refusal;
         }
         catch (SqlException failure)
@@ -122,7 +122,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             _advisory ??= NewAdvisory();
         }
 
-        var outcomes = early is not null ? new([], SqlErrors.WithState(early, SqlStates.WrongObjectState))
+        var outcomes = early is not null ? new([], SqlErrors.OfVersion(early))
             : await (_advisory?.RunAsync(run, Transaction) ?? Transaction.RunAsync(run));
         for (var i = 0; i < (outcomes.IsPaused ? outcomes.Results.Length : run.Queries.Length); i++)
         {
@@ -207,7 +207,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     {
         if (await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, "a block has AS OF SYSTEM TIME", "sql") is { } early)
         {
-            throw new StoreFailedException(SqlErrors.WithState(early, SqlStates.WrongObjectState));
+            throw new StoreFailedException(SqlErrors.OfVersion(early));
         }
 
         if (find.Statement is SessionStatement.SetModes { ImportsSnapshot: true, Modes.AsOfSystemTime: LiteralSyntax id })
