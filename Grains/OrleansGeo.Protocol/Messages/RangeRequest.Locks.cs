@@ -73,6 +73,10 @@ internal abstract partial record RangeOperation
         /// <summary>The moment until which the sender knows that no other transaction has taken them.</summary>
         [Since(3)]
         internal LockGrant? Until { get; init; }
+
+        /// <summary>True if another such message follows for the range of <see cref="Until"/>.</summary>
+        [Since(3)]
+        internal bool HasMore { get; init; }
     }
 
     /// <summary>

@@ -123,7 +123,7 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
 
         if (replica.MayServe())
         {
-            return false;
+            return replica.Locks.MustAwaitHandover(caller, operation);
         }
 
         if (replica.GlobalReads.TryServe(caller, operation))

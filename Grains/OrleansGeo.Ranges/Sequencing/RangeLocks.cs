@@ -15,11 +15,18 @@ internal sealed class RangeLocks(Node node, RangeReplica replica)
     /// <summary>Test builds only: a leader does not tell its followers that it has dropped locks.</summary>
     public const string BugDropsSilently = "locks.drops-silently";
 
+    /// <summary>Test builds only: a new leaseholder grants rows before all locks of its predecessor have arrived.</summary>
+    public const string BugGrantsDuringHandover = "locks.grants-during-handover";
+
+    // The predecessor may fail before its last message.
+    private const long HandoverPauseMaxMicros = 1_000_000;
+
     private LockHistory _history = LockHistory.Empty;
+    private MonoTime? _awaitsLocksUntil;
     private long _loggedDrops;
     private Term _loggingIn;
 
-    /// <summary>True if one message hands over all its locks. Locks that arrive after the lease may count as lost.</summary>
+    /// <summary>True if one message hands over all its locks. Otherwise writers wait for the handover.</summary>
     public bool AreFew => Locks.FitOneStep(replica.Descriptor!.Span);
 
     private RowLocks Locks => node.IncomingRequests.RowLocks;
@@ -68,15 +75,32 @@ internal sealed class RangeLocks(Node node, RangeReplica replica)
             _loggingIn = replica.Core.Term;
         }
 
-        if (replica.Sequencer.Parked.HasRoom)
+        Park(caller, request);
+        return true;
+    }
+
+    /// <summary>Notes a message of a handover to this node.</summary>
+    public void NoteAdopted(bool hasMore)
+    {
+        var wasAwaited = _awaitsLocksUntil is not null;
+        _awaitsLocksUntil = hasMore && !PlantedBug.Is(BugGrantsDuringHandover) ? node.Clock.Mono().AddMicros(HandoverPauseMaxMicros) : null;
+        if (wasAwaited && !hasMore)
         {
-            replica.Sequencer.Parked.Add(caller, request);
+            node.Timers.At(
+                node.Clock.Mono().AddMicros(1), () => node.Enter(replica, 0, static (replica, _) => replica.Sequencer.Parked.Serve()));
         }
-        else
+    }
+
+    /// <summary>True if the request must wait, because it could take a row whose lock is still on its way. It then starts again.</summary>
+    public bool MustAwaitHandover(Caller caller, RangeOperation request)
+    {
+        if (_awaitsLocksUntil is not { } until || node.Clock.Mono() >= until
+            || request is not (RangeOperation.LockRows or RangeOperation.Write or RangeOperation.WriteIntents or RangeOperation.CheckLocks))
         {
-            node.Reply(caller, new RangeOutcome.Overloaded("requests waiting for row locks"));
+            return false;
         }
 
+        Park(caller, request);
         return true;
     }
 
@@ -111,6 +135,18 @@ internal sealed class RangeLocks(Node node, RangeReplica replica)
         if (!replica.Requests.MustGoElsewhere(caller, check))
         {
             node.Reply(caller, replica.Requests.IfLeased(OutcomeOf(check)));
+        }
+    }
+
+    private void Park(Caller caller, RangeOperation request)
+    {
+        if (replica.Sequencer.Parked.HasRoom)
+        {
+            replica.Sequencer.Parked.Add(caller, request);
+        }
+        else
+        {
+            node.Reply(caller, new RangeOutcome.Overloaded("requests waiting for row locks"));
         }
     }
 

@@ -109,7 +109,7 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
     /// <summary>Sends the locks in a span to the next leaseholder. They also stay here, because the transfer may fail.</summary>
     public async Task HandOverAsync(KeySpan span, NodeId heir, LockHistory history, LockGrant now)
     {
-        var locks = new List<RowLock>();
+        var (locks, isAwaited) = (new List<RowLock>(), false);
         foreach (var holder in PlantedBug.Is(BugStayBehind) ? [] : _table.Holders.OrderBy(static one => one.Keys.Count).ToArray())
         {
             for (var from = span.Start; KeysOf(holder, new(from, span.End)) is [.., var last] keys; from = last.Successor)
@@ -117,18 +117,18 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
                 holder.Heirs = holder.Heirs.Add(heir);
                 locks.AddRange(keys.SelectMany(key => _table.EntriesOf(key).Where(entry => entry.Holder == holder)
                     .Select(entry => entry.ToLock(key) with { Grant = LockGrants.UnbrokenSince(key, entry, history) })));
-                if (locks.Count >= KeysPerStep && !await SendAsync())
+                if (locks.Count >= KeysPerStep && !await SendAsync(hasMore: true))
                 {
                     return;
                 }
             }
         }
 
-        _ = locks.Count > 0 && await SendAsync();
+        _ = (locks.Count > 0 || isAwaited) && await SendAsync(hasMore: false);
 
-        async Task<bool> SendAsync()
+        async Task<bool> SendAsync(bool hasMore)
         {
-            var adopt = new RangeOperation.AdoptLocks([.. locks]) { Until = now };
+            var adopt = new RangeOperation.AdoptLocks([.. locks]) { Until = now, HasMore = isAwaited = hasMore };
             locks.Clear();
             return (await CallAsync(heir, adopt)).Outcome is not null;
         }
@@ -199,6 +199,10 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
         }
 
         ScheduleCheck();
+        if (adopted.Until is { Range: var range } && node.Replicas.GetValueOrDefault(range) is { } heir)
+        {
+            heir.Locks.NoteAdopted(adopted.HasMore);
+        }
     }
 
     private Task<CallResult> CallAsync(NodeId to, RangeOperation operation) =>

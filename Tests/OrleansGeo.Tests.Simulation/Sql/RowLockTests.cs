@@ -236,6 +236,29 @@ public sealed class RowLockTests
         Assert.Equal("2", story.Finish(waiter).Text);
     }
 
+    [Theory]
+    [Long]
+    [InlineData("n + 1")]
+    [InlineData("2")]
+    [ShowsPlantedBug(RangeLocks.BugGrantsDuringHandover, "the writer has overtaken the lock", "n + 1")]
+    public void A_writer_waits_for_the_locks_that_arrive_after_the_lease(string value)
+    {
+        var story = new LockStory();
+        var (heir, node, messages) = (story.Followers[0], story.Followers[1], 0);
+        Ok(story.Host.Query(1, "INSERT INTO items (id, u, n) SELECT i, i, 0 FROM generate_series(5, 3000) i"));
+        var holder = story.Begin(node, ReadCommitted, "UPDATE items SET n = 1");
+        var waiter = story.StartWaiting(story.Connect(node), $"UPDATE items SET n = {value} WHERE id = 3000");
+        story.Host.Cluster.Net.Delays = message =>
+            message is RangeRequest { Operation: RangeOperation.AdoptLocks } && ++messages > 1 ? 800_000 : 0;
+
+        story.MoveLease(heir);
+        story.Host.RunFor(2_000);
+
+        Assert.False(waiter.IsCompleted, "the writer has overtaken the lock");
+        Assert.Equal(("", ""), (story.Send(holder, "COMMIT"), story.Finish(waiter).Text));
+        Assert.Equal("2", story.Host.Query(1, "SELECT n FROM items WHERE id = 3000").Text());
+    }
+
     [Fact]
     [Long]
     public void Locks_outlast_a_split()
