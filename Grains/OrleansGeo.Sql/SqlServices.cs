@@ -121,7 +121,7 @@ internal sealed class SqlServices
     public async ValueTask<bool> HasDraftsAsync(RequestState scope)
     {
         var refusal = await Core.RequireVersionAsync(scope, ClusterVersion.Third, "a transaction changes the schema", "sql");
-        return refusal is null || (refusal.Kind == GeoErrorKind.Unprocessable ? false : throw new StoreFailedException(refusal));
+        return refusal is null || (SqlErrors.AwaitsUpgrade(refusal) ? false : throw new StoreFailedException(refusal));
     }
 
     /// <summary>Returns null if all nodes understand the writes of SQL.</summary>

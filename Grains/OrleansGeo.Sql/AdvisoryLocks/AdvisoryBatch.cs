@@ -54,7 +54,13 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
             return new([], ending);
         }
 
-        if ((_core.Advisory.Find(_link) ?? await BeginAsync(run)) is not { } session)
+        if (_core.Advisory.Find(_link) is null && run.Queries is [{ Part.AdvisoryUse: AdvisoryUse.Takes }]
+            && await BeginAsync() is { } unread)
+        {
+            return new([], unread);
+        }
+
+        if (_core.Advisory.Find(_link) is not { } session)
         {
             return await transaction.RunAsync(run);
         }
@@ -149,16 +155,16 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
         }
     }
 
-    // Returns null if the statements take no lock, and until all nodes are upgraded.
-    private async ValueTask<AdvisorySession?> BeginAsync(SessionAction.Run run)
+    // Until all nodes are upgraded it begins no session, and the call of the function fails.
+    private async ValueTask<GeoError?> BeginAsync()
     {
-        if (run.Queries is not [{ Part.AdvisoryUse: AdvisoryUse.Takes }])
+        var error = await _core.RequireVersionAsync(scope, ClusterVersion.Third, "a statement takes an advisory lock", "sql");
+        if (error is null)
         {
-            return null;
+            _core.Advisory.Add(_link, request.Database);
         }
 
-        await _core.RequireVersionAsync(scope, ClusterVersion.Third, "a statement takes an advisory lock", "sql");
-        return _core.View.Version < ClusterVersion.Third ? null : _core.Advisory.Add(_link, request.Database);
+        return SqlErrors.AwaitsUpgrade(error) ? null : error;
     }
 
     // A terminated connection has little time for its last answers. Only its rollback waits.
