@@ -292,6 +292,13 @@ public sealed record TableInfo(
     [StoredSince(3)]
     internal long Successor { get; init; }
 
+    /// <summary>The commit of a new table whose rows were stored before it, and so have older versions; else zero.</summary>
+    [StoredSince(3)]
+    internal HlcTimestamp LoadedAt { get; init; }
+
+    /// <summary>No transaction may read its rows below this timestamp.</summary>
+    internal HlcTimestamp FilledAt => Lineage?.FilledAt ?? LoadedAt;
+
     /// <summary>The id that stays the same when the table is replaced.</summary>
     internal long Identity => Lineage?.Identity ?? Id;
 

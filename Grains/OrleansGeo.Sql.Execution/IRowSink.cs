@@ -10,8 +10,17 @@ namespace OrleansGeo.Sql.Execution;
 /// </summary>
 internal interface IRowSink
 {
+    /// <summary>The memory of the changes after which <see cref="TryWriteChunkAsync"/> is called again.</summary>
+    const long ChunkBytes = 8L << 20;
+
+    /// <summary>The number of changes after which it is.</summary>
+    int ChunkRows => int.MaxValue;
+
+    /// <summary>Offers the changes so far, with their memory. A sink that applies them returns true, and hides them from reads.</summary>
+    ValueTask<bool> TryWriteChunkAsync(IReadOnlyList<RowChange> changes, long bytes) => new(false);
+
     /// <summary>
-    /// Applies all changes of the statement. It is called once if there are any, after the last read, so a statement never sees them.
+    /// Applies all other changes. It is called once if there are any, after the last read, so a statement never sees them.
     /// No stored row is changed twice. A row may take a key or a unique value that another one gives up.
     /// </summary>
     /// <exception cref="SqlException">A constraint is violated.</exception>

@@ -51,6 +51,8 @@ internal sealed class PreparedQuery
         (SetsSequences, SequenceTables) = (Executes && bound.SetsSequences, bound.SequenceTables);
         Columns = _explain is null ? bound.Columns : [new(0, _explain.IsJson ? SqlType.Json : SqlType.Text, "QUERY PLAN")];
         (Sources, ChangesSequences) = (_explain is null ? bound.Sources : [null], Executes && bound.ChangesSequences);
+        WritesOnce = (_syntax, nodes.OfType<WriteNode>().ToList()) is (InsertSyntax, [InsertNode { Arbiters.IsEmpty: true }])
+            or (UpdateSyntax { From: null } or DeleteSyntax { Using: null }, [_]);
         Copy = query.Copy is not { } copy ? null
             : copy.IsFrom ? nodes.OfType<CopyNode>().Single().Layout : CopyBinder.LayoutOf(copy, Columns);
         Plan = options.Optimizes ? Optimizer.Optimize(bound, context.Times) : Optimizer.AddResultProjection(bound);
@@ -79,6 +81,9 @@ internal sealed class PreparedQuery
 
     /// <summary>The tables whose rows a run may change.</summary>
     public ImmutableArray<SqlTable> WrittenTables { get; }
+
+    /// <summary>True if it is one write that cannot meet a row twice, so that it need not remember the rows that it has changed.</summary>
+    public bool WritesOnce { get; }
 
     /// <summary>The tables whose sequences the statement uses.</summary>
     public ImmutableArray<SqlTable> SequenceTables { get; }
@@ -156,6 +161,7 @@ internal sealed class PreparedQuery
             var (compiled, rows) = (_compiled.Take(rowCounts), 0L);
             var (root, run) = compiled;
             run.Begin(_context, source, sink, host);
+            run.WritesOnce = WritesOnce;
             await using (run)
             {
                 await foreach (var batch in root.RunAsync(run.Root, Operator.AllRows))

@@ -15,6 +15,7 @@ internal sealed class MessageLoop : IDisposable
     private readonly PendingSteps _steps;
     private readonly ExtendedQueries _extended;
     private readonly CursorPortals _cursors;
+    private readonly int _copyPieceBytes;
     private PendingCopy? _copy;
     private bool _skipsToSync;
     private bool _isReady;
@@ -24,7 +25,7 @@ internal sealed class MessageLoop : IDisposable
         ImportFolder folder)
     {
         (_reader, _writer, _session, _caller) = (reader, writer, session, caller);
-        _steps = new(limits);
+        (_steps, _copyPieceBytes) = (new(limits), limits.CopyPieceBytes);
         _extended = new(_steps, session, writer);
         session.Link.Port = _cursors = new(_steps, _extended, session, writer, folder, caller, limits);
         session.OnEncoding += _ => _steps.FollowEncoding();
@@ -255,12 +256,33 @@ internal sealed class MessageLoop : IDisposable
     {
         var error = _session.Cancellation ?? message switch
         {
-            FrontendMessage.CopyData data => copy.Add(data.Bytes),
-            FrontendMessage.CopyDone or FrontendMessage.Sync or FrontendMessage.Flush => null,
+            FrontendMessage.CopyData or FrontendMessage.CopyDone or FrontendMessage.Sync or FrontendMessage.Flush => null,
             FrontendMessage.CopyFail fail => PostgresError.Of(PostgresError.QueryCanceled, $"COPY from stdin failed: {fail.Reason}"),
             _ => PostgresError.Of(PostgresError.ProtocolViolation, $"unexpected message {message.GetType().Name} during COPY from stdin"),
         };
-        return error is not null || message is FrontendMessage.CopyDone ? EndCopyAsync(copy, error) : default;
+        return error is not null || message is FrontendMessage.CopyDone ? EndCopyAsync(copy, error)
+            : message is FrontendMessage.CopyData data && copy.Add(data.Bytes, _copyPieceBytes) is var taken && taken < data.Bytes.Length
+                ? SendPiecesAsync(copy, data.Bytes.AsMemory(taken))
+            : default;
+    }
+
+    private async ValueTask SendPiecesAsync(PendingCopy copy, ReadOnlyMemory<byte> rest)
+    {
+        if (!_session.IsBesideNode)
+        {
+            await EndCopyAsync(copy, PendingCopy.TooLarge);
+            return;
+        }
+
+        for (; !rest.IsEmpty; rest = rest[copy.Add(rest.Span, _copyPieceBytes)..])
+        {
+            if ((await _session.ExecuteAsync([copy.Take(hasMore: true)], endsImplicitBlock: false)).Error is { } error)
+            {
+                await FollowAsync(_extended.Failed(error));
+                await (copy.Portal is null ? ReadyAsync() : default);
+                return;
+            }
+        }
     }
 
     private async ValueTask EndCopyAsync(PendingCopy copy, GeoError? error)
@@ -268,11 +290,12 @@ internal sealed class MessageLoop : IDisposable
         _copy = null;
         if (copy.Portal is { } portal)
         {
-            await FollowAsync(error is null ? await _extended.FinishCopyAsync(portal, copy.Finish()) : await _extended.RefuseAsync(error));
+            await FollowAsync(
+                error is null ? await _extended.FinishCopyAsync(portal, copy.Take(hasMore: false)) : await _extended.RefuseAsync(error));
         }
         else if (error is null)
         {
-            await ExecuteSimpleAsync(copy.Finish());
+            await ExecuteSimpleAsync(copy.Take(hasMore: false));
         }
         else
         {

@@ -3,42 +3,43 @@ using OrleansGeo.Sql;
 
 namespace OrleansGeo.Api.Postgres;
 
-/// <summary>A COPY FROM STDIN that collects its data.</summary>
+/// <summary>A COPY FROM STDIN that collects its data: all of it, or one piece after the other.</summary>
 /// <param name="command">The command that continues with the COPY.</param>
 /// <param name="portal">Its portal; null for a simple query.</param>
 internal sealed class PendingCopy(SqlCommand command, Portal? portal)
 {
     private byte[] _data = [];
+    private int _pieces;
+
+    /// <summary>The error for a port that cannot send pieces, because its node is in another process.</summary>
+    public static GeoError TooLarge { get; } = PostgresError.Of(
+        PostgresError.LimitExceeded,
+        $"a COPY through a server without a node can have {SqlCopyData.BytesMax >> 20} MiB of data; connect to a node, or divide it");
 
     public Portal? Portal => portal;
 
     public int Bytes { get; private set; }
 
-    /// <summary>Adds data. Returns an error if there is too much.</summary>
-    public GeoError? Add(ReadOnlySpan<byte> data)
+    /// <summary>Adds data, up to the size of a piece. Returns the number of bytes that it has taken.</summary>
+    public int Add(ReadOnlySpan<byte> data, int pieceBytes)
     {
-        var length = Bytes + data.Length;
-        if (length > SqlCopyData.BytesMax)
+        var count = Math.Min(data.Length, pieceBytes - Bytes);
+        if (Bytes + count > _data.Length)
         {
-            return PostgresError.Of(
-                PostgresError.LimitExceeded,
-                $"a COPY can have {SqlCopyData.BytesMax >> 20} MiB of data; divide it, or load a file of any size with 'geo import'");
+            Array.Resize(ref _data, Math.Clamp(2 * _data.Length, Bytes + count, pieceBytes));
         }
 
-        if (length > _data.Length)
-        {
-            Array.Resize(ref _data, Math.Clamp(2 * _data.Length, length, SqlCopyData.BytesMax));
-        }
-
-        data.CopyTo(_data.AsSpan(Bytes));
-        Bytes = length;
-        return null;
+        data[..count].CopyTo(_data.AsSpan(Bytes));
+        Bytes += count;
+        return count;
     }
 
-    /// <summary>Returns the command with all data.</summary>
-    public SqlCommand Finish()
+    /// <summary>Returns the command with the data since the last call.</summary>
+    public SqlCommand Take(bool hasMore)
     {
         Array.Resize(ref _data, Bytes);
-        return command with { CopyData = new(ImmutableCollectionsMarshal.AsImmutableArray(_data)) };
+        var data = new SqlCopyData(ImmutableCollectionsMarshal.AsImmutableArray(_data)) { Piece = _pieces++, HasMore = hasMore };
+        (_data, Bytes) = ([], 0);
+        return command with { CopyData = data };
     }
 }

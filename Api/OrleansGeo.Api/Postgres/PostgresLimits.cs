@@ -27,6 +27,9 @@ internal sealed record PostgresLimits
     /// <summary>The maximum size of the prepared statements and portals of a connection, with their rows.</summary>
     public long PreparedBytesMax { get; init; } = 64L << 20;
 
+    /// <summary>The data of a COPY that is sent to the store at once. A longer COPY is a large write.</summary>
+    public int CopyPieceBytes { get; init; } = Sql.SqlCopyData.BytesMax;
+
     /// <summary>The part of the room for temporary files that the cursors of one caller may fill.</summary>
     public double CursorDiskShare { get; init; } = 0.25;
 

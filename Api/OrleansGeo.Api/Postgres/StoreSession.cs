@@ -29,6 +29,9 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
 
     public SqlSessionStatus Status => _session.Status;
 
+    /// <summary>True if its node is in this process, and so gets the properties of a batch that are not encoded.</summary>
+    public bool IsBesideNode => Link.Pid != 0;
+
     /// <summary>True while a transaction is open, with or without BEGIN.</summary>
     public bool HasBlock => _session.Block is not null;
 
@@ -57,7 +60,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     public async ValueTask<SqlBatchAnswer> ExecuteAsync(ImmutableArray<SqlCommand> commands, bool endsImplicitBlock)
     {
         // A node in another process does not see the link, so it would not stop at the end of the transaction.
-        Link.IsInLastTransaction = caller.CheckCredential(HasBlock && Link.Pid != 0);
+        Link.IsInLastTransaction = caller.CheckCredential(HasBlock && IsBesideNode);
         var refusal = caller.BeginRequest();
         try
         {

@@ -41,7 +41,7 @@ internal sealed partial record StepSqlBlock(string Database, ImmutableArray<SqlT
 [StoreOperation(105, StoreArea.Read, RightLevel.Read)]
 internal sealed partial record StepSqlBlockWithReads(
     string Database, ImmutableArray<SqlText> Statements, SqlStep Step, SqlReadSet? GlobalReads, bool MayStream, bool MayPause,
-    bool MayOutlastCall)
+    bool MayOutlastCall, SqlLargeWrite? Large)
     : DatabaseRequest<SqlStepAnswer>(Database)
 {
     public override bool Changes => Step.End == SqlStepEnd.Commit;

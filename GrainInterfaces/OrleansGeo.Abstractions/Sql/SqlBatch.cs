@@ -23,12 +23,22 @@ internal sealed record SqlCommand(string Text, ImmutableArray<Datum> Parameters,
     public SqlCopyData? CopyData { get; init; }
 }
 
-/// <summary>All bytes that a client has sent for a COPY.</summary>
+/// <summary>The bytes that a client has sent for a COPY. Only a connection in the process of its node can send them in pieces.</summary>
 [Encoded]
 internal sealed record SqlCopyData(ImmutableArray<byte> Bytes)
 {
     /// <summary>The maximum length.</summary>
     public const int BytesMax = 32 << 20;
+
+    /// <summary>The number of earlier pieces.</summary>
+    [NotEncoded]
+    public int Piece { get; init; }
+
+    /// <summary>True if another piece follows. The batch then pauses after this one.</summary>
+    [NotEncoded]
+    public bool HasMore { get; init; }
+
+    public bool IsPiece => Piece > 0 || HasMore;
 }
 
 /// <summary>Commands of a connection. They are executed in their order until one fails.</summary>

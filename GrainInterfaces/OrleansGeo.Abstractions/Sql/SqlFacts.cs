@@ -33,6 +33,9 @@ internal static class SqlFacts
     /// <summary>The number of statements from the beginning of the text whose changes stay, if there are any.</summary>
     public const string Completed = "completed";
 
+    /// <summary>Present if the transaction has ended because of the number or the size of its rows.</summary>
+    public const string Size = "size";
+
     /// <summary>Present if the error is recorded as the outcome of the request, so that no attempt with its key commits.</summary>
     public const string Recorded = "recorded";
 }

@@ -49,6 +49,20 @@ internal enum SqlStepEnd : byte
     Confirm,
 }
 
+/// <summary>Makes the only statement of a step a write that need not fit into memory.</summary>
+/// <param name="IsOptional">It fits, and is only faster this way.</param>
+/// <param name="CopyPiece">See <see cref="SqlCopyData.Piece"/>.</param>
+/// <param name="HasMore">See <see cref="SqlCopyData.HasMore"/>.</param>
+[Encoded]
+internal sealed record SqlLargeWrite(bool IsOptional, int CopyPiece, bool HasMore)
+{
+    /// <summary>The values that an earlier run of the statement has taken from sequences, in the form that its node has chosen.</summary>
+    public string Unused { get; init; } = "";
+
+    /// <summary>True if the step has only a piece of the data of a COPY.</summary>
+    public bool IsOfCopy => CopyPiece > 0 || HasMore;
+}
+
 /// <summary>One request to the open transaction of a block.</summary>
 /// <param name="Id">See <see cref="SqlBlockHandle.Id"/>.</param>
 /// <param name="Number">The number of steps that were sent before. The first one begins the transaction.</param>
@@ -87,10 +101,14 @@ internal sealed record SqlStep(ImmutableArray<byte> Id, int Number, int From, Sq
     public bool MayPause { get; init; }
 
     /// <summary>
-    /// True for a change of the schema, which may outlast the call. The same step is then sent again, until it has ended.
+    /// True for a change of the schema or a large write, which may outlast the call. The same step is then sent again, until it has ended.
     /// </summary>
     [NotEncoded]
     public bool MayOutlastCall { get; init; }
+
+    /// <summary>Null for an ordinary step.</summary>
+    [NotEncoded]
+    public SqlLargeWrite? Large { get; init; }
 }
 
 /// <summary>The answer to a step.</summary>

@@ -3,17 +3,25 @@ using System.Buffers.Binary;
 namespace OrleansGeo.Expressions;
 
 /// <summary>Reads the binary format of COPY. As in PostgreSQL the trailer may be missing, because some clients send none.</summary>
-internal sealed class BinaryCopyDecoder(CopyLayout layout, ReadOnlyMemory<byte> data, Recoder? recoder) : CopyDecoder(layout)
+internal sealed class BinaryCopyDecoder(CopyLayout layout, Recoder? recoder) : CopyDecoder(layout)
 {
     private const int IgnoredFlags = 0xFFFF;
 
-    private ReadOnlyMemory<byte> _rest = data;
+    private ReadOnlyMemory<byte> _rest;
+    private bool _hasMore;
     private long _row;
 
     protected override long Line => _row;
 
+    public override void Add(ReadOnlyMemory<byte> data, bool hasMore) => (_rest, _hasMore) = (Join(_rest.Span, data), hasMore);
+
     protected override bool TryRead(SqlValue[] row, EvaluationContext context)
     {
+        if (_hasMore && !HasWholeRow())
+        {
+            return false;
+        }
+
         if (++_row == 1)
         {
             SkipHeader();
@@ -48,6 +56,30 @@ internal sealed class BinaryCopyDecoder(CopyLayout layout, ReadOnlyMemory<byte> 
         (TypeKind.Json, false) when bytes[0] == JsonbBehavior.BinaryVersion => type.ReadBinary(bytes[1..], context),
         _ => type.ReadBinary(bytes, context),
     };
+
+    // The position after a value with its length; beyond the end if a part is missing.
+    private static long After(ReadOnlySpan<byte> bytes, long position) => position + sizeof(int)
+        + (position + sizeof(int) > bytes.Length ? 0 : Math.Max(0, BinaryPrimitives.ReadInt32BigEndian(bytes[(int)position..])));
+
+    // Also true for malformed data, whose error then need not wait. The trailer waits for the end, because nothing may follow it.
+    private bool HasWholeRow()
+    {
+        var bytes = _rest.Span;
+        var isHeaderWrong = _row == 0 && bytes.Length >= CopyLayout.Signature.Length && !bytes.StartsWith(CopyLayout.Signature);
+        var end = (_row == 0 ? After(bytes, CopyLayout.Signature.Length + sizeof(int)) : 0) + sizeof(short);
+        if (isHeaderWrong || end >= bytes.Length)
+        {
+            return isHeaderWrong;
+        }
+
+        var count = BinaryPrimitives.ReadInt16BigEndian(bytes[((int)end - sizeof(short))..]);
+        for (var i = 0; i < count && count == Columns.Length; i++)
+        {
+            end = After(bytes, end);
+        }
+
+        return end <= bytes.Length;
+    }
 
     private void SkipHeader()
     {

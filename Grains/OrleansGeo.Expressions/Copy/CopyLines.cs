@@ -7,13 +7,14 @@ namespace OrleansGeo.Expressions;
 /// Divides the text or CSV of a COPY into lines and fields, by PostgreSQL's rules: all lines must end like the first. Unlike PostgreSQL it
 /// drops no data after the marker <c>\.</c>, but refuses it.
 /// </summary>
-internal sealed class CopyLines(CopyOptions options, ReadOnlyMemory<byte> data)
+internal sealed class CopyLines(CopyOptions options)
 {
     private readonly bool _isCsv = options.Format == CopyFormat.Csv;
     private readonly byte[] _null = Encoding.UTF8.GetBytes(options.Null);
     private readonly byte[] _special =
         [(byte)options.Delimiter, .. "\r\n"u8, (byte)(options.Format == CopyFormat.Csv ? options.Quote : '\\')];
     private readonly ArrayBufferWriter<byte> _value = new();
+    private ReadOnlyMemory<byte> _data;
     private string? _lineEnd;
     private int _position;
     private int _lineStart;
@@ -21,15 +22,23 @@ internal sealed class CopyLines(CopyOptions options, ReadOnlyMemory<byte> data)
     /// <summary>The number of the line on which the last row begins, from 1; zero before the first.</summary>
     public long Line { get; private set; }
 
-    private ReadOnlySpan<byte> Rest => data.Span[_position..];
+    /// <summary>True if further data follows.</summary>
+    public bool HasMore { get; private set; }
 
-    /// <summary>Reads the fields of the next row, but at most one more than expected. Returns false at the end of the data.</summary>
+    private ReadOnlySpan<byte> Rest => _data.Span[_position..];
+
+    /// <summary>Takes more lines, after <see cref="TryRead"/> has returned false. A row may span several.</summary>
+    public void Add(ReadOnlyMemory<byte> lines, bool hasMore) =>
+        (_data, _position, _lineStart, HasMore) = (CopyDecoder.Join(Rest, lines), 0, 0, hasMore);
+
+    /// <summary>Reads the fields of the next row, but at most one more than expected. Returns false if no whole row is left.</summary>
     public bool TryRead(List<string?> fields, int expected)
     {
-        Line += Line == 0 ? 1 : data.Span[_lineStart.._position].Count((byte)(_lineEnd is "\r" ? '\r' : '\n'));
+        Line += Line == 0 ? 1 : _data.Span[_lineStart.._position].Count((byte)(_lineEnd is "\r" ? '\r' : '\n'));
         _lineStart = _position;
         if (Rest.IsEmpty || TakeEndMarker())
         {
+            _position = HasMore ? _lineStart : _position;
             return false;
         }
 
@@ -43,6 +52,12 @@ internal sealed class CopyLines(CopyOptions options, ReadOnlyMemory<byte> data)
             }
         }
         while (Take(options.Delimiter));
+
+        if (HasMore && Rest.IsEmpty)
+        {
+            _position = _lineStart;
+            return false;
+        }
 
         TakeLineEnd();
         return true;
@@ -92,7 +107,7 @@ internal sealed class CopyLines(CopyOptions options, ReadOnlyMemory<byte> data)
             if (!Take((char)_special[^1]))
             {
                 // The text for null is compared before escapes are replaced. In CSV it cannot have a quote.
-                return data.Span[start.._position].SequenceEqual(_null) ? null : WireReader.Text(_value.WrittenSpan);
+                return _data.Span[start.._position].SequenceEqual(_null) ? null : WireReader.Text(_value.WrittenSpan);
             }
 
             if (_isCsv)
@@ -118,7 +133,12 @@ internal sealed class CopyLines(CopyOptions options, ReadOnlyMemory<byte> data)
         while (true)
         {
             Append(Rest.IndexOfAny(quote, escape) is >= 0 and var plain ? plain
-                : throw CopyDecoder.Malformed("unterminated CSV quoted field"));
+                : HasMore ? Rest.Length : throw CopyDecoder.Malformed("unterminated CSV quoted field"));
+            if (Rest.IsEmpty)
+            {
+                return;
+            }
+
             if (Rest is [var first, var second, ..] && first == escape && (second == quote || second == escape))
             {
                 _position++;
@@ -139,7 +159,7 @@ internal sealed class CopyLines(CopyOptions options, ReadOnlyMemory<byte> data)
             return ReadDigits(radix: 8, countMax: 3);
         }
 
-        return data.Span[_position++] switch
+        return _data.Span[_position++] switch
         {
             (byte)'x' when Rest is [var digit, ..] && char.IsAsciiHexDigit((char)digit) => ReadDigits(radix: 16, countMax: 2),
             (byte)'.' => throw CopyDecoder.Malformed(@"the end-of-copy marker \. is not alone on its line"),

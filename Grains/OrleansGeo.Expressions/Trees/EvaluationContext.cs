@@ -37,8 +37,8 @@ internal sealed class EvaluationContext
     /// <summary>The indexes of the parameters that the caller has sent as arrays, ascending.</summary>
     public ImmutableArray<int> ArrayParameters { get; init; } = [];
 
-    /// <summary>The bytes that the client has sent for a COPY FROM.</summary>
-    public ReadOnlyMemory<byte> CopyData { get; init; }
+    /// <summary>Null unless the statement is a COPY FROM.</summary>
+    public CopyInput? CopyInput { get; set; }
 
     /// <summary>The result of now(), in microseconds since 1970.</summary>
     public long NowUnixMicroseconds

@@ -54,6 +54,8 @@ internal sealed record DeferredChecks
 
     private ImmutableDictionary<ForeignKeyName, bool> Modes { get; init; } = ImmutableDictionary<ForeignKeyName, bool>.Empty;
 
+    private ImmutableArray<ForeignKeyName> Postponed { get; init; } = [];
+
     private int NextOrder { get; init; }
 
     /// <summary>True if the new children of a key are not checked at once.</summary>
@@ -67,6 +69,9 @@ internal sealed record DeferredChecks
     public DeferredChecks WithMode(IEnumerable<ForeignKeyName>? keys, bool isDeferred) => keys is null
         ? this with { AreAllDeferred = isDeferred, Modes = Modes.Clear() }
         : this with { Modes = Modes.SetItems(keys.Select(key => KeyValuePair.Create(key, isDeferred))) };
+
+    /// <summary>Leaves out the checks of some keys, also if these are not deferrable. The caller must test all their rows later.</summary>
+    public DeferredChecks WithPostponed(IEnumerable<ForeignKeyName> keys) => this with { Postponed = [.. keys] };
 
     /// <summary>Moves the mode of a key to its new name, or with null forgets it.</summary>
     public DeferredChecks WithModeMoved(ForeignKeyName key, string? name) => !Modes.TryGetValue(key, out var mode) ? this
@@ -144,8 +149,8 @@ internal sealed record DeferredChecks
         });
     }
 
-    private bool IsDeferred(TableInfo table, ForeignKeySpec key) => key.IsDeferrable
-        && (Modes.TryGetValue(new(table.Identity, key.Name), out var mode) ? mode : AreAllDeferred ?? key.IsInitiallyDeferred);
+    private bool IsDeferred(TableInfo table, ForeignKeySpec key) => Postponed.Contains(new(table.Identity, key.Name)) || (key.IsDeferrable
+        && (Modes.TryGetValue(new(table.Identity, key.Name), out var mode) ? mode : AreAllDeferred ?? key.IsInitiallyDeferred));
 
     private PendingChecks? Find(TableInfo table, ForeignKeySpec key) => Pending.Find(one => one.Key.Is(table, key));
 

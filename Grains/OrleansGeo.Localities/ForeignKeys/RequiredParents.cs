@@ -49,6 +49,14 @@ internal sealed class RequiredParents
         }
     }
 
+    /// <summary>Removes some of the keys that were added after the first so many.</summary>
+    public void ForgetAfter(int count, Func<Key, bool> isForgotten)
+    {
+        Key[] kept = [.. _added.Skip(count).Where(key => !isForgotten(key))];
+        KeepFirst(count);
+        Array.ForEach(kept, key => Add(key, SeenFrom, SeenUntil));
+    }
+
     /// <summary>Returns the parents for one commit; null for none. The transaction itself decides about those that it writes.</summary>
     public RequiredParents? Besides(IEnumerable<Key> written)
     {

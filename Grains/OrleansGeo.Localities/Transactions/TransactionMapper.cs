@@ -292,6 +292,9 @@ internal static class TransactionRefusals
     /// <param name="alone">The error of the single write.</param>
     public static GeoError Write(int position, GeoError alone) => alone with { Field = $"writes[{position}]" };
 
+    /// <summary>True for an error of <see cref="TooLarge"/>.</summary>
+    public static bool IsTooLarge(GeoError error) => error.Code == TooLarge(bytes: 0).Code;
+
     /// <summary>The transaction writes more bytes than the limit.</summary>
     public static GeoError TooLarge(long bytes, int bytesMax = GeoLimits.TransactionBytesMax) => new(
         GeoErrorKind.TooLarge,

@@ -10,7 +10,7 @@ internal sealed record HeldTable(TableInfo? Before)
     /// <summary>True once no other request can write or read its newest rows.</summary>
     public bool IsExclusive { get; init; }
 
-    /// <summary>True for a new table that got the rows of the table that it replaces.</summary>
+    /// <summary>True for a new table that has stored rows: those of the table that it replaces, or of a large write.</summary>
     public bool IsFilled { get; init; }
 }
 
@@ -72,10 +72,13 @@ internal sealed class CatalogDraft : ICatalogDraft
     }
 
     /// <summary>
-    /// The definitions that a commit publishes, by the ids of their tables. A table that never existed for others is left out.
+    /// The definitions that a commit publishes, by the ids of their tables. A table that never existed for others is left out. The
+    /// publication completes their <see cref="TableInfo.LoadedAt"/>.
     /// </summary>
-    public ImmutableSortedDictionary<long, TableInfo> Result => Transaction.Definitions.RemoveRange(
-        Transaction.Definitions.Where(one => IsNew(one.Key) && DroppedTables.IsKeptName(one.Value.Spec.Name))
+    public ImmutableSortedDictionary<long, TableInfo> Result => Transaction.Definitions
+        .SetItems(Transaction.Definitions.Where(one => HoldOf(one.Key) is { IsFilled: true })
+            .Select(one => KeyValuePair.Create(one.Key, one.Value with { LoadedAt = SettledAt.Next })))
+        .RemoveRange(Transaction.Definitions.Where(one => IsNew(one.Key) && DroppedTables.IsKeptName(one.Value.Spec.Name))
             .Select(static one => one.Key));
 
     /// <summary>True if a commit changes the catalog.</summary>

@@ -18,6 +18,9 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
     /// <summary>Test builds only: a draft is published although another transaction has changed one of its schemas.</summary>
     public const string BugIgnoresSchemas = "drafts.ignores-changed-schemas";
 
+    /// <summary>Test builds only: the stored rows of a new table count as committed since their own timestamps.</summary>
+    public const string BugShowsLoadEarly = "drafts.shows-load-early";
+
     private readonly TableRecord[] _held = HeldTables.Of(view, draft);
 
     /// <summary>The timestamp of the rows of the draft; null if it has committed none.</summary>
@@ -132,12 +135,13 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
 
     private static IEnumerable<long> IdsOf(TableInfo table) => table.IndexStates.Select(static index => index.Id);
 
-    private static TableInfo Published(TableInfo record, TableInfo next, long[] added, HlcTimestamp now)
+    private TableInfo Published(TableInfo record, TableInfo next, long[] added, HlcTimestamp now)
     {
         // No request has used a new table, and its entries are as old as its rows.
         if (HeldTables.IsHidden(record))
         {
-            return next with { MinSchemaVersion = 0, Earlier = [] };
+            var isLoaded = next.LoadedAt != HlcTimestamp.Zero && !PlantedBug.Is(BugShowsLoadEarly);
+            return next with { MinSchemaVersion = 0, Earlier = [], LoadedAt = isLoaded ? RowsAt ?? now : HlcTimestamp.Zero };
         }
 
         var version = Math.Max(next.SchemaVersion, Math.Max(record.SchemaVersion, record.Hold!.Fence)) + 1;

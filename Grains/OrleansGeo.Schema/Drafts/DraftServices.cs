@@ -71,6 +71,26 @@ internal sealed class DraftServices
         }
     }
 
+    /// <summary>Stores sorted writes in tables that only their draft uses, as such a step. Returns the newest version.</summary>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="writes">Puts and inserts.</param>
+    /// <param name="taken">Receives the keys of the inserts that have found a value.</param>
+    public async Task<(HlcTimestamp Newest, GeoError? Error)> PutAsync(RequestState scope, KeyWrite[] writes, HashSet<Key>? taken)
+    {
+        var runs = new List<ReadOnlyMemory<KeyWrite>>();
+        for (var first = 0; first < writes.Length; first += runs[^1].Length)
+        {
+            runs.Add(writes.AsMemory(first, RunRules.CountFitting(writes.AsSpan(first), Key.Max)));
+        }
+
+        var results = await Step(scope).InParallelAsync(
+            runs, (part, run) => SortedRuns.PutAsync(_core, part, run, RunRules.Plain, taken, outlastsOutages: true));
+        var failure = Array.Find(results, static result => result.Failure is not null).Failure;
+        return (
+            results.Select(static result => result.Version).Append(HlcTimestamp.Zero).Max(),
+            failure is { } end ? Unfinished(end.Error, "the rows could not be stored") : null);
+    }
+
     /// <summary>Reads stored keys at a timestamp, as such a step.</summary>
     public Task<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> ReadAsync(RequestState scope, Key[] keys, HlcTimestamp at) =>
         RepeatAsync<Dictionary<Key, FoundValue>?>(scope, async step =>

@@ -31,7 +31,7 @@ internal sealed class CopyOperator(CopyLayout layout) : Operator
 {
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
-        var (decoder, batch) = (CopyDecoder.Create(layout, frame.Run.Context), new Batch());
+        var (decoder, batch) = ((frame.Run.Context.CopyInput ?? new(default)).Open(layout, frame.Run.Context), new Batch());
         while (decoder.Next(frame.Run.Context) is { } row)
         {
             batch.Add(row);

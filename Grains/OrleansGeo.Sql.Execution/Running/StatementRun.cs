@@ -34,7 +34,10 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
 
     public IRowSink Sink { get; private set; } = null!;
 
-    public PendingChanges Changes => _changes ??= new(limits.ChangedBytesMax);
+    public PendingChanges Changes => _changes ??= new(limits.ChangedBytesMax, WritesOnce);
+
+    /// <inheritdoc cref="PreparedQuery.WritesOnce"/>
+    public bool WritesOnce { get; set; }
 
     public MemoryBudget Memory { get; private set; } = null!;
 

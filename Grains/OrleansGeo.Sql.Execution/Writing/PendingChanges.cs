@@ -5,8 +5,12 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Execution;
 
-/// <summary>The changes of one run of a statement. They wait until its last read, so the statement never sees them.</summary>
-internal sealed class PendingChanges(long bytesMax)
+/// <summary>
+/// The changes of one run of a statement. They wait until its last read, so the statement never sees them, unless its sink takes chunks.
+/// </summary>
+/// <param name="bytesMax">The limit of their memory.</param>
+/// <param name="writesOnce">See <see cref="PreparedQuery.WritesOnce"/>.</param>
+internal sealed class PendingChanges(long bytesMax, bool writesOnce)
 {
     private const int ChangeBytes = 56;
     private const int LockedAtOnceMax = 128;
@@ -15,6 +19,10 @@ internal sealed class PendingChanges(long bytesMax)
     private readonly List<TableChanges> _tables = new(1);
     private List<(SqlTable Table, SqlValue Row)>? _locked;
     private ImmutableArray<SqlTable> _restarted = [];
+    private (int Count, long Bytes) _offered;
+
+    // The part of the memory that only the list of changes holds.
+    private long _listedBytes;
 
     /// <summary>The estimated memory.</summary>
     public long Bytes { get; private set; }
@@ -29,7 +37,9 @@ internal sealed class PendingChanges(long bytesMax)
     /// <param name="keys">The new row, at least in its unique keys. It is empty if nothing will look for them.</param>
     public void Update(SqlTable table, SqlValue row, ImmutableArray<int> columns, SqlValue[] values, SqlValue[] keys)
     {
-        Add(new RowChange.Update(table, row, columns, values), Mark(table, row) + MemoryBudget.BytesOf(values));
+        var bytes = MemoryBudget.BytesOf(values);
+        Add(new RowChange.Update(table, row, columns, values), Mark(table, row) + bytes);
+        _listedBytes += bytes;
         if (keys.Length > 0)
         {
             Reserve(MemoryBudget.BytesOf(keys));
@@ -55,6 +65,12 @@ internal sealed class PendingChanges(long bytesMax)
     /// <summary>Returns the inserted and the updated rows of a table. The list grows with later changes.</summary>
     public IReadOnlyList<SqlValue[]> NewRowsOf(SqlTable table) => Of(table).NewRows;
 
+    /// <summary>Calls <see cref="IRowSink.TryWriteChunkAsync"/> if enough changes have come since the last time.</summary>
+    public ValueTask OfferAsync(IRowSink sink) =>
+        _changes.Count - _offered.Count >= sink.ChunkRows || Bytes - _offered.Bytes >= IRowSink.ChunkBytes
+            ? OfferChunkAsync(sink)
+            : default;
+
     public async ValueTask ApplyAsync(IRowSink sink)
     {
         var locked = _locked?.GroupBy(static one => one.Table.Name).SelectMany(static table => table.Chunk(LockedAtOnceMax));
@@ -78,8 +94,21 @@ internal sealed class PendingChanges(long bytesMax)
         }
     }
 
+    private async ValueTask OfferChunkAsync(IRowSink sink)
+    {
+        if (await sink.TryWriteChunkAsync(_changes, Bytes))
+        {
+            _changes.Clear();
+            (Bytes, _listedBytes, _locked) = (writesOnce ? 0 : Bytes - _listedBytes, 0, null);
+            _tables.RemoveRange(0, writesOnce ? _tables.Count : 0);
+        }
+
+        _offered = (_changes.Count, Bytes);
+    }
+
     private void Add(RowChange change, long bytes)
     {
+        _listedBytes += ChangeBytes;
         Reserve(ChangeBytes + bytes);
         _changes.Add(change);
     }

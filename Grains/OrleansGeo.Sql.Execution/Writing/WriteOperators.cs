@@ -20,6 +20,7 @@ internal abstract class WriteOperator(Operator input) : Operator
                 }
 
                 await frame.Run.SpendAsync(StatementRun.RowWorkBytes + MemoryBudget.BytesOf(row));
+                await frame.Run.Changes.OfferAsync(frame.Run.Sink);
             }
 
             if (output.Count > 0)

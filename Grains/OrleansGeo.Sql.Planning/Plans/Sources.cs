@@ -78,7 +78,7 @@ internal sealed record ValuesNode(ImmutableArray<PlanColumn> Output, ImmutableAr
         this with { Rows = [.. Rows.Select(row => row.All(value => value is Constant) ? row : MapAll(row, expression))] };
 }
 
-/// <summary>Decodes <see cref="EvaluationContext.CopyData"/>.</summary>
+/// <summary>Decodes <see cref="EvaluationContext.CopyInput"/>.</summary>
 internal sealed record CopyNode(ImmutableArray<PlanColumn> Output, CopyLayout Layout) : PlanNode
 {
     public override ImmutableArray<PlanColumn> Columns => Output;

@@ -81,6 +81,11 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
             await TakeForStatementAsync(scope);
         }
 
+        if (!plan.Truncated.IsEmpty)
+        {
+            block.State.Truncated = block.State.Truncated.Union(plan.Truncated.Select(static table => table.Id));
+        }
+
         _pinned?.UnionWith(PinnableOf(sql.Core.View, plan.Tables, _timestamp!.Value));
         await (Queries is null ? Task.CompletedTask : BeginQueriesAsync(scope, plan, Queries));
     }
@@ -138,6 +143,17 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
 
         await (plan.Tables.Any(ReadsNewest) ? MoveQueriesAsync(scope, Queries, block.State.ReadAt ?? default) : Task.CompletedTask);
         return Queries.ReadAt;
+    }
+
+    /// <summary>Under snapshot isolation, takes a later snapshot. The queries so far must have the same results there.</summary>
+    /// <exception cref="StoreFailedException">They do not.</exception>
+    public async Task MoveUpAsync(RequestState scope, HlcTimestamp to)
+    {
+        if (Queries is not null)
+        {
+            await (IsDue ? TakeAsync(scope, isReadOnly: false) : Task.CompletedTask);
+            await MoveQueriesAsync(scope, Queries, to);
+        }
     }
 
     /// <summary>Notes that the running statement begins again.</summary>
@@ -203,7 +219,6 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
 
     private async Task BeginQueriesAsync(RequestState scope, PartPlan plan, OpenTransaction queries)
     {
-        block.State.Truncated = block.State.Truncated.Union(plan.Truncated.Select(static table => table.Id));
         var needed = plan.Tables.Where(table => !ReadsNewest(table)).Select(CompleteFrom)
             .Append(HasConflict ? sql.Core.Host.Clock : HlcTimestamp.Zero).Max();
         (queries.Draft, queries.Writes, HasConflict) = (block.State.Draft, block.State.Writes, false);
@@ -215,7 +230,7 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
 
     // The indexes of a draft do not yet say since when they have their entries.
     private HlcTimestamp CompleteFrom(TableInfo table) => HlcTimestamp.Later(
-        table.Lineage?.FilledAt ?? HlcTimestamp.Zero,
+        table.FilledAt,
         block.Draft is { } draft && !draft.IndexesAddedTo(table.Id).IsEmpty ? draft.SettledAt : HlcTimestamp.Zero);
 
     private async Task MoveQueriesAsync(RequestState scope, OpenTransaction queries, HlcTimestamp to)

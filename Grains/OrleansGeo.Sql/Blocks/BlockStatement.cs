@@ -27,11 +27,17 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     /// <inheritdoc cref="PartRequest.StatementBegan"/>
     public HlcTimestamp? Began { get; init; }
 
+    /// <inheritdoc cref="SqlStep.Large"/>
+    public SqlLargeWrite? Large { get; set; }
+
     /// <summary>The memory of the earlier results of the step.</summary>
     public long EarlierBytes { get; init; }
 
     /// <summary>The memory of its result.</summary>
     public long ResultBytes { get; private set; }
+
+    /// <summary>True if it has ended without any effect, and its connection will send it again as a large write.</summary>
+    public bool WillRunAgain { get; private set; }
 
     /// <inheritdoc cref="DraftRun.Changes"/>
     public ImmutableArray<AuditName> Changes => _code?.Changes ?? _definition?.Changes ?? [];
@@ -58,7 +64,9 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             }
 
             request = part.Statements[0] is QueryStatement { ExportsSnapshot: true } ? await WithSnapshotAsync(request) : request;
-            return (await RunQueryAsync(request), null);
+            var running = Large is { } large ? new(RunLargeAsync(request, large))
+                : Began is null ? RunQueryAsync(request) : RunWithinDefinitionAsync(request);
+            return (await running, null);
         }
         catch (Exception failure) when (SqlErrors.OfFailure(failure, text.Text) is { } error)
         {
@@ -84,10 +92,32 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         return statement switch
         {
             DoStatement code => (_code = new(sql, block, request)).RunAsync(code),
-            CreateTableAsStatement create => new TableFromQuery(sql, request, create).RunAsync(_definition, RunQueryAsync),
+            CreateTableAsStatement create => new TableFromQuery(sql, request, create).RunAsync(_definition, RunWithinDefinitionAsync),
             _ => _definition.RunAsync(statement),
         };
     }
+
+    // Its step has the time for a large write already.
+    private async ValueTask<SqlResult> RunWithinDefinitionAsync(PartRequest request)
+    {
+        try
+        {
+            return await RunQueryAsync(request);
+        }
+        catch (StoreFailedException failure) when (AsksForLargeWrite(request, failure.Error))
+        {
+            return await RunLargeAsync(request, LargeWriteRules.AskedBy(failure.Error)!);
+        }
+    }
+
+    private Task<SqlResult> RunLargeAsync(PartRequest request, SqlLargeWrite large) => new LargeStep(sql, block, request, (again, unused) =>
+    {
+        Large = large with { Unused = unused };
+        return RunQueryAsync(again);
+    }).RunAsync(large);
+
+    private bool AsksForLargeWrite(PartRequest request, GeoError error) =>
+        LargeWriteRules.AskedBy(error) is not null && LargeWriteRules.MayApply(sql.Core, text, request.Part);
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResult> RunQueryAsync(PartRequest request)
@@ -144,6 +174,16 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             catch (StoreFailedException failure)
             {
                 error = failure.Error;
+            }
+
+            // The statement will run again. Two blocks that still used its tables would wait for each other when they close them.
+            if (AsksForLargeWrite(request, error))
+            {
+                block.Snapshot.Queries?.Statement?.ForgetAll();
+                var conflict = await block.Locks.Transaction.RestartStatementAsync(scope);
+                block.State.Tables.KeepFirst(tables);
+                WillRunAgain = conflict is null && Large is null && _definition is null;
+                throw new StoreFailedException(conflict ?? error);
             }
 
             await (GatewayServices.IsOutdated(error) ? new BlockTables(sql, block, scope).AwaitOpenAsync() : Task.CompletedTask);
@@ -227,6 +267,11 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
 
         using var memory = sql.Memory.Open(scope);
         var run = new PartRun(sql.Core, sql.Rows, request, prepared, memory) { MayLeave = mayLeave && !plan.HasRegionalTable };
+        if (Large is { } large)
+        {
+            run.Taken.Import(large.Unused);
+        }
+
         try
         {
             return await ExecuteAsync(run);

@@ -56,7 +56,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
     public async Task ReachAsync(PartPlan plan)
     {
         scope.UseTablesOf(block.State);
-        var newest = plan.Tables.MaxBy(static table => table.Lineage?.FilledAt)!;
+        var newest = plan.Tables.MaxBy(static table => table.FilledAt)!;
         StepErrors.Require(await sql.Drafts.Reads.ReachAsync(scope, block.State, newest));
     }
 

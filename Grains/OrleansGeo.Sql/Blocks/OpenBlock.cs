@@ -74,7 +74,10 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
     public TransactionUse Use => field ??= new(sql.Core.TableUsage, database);
 
-    public TimeSpan IdleTimeout => IdleTimeoutOf(_settings);
+    /// <summary>Null unless a COPY waits for more data, which is no idle time for its client.</summary>
+    public OpenCopy? Copy { get; set; }
+
+    public TimeSpan IdleTimeout => Copy is null ? IdleTimeoutOf(_settings) : GeoLimits.IdleTimeoutMax;
 
     private HlcTimestamp NewestCommit => HlcTimestamp.Later(_committedAt, State.Nearby?.Kept.NewestShown ?? HlcTimestamp.Zero);
 
@@ -102,6 +105,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         }
 
         var (error, changes, isPaused) = (refusal ?? await CatchUpAsync(scope, request), ImmutableArray<AuditName>.Empty, false);
+        var runsAgain = false;
         for (var i = 0; i < request.Statements.Length && error is null && !isPaused; i++)
         {
             _settings = request.Statements[i].Connection?.Settings ?? _settings;
@@ -117,10 +121,11 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
                 MayLeave = mayLeave,
                 MayStream = request.Step.MayPause || (request.Step.MayStream && i == request.Statements.Length - 1),
                 EarlierBytes = bytes,
+                Large = request.Step.Large,
             };
             scope.Draft = Draft;
             (var result, error) = await statement.RunAsync(step.Parts?[i]);
-            (bytes, changes) = (bytes + statement.ResultBytes, changes.AddRange(statement.Changes));
+            (bytes, changes, runsAgain) = (bytes + statement.ResultBytes, changes.AddRange(statement.Changes), statement.WillRunAgain);
             if (result is not null)
             {
                 results.Add(result);
@@ -140,7 +145,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         }
 
         // The block can continue only at a savepoint, so other transactions need not wait for its client.
-        if (error is not null && State.Savepoints is [.., var last])
+        if (error is not null && State.Savepoints is [.., var last] && !runsAgain)
         {
             RollBackTo(last.Name);
         }
@@ -214,6 +219,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         }
 
         Draft?.UpdateTransaction();
+        Copy = null;
     }
 
     /// <summary>Called once, when the transaction has ended in any way and no step runs.</summary>
@@ -237,7 +243,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     }
 
     private SqlStepAnswer AnswerOf(SqlStep step, ImmutableArray<SqlResult> results, GeoError? error, ImmutableArray<AuditName> changes) =>
-        new(results, Draft is null ? error : BlockErrors.InDraft(error), IsOpen: step.Number > 0 || !IsEmpty)
+        new(results, Draft is null || step.Large is not null ? error : BlockErrors.InDraft(error), IsOpen: step.Number > 0 || !IsEmpty)
         {
             HasOnlyRead = State.Writes.Count == 0 && Draft is null && (Holder.Count == 0 || PlantedBug.Is(BugLocksCountAsReads)),
             ReadAt = State.ReadAt ?? HlcTimestamp.Zero,

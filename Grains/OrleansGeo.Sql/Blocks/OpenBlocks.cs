@@ -40,6 +40,7 @@ internal sealed class OpenBlocks(SqlServices sql)
                 MayStream = request.MayStream,
                 MayPause = request.MayPause,
                 MayOutlastCall = request.MayOutlastCall,
+                Large = request.Large,
             }));
 
     /// <summary>Returns the draft that the next statement of a block would see; null if this node has none for it.</summary>

@@ -250,7 +250,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             GatewayRegion = node.GatewayRegion,
             DeducedTypes = deducedTypes,
             ArrayParameters = request.Sql.Arrays,
-            CopyData = request.Sql.Connection?.CopyData?.Bytes.AsMemory() ?? default,
+            CopyInput = request.Sql.Connection?.CopyData is { } data ? new(data.Bytes.AsMemory()) : null,
             Database = QualifiedNames.NameOf(request.Database),
             User = User,
             Session = this,

@@ -34,7 +34,7 @@ internal sealed class PartPlan
         SetsSequences = Queries.Any(static query => query.SetsSequences);
         LocksRows = Queries.Any(static query => query.LocksRows);
         Truncated = TablesOf(Queries.Where(static query => query.Truncates));
-        FilledAt = Tables.Max(static table => table.Lineage?.FilledAt) ?? HlcTimestamp.Zero;
+        FilledAt = Tables.IsEmpty ? HlcTimestamp.Zero : Tables.Max(static table => table.FilledAt);
         NeedsPresent = FirstWritten is not null || UsesSequences || LocksRows;
         ReadsDefinitions = Queries.Any(static query => query.ReadsDefinitions);
         IsLight = !ReadsDefinitions && PlanWeight.AreLight(Queries);
@@ -92,7 +92,7 @@ internal sealed class PartPlan
 
     public ImmutableArray<TableInfo> Truncated { get; }
 
-    /// <summary>The latest <see cref="TableLineage.FilledAt"/> of its tables; zero if none has replaced another.</summary>
+    /// <summary>The latest <see cref="TableInfo.FilledAt"/> of its tables.</summary>
     public HlcTimestamp FilledAt { get; }
 
     /// <summary>True if the statements cannot run on stale rows.</summary>

@@ -25,6 +25,9 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     /// <summary>True to let the only read of the statements choose the timestamp.</summary>
     public bool IsOnlyRead { get; init; }
 
+    /// <summary>Null unless its only statement is a large write.</summary>
+    public LargeWrite? Large { get; init; }
+
     /// <summary>The memory of the results so far.</summary>
     public long ResultBytes { get; private set; }
 
@@ -82,8 +85,15 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         var results = new SqlResult[run.Prepared.Queries.Length];
         for (var i = 0; i < results.Length; i++)
         {
-            var result = await ExecuteAsync(run.Prepared.Queries[i], run.Prepared.Plan.Results[i]);
-            results[i] = _calls?.Finish(result) ?? result;
+            try
+            {
+                var result = await ExecuteAsync(run.Prepared.Queries[i], run.Prepared.Plan.Results[i]);
+                results[i] = _calls?.Finish(result) ?? result;
+            }
+            catch (StoreFailedException failure) when (Large is null && LargeWriteRules.AskedBy(failure.Error) is not null)
+            {
+                throw new StoreFailedException(LargeWriteRules.WithUnused(failure.Error, run));
+            }
         }
 
         return new(ImmutableCollectionsMarshal.AsImmutableArray(results));

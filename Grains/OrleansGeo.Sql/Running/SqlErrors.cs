@@ -106,6 +106,8 @@ internal static class SqlErrors
     /// <param name="write">The refused write, if it is known.</param>
     public static GeoError OfRefusal(GeoError error, StepWrite? write = null) =>
         error.Kind == GeoErrorKind.AlreadyExists && write is not null ? Duplicate(error, write)
+        : error.Code == OpenTransactionErrors.TooManyCode || TransactionRefusals.IsTooLarge(error)
+            ? LargeWriteRules.AsExceeded(Make(SqlStates.LimitExceeded, error.Detail) with { Facts = WithState(error).Facts })
         : error.Kind is GeoErrorKind.Invalid or GeoErrorKind.Unprocessable or GeoErrorKind.TooLarge && WithState(error) is var stated
             ? Make(stated.Facts![SqlFacts.State], error.Detail) with { Facts = stated.Facts }
         : error;
@@ -124,13 +126,17 @@ internal static class SqlErrors
         return With(new(kind, Code, message, "sql"), SqlFacts.State, state);
     }
 
-    private static GeoError Duplicate(GeoError error, StepWrite write)
+    private static GeoError Duplicate(GeoError error, StepWrite write) => Duplicate(
+        write.Row.Table, error.Facts?.GetValueOrDefault("index") is { } name ? RowLayout.Of(write.Row.Table).IndexOf(name)?.Spec : null,
+        write.Row.Key, write.Write.Value.Span);
+
+    /// <summary>Returns the error for a new row whose values in a unique index, or with null in the key, another row has.</summary>
+    public static GeoError Duplicate(TableInfo table, IndexSpec? index, ImmutableArray<Datum> rowKey, ReadOnlySpan<byte> stored)
     {
-        var (table, layout) = (write.Row.Table, RowLayout.Of(write.Row.Table));
-        var index = error.Facts?.GetValueOrDefault("index") is { } name ? layout.IndexOf(name)?.Spec : null;
+        var layout = RowLayout.Of(table);
         var constraint = index?.Name ?? StoreCatalog.KeyNameOf(table);
         var columns = index?.Columns ?? IndexSpec.ElementsOf(table.Spec.PrimaryKey);
-        var row = layout.Decode(write.Row.Key.AsSpan(), write.Write.Value.Span);
+        var row = layout.Decode(rowKey.AsSpan(), stored);
         var values = columns.Select(column => layout.PositionOf(IndexSpec.ColumnOf(column)))
             .Select(position => layout.Types[position] is var type && type.ToSql(row[position], new()) is { IsNull: false } value
                 ? ValueLimits.Excerpt(type.Sql.Format(value)) : "null");

@@ -283,7 +283,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
 
         _queued.Add(query);
         _at.Advance();
-        return null;
+        return query.CopyPiece is null ? null : Run(CommitCause.None);
     }
 
     // The rows are collected after the query, which may still fail then. So no commit of other work goes with it.

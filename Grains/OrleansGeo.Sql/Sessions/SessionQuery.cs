@@ -20,6 +20,9 @@ internal sealed record SessionQuery(int Command, int Start, SqlText Sql, ScriptP
     public bool ReadsCurrentValues =>
         Query is { ReadsCurrentValues: true } || Part.Statements[0] is DoStatement { ReadsCurrentValues: true };
 
+    /// <summary>Null unless it is a COPY with only a piece of its data.</summary>
+    public SqlCopyData? CopyPiece => Sql.Connection?.CopyData is { IsPiece: true } piece ? piece : null;
+
     private QueryStatement? Query => Part.Statements[0] switch
     {
         ExplainStatement explain => explain.Statement,

@@ -27,6 +27,9 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     // See SessionAction.Run.
     private bool _mayStream;
 
+    // Null unless the running step is a large write.
+    private SqlLargeWrite? _large;
+
     private TimeSpan? StatementTimeout => SessionSettings.DurationOf(state.Changed, SessionSettings.StatementTimeout);
 
     private bool MayPause => request.Batch.MayPause;
@@ -43,6 +46,11 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             sql.Audit(step.Changes, step.Error, scope);
             state.NoteQueries(hasQueried: true, scope.RoundTrips);
             return new(step.Results, step.Error);
+        }
+
+        if (queries is [{ CopyPiece: { } piece } copy])
+        {
+            return await new LargeWriteSteps(_core, this).CopyAsync(copy, piece);
         }
 
         // A step of its own has the time of a change of the schema.
@@ -103,7 +111,19 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         }
 
         state.NoteQueries(hasQueried: queries.Length > 0 && !isLast, scope.RoundTrips);
-        return outcomes;
+        return LargeWriteSteps.IsAsked(_core, queries, outcomes)
+            ? await new LargeWriteSteps(_core, this).ContinueAsync(run, outcomes)
+            : outcomes;
+    }
+
+    /// <summary>Executes a large write as a step of its own, with the time of a change of the schema.</summary>
+    public async Task<QueryOutcomes> RunLargeAsync(SessionQuery query, SqlLargeWrite large)
+    {
+        _large = large;
+        var step = await DefineInBlockAsync([query]);
+        _large = null;
+        state.NoteQueries(hasQueried: true, scope.RoundTrips);
+        return new(step.Results, step.Error);
     }
 
     /// <summary>Ends the open transaction, if there is one. If its node does not answer, it is asked again in the background.</summary>
@@ -279,8 +299,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         RequestState part, SessionQuery[] queries, SqlStepEnd end)
     {
         var handle = new SqlBlockHandle(_core.Host.Self.Id.Value, _core.RandomId());
-        var first = new BlockStep(StepOf(handle, queries, end), PartsOf(queries), MayLeave: !NeedThisBuild(queries));
-        if (end == SqlStepEnd.None && !queries[0].IsDefinition && !Array.Exists(queries, Truncates) && !HasClaim(queries)
+        var first = new BlockStep(StepOf(handle, queries, end), PartsOf(queries), MayLeave: _large is null && !NeedThisBuild(queries));
+        if (end == SqlStepEnd.None && !first.Request.Step.MayOutlastCall && !Array.Exists(queries, Truncates) && !HasClaim(queries)
             && state.TryBeginOptimistic())
         {
             first = first with { MayLeave = false, Optimistic = (state.Session.SeenAt, state.Session.CommittedAt, state.IsReadOnly) };
@@ -340,7 +360,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             // An error within the pieces would hide that writes have committed.
             MayStream = _mayStream && end != SqlStepEnd.Commit,
             MayPause = MayPause,
-            MayOutlastCall = queries is [{ IsDefinition: true }] || (queries is [] && end == SqlStepEnd.None),
+            MayOutlastCall = _large is not null || queries is [{ IsDefinition: true }] || (queries is [] && end == SqlStepEnd.None),
+            Large = _large,
             Caller = request.Batch.Caller,
             CallerOpenMax = request.Batch.CallerOpenMax,
         });
@@ -377,7 +398,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         StoreRequest<SqlStepAnswer> sent = _core.View.Version < ClusterVersion.Third ? step
             : new StepSqlBlockWithReads(
                 step.Database, step.Statements, step.Step, step.Step.GlobalReads, step.Step.MayStream, step.Step.MayPause,
-                step.Step.MayOutlastCall);
+                step.Step.MayOutlastCall, step.Step.Large);
         var timeout = _core.Forwarder.TimeoutFor(part, node);
         return timeout <= TimeSpan.Zero || part.IsOver
             ? Task.FromResult(new GeoResult<SqlStepAnswer>(null, SqlErrors.OutOfTime, ResponseMeta.Local()))

@@ -93,10 +93,23 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     public static OpenTransaction Begin(GatewayServices core, string database, bool mayAssume) =>
         new(new(core.Host.Self.Id, 0, []), database, new())
         {
-            Limits = TransactionLimits.OfStatements,
+            Limits = PlantedBug.Is(LargeWriteRules.SmallTransactions) ? TransactionLimits.OfStatements with { RowsMax = 8 }
+                : TransactionLimits.OfStatements,
             MayAssume = mayAssume,
             NamesWriters = true,
         };
+
+    /// <summary>Returns a transaction that has read nothing, and has the tables and the writes of another. It must not commit.</summary>
+    public static OpenTransaction BeginBeside(OpenTransaction other, bool mayAssume) => new(other.Handle, other.Database, new())
+    {
+        Limits = TransactionLimits.OfStatements.Beyond(other.Writes),
+        MayAssume = mayAssume,
+        NamesWriters = true,
+        Tables = other.Tables,
+        Draft = other.Draft,
+        Writes = other.Writes,
+        Stamp = other.Stamp,
+    };
 
     /// <summary>True if an error has ended only this attempt.</summary>
     public static bool IsConflict(GeoError error) => error.Code == OpenTransactionErrors.ConflictCode;
@@ -232,6 +245,9 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
         (error is null ? Snapshot : null)?.NoteWritten(writes);
         return error is null ? true : throw RefusalOf(error, fault?.WriteIn(writes));
     }
+
+    /// <inheritdoc cref="LargeWriteRules.CheckAsync"/>
+    public Task<GeoError?> CheckSizeAsync(PartRun run, int changes, long bytes) => LargeWriteRules.CheckAsync(run, _state, changes, bytes);
 
     /// <summary>Enforces the foreign keys for the writes of a statement. If that fails, its writes must not be committed.</summary>
     public Task<bool> EndStatementAsync() => EnforceAsync(mayDefer: true);

@@ -15,34 +15,30 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
 {
     private const int StepRows = 128;
 
-    // Each step may have to ask the other regions for its keys and unique values.
-    private const int RegionalStepRows = 1_000;
+    // Each step may have to ask other regions for its rows, keys and unique values.
+    private const int FarStepRows = 1_000;
 
     /// <summary>See <see cref="SqlResult.Sequences"/>.</summary>
     public SqlSequenceValues? Taken { get; private set; }
 
-    private StatementSequences Sequences => field ??= new(run, transaction);
+    public int ChunkRows => LargeWriteRules.ChunkRows;
 
-    public async ValueTask WriteAsync(IReadOnlyList<RowChange> changes)
+    private StatementSequences Sequences => field ??= new(run, statements.Large?.OfBlock ?? transaction);
+
+    public async ValueTask<bool> TryWriteChunkAsync(IReadOnlyList<RowChange> changes, long bytes)
     {
-        if (transaction!.IsBlind)
+        if (statements.Large is null)
         {
-            var update = (RowChange.Update)changes.Single();
-            transaction.Patch(new TableWrites(update.Table, run.Prepared, isDivided: false).PatchOf(update));
-            return;
+            StepErrors.Require(await OnNodeAsync(() => transaction!.CheckSizeAsync(run, changes.Count, bytes)));
+            return false;
         }
 
-        if (changes is [var only])
-        {
-            await WriteToTableAsync([(0, only)]);
-            return;
-        }
-
-        foreach (var table in changes.Index().GroupBy(static change => StoreCatalog.InfoOf(change.Item.Table).Id))
-        {
-            await WriteToTableAsync([.. table]);
-        }
+        await WriteAsync(changes);
+        return true;
     }
+
+    public ValueTask WriteAsync(IReadOnlyList<RowChange> changes) =>
+        statements.Large is { } large ? new(large.WriteAsync(changes, thread, ApplyToChunkAsync)) : ApplyAsync(changes);
 
     public async ValueTask<bool[]> LockAsync(SqlTable table, IReadOnlyList<SqlValue> rows, RowLocking locking, LockStrength strength)
     {
@@ -51,18 +47,18 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     }
 
     public void Check(SqlTable table, SqlValue[] row) =>
-        new TableWrites(table, run.Prepared, isDivided: false).Check(row);
+        new TableWrites(table, InfoOf(table), run.Prepared, isDivided: false).Check(row);
 
     public async ValueTask<long[]> NextValuesAsync(SqlTable table, int column, int count)
     {
-        var values = await OnNodeAsync(() => Sequences.NextAsync(StoreCatalog.InfoOf(table), column, count));
+        var values = await OnNodeAsync(() => Sequences.NextAsync(InfoOf(table), column, count));
         Note(table, column, values is [.., var last] ? last : null, isNext: true);
         return values;
     }
 
     public async ValueTask SetSequenceAsync(SqlTable table, int column, long? value, bool isCalled)
     {
-        await OnNodeAsync(() => Sequences.SetAsync(StoreCatalog.InfoOf(table), column, value, isCalled));
+        await OnNodeAsync(() => Sequences.SetAsync(InfoOf(table), column, value, isCalled));
         Note(table, column, isCalled ? value : null, isNext: false);
     }
 
@@ -71,7 +67,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         table is null ? null : StoreCatalog.InfoOf(table), column);
 
     public async ValueTask<(long Last, bool IsCalled)> ReadSequenceAsync(SqlTable table, int column) =>
-        await OnNodeAsync(() => Sequences.ReadAsync(StoreCatalog.InfoOf(table), column));
+        await OnNodeAsync(() => Sequences.ReadAsync(InfoOf(table), column));
 
     private static ImmutableArray<Datum>[] UpdatedKeys(ReadOnlySpan<(int Index, RowChange Item)> changes)
     {
@@ -92,6 +88,32 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         return [.. keys];
     }
 
+    private TableInfo InfoOf(SqlTable table) => statements.Large?.CurrentOf(StoreCatalog.InfoOf(table)) ?? StoreCatalog.InfoOf(table);
+
+    private ValueTask ApplyToChunkAsync(SqlTransaction chunk, RowChange[] changes) =>
+        new StoreSink(run, thread, chunk, statements).ApplyAsync(changes);
+
+    private async ValueTask ApplyAsync(IReadOnlyList<RowChange> changes)
+    {
+        if (transaction!.IsBlind)
+        {
+            var update = (RowChange.Update)changes.Single();
+            transaction.Patch(new TableWrites(update.Table, InfoOf(update.Table), run.Prepared, isDivided: false).PatchOf(update));
+            return;
+        }
+
+        if (changes is [var only])
+        {
+            await WriteToTableAsync([(0, only)]);
+            return;
+        }
+
+        foreach (var table in changes.Index().GroupBy(static change => StoreCatalog.InfoOf(change.Item.Table).Id))
+        {
+            await WriteToTableAsync([.. table]);
+        }
+    }
+
     private void Note(SqlTable table, int column, long? value, bool isNext)
     {
         if (value is { } known && run.Request.Whole.Sql.Connection is not null)
@@ -103,9 +125,9 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
 
     private async ValueTask WriteToTableAsync((int Index, RowChange Item)[] changes)
     {
-        var described = changes[0].Item.Table;
-        var stepRows = StoreCatalog.InfoOf(described).Spec.Locality is TableLocality.RegionalByRow ? RegionalStepRows : StepRows;
-        var writes = new TableWrites(described, run.Prepared, isDivided: changes.Length > stepRows / 2)
+        var (described, target) = (changes[0].Item.Table, InfoOf(changes[0].Item.Table));
+        var stepRows = target.Spec.Locality is TableLocality.RegionalByRow || statements.Large is not null ? FarStepRows : StepRows;
+        var writes = new TableWrites(described, target, run.Prepared, isDivided: changes.Length > stepRows / 2)
         {
             ShowsResults = transaction!.ShowsResults,
         };

@@ -8,11 +8,12 @@ namespace OrleansGeo.Sql;
 /// before they are taken. Columns that an UPDATE does not assign keep their stored values exactly. Pure.
 /// </summary>
 /// <param name="described">The table.</param>
+/// <param name="target">The table that gets the writes: the same, or its successor.</param>
 /// <param name="prepared">The statement.</param>
 /// <param name="isDivided">The writes may need several steps. Only within one step can two rows exchange unique values.</param>
-internal sealed class TableWrites(SqlTable described, PreparedPart prepared, bool isDivided)
+internal sealed class TableWrites(SqlTable described, TableInfo target, PreparedPart prepared, bool isDivided)
 {
-    private readonly RowLayout _layout = RowLayout.Of(StoreCatalog.InfoOf(described));
+    private readonly RowLayout _layout = RowLayout.Of(target);
     private readonly List<StepWrite> _rows = new(1);
     private List<StepWrite>? _removals;
     private long _bytes;

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>
@@ -6,7 +8,9 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class TakenValues
 {
-    private const int KeptMax = 100_000;
+    // More than an ordinary statement has taken when it becomes a large write.
+    private const int KeptMax = 250_000;
+    private const int RunsMax = 1_000;
 
     private int _attempt;
     private int _kept;
@@ -18,7 +22,7 @@ internal sealed class TakenValues
     /// <summary>Returns up to a number of values that this attempt has not used yet.</summary>
     public long[] Reuse(TableInfo table, int column, int count)
     {
-        var sequence = Find(table, column);
+        var sequence = Find(table.Identity, column);
         long[] values = [.. sequence.Values.Skip(sequence.Used).Take(count)];
         sequence.Used += values.Length;
         return values;
@@ -27,7 +31,7 @@ internal sealed class TakenValues
     /// <summary>Adds new values, which this attempt uses after all earlier ones.</summary>
     public void Add(TableInfo table, int column, long[] values)
     {
-        if (Find(table, column) is { WasSet: false } sequence && _kept < KeptMax)
+        if (Find(table.Identity, column) is { WasSet: false } sequence && _kept < KeptMax)
         {
             sequence.Values.AddRange(values);
             (sequence.Used, _kept) = (sequence.Values.Count, _kept + values.Length);
@@ -35,11 +39,45 @@ internal sealed class TakenValues
     }
 
     /// <summary>Keeps no more values of a sequence. The next attempt sets it again, and then it would give the same values twice.</summary>
-    public void Forget(TableInfo table, int column) => Sequences[(table.Id, column)] = new() { WasSet = true };
+    public void Forget(TableInfo table, int column) => Sequences[(table.Identity, column)] = new() { WasSet = true };
 
-    private Sequence Find(TableInfo table, int column)
+    /// <summary>Returns the values for another execution: the table, column, first value, step and count of each run.</summary>
+    public string Export() => string.Join(' ', Sequences.OrderBy(static one => one.Key)
+        .SelectMany(static one => RunsOf(one.Value.Values), static (one, run) => (long[])[one.Key.Table, one.Key.Column, .. run])
+        .Take(RunsMax).SelectMany(static numbers => numbers).Select(static number => number.ToString(CultureInfo.InvariantCulture)));
+
+    /// <summary>Adds the result of <see cref="Export"/>, before the first attempt.</summary>
+    public void Import(string runs)
     {
-        var sequence = Sequences.GetValueOrDefault((table.Id, column)) ?? (Sequences[(table.Id, column)] = new());
+        var numbers = runs.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            .Select(static text => long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : 0);
+        foreach (var run in numbers.Chunk(5))
+        {
+            if (run is [var table, var column, var first, var step, var count and > 0] && count <= KeptMax - _kept)
+            {
+                Find(table, (int)column).Values.AddRange(Enumerable.Range(0, (int)count).Select(i => first + (i * step)));
+                _kept += (int)count;
+            }
+        }
+    }
+
+    private static IEnumerable<long[]> RunsOf(List<long> values)
+    {
+        for (int first = 0, end; first < values.Count; first = end)
+        {
+            var step = first + 1 < values.Count ? values[first + 1] - values[first] : 0;
+            for (end = first + 1; end < values.Count && values[end] - values[end - 1] == step;)
+            {
+                end++;
+            }
+
+            yield return [values[first], step, end - first];
+        }
+    }
+
+    private Sequence Find(long table, int column)
+    {
+        var sequence = Sequences.GetValueOrDefault((table, column)) ?? (Sequences[(table, column)] = new());
         (sequence.Used, sequence.Attempt) = (sequence.Attempt == _attempt ? sequence.Used : 0, _attempt);
         return sequence;
     }

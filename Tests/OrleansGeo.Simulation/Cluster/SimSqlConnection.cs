@@ -78,6 +78,21 @@ internal sealed class SimSqlConnection(IGeoStore store, string database, bool is
     public Task<SimSqlAnswer> QueryAsync(string text, CancellationToken cancellation = default) =>
         SendAsync(new(Session, [Command(text) with { IsSimple = true }]), cancellation);
 
+    /// <summary>Sends a COPY FROM STDIN with its data in pieces, until one fails.</summary>
+    public async Task<SimSqlAnswer> CopyAsync(string text, IReadOnlyList<string> pieces)
+    {
+        for (var piece = 0; ; piece++)
+        {
+            var data = new SqlCopyData([.. Encoding.UTF8.GetBytes(pieces[piece])]) { Piece = piece, HasMore = piece < pieces.Count - 1 };
+            var command = Command(text) with { IsSimple = true, CopyData = data };
+            var answer = await SendAsync(new(Session, [command]) { EndsImplicitBlock = !data.HasMore });
+            if (answer.Error is not null || !data.HasMore)
+            {
+                return answer;
+            }
+        }
+    }
+
     /// <summary>Ends the connection, as the SQL port does when its client has left.</summary>
     public async Task<SimSqlAnswer> CloseAsync()
     {

@@ -11,12 +11,14 @@ public sealed class QueryProtocolTests(ShopCluster shop) : IClassFixture<ShopClu
     private const int LargeChars = 100_000;
     private const string Large = "SELECT n, repeat('x', 100000) FROM generate_series(1, 180) n";
 
+    private static readonly byte[] s_threePieces = "11\ta\n12\tb\n13\tc\n14\td\n"u8.ToArray();
+
     private PostgresHost _host = null!;
     private RawClient _client = null!;
 
     public async ValueTask InitializeAsync()
     {
-        var limits = new PostgresLimits { StatementsMax = 3, PortalsMax = 2, PendingMessagesMax = 20 };
+        var limits = new PostgresLimits { StatementsMax = 3, PortalsMax = 2, PendingMessagesMax = 20, CopyPieceBytes = 8 };
         _host = await PostgresHost.StartAsync(shop, services => services.AddSingleton(limits));
         _client = await _host.ConnectAsync();
     }
@@ -294,18 +296,30 @@ public sealed class QueryProtocolTests(ShopCluster shop) : IClassFixture<ShopClu
     }
 
     [Fact]
-    public async Task Copy_that_fails_or_is_too_large_undoes_its_query()
+    public async Task Copy_that_fails_undoes_its_query_and_its_earlier_pieces()
     {
         var t = await shop.NewTableAsync();
         var query = $"INSERT INTO {t} VALUES (1, 'a'); COPY {t} FROM STDIN";
         await ExpectAsync("INSERT 0 1, copy in", _client.Query(query));
         await ExpectAsync("ERROR 57014, ready I", _client.Message('f', "no file"));
         await ExpectAsync("INSERT 0 1, copy in", _client.Query(query));
-        _client.Bytes('d', SqlCopyData.BytesMax + 4);
-        await _client.SendAsync(new byte[SqlCopyData.BytesMax]);
-        await ExpectAsync("ERROR 54000, ready I", _client.Message('d', 'x').Message('d', 'x').Message('c'));
-        Assert.Contains("geo import", _client.Error['M'], StringComparison.Ordinal);
+        await ExpectAsync("ERROR 57014, ready I", _client.Message('d', s_threePieces).Message('f', "no file"));
+        await ExpectAsync("INSERT 0 1, copy in", _client.Query(query));
+        await ExpectAsync("ERROR 23505, ready I", _client.Message('d', s_threePieces).Message('d', s_threePieces).Message('c'));
         await ExpectRowsAsync(t, 0);
+    }
+
+    [Fact]
+    public async Task Copy_in_pieces_has_one_tag_in_both_protocols()
+    {
+        var t = await shop.NewTableAsync();
+        await ExpectAsync("copy in", _client.Query($"COPY {t} FROM STDIN; DELETE FROM {t}"));
+        await ExpectAsync("COPY 4, DELETE 4, ready I", _client.Message('d', s_threePieces).Message('c'));
+        await ExpectAsync("parsed, bound, no data, copy in", _client.Run($"COPY {t} FROM STDIN").Sync());
+        await ExpectAsync("COPY 4, ready I", _client.Message('d', s_threePieces).Message('c').Sync());
+        await ExpectAsync("parsed, bound, no data, copy in", _client.Run($"COPY {t} FROM STDIN").Sync());
+        await ExpectAsync("ERROR 23505, ready I", _client.Message('d', s_threePieces).Message('c').Sync());
+        await ExpectRowsAsync(t, 4);
     }
 
     [Theory]

@@ -148,20 +148,61 @@ public sealed class CopyTests
         ];
         var valid = Encode(layout, rows);
         Assert.Equal(rows, Decode(valid));
+        Assert.All(Enumerable.Range(1, valid.Length), size => Assert.Equal(rows, DecodePieces(layout, valid, size)));
         ParserProperty.Holds($"COPY as {format}", _ => valid, data => Encode(layout, Decode(data)), times: 5);
 
         List<SqlValue[]> Decode(byte[] data)
         {
             try
             {
-                var decoder = CopyDecoder.Create(layout, new() { CopyData = data });
-                return [.. Enumerable.Range(0, int.MaxValue).Select(_ => decoder.Next(new())!).TakeWhile(static row => row is not null)];
+                return DecodePieces(layout, data, Math.Max(1, data.Length));
             }
             catch (SqlException refusal)
             {
                 throw new RefusedException(refusal.Message);
             }
         }
+    }
+
+    [Theory]
+    [InlineData(nameof(CopyFormat.Text), "a\r\nx\\\ny\r\né\r\n\\.\r\n\r\n", "x\ny|é")]
+    [InlineData(nameof(CopyFormat.Text), "a\rx\ry", "x|y")]
+    [InlineData(nameof(CopyFormat.Text), "a\nx\n\\.\n\ny\n", @"data follows the end-of-copy marker \. (COPY, line 3)")]
+    [InlineData(nameof(CopyFormat.Csv), "a\n\"x\n\\.\n\"\"\n\"\ny\n", "x\n\\.\n\"\n|y")]
+    [InlineData(nameof(CopyFormat.Csv), "a\n\"x\ny\"\nz,\n", "extra data after last expected column (COPY, line 4)")]
+    [InlineData(nameof(CopyFormat.Csv), "a\n\"x\n", "unterminated CSV quoted field (COPY, line 2)")]
+    public void Rows_and_errors_do_not_depend_on_where_the_pieces_end(string format, string text, string expected)
+    {
+        var layout = new CopyLayout(new(Enum.Parse<CopyFormat>(format)) { Header = CopyHeader.Match }, [new("a", SqlType.Text)]);
+        var data = Encoding.UTF8.GetBytes(text);
+        Assert.All(Enumerable.Range(1, data.Length), size => Assert.Equal(expected, Decode(size)));
+
+        string Decode(int size)
+        {
+            try
+            {
+                return string.Join('|', DecodePieces(layout, data, size).Select(static row => SqlType.Text.Format(row[0])));
+            }
+            catch (SqlException refusal)
+            {
+                return refusal.Message;
+            }
+        }
+    }
+
+    private static List<SqlValue[]> DecodePieces(CopyLayout layout, byte[] data, int size)
+    {
+        var (input, rows) = (new CopyInput(default), new List<SqlValue[]>());
+        for (var first = 0; first == 0 || first < data.Length; first += size)
+        {
+            input = input.Next(data.AsMemory(first, Math.Min(size, data.Length - first)), hasMore: first + size < data.Length);
+            for (var decoder = input.Open(layout, new()); decoder.Next(new()) is { } row;)
+            {
+                rows.Add(row);
+            }
+        }
+
+        return rows;
     }
 
     private static byte[] Encode(CopyLayout layout, IEnumerable<SqlValue[]> rows)
@@ -172,7 +213,7 @@ public sealed class CopyTests
     }
 
     private async Task<long?> CopyInAsync(string statement, byte[] data) =>
-        (await _engine.RunAsync(_engine.Prepare($"COPY {statement}").With(new() { CopyData = data }))).ChangedRows;
+        (await _engine.RunAsync(_engine.Prepare($"COPY {statement}").With(new() { CopyInput = new(data) }))).ChangedRows;
 
     private async Task<byte[]> CopyOutAsync(string statement)
     {

@@ -141,11 +141,13 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         transaction.Locks = null;
     }
 
-    /// <summary>Releases the locks after the first so many. The writes of their statements must be undone.</summary>
-    public void ReleaseAfter(int count)
+    /// <summary>Releases the locks after the first so many, or those of some keys. No pending write may rely on them.</summary>
+    public void ReleaseAfter(int count, Func<Key, bool>? isReleased = null)
     {
-        var released = _kept[Math.Min(count, _kept.Count)..];
-        _kept.RemoveRange(_kept.Count - released.Count, released.Count);
+        var later = _kept[Math.Min(count, _kept.Count)..];
+        var released = later.FindAll(one => isReleased?.Invoke(one.Lock.Key) != false);
+        _kept.RemoveRange(_kept.Count - later.Count, later.Count);
+        _kept.AddRange(later.Where(one => isReleased?.Invoke(one.Lock.Key) == false));
         released.FindAll(static one => one.MayForget).ForEach(one => transaction.ForgetRow(one.Lock.Key));
         released.ForEach(one => transaction.NoteReleased(one.Lock.Key));
         holder.Release([.. released.Select(static one => one.Lock)]);

@@ -133,12 +133,12 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     }
 
     /// <summary>
-    /// Lets a transaction read a table that may have replaced another one after its timestamp. Returns null, or the error that ends it.
+    /// Lets a transaction read a table that may have got its first rows after its timestamp. Returns null, or the error that ends it.
     /// <see cref="NearbyReads"/> does that for every change of a table.
     /// </summary>
     public async ValueTask<GeoError?> ReachAsync(RequestState scope, OpenTransaction transaction, TableInfo table) =>
-        transaction.Nearby is null && transaction.ReadAt < table.Lineage?.FilledAt && !PlantedBug.Is(BugReadsBeforeFilled)
-            ? await MoveTimestampAsync(scope, transaction, table.Lineage!.FilledAt)
+        transaction.Nearby is null && transaction.ReadAt < table.FilledAt && !PlantedBug.Is(BugReadsBeforeFilled)
+            ? await MoveTimestampAsync(scope, transaction, table.FilledAt)
             : null;
 
     /// <summary>Does <see cref="TransactionReads.ReadRangesAsync"/> at the replicas from which a transaction reads.</summary>

@@ -64,6 +64,9 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
 
     public bool HasAssumed { get; private set; }
 
+    /// <summary>True while a statement that fits into memory must stay there, although a large write would be faster.</summary>
+    public bool DeclinesLargeWrites { get; set; }
+
     /// <summary>True once a commit had an unknown outcome. A later commit that fails does not show what happened to that one.</summary>
     public bool IsInDoubt { get; set; }
 
@@ -86,7 +89,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>The partitions in which it ignores all newer versions, or null; see <see cref="SnapshotTimestamps"/>.</summary>
     public IReadOnlySet<long>? Pinned { get; set; }
 
-    /// <summary>The tables that it has truncated under snapshot isolation.</summary>
+    /// <summary>The tables that its block has truncated.</summary>
     public ImmutableHashSet<long> Truncated { get; set; } = [];
 
     /// <summary>True if its conflicts have the facts of SQL about the other transaction.</summary>
@@ -446,7 +449,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         Savepoints.Clear();
         _locked.Clear();
         _released.Clear();
-        _readBytes = 0;
+        (_readBytes, _keptBytes, Scans) = (0, 0, 0);
     }
 
     private ReadRow? KeptRow(Key key) =>

@@ -8,6 +8,9 @@ internal static class OpenTransactionErrors
     /// <summary>The error code of a transaction that has ended because of a conflict.</summary>
     public const string ConflictCode = "transaction-conflict";
 
+    /// <summary>The error code of a transaction with too many reads or writes.</summary>
+    public const string TooManyCode = "too-many-steps";
+
     public static GeoError TableChanged { get; } = Conflict("a table that the transaction uses was changed");
 
     public static GeoError Conflict(string what) => new(
@@ -48,7 +51,7 @@ internal static class OpenTransactionErrors
         GeoErrorKind.Conflict, "transaction-busy", "an earlier step of the transaction is still running", "id", RetryAfterMs: 50);
 
     public static GeoError TooMany(string field, string what, int limit) => new(
-        GeoErrorKind.TooLarge, "too-many-steps", $"{what}; the limit is {limit}", field);
+        GeoErrorKind.TooLarge, TooManyCode, $"{what}; the limit is {limit}", field);
 
     // A key in a scanned span may be that of a row, or of an entry of an index, which the transaction has never seen.
     private static GeoError? ConflictAt(SystemView view, OpenTransaction transaction, Key? stored, string what, OtherWriter writer)

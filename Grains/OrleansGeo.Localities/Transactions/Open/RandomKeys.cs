@@ -50,6 +50,16 @@ internal sealed class RandomKeys
         _secretByTable.Clear();
     }
 
+    /// <summary>Removes keys that no other transaction can write any more.</summary>
+    public void Forget(Func<Key, bool> isClosed)
+    {
+        foreach (var keys in _secretByTable.Values.Append(_shown))
+        {
+            Bytes -= keys.Where(key => isClosed(key.Stored)).Sum(static key => HeapSize.EntryBytes + HeapSize.Of(key.Stored));
+            keys.RemoveAll(key => isClosed(key.Stored));
+        }
+    }
+
     /// <summary>Adds the keys of shown values to the reads of the transaction. Returns null if they are free, else the error.</summary>
     public async Task<GeoError?> ReadShownAsync(GatewayServices core, OpenReads reads, RequestState scope, OpenTransaction transaction)
     {

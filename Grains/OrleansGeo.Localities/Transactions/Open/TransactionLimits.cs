@@ -25,6 +25,13 @@ internal sealed record TransactionLimits(int RowsMax, int KeysMax, int ReadsMax,
     /// <summary>The keys and values of all its savepoints, as if they shared nothing; null for no limit.</summary>
     public long? SavepointBytesMax { get; init; }
 
+    /// <summary>Returns the limits for which some writes do not count.</summary>
+    public TransactionLimits Beyond(WriteBuffer writes) =>
+        this with { RowsMax = RowsMax + writes.Rows, KeysMax = KeysMax + writes.Count, BytesMax = BytesMax + (int)writes.Bytes };
+
+    /// <summary>True if the writes take more than half of a limit.</summary>
+    public bool IsHalfUsedBy(WriteBuffer writes) => writes.Rows > RowsMax / 2 || writes.Count > KeysMax / 2 || writes.Bytes > BytesMax / 2;
+
     /// <summary>Returns null unless the writes exceed a limit.</summary>
     public GeoError? Check(WriteBuffer writes) =>
         writes.Rows > RowsMax ? OpenTransactionErrors.TooMany("writes", "the transaction writes too many rows", RowsMax)

@@ -82,6 +82,22 @@ internal sealed class WriteBuffer : IEnumerable<KeyValuePair<Key, WrittenRow>>
         };
     }
 
+    /// <summary>Removes the writes of some keys. Only this takes time in proportion to its size.</summary>
+    public WriteBuffer Without(Func<Key, bool> isRemoved)
+    {
+        var removed = _writes.Where(write => isRemoved(write.Key)).Select(static write => SizeOf(write.Key, write.Value)).ToList();
+        var heapBytes = removed.Sum(static one => one.HeapBytes);
+        return new([.. _writes.Where(write => !isRemoved(write.Key))])
+        {
+            Rows = Rows - removed.Sum(static one => one.Rows),
+            Bytes = Bytes - removed.Sum(static one => one.Bytes),
+            HeapBytes = HeapBytes - heapBytes,
+            ReplacedHeapBytes = ReplacedHeapBytes + heapBytes,
+            NextOrder = NextOrder,
+            OpenChecks = OpenChecks,
+        };
+    }
+
     /// <summary>Replaces <see cref="Unchecked"/>.</summary>
     public WriteBuffer With(ImmutableList<UncheckedWrite> writes) => With(new Checks(writes, Deferred));
 

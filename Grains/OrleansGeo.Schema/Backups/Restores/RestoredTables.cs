@@ -63,6 +63,7 @@ internal static class RestoredTables
             Earlier = [],
             FormerNames = [],
             Lineage = null,
+            LoadedAt = HlcTimestamp.Zero,
             Successor = 0,
         };
         nextId = next;

@@ -54,8 +54,6 @@ internal sealed class SuccessorWriter(GatewayServices core, DraftServices servic
         return error ?? await WriteAsync(scope, Array.ConvertAll(writes, static write => KeyWrite.Nothing(write.Key)), taken: null);
     }
 
-    private static GeoError Unfinished(CallEnd end) => DraftServices.Unfinished(end.Error, "the rows could not be copied");
-
     private (KeyWrite[] Writes, GeoError? Error) Convert(IReadOnlyList<FoundValue> rows, long[] numbers, IEnumerable<KeyWrite> others)
     {
         var writes = others.ToList();
@@ -105,15 +103,8 @@ internal sealed class SuccessorWriter(GatewayServices core, DraftServices servic
 
     private async Task<GeoError?> WriteAsync(RequestState scope, KeyWrite[] writes, HashSet<Key>? taken)
     {
-        var runs = new List<ReadOnlyMemory<KeyWrite>>();
-        for (var first = 0; first < writes.Length; first += runs[^1].Length)
-        {
-            runs.Add(writes.AsMemory(first, RunRules.CountFitting(writes.AsSpan(first), Key.Max)));
-        }
-
-        var results = await DraftServices.Step(scope).InParallelAsync(
-            runs, (part, run) => SortedRuns.PutAsync(core, part, run, RunRules.Plain, taken, outlastsOutages: true));
-        Newest = results.Select(static result => result.Version).Append(Newest).Max();
-        return Array.Find(results, static result => result.Failure is not null).Failure is { } failure ? Unfinished(failure) : null;
+        var (newest, error) = await services.PutAsync(scope, writes, taken);
+        Newest = HlcTimestamp.Later(Newest, newest);
+        return error;
     }
 }

@@ -33,8 +33,8 @@ internal sealed class PostgresSession : IDisposable
             .ToDictionary(static row => int.Parse(row[0]!, CultureInfo.InvariantCulture), static row => row[1]!);
     }
 
-    /// <summary>The statement that is sent when a transaction block has failed.</summary>
-    public string AfterFailure { get; init; } = "ROLLBACK";
+    /// <summary>The statement that is sent when a transaction block has failed; null for none.</summary>
+    public string? AfterFailure { get; init; } = "ROLLBACK";
 
     /// <summary>Executes statements as one request.</summary>
     public ScriptAnswer Run(string sql)
@@ -82,7 +82,7 @@ internal sealed class PostgresSession : IDisposable
                     Assert.True(ReadInt32() == 0, "the reference server asks for a password");
                     break;
                 case 'Z':
-                    if (_reader.ReadByte() == 'E')
+                    if (_reader.ReadByte() == 'E' && AfterFailure is not null)
                     {
                         Run(AfterFailure);
                     }

@@ -1,0 +1,113 @@
+using OrleansGeo.Schema.Drafts;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Executes a write for which its block had no room, or for which a <see cref="LargeWrite"/> is faster. Errors are thrown. See
+/// docs/adr/0065.
+/// </summary>
+/// <param name="sql">The parts of SQL.</param>
+/// <param name="block">The block.</param>
+/// <param name="request">The statement.</param>
+/// <param name="runOrdinary">Executes it in the ordinary way, with some <see cref="SqlLargeWrite.Unused"/> values.</param>
+internal sealed class LargeStep(
+    SqlServices sql, OpenBlock block, PartRequest request, Func<PartRequest, string, ValueTask<SqlResult>> runOrdinary)
+{
+    // After this wait for the users of a table, a write that fits into memory leaves the table open.
+    private static readonly TimeSpan s_optionalWait = TimeSpan.FromSeconds(1);
+
+    private readonly RequestState _scope = request.Scope;
+    private string _unused = "";
+
+    public async Task<SqlResult> RunAsync(SqlLargeWrite large)
+    {
+        if (!LargeWriteRules.MayApply(sql.Core, request.Whole.Sql, request.Part))
+        {
+            throw new SqlException(SqlStates.ProtocolViolation, "this statement cannot be a large write");
+        }
+
+        // After this error, the session takes locks until a block commits.
+        if (block.State.Nearby is not null)
+        {
+            throw new SqlException(SqlStates.SerializationFailure, "a large write cannot be optimistic; begin the transaction again");
+        }
+
+        _unused = large.Unused;
+        var isOrdinary = large.IsOptional ? !await IsWorthClosingAsync() : !large.IsOfCopy && await TryMakeRoomAsync();
+        try
+        {
+            return (isOrdinary ? await TryOrdinaryAsync() : null) ?? await RunInChunksAsync(large);
+        }
+        catch (StoreFailedException failure) when (GatewayServices.IsOutdated(failure.Error))
+        {
+            throw new StoreFailedException(OpenTransactionErrors.TableChanged);
+        }
+    }
+
+    private async Task<SqlResult> RunInChunksAsync(SqlLargeWrite large)
+    {
+        var draft = await block.DraftAsync(_scope);
+        var plan = await AdmitAsync();
+        if (LargeWriteRules.RefusalOf(request, plan) is { } refusal)
+        {
+            throw refusal;
+        }
+
+        block.HasTriedToChange = true;
+        var copy = large.IsOfCopy ? block.Copy = OpenCopy.Continue(block.Copy, large, request, sql.Core.Host.Time) : null;
+        var result = await new LargeWrite(sql, block, draft, request) { Copy = copy }.RunAsync(plan, _unused);
+        block.Copy = large.HasMore ? copy : null;
+        return copy?.Finish(result) ?? result;
+    }
+
+    private async Task<PartPlan> AdmitAsync()
+    {
+        while (true)
+        {
+            var plan = (await sql.Preparer.PrepareAsync(request)).Plan;
+            StepErrors.Require(request.RefusalOf(plan));
+            if (await new BlockTables(sql, block, _scope).AdmitAsync(plan, locksTables: false))
+            {
+                return plan;
+            }
+        }
+    }
+
+    // Another load may have filled the table while this one has waited for it. A table that is held would have to be closed in any case.
+    private async Task<bool> IsWorthClosingAsync()
+    {
+        var (plan, part) = (await AdmitAsync(), _scope.Fork());
+        part.ForgetTables();
+        if (!await LargeWriteRules.IsFasterAsync(sql.Core, sql.Rows, request with { Scope = part }, plan, block.State, isWhole: true))
+        {
+            return false;
+        }
+
+        TableInfo[] open = [.. LargeWrite.TablesWrittenBy(plan).Where(table => block.Draft?.Has(table.Id) != true)];
+        var others = open.Where(table => block.State.Tables.Find(table.Id) is null);
+        ImmutableArray<TableFence> fences = [.. others.Select(static table => new TableFence(table.Id, table.SchemaVersion + 1))];
+        return Array.TrueForAll(open, table => table.Hold is null && DraftHolds.IsSettled(table, database: null))
+            && (fences.IsEmpty || await sql.Core.TableUsers.AwaitNoneAsync(_scope.Fork(s_optionalWait), fences, holder: null) is null);
+    }
+
+    private async Task<bool> TryMakeRoomAsync() => block.State.Limits.IsHalfUsedBy(block.State.Writes)
+        && await new PrivateTables(sql, block, await block.DraftAsync(_scope), _scope).MakeRoomAsync();
+
+    private async Task<SqlResult?> TryOrdinaryAsync()
+    {
+        block.State.DeclinesLargeWrites = true;
+        try
+        {
+            return await runOrdinary(request, _unused);
+        }
+        catch (StoreFailedException failure) when (LargeWriteRules.AskedBy(failure.Error) is { } again)
+        {
+            _unused = again.Unused;
+            return null;
+        }
+        finally
+        {
+            block.State.DeclinesLargeWrites = false;
+        }
+    }
+}

@@ -1,0 +1,189 @@
+using OrleansGeo.Schema.Drafts;
+using OrleansGeo.Schema.Operations;
+using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Executes a write of any size in bounded memory. Its query has <see cref="FrozenReads"/>, and its changes go to
+/// <see cref="PrivateTables"/> in chunks. Each <see cref="Chunk"/> is planned like a small transaction, so all rules for rows apply. The
+/// statement never begins again. Errors are thrown, and the block can then continue only at a savepoint.
+/// </summary>
+internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft draft, PartRequest request)
+{
+    /// <summary>Test builds only: the rows of a table that refers to itself are not tested at the end of the statement.</summary>
+    public const string BugSkipsOwnReferences = "large-writes.skips-own-references";
+
+    // Only the rows of open tables can change, and only where a chunk looks for children or parents.
+    private const int ConflictsMax = 16;
+
+    private readonly RequestState _scope = request.Scope;
+    private readonly PrivateTables _tables = new(sql, block, draft, request.Scope);
+    private readonly FrozenReads _reads = new(sql, block);
+
+    // By their identities. The query's thread reads them.
+    private readonly SortedDictionary<long, TableInfo> _written = [];
+    private HashSet<long> _read = [];
+    private PartRun _run = null!;
+    private bool _hasRowsWithoutStamp;
+
+    /// <summary>Null unless the statement is one of several steps of a COPY.</summary>
+    public OpenCopy? Copy { get; init; }
+
+    /// <summary>The transaction of the block, which knows the sequences that it has restarted.</summary>
+    public SqlTransaction OfBlock { get; private set; } = null!;
+
+    // True once a chunk has not met the foreign keys of a table to itself. All its rows are then tested at the end.
+    private bool PostponesOwnReferences { get => field || Copy is { PostponesOwnReferences: true }; set; }
+
+    /// <summary>Returns the ids of the tables whose rows a plan reads.</summary>
+    public static HashSet<long> TablesReadBy(PartPlan plan) =>
+        [.. plan.Queries[0].Plan.Descendants().OfType<ScanNode>().Select(static scan => StoreCatalog.InfoOf(scan.Table).Id)];
+
+    public static TableInfo[] TablesWrittenBy(PartPlan plan) => [.. plan.Queries[0].WrittenTables.Select(StoreCatalog.InfoOf)];
+
+    /// <summary>Returns the table that gets the changes of one of the plan.</summary>
+    public TableInfo CurrentOf(TableInfo table) => _written.GetValueOrDefault(table.Identity) ?? table;
+
+    /// <summary>Executes the statement, which first uses some <see cref="SqlLargeWrite.Unused"/> values.</summary>
+    public async Task<SqlResult> RunAsync(PartPlan admitted, string unused)
+    {
+        var (before, meter) = (block.State.Definitions, new WorkMeter(sql.Core, _scope));
+        _read = TablesReadBy(admitted);
+        await TakeAsync(TablesWrittenBy(admitted));
+        var prepared = await PrepareAsync(before, admitted);
+        prepared.Context.CopyInput = Copy?.Input ?? prepared.Context.CopyInput;
+
+        using var memory = sql.Memory.Open(_scope);
+        _run = new(sql.Core, sql.Rows, request, prepared, memory);
+        _run.Taken.Import(unused);
+        OfBlock = new(_run, block.State);
+        await _reads.BeginAsync(_scope, draft, prepared.Plan);
+        var result = (await new RequestRun(_run, new SqlTransaction(_run, _reads.State)) { Large = this }.RunAsync()).Items[0];
+        if (_hasRowsWithoutStamp && _reads.State.Stamp is not null)
+        {
+            throw LargeWriteRules.Refusal("the statement returns their xmin");
+        }
+
+        block.State.Stamp = _reads.State.Stamp;
+        await _reads.EndAsync(_scope, draft);
+        Copy?.PostponesOwnReferences = PostponesOwnReferences;
+        var mustTest = PostponesOwnReferences && Copy is not { Input.HasMore: true } && !PlantedBug.Is(BugSkipsOwnReferences);
+        foreach (var table in mustTest ? _written.Values.ToArray() : [])
+        {
+            await TestOwnReferencesAsync(table);
+        }
+
+        StepErrors.Require(await sql.Rows.Removal.RemoveFoundAsync(_scope));
+        meter.CountTables(request, prepared, block.Use);
+        return result;
+    }
+
+    /// <summary>Stores changes. Call it on the thread of the query.</summary>
+    /// <param name="changes">The changes.</param>
+    /// <param name="thread">That thread.</param>
+    /// <param name="apply">Applies some of them to a transaction.</param>
+    public async Task WriteAsync(IReadOnlyList<RowChange> changes, QueryThread thread, Func<SqlTransaction, RowChange[], ValueTask> apply)
+    {
+        _reads.Compact();
+        for (var (first, count, conflicts) = (0, changes.Count, 0); first < changes.Count;)
+        {
+            RowChange[] some = [.. changes.Skip(first).Take(count)];
+            try
+            {
+                var chunk = await thread.OnNodeAsync(() => Task.FromResult(BeginChunk(some)));
+                await apply(chunk.Transaction, some);
+                first += await thread.OnNodeAsync(() => TryStoreAsync(chunk)) ? some.Length : 0;
+            }
+            catch (StoreFailedException failure) when (LargeWriteRules.AskedBy(failure.Error) is not null && some.Length > 1)
+            {
+                count = (some.Length + 1) / 2;
+            }
+            catch (StoreFailedException failure) when (SqlTransaction.IsConflict(failure.Error) && conflicts < ConflictsMax)
+            {
+                conflicts++;
+            }
+        }
+    }
+
+    private async Task TakeAsync(TableInfo[] tables)
+    {
+        await _tables.TakeAsync(tables, _read);
+        foreach (var table in _written.Values.Concat(tables).ToArray())
+        {
+            _written[table.Identity] = _tables.CurrentOf(table);
+        }
+    }
+
+    // The query must not meet its own changes. So it reads the tables that are now closed, and not their successors.
+    private async Task<PreparedPart> PrepareAsync(ImmutableSortedDictionary<long, TableInfo> before, PartPlan admitted)
+    {
+        var after = block.State.Definitions;
+        block.State.Definitions = before;
+        try
+        {
+            var prepared = await sql.Preparer.PrepareAsync(request);
+            return prepared.Plan.Tables.Select(static table => table.Id).SequenceEqual(admitted.Tables.Select(static table => table.Id))
+                ? prepared
+                : throw new StoreFailedException(OpenTransactionErrors.TableChanged);
+        }
+        finally
+        {
+            block.State.Definitions = after;
+        }
+    }
+
+    private Chunk BeginChunk(RowChange[] changes)
+    {
+        StepErrors.Require(draft.FindLoss());
+        var state = SqlTransaction.BeginBeside(block.State, mayAssume: Array.TrueForAll(changes, static one => one is RowChange.Insert));
+        (state.ReadAt, state.Stamp) = (HlcTimestamp.Later(draft.SettledAt, sql.Core.Host.Clock), _reads.State.Stamp);
+        var chunk = new Chunk(_run, state, [.. _written.Values], PostponesOwnReferences);
+        draft.UpdateTransaction();
+        return chunk;
+    }
+
+    // Returns false if the chunk must be planned again, because it needs other tables or later checks.
+    private async Task<bool> TryStoreAsync(Chunk chunk)
+    {
+        try
+        {
+            await chunk.EnforceForeignKeysAsync(_tables);
+        }
+        catch (Exception failure) when (!PostponesOwnReferences && chunk.OwnReferences.Length > 0 && request.ErrorOf(failure) is { } error
+            && LargeWriteRules.AskedBy(error) is null && SqlErrors.State(error) is SqlStates.ForeignKeyViolation or SqlStates.LimitExceeded)
+        {
+            PostponesOwnReferences = true;
+            return false;
+        }
+
+        if (chunk.FindOtherTables(draft.View) is [_, ..] others)
+        {
+            await TakeAsync(others);
+            return false;
+        }
+
+        _hasRowsWithoutStamp |= chunk.State.Stamp is null;
+        return await _tables.StoreAsync(chunk.State, chunk.Tables) is { } taken ? throw chunk.Duplicate(taken) : true;
+    }
+
+    // A row may name a parent of a later chunk, and a parent may be deleted before its children.
+    private async Task TestOwnReferencesAsync(TableInfo table)
+    {
+        foreach (var key in Chunk.OwnReferencesOf(draft.View, table))
+        {
+            var test = new RowWork.TestRows(table, new NewForeignKeys(table, [key], operation: ""));
+            var error = await new DraftValidations(sql.Core, sql.Drafts, draft, new(sql.Core, sql.Drafts, draft)).TestAsync(_scope, test);
+            if (error is { Code: DraftServices.ViolationCode })
+            {
+                var violation = error.WithState(SqlStates.ForeignKeyViolation, table, constraint: key.Spec.Name);
+                throw block.State.Writes.Deferred.DefersChildren(table, key.Spec)
+                    ? PrivateTables.TooEarly(error.Detail)
+                    : new StoreFailedException(SqlErrors.OfRefusal(violation));
+            }
+
+            StepErrors.Require(error);
+        }
+    }
+}

@@ -1,0 +1,120 @@
+using OrleansGeo.Schema;
+using OrleansGeo.Schema.Drafts;
+using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Decides which statements become a <see cref="LargeWrite"/>. A statement first runs in the ordinary way, and ends with an error that has
+/// the fact <see cref="SqlFacts.Size"/>. Its connection then sends it again, as a step that may take hours.
+/// </summary>
+internal static class LargeWriteRules
+{
+    /// <summary>Test builds only: every write of several rows is large, and has small chunks. This must change no result.</summary>
+    public const string Always = "large-writes.always";
+
+    /// <summary>Test builds only: the transactions of blocks keep only a few rows in memory. This must change no result.</summary>
+    public const string SmallTransactions = "large-writes.small-transactions";
+
+    // The changes of an ordinary statement with this much memory exceed the bytes of a transaction.
+    private const long OrdinaryBytesMax = 160L << 20;
+
+    private const string UnusedFact = "unused";
+    private const string Exceeded = "exceeded";
+    private const string Many = "many";
+
+    /// <summary>The number of changes in one chunk.</summary>
+    public static int ChunkRows => IsTested ? 2 : 10_000;
+
+    private static bool IsTested => PlantedBug.Is(Always) || PlantedBug.Is(SmallTransactions);
+
+    /// <summary>Marks the error of a transaction that has no room for more reads or writes.</summary>
+    public static GeoError AsExceeded(GeoError error) => SqlErrors.With(error, SqlFacts.Size, Exceeded);
+
+    /// <summary>Returns null unless an error asks for a large write.</summary>
+    public static SqlLargeWrite? AskedBy(GeoError? error) => error?.Facts?.GetValueOrDefault(SqlFacts.Size) is { } size
+        ? new(IsOptional: size == Many, CopyPiece: 0, HasMore: false) { Unused = error.Facts.GetValueOrDefault(UnusedFact, "") }
+        : null;
+
+    /// <summary>Adds the values that the statement has taken from sequences to such an error, so that they leave no gap.</summary>
+    public static GeoError WithUnused(GeoError error, PartRun run) =>
+        MayApply(run.Core, run.Request.Whole.Sql, run.Request.Part) && run.Taken.Export() is [_, ..] unused
+            ? SqlErrors.With(error, UnusedFact, unused)
+            : error;
+
+    /// <summary>True for a write of a connection, in a cluster that can replace tables.</summary>
+    public static bool MayApply(GatewayServices core, SqlText text, ScriptPart part) =>
+        part is { FirstWritten: not null, Statements: [QueryStatement { Query: not TruncateSyntax }] } && text.Connection is not null
+        && core.View.Version >= ClusterVersion.Third;
+
+    /// <summary>Returns the error for a write that is too large for a transaction, and that cannot be made in chunks.</summary>
+    public static SqlException Refusal(string why) =>
+        new(SqlStates.LimitExceeded, $"the transaction writes more rows than fit into memory, and {why}; write fewer rows at once");
+
+    /// <summary>Returns null if a statement can run in chunks.</summary>
+    public static SqlException? RefusalOf(PartRequest request, PartPlan plan) =>
+        plan.LocksRows || request.Part.CallsAdvisoryFunctions ? Refusal("the statement also takes locks")
+        : plan.Tables.Select(RefusalOf).FirstOrDefault(static refusal => refusal is not null);
+
+    /// <summary>Does the same for a table. A copy would change the age of its rows, and chunks cannot remove the expired ones.</summary>
+    public static SqlException? RefusalOf(TableInfo table) =>
+        table.Spec.Expiry is null ? null : Refusal($"the rows of \"{table.Spec.Name}\" expire");
+
+    /// <summary>Returns the error that ends an ordinary statement with so many changes; null if it continues.</summary>
+    public static async Task<GeoError?> CheckAsync(PartRun run, OpenTransaction state, int changes, long bytes)
+    {
+        if (!MayApply(run.Core, run.Request.Whole.Sql, run.Request.Part))
+        {
+            return null;
+        }
+
+        if (changes > state.Limits.RowsMax || bytes > OrdinaryBytesMax)
+        {
+            return ErrorOf(Exceeded);
+        }
+
+        var isFirst = changes <= ChunkRows && bytes < 2 * IRowSink.ChunkBytes;
+        return isFirst && !state.DeclinesLargeWrites && state.Nearby is null && RefusalOf(run.Request, run.Prepared.Plan) is null
+            && await IsFasterAsync(run.Core, run.Rows, run.Request, run.Prepared.Plan, state, state.EndsWithRequest)
+                ? ErrorOf(Many)
+                : null;
+    }
+
+    /// <summary>
+    /// True if a statement that fits into memory should be a large write anyway. It must copy nearly nothing, must not keep others
+    /// waiting for longer than they would in PostgreSQL or than its commit would, and must not risk another error.
+    /// </summary>
+    public static async Task<bool> IsFasterAsync(
+        GatewayServices core, RowServices rows, PartRequest request, PartPlan plan, OpenTransaction state, bool isWhole)
+    {
+        if (PlantedBug.Is(Always) || plan.Queries is not [{ Command: "INSERT" or "COPY", WrittenTables: [var written] }])
+        {
+            return PlantedBug.Is(Always);
+        }
+
+        var (table, read, deferred) = (StoreCatalog.InfoOf(written), LargeWrite.TablesReadBy(plan), state.Writes.Deferred);
+        var settings = request.Whole.Sql.Connection!.Settings;
+        var mayFail = !deferred.Pending.IsEmpty || table.Spec.ForeignKeys.Any(key => deferred.DefersChildren(table, key))
+            || (SessionSettings.IsSnapshotIsolation(settings) ? !isWhole
+                : !SessionSettings.IsReadCommitted(settings) && !read.All(IsClosed));
+        var isClosed = state.Truncated.Contains(table.Id) || IsClosed(table.Id);
+        if (mayFail || (!isClosed && !(isWhole && !TableWait.LinkedTo(table).Any())))
+        {
+            return false;
+        }
+
+        if (PrivateTables.IsPrivate(state, table) && !read.Contains(table.Id))
+        {
+            return true;
+        }
+
+        var stored = await new RowEstimates(core, rows.Catalog).EstimateAsync(request.Scope, IndexSpans.Rows(table, null));
+        return stored.Value?.Rows <= (isClosed ? LargeTruncation.DeletedRowsMax : 0);
+
+        bool IsClosed(long id) => (state.Draft as CatalogDraft)?.HoldOf(id) is { IsExclusive: true };
+    }
+
+    private static GeoError ErrorOf(string size) =>
+        SqlErrors.With(SqlErrors.Of(new(SqlStates.LimitExceeded, "the statement writes too many rows"), ""), SqlFacts.Size, size);
+}

@@ -1,0 +1,35 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>Sends a statement of a connection as a <see cref="LargeStep"/>, and then the rest of its batch.</summary>
+internal sealed class LargeWriteSteps(GatewayServices core, SessionTransaction transaction)
+{
+    /// <summary>True if a statement has ended because it should be a large write.</summary>
+    public static bool IsAsked(GatewayServices core, SessionQuery[] queries, QueryOutcomes outcomes) =>
+        outcomes.Error is not null && outcomes.Results.Length < queries.Length && LargeWriteRules.AskedBy(outcomes.Error) is not null
+        && queries[outcomes.Results.Length] is var query && LargeWriteRules.MayApply(core, query.Sql, query.Part);
+
+    /// <summary>Executes that statement again, and then the later statements and the commit.</summary>
+    public async Task<QueryOutcomes> ContinueAsync(SessionAction.Run run, QueryOutcomes before)
+    {
+        var next = before.Results.Length;
+        var outcomes = After(before, await transaction.RunLargeAsync(run.Queries[next], LargeWriteRules.AskedBy(before.Error)!));
+        var rest = run with { Queries = run.Queries[(next + 1)..] };
+        return outcomes.Error is not null || rest is { Queries: [], Commit: CommitCause.None } ? outcomes
+            : After(outcomes, await transaction.RunAsync(rest));
+    }
+
+    /// <summary>Executes a COPY with one piece of its data. The batch pauses unless that is the last.</summary>
+    public async Task<QueryOutcomes> CopyAsync(SessionQuery copy, SqlCopyData data)
+    {
+        if (!LargeWriteRules.MayApply(core, copy.Sql, copy.Part))
+        {
+            return new([], SqlErrors.Of(LargeWriteRules.Refusal("not all nodes have the newest build"), ""));
+        }
+
+        var outcomes = await transaction.RunLargeAsync(copy, new(IsOptional: false, data.Piece, data.HasMore));
+        return outcomes with { IsPaused = data.HasMore && outcomes.Error is null };
+    }
+
+    private static QueryOutcomes After(QueryOutcomes earlier, QueryOutcomes later) =>
+        later with { Results = earlier.Results.AddRange(later.Results) };
+}

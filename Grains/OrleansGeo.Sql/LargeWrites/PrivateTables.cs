@@ -1,0 +1,186 @@
+using OrleansGeo.Schema;
+using OrleansGeo.Schema.Drafts;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Gives a block tables that no other transaction can see, and that no savepoint needs unchanged. Its rows can be stored there at once, as
+/// sorted runs, because a rollback removes the whole table. Any other table is first closed, and copied to a successor. Errors are thrown.
+/// </summary>
+internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDraft draft, RequestState scope)
+{
+    /// <summary>Test builds only: rows are stored in a table to which a savepoint can return.</summary>
+    public const string BugIgnoresSavepoints = "large-writes.ignores-savepoints";
+
+    /// <summary>Test builds only: the parent of a new foreign key stays open, although its deletions do not look for these rows.</summary>
+    public const string BugLeavesParentOpen = "large-writes.leaves-parent-open";
+
+    /// <summary>Test builds only: rows leave the transaction before their deferred checks are made.</summary>
+    public const string BugSkipsDeferred = "large-writes.skips-deferred-checks";
+
+    // The runs of so many keys are sent at once.
+    private const int KeysAtOnce = 32_000;
+
+    private readonly GatewayServices _core = sql.Core;
+    private readonly OpenTransaction _state = block.State;
+
+    /// <summary>True if the rows of a table can be stored before the commit.</summary>
+    public static bool IsPrivate(OpenTransaction state, TableInfo table) =>
+        state.Draft is CatalogDraft own && own.Has(table.Id) && own.IsNew(table.Id)
+        && (!state.Savepoints.Exists(one => one.Mark.Definitions.ContainsKey(table.Id)) || PlantedBug.Is(BugIgnoresSavepoints));
+
+    /// <summary>Returns a test for the keys of some tables.</summary>
+    public static Func<Key, bool> KeysOf(IEnumerable<TableInfo> tables)
+    {
+        var partitions = tables.SelectMany(static table => table.Partitions).Select(static one => one.Id).ToHashSet();
+        return key => partitions.Contains(TableKeys.TableOf(key.Span));
+    }
+
+    /// <summary>Returns the error for a deferred foreign key that does not hold yet.</summary>
+    public static SqlException TooEarly(string violation) =>
+        LargeWriteRules.Refusal($"a deferred foreign key does not hold yet ({violation})");
+
+    /// <summary>Makes the deferred checks of some foreign keys now, because their rows are about to leave the memory.</summary>
+    public async Task CheckDeferredAsync(OpenTransaction transaction, Predicate<ForeignKey> isDue)
+    {
+        var enforcer = new ForeignKeyEnforcer(_core, sql.Rows.TransactionReads, sql.Rows.Reads);
+        if (await enforcer.CheckDeferredAsync(scope, transaction, isDue) is { } fault)
+        {
+            throw SqlErrors.State(fault.Error) == SqlStates.ForeignKeyViolation
+                ? TooEarly(fault.Whole.Detail)
+                : new StoreFailedException(SqlErrors.OfRefusal(fault.Whole));
+        }
+    }
+
+    /// <summary>Returns the table that has the name of one of the block now.</summary>
+    public TableInfo CurrentOf(TableInfo table) => FindIn(draft.View, table);
+
+    /// <summary>Moves writes out of the transaction until it is at most half full. Returns false if none could be moved.</summary>
+    public async Task<bool> MakeRoomAsync()
+    {
+        var before = _state.Writes.Count;
+        await TakeAsync([.. (await FindWrittenAsync()).Where(table => IsPrivate(_state, table) || IsGone(table))], mustStay: []);
+        foreach (var table in (await FindWrittenAsync()).Where(table => !DroppedTables.IsKeptName(table.Spec.Name)))
+        {
+            await (_state.Limits.IsHalfUsedBy(_state.Writes) ? TakeAsync([CurrentOf(table)], mustStay: []) : Task.CompletedTask);
+        }
+
+        return _state.Writes.Count < before;
+    }
+
+    /// <summary>Makes tables private, and stores the writes that the transaction has for them.</summary>
+    /// <param name="tables">The tables.</param>
+    /// <param name="mustStay">The ids of the tables that a running statement reads. They get a successor in any case.</param>
+    public async Task TakeAsync(TableInfo[] tables, HashSet<long> mustStay)
+    {
+        if (tables.Select(LargeWriteRules.RefusalOf).FirstOrDefault(static one => one is not null) is { } refusal)
+        {
+            throw refusal;
+        }
+
+        var isTaken = KeysOf(tables);
+        await MoveUpAsync();
+        await CheckDeferredAsync(_state, key => !PlantedBug.Is(BugSkipsDeferred)
+            && Array.Exists(tables, table => table.Id == key.Child.Id || table.Id == key.Parent.Table.Id));
+        var named = Array.FindAll(tables, table => !IsGone(table));
+        var copied = Array.FindAll(named, table => !IsPrivate(_state, table) || mustStay.Contains(table.Id));
+        foreach (var table in copied)
+        {
+            await new DraftRun(sql, draft).RunAsync(scope, view => new() { Steps = [CopyOf(FindIn(view, table))] });
+        }
+
+        var current = Array.ConvertAll(named, CurrentOf);
+        await new DraftRun(sql, draft).MakeExclusiveAsync(scope, current.SelectMany(table => UnguardedParentsOf(table).Append(table.Id)));
+        await MoveUpAsync();
+        var reads = new ClosedReads(sql, block, scope);
+        await reads.CheckAsync(KeysOf(tables.Where(table => !draft.IsNew(table.Id))));
+        if (await StoreAsync(_state, [.. named.Except(copied)]) is { } duplicate)
+        {
+            throw new StoreFailedException(OpenTransactionErrors.RowChanged(scope.View, _state, duplicate));
+        }
+
+        var writes = _state.Writes;
+        _state.Writes = await _core.Host.ScanBesideAsync(() => writes.Without(isTaken));
+        await reads.ForgetAsync(isTaken, isRewritten: KeysOf(named.Except(copied)));
+    }
+
+    /// <summary>Stores the writes of a transaction in some private tables. Returns null, or a key that was wrongly taken as free.</summary>
+    public async Task<Key?> StoreAsync(OpenTransaction transaction, TableInfo[] tables)
+    {
+        var spans = tables.SelectMany(static table => table.Partitions).Select(static one => one.Id).Order().Select(TableKeys.Span);
+        using var steps = spans.SelectMany(transaction.Writes.In).Select(one => RunWriteOf(transaction, one.Key, one.Value))
+            .OfType<KeyWrite>().Chunk(KeysAtOnce).GetEnumerator();
+        foreach (var table in tables)
+        {
+            draft.NoteHeld(table.Id, draft.HoldOf(table.Id)! with { IsFilled = true });
+        }
+
+        // Only the block itself can have locks there.
+        var (taken, passing) = (new HashSet<Key>(), scope.Fork());
+        passing.PassesLocks = true;
+        while (taken.Count == 0 && await _core.Host.ScanBesideAsync(() => steps.MoveNext() ? steps.Current : null) is { } writes)
+        {
+            var (newest, error) = await sql.Drafts.PutAsync(passing, writes, taken);
+            draft.SettledAt = HlcTimestamp.Later(draft.SettledAt, newest);
+            _core.Host.TryObserve(newest);
+            StepErrors.Require(error);
+        }
+
+        return taken.Count == 0 ? null : taken.MinBy(key => transaction.Writes.Find(key)!.Order);
+    }
+
+    private static TableInfo FindIn(SystemView view, TableInfo table) =>
+        view.FindTable(new(table.Database, table.Spec.Name))?.Info is { } current && current.Identity == table.Identity
+            ? current
+            : throw new StoreFailedException(OpenTransactionErrors.TableChanged);
+
+    private static DefinitionStep.Replace CopyOf(TableInfo table)
+    {
+        var origins = table.Spec.Columns.Select(static (column, i) => new ColumnOrigin(i) { KeepsCounter = column.Sequence is not null });
+        return new(new TableReplacement.Rewrite(HeldTables.WithoutHold(table), table.Spec, [.. origins]));
+    }
+
+    // Only an insert finds out whether a key is free.
+    private static KeyWrite? RunWriteOf(OpenTransaction transaction, Key key, WrittenRow row) => transaction.WriteOf(key, row) switch
+    {
+        { Kind: WriteKind.Delete } => KeyWrite.Nothing(key),
+        { } put when row.Value is not null && transaction.Rows.GetValueOrDefault(key) is { IsAssumed: true } =>
+            put with { Kind = WriteKind.Insert },
+        var other => other,
+    };
+
+    // The block has created the table, and has dropped or replaced it again. So no commit needs its rows.
+    private bool IsGone(TableInfo table) => draft.Has(table.Id) && draft.IsNew(table.Id) && DroppedTables.IsKeptName(table.Spec.Name);
+
+    private async Task MoveUpAsync()
+    {
+        scope.UseTablesOf(_state);
+        StepErrors.Require(await sql.Drafts.MoveTimestampAsync(scope, draft, HlcTimestamp.Later(draft.SettledAt, _core.Host.Clock)));
+    }
+
+    // The tables that can be made private, those with the most writes first.
+    private Task<TableInfo[]> FindWrittenAsync()
+    {
+        var (writes, view, limits) = (_state.Writes, draft.View, _state.Limits);
+        return _core.Host.ScanBesideAsync<TableInfo[]>(() =>
+        [
+            .. writes.AggregateBy(
+                    static one => one.Value.Table.Id, 0.0,
+                    (share, one) => share + (1.0 / limits.KeysMax) + ((double)(one.Value.Value?.Length ?? 0) / limits.BytesMax))
+                .OrderByDescending(static table => table.Value).ThenBy(static table => table.Key)
+                .Select(table => view.TableOf(table.Key)?.Info).OfType<TableInfo>().Where(static table => table.Spec.Expiry is null),
+        ]);
+    }
+
+    // The commit does not confirm the parents of stored rows. A deletion of one must look for children in the closed table, and so waits.
+    // But other transactions do not know a foreign key that the block has added.
+    private IEnumerable<long> UnguardedParentsOf(TableInfo table)
+    {
+        var closed = table.Lineage is { } line ? draft.HoldOf(line.Predecessor)?.Before?.Spec.ForeignKeys ?? [] : [];
+        return PlantedBug.Is(BugLeavesParentOpen) ? [] : table.Spec.ForeignKeys.Select(static key => key.Link!)
+            .Where(link => !closed.Any(key => HaveSameParent(key.Link!, link))).Select(static link => link.Parent);
+
+        static bool HaveSameParent(ForeignKeyLink one, ForeignKeyLink other) =>
+            one.Parent == other.Parent && one.ParentColumnIds.SequenceEqual(other.ParentColumnIds);
+    }
+}
