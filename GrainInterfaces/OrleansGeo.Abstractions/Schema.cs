@@ -147,6 +147,14 @@ public sealed record TableSpec(
     /// <summary>The comment of the primary key as a constraint, or null.</summary>
     [StoredSince(3)]
     internal string? KeyComment { get; init; }
+
+    /// <summary>True for a temporary table with ON COMMIT DELETE ROWS.</summary>
+    [StoredSince(3)]
+    internal bool IsEmptiedAtCommit { get; init; }
+
+    /// <summary>True for a temporary table with ON COMMIT DROP.</summary>
+    [StoredSince(3)]
+    internal bool IsDroppedAtCommit { get; init; }
 }
 
 /// <summary>A partition of a table, with its own keys and ranges.</summary>

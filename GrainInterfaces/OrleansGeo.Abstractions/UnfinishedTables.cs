@@ -21,10 +21,17 @@ internal static class UnfinishedTables
         && int.TryParse(table.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 0
             ? (table[Prefix.Length..dash], number - 1) : null;
 
+    /// <summary>True also for a temporary table. Lists, backups and feeds leave all these out.</summary>
+    public static bool IsUnlisted(string table) => IsName(table) || TemporaryNames.IsTable(table);
+
     /// <summary>Returns null when a request may use a table with this name.</summary>
-    public static GeoError? Check(TableRef name) => !IsName(name.Table) ? null : new(
+    public static GeoError? Check(TableRef name) => TemporaryNames.IsTable(name.Table) ? Temporary(name) : !IsName(name.Table) ? null : new(
         GeoErrorKind.Unprocessable, "table-unfinished",
         AdvisoryTable.IsName(name.Table) ? $"the table {name.Table} has the advisory locks of its database, and no request can use it"
             : $"the name {name.Table} belongs to a restore or copy; the table can be used when it has its own name",
+        "table");
+
+    private static GeoError Temporary(TableRef name) => new(
+        GeoErrorKind.NotFound, "table-not-found", $"{name.Table} is the name of a temporary table, which only its connection can use",
         "table");
 }

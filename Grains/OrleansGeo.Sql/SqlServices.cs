@@ -29,6 +29,8 @@ internal sealed class SqlServices
         (RecentCommits, Drafts, Descriptions, Snapshots) = (new(core), new(core, rows), new(this), new(core));
         Statements = new(core.Host.Self.Region);
         core.DatabaseUse.AddHolder(Connections.AreAnyIn);
+        Temporary = new(core, Connections);
+        core.TemporarySchemasInUse = Temporary.ListInUse;
     }
 
     public GatewayServices Core { get; }
@@ -50,6 +52,8 @@ internal sealed class SqlServices
     public SnapshotTimestamps Snapshots { get; }
 
     public OpenConnections Connections { get; }
+
+    public TemporarySessions Temporary { get; }
 
     public TruncateAudit Truncations { get; }
 

@@ -34,6 +34,9 @@ internal static class CatalogFunctions
         Add("to_regtype", [text], SqlType.RegType, (_, call) => RegTypeBehavior.TryFind(call[0].AsText, call.Context));
         Add("pg_get_serial_sequence", [text, text], text,
             (known, call) => SqlValue.Text(known.NameOfOwnedSequence(call[0].AsText, call[1].AsText)));
+        Add("pg_my_temp_schema", [], oid,
+            (known, _) => SqlValue.Int64(known.Schemas.FirstOrDefault(one => one.Name == known.Path.Temporary)?.Oid ?? 0));
+        Add("pg_is_other_temp_schema", [oid], flag, (_, _) => SqlValue.Boolean(false));
         Add("pg_table_is_visible", [oid], flag,
             (known, call) => known.IsVisible(call[0].AsInt64) is { } visible ? SqlValue.Boolean(visible) : default);
         Add("pg_get_indexdef", [oid], text, (known, call) => SqlValue.Text(known.DescribeIndex(call[0].AsInt64, 0, isPretty: false)));

@@ -12,37 +12,49 @@ internal sealed class SearchPath
     // Every statement asks for its path.
     private static readonly Parsed?[] s_recent = new Parsed?[256];
 
-    private SearchPath(ImmutableArray<string> listed) =>
-        (Listed, Relations, Key) = (listed, listed.Contains(Catalog) ? listed : listed.Add(Catalog), string.Join('\0', listed));
+    private SearchPath(ImmutableArray<string> listed, string? temporary)
+    {
+        var relations = listed.Contains(Catalog) ? listed : listed.Add(Catalog);
+        (Listed, Temporary, Key) = (listed, temporary, string.Join('\0', listed));
+        Relations = temporary is null || listed.Contains(temporary) ? relations : relations.Insert(0, temporary);
+        KeyWithTemporary = temporary is null ? Key : $"{Key}\0\0{temporary}";
+    }
 
     /// <summary>The path with public alone.</summary>
-    public static SearchPath Public { get; } = new([QualifiedNames.Public]);
+    public static SearchPath Public { get; } = new([QualifiedNames.Public], temporary: null);
 
     /// <summary>The schemas of the setting. New tables go into the first.</summary>
     public ImmutableArray<string> Listed { get; }
 
-    /// <summary>The order in which relations are looked for. pg_catalog is last, unless the setting has it.</summary>
+    /// <summary>The order in which relations are looked for. Unless the setting has them, pg_temp is first and pg_catalog last.</summary>
     public ImmutableArray<string> Relations { get; }
 
-    /// <summary>Equal for paths that find the same relations.</summary>
+    /// <summary>The schema of the temporary tables of the session; null if it has never created one.</summary>
+    public string? Temporary { get; }
+
+    /// <summary>Equal for paths that find the same relations, as long as their sessions have no temporary ones.</summary>
     public string Key { get; }
+
+    /// <summary>Equal for paths that always find the same relations.</summary>
+    public string KeyWithTemporary { get; }
 
     /// <summary>Returns the path of a session.</summary>
     /// <param name="text">The setting; null for its default.</param>
     /// <param name="user">The name for which $user stands.</param>
     /// <param name="schemas">The schemas of the database, in their ordinal order.</param>
-    public static SearchPath Of(string? text, string user, ImmutableArray<string> schemas)
+    /// <param name="temporary">See <see cref="Temporary"/>.</param>
+    public static SearchPath Of(string? text, string user, ImmutableArray<string> schemas, string? temporary = null)
     {
-        if (text is null && !Has(schemas, user) && Has(schemas, QualifiedNames.Public))
+        if (text is null && temporary is null && !Has(schemas, user) && Has(schemas, QualifiedNames.Public))
         {
             return Public;
         }
 
-        ref var slot = ref s_recent[(uint)HashCode.Combine(text, user, schemas) % s_recent.Length];
+        ref var slot = ref s_recent[(uint)HashCode.Combine(text, user, schemas, temporary) % s_recent.Length];
         var recent = slot;
-        if (recent is null || (recent.Text, recent.User, recent.Schemas) != (text, user, schemas))
+        if (recent is null || (recent.Text, recent.User, recent.Schemas, recent.Path.Temporary) != (text, user, schemas, temporary))
         {
-            slot = recent = new(text, user, schemas, Parse(text ?? DefaultText, user, schemas));
+            slot = recent = new(text, user, schemas, Parse(text ?? DefaultText, user, schemas, temporary));
         }
 
         return recent.Path;
@@ -73,13 +85,30 @@ internal sealed class SearchPath
     }
 
     /// <summary>Returns the schemas in which a name is looked for, given its own or null.</summary>
-    public ImmutableArray<string> For(string? schema) => schema is null ? Relations : [schema];
+    public ImmutableArray<string> For(string? schema) => schema is null ? Relations
+        : HasTemporary(schema) ? [Temporary!]
+        : TemporaryNames.IsSchema(schema) ? []
+        : [schema];
 
-    private static SearchPath Parse(string text, string user, ImmutableArray<string> schemas) => new(
-    [
-        .. (TrySplit(text) ?? []).Select(name => name == "$user" ? user : name)
-            .Where(name => IsBuiltIn(name) || Has(schemas, name)).Distinct(StringComparer.Ordinal),
-    ]);
+    /// <summary>True for a name of the temporary schema of the session, also before that exists.</summary>
+    public bool MeansTemporary(string schema) => schema == TemporaryNames.Alias || schema == Temporary;
+
+    /// <summary>Does the same, but only if it exists.</summary>
+    public bool HasTemporary(string schema) => Temporary is not null && MeansTemporary(schema);
+
+    // Before it exists, pg_temp matters only as the place for new tables.
+    private static SearchPath Parse(string text, string user, ImmutableArray<string> schemas, string? temporary)
+    {
+        var names = (TrySplit(text) ?? []).Select(name => name switch
+        {
+            "$user" => user,
+            TemporaryNames.Alias => temporary ?? name,
+            _ => name,
+        });
+        var found = names.Where(name => IsBuiltIn(name) || Has(schemas, name) || name == (temporary ?? TemporaryNames.Alias))
+            .Where(static (name, i) => i == 0 || name != TemporaryNames.Alias);
+        return new([.. found.Distinct(StringComparer.Ordinal)], temporary);
+    }
 
     private static bool Has(ImmutableArray<string> schemas, string name) => schemas.BinarySearch(name, StringComparer.Ordinal) >= 0;
 

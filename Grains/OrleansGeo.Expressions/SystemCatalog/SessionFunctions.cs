@@ -40,6 +40,7 @@ internal static class SessionFunctions
     {
         var path = PathOf(call.Context);
         path = call[0].IsTrue && !path.Contains(BuiltInObjects.CatalogSchema) ? path.Insert(0, BuiltInObjects.CatalogSchema) : path;
+        path = call[0].IsTrue && call.Context.Catalog?.Path.Temporary is { } own && !path.Contains(own) ? path.Insert(0, own) : path;
         return SqlValue.Array([.. path.Select(SqlValue.Text)]);
     }
 

@@ -52,6 +52,9 @@ internal sealed class GatewayServices
 
     public AdvisorySessions Advisory { get; }
 
+    /// <summary>Returns the temporary schemas that the open connections of this node have, or can return to. SQL sets it.</summary>
+    public Func<IReadOnlySet<string>>? TemporarySchemasInUse { get; set; }
+
     public RequestHomes Homes { get; }
 
     public RequestForwarder Forwarder { get; }

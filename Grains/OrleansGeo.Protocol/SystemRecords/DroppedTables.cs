@@ -62,7 +62,8 @@ internal static class DroppedTables
 
     /// <summary>True when a dropped table is kept until its time is over.</summary>
     public static bool MayBeKept(SystemView view, TableInfo table) =>
-        IsKeptName(table.Spec.Name) && HasHome(view, table) && TableSuccession.HasLine(view, table);
+        IsKeptName(table.Spec.Name) && !TemporaryNames.IsTable(table.Spec.Name) && HasHome(view, table)
+        && TableSuccession.HasLine(view, table);
 
     /// <summary>
     /// True when a dropped table still has a place for its rows. It has none if its database was removed, even if a newer one has the name.

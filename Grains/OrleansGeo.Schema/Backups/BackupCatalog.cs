@@ -32,7 +32,7 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
         var dropped = tables.Select(name => DroppedTables.Find(core.View, new(database, name))).OfType<TableRecord>();
         foreach (var table in core.View.Tables.Values.Concat(dropped))
         {
-            if (table.Info.Database == database && !UnfinishedTables.IsName(table.Info.Spec.Name) && IsAmong(table.Info, tables))
+            if (table.Info.Database == database && !UnfinishedTables.IsUnlisted(table.Info.Spec.Name) && IsAmong(table.Info, tables))
             {
                 scope.AddTable(table.Info);
                 spans.AddRange(IndexSpans.Rows(table.Info, null));
@@ -71,7 +71,7 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
         error ??= await AddNewTablesAsync(scope, database, owner.Version, at, rows);
         var tables = rows.Select(row => DraftCommit.DefinitionAt(core.View, SystemRecords.DecodeTable(row.Value, row.Version).Info, at))
             .Where(table => table.Database == database)
-            .Where(static table => !UnfinishedTables.IsName(table.Spec.Name) && !DroppedTables.IsKeptName(table.Spec.Name))
+            .Where(static table => !UnfinishedTables.IsUnlisted(table.Spec.Name) && !DroppedTables.IsKeptName(table.Spec.Name))
             .OrderBy(static table => table.Spec.Name, StringComparer.Ordinal);
         var record = SystemRecords.DecodeDatabase(owner.Value, owner.Version);
         (record, error) = error is null ? await AddSchemaChangesAsync(scope, record, at) : (record, error);

@@ -113,7 +113,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
         var body = RequestIds.Hash($"{(purge ? "purge" : "drop")} table {name.Database} {name.Table}");
         var end = await commit.RunAsync(scope, new(name.Database, anchor, scope.IdempotencyKey, body), [anchor, owner], async found =>
         {
-            if (found[0].Value is not { } bytes || AdvisoryTable.IsName(name.Table)
+            if (found[0].Value is not { } bytes || AdvisoryTable.IsName(name.Table) || TemporaryNames.IsTable(name.Table)
                 || !MayDrop(scope, SystemRecords.DecodeTable(bytes, found[0].Version).Info.Id))
             {
                 return (null, found[1].Value is null ? CatalogReader.NoDatabase(name.Database) : CatalogReader.NoTable(name));

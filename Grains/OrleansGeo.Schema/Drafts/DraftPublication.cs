@@ -106,7 +106,7 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
                 || (!change.KeepsTables
                     && DatabaseSchemas.TablesIn(view, database.Spec.Name, change.Name).Any(table => !result.ContainsKey(table.Id))))?.Name
             ?? result.Values.Select(static table => table.Spec.Name).Where(static name => !DroppedTables.IsKeptName(name))
-                .Select(QualifiedNames.SchemaOf).FirstOrDefault(schema => !after.Contains(schema));
+                .Select(QualifiedNames.SchemaOf).FirstOrDefault(schema => !after.Contains(schema) && !TemporaryNames.IsSchema(schema));
     }
 
     // By the ids of the tables that they replace. Others have never seen a predecessor that the draft has created.

@@ -40,8 +40,8 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
         return next is null ? Task.CompletedTask : StepAsync(next);
     }
 
-    // No feed has the rows of a table that was being restored.
-    private bool HasFeed(TableInfo table) => HasDatabase(table.Database) && !UnfinishedTables.IsName(table.Spec.Name);
+    // No feed has the rows of a table that was being restored, or of a temporary one.
+    private bool HasFeed(TableInfo table) => HasDatabase(table.Database) && !UnfinishedTables.IsUnlisted(table.Spec.Name);
 
     private bool HasDatabase(string name) => core.View.DatabaseOrDropped(name) is not null;
 
@@ -58,7 +58,7 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
             return;
         }
 
-        if (DroppedTables.IsKeptName(table.Info.Spec.Name) && HasDatabase(table.Info.Database))
+        if (DroppedTables.IsKeptName(table.Info.Spec.Name) && HasFeed(table.Info))
         {
             await commit.WriteOnceAsync(scope, DroppedTableRequests.Purge(table));
             return;

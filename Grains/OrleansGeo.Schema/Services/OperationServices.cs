@@ -44,6 +44,7 @@ internal sealed class OperationServices
             drafts,
             new RewriteJob(core, commit),
             new DroppedDatabaseCleanup(core, commit),
+            new TemporaryTableCleanup(core, commit),
             new DroppedTableCleanup(core, reader, commit, fences),
             new OperationCleanup(core, commit, progress),
             new ExpiredRowCleanup(core, rows.Removal),

@@ -11,7 +11,7 @@ internal static class SelectParser
         var distinctOn = isDistinct && tokens.Accept("on") ? tokens.TakeListInParentheses(ExpressionParser.Parse) : [];
         var items = !isDistinct && EndsList(tokens.Current) ? [] : tokens.TakeList(ParseItem);
         if (tokens.Accept("into"))
-            tokens.Targets.Add((offset, ParseTarget(tokens)));
+            tokens.Targets.Add((offset, PersistenceParser.ParseTarget(tokens)));
         return new(items, offset)
         {
             IsDistinct = isDistinct && distinctOn.IsEmpty,
@@ -23,15 +23,6 @@ internal static class SelectParser
             Having = tokens.Accept("having") ? ExpressionParser.Parse(tokens) : null,
             Windows = tokens.Accept("window") ? tokens.TakeList(WindowParser.ParseNamed) : [],
         };
-    }
-
-    private static TableSyntax ParseTarget(TokenCursor tokens)
-    {
-        var isBeforeName = tokens.Peek(1).Is("table") || Keywords.IsName(tokens.Peek(1));
-        if (isBeforeName && tokens.Current.Word is "temp" or "temporary" or "unlogged" or "local" or "global")
-            throw SqlException.Unsupported("a temporary or unlogged table", tokens.Offset);
-        tokens.Accept("table");
-        return DefinitionParser.ParseName(tokens);
     }
 
     /// <summary>Tells whether the token can follow a select list.</summary>

@@ -1,4 +1,5 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Rights;
 using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -30,10 +31,18 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
         var context = DefinitionRunner.ContextOf(
             core.Host.WallTime, text.GatewayRegion ?? core.Host.Self.Region, SessionTimes.Of(text.Connection));
         _run = new(sql, draft);
-        var notices = await _run.RunAsync(
-            request.Scope,
-            view => DefinitionPlanner.Plan(statement, DatabaseIn(view, draft), view, context, view.Version, text.Connection));
+        var (mayDefine, isAllowed) = (text.Rights.Include(block.Database, new(RightLevel.Admin, block.Database)), true);
+        var notices = await _run.RunAsync(request.Scope, Plan);
+        StepErrors.Require(isAllowed ? null : DefinitionRunner.RefusalOf(sql.DefinitionOf(request), statement));
+        TemporarySchema.CheckKept(core.View, block.Database, text.Connection);
         return new([], []) { Command = statement.Command, Notices = [.. notices] };
+
+        DefinitionPlan Plan(SystemView view)
+        {
+            var plan = DefinitionPlanner.Plan(statement, DatabaseIn(view, draft), view, context, view.Version, text.Connection);
+            isAllowed = mayDefine || TemporaryStatements.ChangesOnlyOwn(plan, text.Connection);
+            return isAllowed ? plan : new();
+        }
     }
 
     /// <summary>Returns the draft in which a change is made.</summary>
@@ -56,7 +65,9 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
             throw new SqlException(SqlStates.ProtocolViolation, $"{statement.Command} cannot be a step of this transaction");
         }
 
-        StepErrors.Require(DefinitionRunner.RefusalOf(sql.DefinitionOf(request), statement));
+        // Only the plan shows whether a caller that may write rows changes just its temporary tables.
+        var mayBeAllowed = request.Whole.Sql.Connection is not null && CallerStore.RefusalOfWrites(request.Whole) is null;
+        StepErrors.Require(mayBeAllowed ? null : DefinitionRunner.RefusalOf(sql.DefinitionOf(request), statement));
         if (request.Part.IsReadOnly || block.State.Nearby is not null)
         {
             throw request.Part.IsReadOnly ? SqlErrors.ReadOnly(statement.Offset) : SessionSettings.NotOptimistic(statement.Command);

@@ -199,7 +199,8 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         }
 
         // READ COMMITTED would let the rows of a concurrent transaction outlast a TRUNCATE. Otherwise that is a conflict.
-        var locksTables = block.IsReadCommitted && request.Part.Statements[0] is QueryStatement { Query: TruncateSyntax };
+        var locksTables = block.IsReadCommitted && request.Part.Statements[0] is QueryStatement { Query: TruncateSyntax }
+            && !plan.Tables.All(static table => TemporaryNames.IsTable(table.Spec.Name));
         if ((locksTables || block.Draft is not null || !sql.Core.View.Drafts.IsEmpty)
             && !await new BlockTables(sql, block, scope).AdmitAsync(plan, locksTables && await sql.HasDraftsAsync(scope)))
         {

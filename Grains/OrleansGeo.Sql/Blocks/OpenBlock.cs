@@ -304,13 +304,15 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     }
 
     private Task<GeoError?> EndAsync(RequestState scope) =>
-        State.Writes.Deferred.Pending.IsEmpty ? CommitAsync(scope) : CheckAndCommitAsync(scope);
+        State.Writes.Deferred.Pending.IsEmpty && TemporarySchema.Of(_settings) is null ? CommitAsync(scope) : CheckAndCommitAsync(scope);
 
     // As a statement, the checks wait for locks, and begin again after a conflict.
     private async Task<GeoError?> CheckAndCommitAsync(RequestState scope)
     {
         scope.Draft = Draft;
-        return (await new BlockStatement(sql, this, scope, s_checkAll).RunAsync(s_checkAllPart)).Error ?? await CommitAsync(scope);
+        var violation = State.Writes.Deferred.Pending.IsEmpty ? null
+            : (await new BlockStatement(sql, this, scope, s_checkAll).RunAsync(s_checkAllPart)).Error;
+        return violation ?? await CommitActions.RunAsync(sql, this, scope) ?? await CommitAsync(scope);
     }
 
     private async Task<GeoError?> CommitAsync(RequestState scope)

@@ -9,6 +9,8 @@ namespace OrleansGeo.Sql;
 /// <param name="statement">Its syntax.</param>
 internal sealed class TableFromQuery(SqlServices sql, PartRequest request, CreateTableAsStatement statement)
 {
+    private const string InterimName = "table that is being filled";
+
     private int Offset => statement.Query.Offset;
 
     /// <summary>Returns the result.</summary>
@@ -17,10 +19,12 @@ internal sealed class TableFromQuery(SqlServices sql, PartRequest request, Creat
     /// <inheritdoc cref="BlockDefinition.RunAsync" path="/exception"/>
     public async Task<SqlResult> RunAsync(BlockDefinition definition, Func<PartRequest, ValueTask<SqlResult>> write)
     {
-        await definition.BeginAsync(statement);
+        var draft = await definition.BeginAsync(statement);
         var plan = await PlanAsync();
         var columns = ColumnsOf(plan);
-        var created = await definition.RunAsync(statement.Create with { Columns = columns, Offset = statement.Offset });
+        var (table, hidesSource) = TargetIn(draft.Database.Spec, plan);
+        var filled = hidesSource ? table with { Name = table.Name with { Text = InterimName } } : table;
+        var created = await definition.RunAsync(statement.Create with { Table = filled, Columns = columns, Offset = statement.Offset });
         if (!statement.HasData || definition.Changes.IsEmpty)
         {
             return created with { Command = statement.Command };
@@ -32,8 +36,13 @@ internal sealed class TableFromQuery(SqlServices sql, PartRequest request, Creat
             throw SqlException.Unsupported("CREATE TABLE … AS with a query that would find the new table", Offset);
         }
 
-        var insert = new InsertSyntax(statement.Create.Table, [.. columns.Select(TargetOf)], statement.Query.Query, Offset);
+        var insert = new InsertSyntax(filled, [.. columns.Select(TargetOf)], statement.Query.Query, Offset);
         var inserted = await write(RequestOf(statement.Query with { Query = insert }));
+        if (hidesSource)
+        {
+            await definition.RunAsync(new AlterTableStatement(filled, IfExists: false, [new TableAction.Rename(table.Name)]));
+        }
+
         return created with
         {
             Command = "SELECT",
@@ -47,6 +56,21 @@ internal sealed class TableFromQuery(SqlServices sql, PartRequest request, Creat
     }
 
     private static IEnumerable<string> NamesOf(PartPlan plan) => plan.Tables.Select(static table => table.Spec.Name);
+
+    // The name gets its schema, because a temporary table may hide the new one. A new temporary table often hides its own source, so it
+    // gets its name after its rows.
+    private (TableSyntax Name, bool HidesSource) TargetIn(DatabaseSpec database, PartPlan plan)
+    {
+        var (name, view) = (statement.Create.Table, request.Scope.View);
+        var catalog = new DefinitionCatalog(database with { Schemas = DatabaseSchemas.In(view, database.Name) }, view)
+        {
+            Connection = request.Whole.Sql.Connection,
+        };
+        var stored = catalog.NewNameOf(name);
+        var hidesSource = statement.HasData && TemporaryNames.IsTable(stored) && !catalog.HasRelation(stored)
+            && NamesOf(plan).Any(source => QualifiedNames.LocalOf(source) == name.Name.Text);
+        return (name with { Schema = name.Name with { Text = QualifiedNames.SchemaOf(stored) } }, hidesSource);
+    }
 
     private PartRequest RequestOf(QueryStatement query) => request with { Part = new(request.Part.First, [query]) };
 

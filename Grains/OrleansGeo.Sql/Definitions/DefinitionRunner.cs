@@ -69,6 +69,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
         StepErrors.Require(RefusalOf(request, statement));
         var hasDrafts = statement is not DatabaseStatement && await sql.HasDraftsAsync(request.Scope);
         var origin = await new StatementOrigins(core, request).FindAsync(statement, DatabaseOf(request, statement), hasDrafts);
+        TemporarySchema.CheckKept(core.View, request.Database, statement is DatabaseStatement ? null : request.Connection);
         var context = ContextOf(origin.At, origin.Region, SessionTimes.Of(request.Connection));
         var version = origin.MayDraft || core.View.Version < ClusterVersion.Third ? core.View.Version : ClusterVersion.TaggedFields;
         var plan = await core.Host.ScanBesideAsync(

@@ -43,7 +43,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     public SystemView View => node.View;
 
     public PlanKey Key =>
-        new(part.Statements, request.Database, node.CallerRegion, ParameterTypes, request.Sql.Connection is not null, Path.Key, Times);
+        new(part.Statements, request.Database, node.CallerRegion, ParameterTypes, request.Sql.Connection is not null, PathKey, Times);
 
     public ISystemCatalog Catalog => field ??= new CatalogSnapshot(node.View, request.Database, request.Sql.Rights)
     {
@@ -55,6 +55,10 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     public long? ClockUnixMicroseconds => (node.Clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
     private SearchPath Path => field ??= SessionSettings.PathOf(request.Sql.Connection, DatabaseSchemas.In(node.View, request.Database));
+
+    // A connection of a pool shares the plans of all others again, once its temporary tables are gone.
+    private string PathKey =>
+        Path.Temporary is { } schema && TemporaryTables.In(node.View, request.Database, schema).Any() ? Path.KeyWithTemporary : Path.Key;
 
     private TimeSettings Times => SessionTimes.Of(request.Sql.Connection);
 

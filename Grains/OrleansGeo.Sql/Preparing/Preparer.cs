@@ -71,9 +71,9 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
         }
         catch (SqlException unknown) when (!FixedTimestampReads.IsLocalOnly(request.Whole.Bound)
             && unknown.State is SqlStates.UndefinedTable or SqlStates.UndefinedColumn or SqlStates.InvalidColumnReference
-                or SqlStates.UndefinedSchema)
+                or SqlStates.UndefinedSchema or SqlStates.WrongObjectState)
         {
-            // Other nodes may know a table, a column or a unique index already.
+            // Other nodes may know a table, a column, a unique index or the temporary tables of the connection already.
             await RefreshAsync(request);
 
             if (ReferenceEquals(known.Tables, core.View.Tables) && ReferenceEquals(known.Databases, core.View.Databases))
@@ -123,6 +123,7 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
     private PartBinding BindingOf(PartRequest request)
     {
         var (scope, whole, part, _) = request;
+        TemporarySchema.CheckKept(core.View, whole.Database, whole.Sql.Connection);
         scope.NamesFrom ??= core.View.Tables;
         var called = whole.Sql.GatewayRegion ?? core.Host.Self.Region;
         var node = new NodeFacts(scope.View, core.Host.WallTime, core.Host.Prng.Fork(0), DrawUuidSecret(), called, scope.Region ?? called)

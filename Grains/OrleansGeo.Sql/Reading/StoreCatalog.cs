@@ -61,7 +61,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         Objects.OwnersOf(ObjectId.OfSerial(QualifiedNames.Join(schema, name))).DistinctBy(static owner => owner.Record.Id)
             .Select(owner => FindTable(owner.Record.Spec.Name)).OfType<SqlTable>();
 
-    public bool HasSchema(string name) => DatabaseSchemas.In(view, database).Contains(name);
+    public bool HasSchema(string name) => DatabaseSchemas.In(view, database).Contains(name) || path.HasTemporary(name);
 
     public SystemTable? FindSystemTable(string schema, string name) => SystemTables.Find(schema, name);
 

@@ -22,8 +22,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     private bool? _ending;
     private bool _hasRunLast;
     private bool _hadWritten;
-    private bool _hasDrafts;
-    private bool _hasAdvisoryLocks;
+    private DefinitionPlace _place;
 
     /// <summary>The version of the cluster when the batch began.</summary>
     public ClusterVersion Version { get; init; }
@@ -80,10 +79,10 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     public void Admitted(GeoError? refusal) =>
         (_at.IsAdmitted, _failure) = (true, State.IsReadOnly ? ErrorOf(SqlErrors.ReadOnly(_at.Statement.Offset)) : refusal);
 
-    /// <summary>Does the same for a change of the schema, and takes whether the cluster can make it part of a transaction.</summary>
-    public void AdmittedDefinition(GeoError? refusal, bool hasDrafts, bool hasAdvisoryLocks)
+    /// <summary>Does the same for a change of the schema, and takes whether it is part of a transaction.</summary>
+    public void AdmittedDefinition(GeoError? refusal, DefinitionPlace place)
     {
-        (_hasDrafts, _hasAdvisoryLocks) = (hasDrafts, hasAdvisoryLocks);
+        _place = place;
         Admitted(refusal);
     }
 
@@ -374,11 +373,11 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         return define;
     }
 
-    // A statement that is a whole transaction needs no block, unless its commit must depend on advisory locks.
-    private bool JoinsBlock(DefinitionStatement definition) =>
-        _hasDrafts && State[SessionSettings.CommitsBeforeDefinition] == "off" && DefinitionRunner.IsTransactional(definition)
-        && (Block.IsExplicit || HasWorkToCommit() || !_at.IsLast || batch is not { EndsImplicitBlock: true, EndsWithError: false }
-            || definition.NeedsBlock || (_hasAdvisoryLocks && !definition.IsConcurrent));
+    private bool JoinsBlock(DefinitionStatement definition) => _place == DefinitionPlace.InBlock
+        || (_place != DefinitionPlace.Alone && State[SessionSettings.CommitsBeforeDefinition] == "off"
+            && DefinitionRunner.IsTransactional(definition)
+            && (Block.IsExplicit || HasWorkToCommit() || !_at.IsLast || batch is not { EndsImplicitBlock: true, EndsWithError: false }
+                || definition.NeedsBlock || (_place == DefinitionPlace.UnderLocks && !definition.IsConcurrent)));
 
     private SessionAction.Run DefineInBlock(ScriptPart part)
     {

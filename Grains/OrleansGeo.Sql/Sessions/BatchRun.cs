@@ -122,8 +122,16 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             _advisory ??= NewAdvisory();
         }
 
+        var draft = run.Commit != CommitCause.None && _machine.State.Block.HasDraft ? _machine.State.Block.Transaction : null;
         var outcomes = early is not null ? new([], SqlErrors.OfVersion(early))
             : await (_advisory?.RunAsync(run, Transaction) ?? Transaction.RunAsync(run));
+        if (draft is not null && !outcomes.IsPaused
+            && !await sql.Temporary.FollowCommitAsync(_machine.State, request.Database, new(draft.Node), outcomes.Error))
+        {
+            // It refuses the later statements of a session that has ended.
+            _advisory ??= NewAdvisory();
+        }
+
         for (var i = 0; i < (outcomes.IsPaused ? outcomes.Results.Length : run.Queries.Length); i++)
         {
             var hasSucceeded = i < outcomes.Results.Length && run.Commit == CommitCause.None;
@@ -234,10 +242,22 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
     private async ValueTask AdmitAsync(SessionAction.Define define)
     {
-        var refusal = DefinitionRunner.RefusalOf(sql.DefinitionOf(PartOf(define.Sql, define.Part)), define.Statement);
-        refusal ??= _machine.State.IsReadOnly ? null : await sql.RefusalOfVersionAsync(scope);
-        var hasDrafts = refusal is null && !_machine.State.IsReadOnly && await sql.HasDraftsAsync(scope);
-        _machine.AdmittedDefinition(refusal, hasDrafts, request.Batch.Session.Link is { HasAdvisoryLocks: true });
+        var (state, part) = (_machine.State, PartOf(define.Sql, define.Part));
+        var isTemporary = TemporaryStatements.MayConcern(sql.Core.View, request.Database, state.Session, define);
+        var refusal = isTemporary ? CallerStore.RefusalOfWrites(part.Whole)
+            : DefinitionRunner.RefusalOf(sql.DefinitionOf(part), define.Statement);
+        refusal ??= state.IsReadOnly ? null : await sql.RefusalOfVersionAsync(scope);
+        var place = DefinitionPlace.Alone;
+        if (refusal is null && !state.IsReadOnly)
+        {
+            place = !await sql.HasDraftsAsync(scope) ? DefinitionPlace.Alone
+                : isTemporary ? DefinitionPlace.InBlock
+                : request.Batch.Session.Link is { HasAdvisoryLocks: true } ? DefinitionPlace.UnderLocks
+                : DefinitionPlace.WithOthers;
+            sql.Temporary.Admit(state, request.Database, define, hasDrafts: place != DefinitionPlace.Alone);
+        }
+
+        _machine.AdmittedDefinition(refusal, place);
     }
 
     private async ValueTask DescribeAsync(SessionQuery copy)

@@ -18,6 +18,22 @@ internal enum CommitCause
     EndOfBatch,
 }
 
+/// <summary>Whether a change of the schema is a step of its block, if it is transactional.</summary>
+internal enum DefinitionPlace : byte
+{
+    /// <summary>Never, because the cluster has no drafts.</summary>
+    Alone,
+
+    /// <summary>If its transaction has other statements.</summary>
+    WithOthers,
+
+    /// <summary>Also without others, because its commit must depend on advisory locks.</summary>
+    UnderLocks,
+
+    /// <summary>Whatever autocommit_before_ddl is, because only a draft can change temporary tables.</summary>
+    InBlock,
+}
+
 /// <summary>Work that a <see cref="BatchMachine"/> asks of its node. Each names the method that takes its outcome.</summary>
 internal abstract record SessionAction
 {

@@ -102,7 +102,8 @@ internal static class SessionSettings
 
     /// <summary>Returns the search path of a connection in a database with some schemas. A request of REST has the default.</summary>
     public static SearchPath PathOf(SqlConnection? connection, ImmutableArray<string> schemas) => SearchPath.Of(
-        connection?.Settings.GetValueOrDefault(SearchPath.Setting), connection?.User ?? EvaluationContext.DefaultUser, schemas);
+        connection?.Settings.GetValueOrDefault(SearchPath.Setting), connection?.User ?? EvaluationContext.DefaultUser, schemas,
+        TemporarySchema.Of(connection?.Settings)?.Name);
 
     /// <summary>Returns the converter between UTF-8 and the encoding of a client; null if it needs none.</summary>
     public static Recoder? RecoderOf(ImmutableSortedDictionary<string, string> changed, bool isInput) =>

@@ -278,6 +278,13 @@ internal sealed class SessionState(SqlSession session)
     public void NoteDefinition(long catalogIndex) =>
         Session = Session with { CatalogIndex = catalogIndex, Block = Block with { HasDefined = true } };
 
+    /// <summary>Gives the session a schema for temporary tables. A rollback takes it away.</summary>
+    public void NoteTemporary(TemporarySchema schema) => Session = Session with { Settings = schema.AddTo(Session.Settings) };
+
+    /// <summary>Records that schema after a commit, with the position in the log of the catalog that has its tables.</summary>
+    public void NoteTemporaryCommit(TemporarySchema schema, long catalogIndex) =>
+        Session = schema.CommitTo(Session) with { CatalogIndex = catalogIndex };
+
     /// <summary>Continues the block with a new transaction, after the earlier one has ended.</summary>
     public void ForgetTransaction() => Block = Block with
     {
@@ -320,11 +327,12 @@ internal sealed class SessionState(SqlSession session)
                 throw new SqlException(SqlStates.ActiveTransaction, "DISCARD ALL cannot run inside a transaction block");
             case SessionStatement.ResetAll or SessionStatement.DiscardAll:
                 _hasDiscarded |= statement is SessionStatement.DiscardAll;
-                Session = statement is SessionStatement.DiscardAll ? Session with { Sequences = null } : Session;
+                Session = statement is SessionStatement.DiscardAll ? TemporarySchema.Discard(Session with { Sequences = null }) : Session;
                 ResetAll();
                 return Done(statement.Tag);
             case SessionStatement.Cleanup cleanup:
                 Session = cleanup.Tag == "DISCARD SEQUENCES" ? Session with { Sequences = null } : Session;
+                Session = cleanup.Tag == "DISCARD TEMP" ? TemporarySchema.Discard(Session) : Session;
                 return Done(statement.Tag) with { Subject = cleanup.Subject };
             default:
                 return ChangeSavepoints(statement) with { Savepoints = Block.Savepoints.Length };
@@ -384,7 +392,7 @@ internal sealed class SessionState(SqlSession session)
             ? [SessionSettings.Levels, SessionSettings.Optimistic]
             : [];
         var (before, local) = (Changed, Block.LocalSettings);
-        Session = Session with { Settings = SqlSession.NoSettings };
+        Session = Session with { Settings = TemporarySchema.KeptOf(Session.Settings) };
         Block = Block with { LocalSettings = local.RemoveRange(local.Keys.Where(static name => !IsMode(name))) };
         foreach (var name in kept.Where(name => this[name] != SessionSettings.ValueOf(before, name)))
         {

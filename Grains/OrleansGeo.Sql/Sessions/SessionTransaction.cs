@@ -66,7 +66,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
         var (wasOptimistic, hadDraft, commitsWrites) = (state.Block.IsOptimistic, state.Block.HasDraft, commits && Writes(queries));
         var isAlone = (commits || state.SystemTime is not null) && state.Block.Transaction is null && queries is [var only]
-            && !LocksTables(only);
+            && !LocksTables(only) && !(commitsWrites && sql.Temporary.MayEmptyTables(state, request.Database));
         var part = isLast && StatementTimeout is null ? scope : BeginPart();
         QueryOutcomes outcomes;
         if (isAlone && await TryAloneAsync(part, queries[0]) is { } alone)

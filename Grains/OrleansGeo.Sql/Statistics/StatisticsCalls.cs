@@ -10,7 +10,10 @@ internal sealed class StatisticsCalls(LiveReads reads)
     private readonly ExecuteSql _request = reads.Run.Request.Whole;
     private readonly Dictionary<long, TableBytes> _sizes = [];
 
-    private CatalogSnapshot Catalog => field ??= new(reads.Run.Scope.View, _request.Database, _request.Sql.Rights);
+    private CatalogSnapshot Catalog => field ??= new(reads.Run.Scope.View, _request.Database, _request.Sql.Rights)
+    {
+        Path = SessionSettings.PathOf(_request.Sql.Connection, DatabaseSchemas.In(reads.Run.Scope.View, _request.Database)),
+    };
 
     public static async Task<SqlValue> CallAsync(LiveReads reads, GatewayFunction function, SqlValue[] arguments) =>
         await (await reads.ReadAsync(CreateAsync)).CallAsync(function, arguments);

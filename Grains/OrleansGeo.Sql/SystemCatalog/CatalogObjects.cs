@@ -29,6 +29,8 @@ internal abstract class CatalogRelation(long oid, string schema, string name, Re
 
     public RelationKind Kind => kind;
 
+    public bool IsTemporary => TemporaryNames.IsSchema(schema);
+
     /// <summary>The schema and the name, as a statement writes them.</summary>
     public string QualifiedName => $"{Identifiers.Quote(schema)}.{Identifiers.Quote(name)}";
 

@@ -25,7 +25,7 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
     /// <summary>True for a dump with <see cref="DumpQuotes"/>.</summary>
     public bool QuotesAll { get; init; }
 
-    public DatabaseObjects Objects => field ??= DatabaseObjects.Of(view, database, IsForDump);
+    public DatabaseObjects Objects => field ??= DatabaseObjects.Of(view, database, IsForDump, Path.Temporary);
 
     public IReadOnlyList<BuiltInObject> Schemas => Objects.Schemas;
 
@@ -49,7 +49,7 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
     public long? FindRelation(string text)
     {
         var name = RelationNames.Parse(text, offset: 0, QualifiedNames.NameOf(database));
-        return name.Schema is { } schema && !Objects.SchemaOids.ContainsKey(schema.Text)
+        return name.Schema is { } schema && !Objects.SchemaOids.ContainsKey(schema.Text) && !Path.HasTemporary(schema.Text)
             ? throw new SqlException(SqlStates.UndefinedSchema, $"schema \"{schema.Text}\" does not exist")
             : Find(name.Schema?.Text, name.Name.Text)?.Oid;
     }

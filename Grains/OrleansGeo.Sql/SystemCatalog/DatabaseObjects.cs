@@ -16,12 +16,13 @@ internal sealed class DatabaseObjects
     private readonly ImmutableSortedDictionary<(string, string), TableRecord> _records;
     private readonly string _database;
     private readonly DatabaseSpec? _spec;
+    private readonly string? _temporary;
     private readonly Lazy<List<CatalogTable>> _tables;
     private readonly Lazy<List<CatalogConstraint>> _constraints;
 
-    private DatabaseObjects(SystemView view, string database, DatabaseSpec? spec, bool isForDump)
+    private DatabaseObjects(SystemView view, string database, DatabaseSpec? spec, bool isForDump, string? temporary = null)
     {
-        (_records, _database, _spec, IsForDump) = (view.Tables, database, spec, isForDump);
+        (_records, _database, _spec, IsForDump, _temporary) = (view.Tables, database, spec, isForDump, temporary);
         Graph = new(view.Dependencies, database, name => _records[(_database, name)].Info);
 
         // The foreign keys take their oids after all tables have taken theirs.
@@ -97,12 +98,16 @@ internal sealed class DatabaseObjects
 
     private Dictionary<long, CatalogTable> TablesById => field ??= Tables.ToDictionary(static one => one.Info.Id);
 
-    /// <summary>Returns the same instance for all views that have the same tables and the same definition of the database.</summary>
-    public static DatabaseObjects Of(SystemView view, string database, bool isForDump = false)
+    /// <summary>
+    /// Returns the same instance for all views that have the same tables and the same definition of the database. A connection with a
+    /// temporary schema gets its own, which has that schema too.
+    /// </summary>
+    public static DatabaseObjects Of(SystemView view, string database, bool isForDump = false, string? temporary = null)
     {
-        if (view.Databases.GetValueOrDefault(database)?.Spec is not { } spec)
+        var spec = view.Databases.GetValueOrDefault(database)?.Spec;
+        if (spec is null || temporary is not null)
         {
-            return new(view, database, spec: null, isForDump);
+            return new(view, database, spec, isForDump, temporary);
         }
 
         return s_shared.GetValue(view.Tables, static _ => []).AddOrUpdate(
@@ -139,6 +144,7 @@ internal sealed class DatabaseObjects
         [
             .. BuiltInObjects.Schemas.Where(one => SearchPath.IsBuiltIn(one.Name) || own.Contains(one.Name)),
             .. own.Where(static name => name != QualifiedNames.Public).Select(name => new BuiltInObject(oids.Take($"schema {name}"), name)),
+            .. _temporary is null ? [] : (BuiltInObject[])[new(ObjectOids.TemporarySchema, _temporary)],
         ];
     }
 
@@ -154,6 +160,7 @@ internal sealed class DatabaseObjects
 
     private IEnumerable<TableInfo> Stored(bool areSequences) => _records.Values.Select(static table => table.Info)
         .Where(table => table.Database == _database && !UnfinishedTables.IsName(table.Spec.Name))
+        .Where(table => !TemporaryNames.IsTable(table.Spec.Name) || QualifiedNames.SchemaOf(table.Spec.Name) == _temporary)
         .Where(table => SequenceObjects.Is(table.Spec) == areSequences).OrderBy(static table => table.Id);
 
     private CatalogSequence SequenceOf(TableInfo sequence) => new(

@@ -8,7 +8,7 @@ internal static class DefinitionTexts
 {
     public static string Of(CatalogIndex index, bool isPretty, CatalogSnapshot catalog) =>
         $"CREATE {(index.Spec.Unique ? "UNIQUE " : "")}INDEX {Identifiers.Quote(index.Name)} ON "
-        + $"{(isPretty ? catalog.NameOf(index.Table) : index.Table.QualifiedName)} USING btree {ListsOf(index, isPretty)}";
+        + $"{(isPretty ? catalog.NameOf(index.Table) : QualifiedNameOf(index.Table))} USING btree {ListsOf(index, isPretty)}";
 
     public static string Of(CatalogConstraint constraint, bool isPretty, CatalogSnapshot catalog) => constraint switch
     {
@@ -63,6 +63,9 @@ internal static class DefinitionTexts
         { Spec: { Default: { IsNull: false } value } spec } => OfFixedDefault(RowLayout.TypeOf(spec).ToSql(value, new()), column.Type),
         _ => null,
     };
+
+    private static string QualifiedNameOf(CatalogTable table) =>
+        table.IsTemporary ? $"{TemporaryNames.Alias}.{Identifiers.Quote(table.Name)}" : table.QualifiedName;
 
     private static string Export(string function, SqlType type) =>
         StoredLiterals.Export(function, (syntax, context) => SchemaExpressions.BindDefault(syntax, type, context));

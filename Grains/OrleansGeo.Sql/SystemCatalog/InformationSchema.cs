@@ -51,7 +51,8 @@ internal static class InformationSchema
             commit_action:varchar
             """)
             .WithTable(static table => table)
-            .With("table_type", static table => table.Kind == RelationKind.Table ? "BASE TABLE" : "VIEW")
+            .With("table_type", static table =>
+                table.IsTemporary ? "LOCAL TEMPORARY" : table.Kind == RelationKind.Table ? "BASE TABLE" : "VIEW")
             .With("is_insertable_into", static table => YesOrNo(table is CatalogTable))
             .WithConstant("NO", "is_typed")
             .WithNameKey("table_name", static (objects, name) => TablesOf(objects.RelationsByName[name]))

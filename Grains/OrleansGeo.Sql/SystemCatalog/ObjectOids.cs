@@ -6,6 +6,9 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class ObjectOids
 {
+    /// <summary>A connection sees only its own temporary schema, so all have one oid.</summary>
+    public const long TemporarySchema = First - 1;
+
     // PostgreSQL keeps the lower oids for its own objects.
     private const long First = 16_384;
     private const long FirstHashed = 1 << 30;

@@ -49,12 +49,14 @@ internal sealed class ConstraintModes(PartRun run, PreparedQuery query)
     private IEnumerable<ForeignKeyName> KeysOf(SystemView view, TableSyntax name)
     {
         var (schemas, text) = (DatabaseSchemas.In(view, _database), name.Name.Text);
-        if (name.Schema is { } given && !schemas.Contains(given.Text) && !SearchPath.IsBuiltIn(given.Text))
+        var path = SessionSettings.PathOf(_connection, schemas);
+        if (name.Schema is { } given && !schemas.Contains(given.Text) && !SearchPath.IsBuiltIn(given.Text)
+            && !path.HasTemporary(given.Text))
         {
             throw TableResolution.NoSchema(given);
         }
 
-        var tables = SessionSettings.PathOf(_connection, schemas).For(name.Schema?.Text)
+        var tables = path.For(name.Schema?.Text)
             .Select(schema => DatabaseSchemas.TablesIn(view, _database, schema))
             .Select(all => all.Where(one => TableDraft.HasConstraint(one.Spec, text)).ToList())
             .FirstOrDefault(static found => found.Count > 0)

@@ -162,7 +162,7 @@ public sealed class BatchMachineTests
                 machine.Admitted(RefusalOf(write.Query.Sql));
                 return "admit";
             case SessionAction.AdmitDefinition define:
-                machine.AdmittedDefinition(RefusalOf(define.Definition.Sql), hasDrafts: true, hasAdvisoryLocks: false);
+                machine.AdmittedDefinition(RefusalOf(define.Definition.Sql), DefinitionPlace.WithOthers);
                 return "admit";
             case SessionAction.Run run:
                 return Run(machine, run);

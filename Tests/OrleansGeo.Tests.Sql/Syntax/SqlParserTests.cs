@@ -58,7 +58,7 @@ public sealed class SqlParserTests
     [InlineData("DELETE FROM t §WHERE CURRENT OF c", "0A000", "CURRENT OF")]
     [InlineData("UPDATE t SET a§[1] = 1", "0A000", "subscript")]
     [InlineData("WITH w AS (SELECT 1) §MERGE INTO t", "0A000", "MERGE")]
-    [InlineData("SELECT 1 INTO §TEMP t", "0A000", "temporary")]
+    [InlineData("SELECT 1 INTO TEMP §public.t", "42P16", "temporary")]
     [InlineData("EXPLAIN SELECT 1 INTO §t", "0A000", "INTO")]
     [InlineData("SELECT 1 UNION SELECT 2 INTO §t", "42601", "INTO")]
     [InlineData("SELECT (SELECT 1 INTO §u) INTO t", "42601", "INTO")]

@@ -16,9 +16,9 @@ internal static class TableNames
     public static GeoError? CheckFree(TableRef name, FoundValue table, FoundValue former, long taker = 0) =>
         CheckFree(name, table.Value is not null, former.Value is { } owner && SystemRecords.DecodeNextId(owner) != taker);
 
-    /// <summary>Does the same for a snapshot of the catalog, which must also have the schema of the name.</summary>
+    /// <summary>Does the same for a snapshot of the catalog, which must also have the schema of a permanent name.</summary>
     public static GeoError? CheckFree(SystemView view, TableRef name, long taker = 0) =>
-        CheckSchema(DatabaseSchemas.In(view, name.Database), name) ?? CheckFree(
+        (TemporaryNames.IsTable(name.Table) ? null : CheckSchema(DatabaseSchemas.In(view, name.Database), name)) ?? CheckFree(
             name, view.Tables.ContainsKey((name.Database, name.Table)),
             view.FormerTableNames.GetValueOrDefault((name.Database, name.Table), taker) != taker);
 

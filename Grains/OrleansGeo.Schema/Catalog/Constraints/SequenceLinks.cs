@@ -80,6 +80,14 @@ internal sealed class SequenceLinks
                     $"the sequence {SequenceObjects.NameIn(column)} in the default of {column.Name} does not exist", column.Name);
             }
 
+            // The end of its connection would have to change the table.
+            if (!TemporaryNames.IsTable(table.Spec.Name) && linked.Spec.Columns.FirstOrDefault(HasTemporarySequence) is { } user)
+            {
+                return DefinitionErrors.Of(
+                    SqlStates.FeatureNotSupported, "invalid", "a temporary sequence in a default of a permanent table is not supported",
+                    user.Name);
+            }
+
             _writes[position] = _writes[position] with { Value = SystemRecords.Encode(linked) };
             NoteNeeded(linked);
         }
@@ -91,6 +99,9 @@ internal sealed class SequenceLinks
     private static TableInfo? TableOf(KeyWrite write) => !write.Value.IsEmpty && SystemKeys.IsOfTable(write.Key)
         && SystemRecords.DecodeTable(write.Value.Span, HlcTimestamp.Zero).Info is var table && !UnfinishedTables.IsName(table.Spec.Name)
             ? table : null;
+
+    private static bool HasTemporarySequence(ColumnSpec column) =>
+        SequenceObjects.NameIn(column) is { } name && TemporaryNames.IsTable(name);
 
     private static IEnumerable<long> SequencesOf(TableInfo table) =>
         table.Spec.Columns.SelectMany(static one => (long?[])[one.UsedSequence, one.OwnedSequence]).OfType<long>();

@@ -115,11 +115,12 @@ internal sealed class DatabaseDrops(GatewayServices core, CatalogCommit commit, 
         ];
     }
 
-    // A table that is being restored is removed.
+    // A table that is being restored is removed, and so is a temporary one.
     private static IEnumerable<KeyWrite> Keep(SystemView view, TableRecord record, string database)
     {
         var table = record.Info;
-        var dropped = UnfinishedTables.IsName(table.Spec.Name) ? table : DroppedTables.Kept(table) with { FormerNames = table.FormerNames };
+        var dropped = UnfinishedTables.IsUnlisted(table.Spec.Name) ? table
+            : DroppedTables.Kept(table) with { FormerNames = table.FormerNames };
         dropped = dropped with { Database = database };
         return
         [

@@ -3,10 +3,10 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 /// <summary>Parses CREATE TABLE, with its locality and its survival goal.</summary>
 internal static class CreateTableParser
 {
-    public static DefinitionStatement Parse(TokenCursor tokens)
+    public static DefinitionStatement Parse(TokenCursor tokens, Persistence persistence)
     {
         var ifNotExists = tokens.Accept("if", "not", "exists");
-        var table = DefinitionParser.ParseName(tokens);
+        var table = PersistenceParser.ParseName(tokens, persistence);
         tokens.Refuse("a typed table", "of");
         tokens.Refuse("PARTITION OF", "partition");
         if (HasQuery(tokens))
@@ -27,20 +27,20 @@ internal static class CreateTableParser
         tokens.Expect(")");
         tokens.Refuse("INHERITS", "inherits");
         tokens.Refuse("PARTITION BY", "partition");
-        var own = ParseClauses(tokens);
+        var (parameters, onCommit) = ParseStorage(tokens);
+        var own = ParsePlacement(tokens, parameters);
         var noted = columns.Select(static column => column.Noted).FirstOrDefault(static clauses => clauses is not null);
         return new CreateTableStatement(table, ifNotExists, [.. columns], [.. constraints])
         {
             Likes = [.. likes],
+            OnCommit = onCommit,
             Parameters = [.. noted?.Parameters ?? [], .. own.Parameters],
             Locality = own.Locality ?? noted?.Locality,
             SurvivesRegion = own.SurvivesRegion ?? noted?.SurvivesRegion,
         };
     }
 
-    public static TableClauses ParseClauses(TokenCursor tokens) => new(
-        ParseStorage(tokens), tokens.Accept("locality") ? ParseLocality(tokens) : null,
-        tokens.Accept("survive") ? ParseGoal(tokens) : null);
+    public static TableClauses ParseClauses(TokenCursor tokens) => ParsePlacement(tokens, ParseStorage(tokens).Parameters);
 
     /// <summary>Parses the words after LOCALITY.</summary>
     public static LocalitySyntax ParseLocality(TokenCursor tokens)
@@ -59,6 +59,9 @@ internal static class CreateTableParser
 
     /// <summary>Parses the words after SURVIVE. Returns null for DEFAULT, which is the goal of the database.</summary>
     public static bool? ParseGoal(TokenCursor tokens) => tokens.Accept("default") ? null : DatabaseParser.ParseGoal(tokens);
+
+    private static TableClauses ParsePlacement(TokenCursor tokens, ImmutableArray<StorageParameter> parameters) => new(
+        parameters, tokens.Accept("locality") ? ParseLocality(tokens) : null, tokens.Accept("survive") ? ParseGoal(tokens) : null);
 
     private static LikeSyntax ParseLike(TokenCursor tokens, int position)
     {
@@ -98,7 +101,8 @@ internal static class CreateTableParser
     private static CreateTableAsStatement ParseWithQuery(TokenCursor tokens, CreateTableStatement create)
     {
         var names = tokens.At("(") ? DefinitionParser.ParseNames(tokens) : [];
-        create = create with { Parameters = ParseStorage(tokens) };
+        var (parameters, onCommit) = ParseStorage(tokens);
+        create = create with { Parameters = parameters, OnCommit = onCommit };
         tokens.Expect("as");
         tokens.Refuse("CREATE TABLE … AS EXECUTE", "execute");
         var start = tokens.Offset;
@@ -107,13 +111,13 @@ internal static class CreateTableParser
         return new(create, names, query, hasData);
     }
 
-    private static ImmutableArray<StorageParameter> ParseStorage(TokenCursor tokens)
+    private static (ImmutableArray<StorageParameter> Parameters, CommitAction? OnCommit) ParseStorage(TokenCursor tokens)
     {
         if (!tokens.Accept("using", "heap"))
             tokens.Refuse("an access method of a table", "using");
         var parameters = !tokens.Accept("without", "oids") && tokens.Accept("with") ? StorageParameterParser.ParseOfTable(tokens) : [];
-        tokens.Refuse("ON COMMIT", "on", "commit");
+        var onCommit = PersistenceParser.TryParseOnCommit(tokens);
         ConstraintParser.SkipTablespace(tokens);
-        return parameters;
+        return (parameters, onCommit);
     }
 }

@@ -38,6 +38,9 @@ internal sealed record CreateTableStatement(
     /// <summary>The storage parameters that have an effect.</summary>
     public ImmutableArray<StorageParameter> Parameters { get; init; } = [];
 
+    /// <summary>Null without the clause.</summary>
+    public CommitAction? OnCommit { get; init; }
+
     public LocalitySyntax? Locality { get; init; }
 
     /// <summary>Null for the goal of the database.</summary>

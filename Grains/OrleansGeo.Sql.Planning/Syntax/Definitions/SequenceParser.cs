@@ -3,14 +3,18 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 /// <summary>Parses CREATE, ALTER and DROP SEQUENCE, after these words.</summary>
 internal static class SequenceParser
 {
+    public static CreateSequenceStatement ParseCreate(TokenCursor tokens, Persistence persistence)
+    {
+        var ifNotExists = tokens.Accept("if", "not", "exists");
+        return new(PersistenceParser.ParseName(tokens, persistence), ifNotExists, ParseOptions(tokens));
+    }
+
     public static SequenceStatement Parse(TokenCursor tokens, Token verb)
     {
-        var isExcused = verb.Is("create") ? tokens.Accept("if", "not", "exists") : tokens.Accept("if", "exists");
+        var isExcused = tokens.Accept("if", "exists");
         if (verb.Is("drop"))
             return new DropSequenceStatement(tokens.TakeList(DefinitionParser.ParseName), isExcused, DefinitionParser.ParseCascade(tokens));
         var name = DefinitionParser.ParseName(tokens);
-        if (verb.Is("create"))
-            return new CreateSequenceStatement(name, isExcused, ParseOptions(tokens));
         var alter = new AlterSequenceStatement(name, isExcused, new());
         return tokens.Accept("rename", "to") ? alter with { NewName = tokens.TakeName() }
             : tokens.Accept("set", "schema") ? alter with { NewSchema = tokens.TakeName() }

@@ -63,6 +63,11 @@ internal sealed class AlterTablePlanner(TableSteps steps)
     public void Rename(string name)
     {
         var former = _table.Spec.Name;
+        if (TemporaryNames.IsTable(former) && !TemporaryNames.IsTable(name))
+        {
+            throw SqlException.Unsupported("moving a temporary table or sequence to another schema", steps.Plan.Offset);
+        }
+
         steps.Alter(new TableAlteration.Rename(name));
         _table.Spec = _table.Spec with { Name = name };
         steps.Alter(new TableAlteration.DropFormerName(former));

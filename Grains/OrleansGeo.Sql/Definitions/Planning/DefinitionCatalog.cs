@@ -33,13 +33,19 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view)
     /// <summary>Returns the error for a schema that cannot have tables of users; otherwise null.</summary>
     public SqlException? CheckSchema(Identifier? schema) => schema switch
     {
-        { Text: "pg_catalog" or "information_schema" or "pg_temp" } name =>
-            SqlException.Unsupported($"the schema {name.Text}", name.Offset),
+        { Text: "pg_catalog" or "information_schema" } name => SqlException.Unsupported($"the schema {name.Text}", name.Offset),
+        { } name when Path.MeansTemporary(name.Text) => SqlException.Unsupported("this use of the temporary schema", name.Offset),
         { } name when !Database.Schemas.Contains(name.Text) => TableResolution.NoSchema(name),
         _ => null,
     };
 
-    public SqlException Missing(TableSyntax name) => CheckSchema(name.Schema) ?? new(
+    /// <summary>Does the same for the schema in the name of an existing relation, which may be temporary.</summary>
+    public SqlException? CheckQualifier(Identifier? schema) =>
+        schema is not { } name || !Path.MeansTemporary(name.Text) ? CheckSchema(schema)
+        : Path.Temporary is null ? TableResolution.NoSchema(name)
+        : null;
+
+    public SqlException Missing(TableSyntax name) => CheckQualifier(name.Schema) ?? new(
         SqlStates.UndefinedTable, $"relation \"{(name.Schema is { } schema ? $"{schema.Text}." : "")}{name.Name.Text}\" does not exist",
         name.Offset);
 
@@ -52,7 +58,9 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view)
             Text = Path.Listed.FirstOrDefault()
                 ?? throw new SqlException(SqlStates.UndefinedSchema, "no schema has been selected to create in", name.Offset),
         };
-        return CheckSchema(schema) is { } wrong ? throw wrong : QualifiedNames.Join(schema.Text, name.Name.Text);
+        return Path.MeansTemporary(schema.Text) ? NewTemporaryNameOf(name)
+            : CheckSchema(schema) is { } wrong ? throw wrong
+            : QualifiedNames.Join(schema.Text, name.Name.Text);
     }
 
     /// <summary>Returns the stored name of the relation that a name means; null if there is none.</summary>
@@ -128,6 +136,18 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view)
         SqlStates.UndefinedObject,
         $"region \"{region.Text}\" has not been added to database \"{Database.Name}\", which has {string.Join(", ", Database.Regions)}",
         region.Offset);
+
+    private string NewTemporaryNameOf(TableSyntax name)
+    {
+        var schema = Path.Temporary ?? throw TemporaryStatements.NeedsConnection(name.Offset);
+        var stored = QualifiedNames.Join(schema, name.Name.Text);
+        if (!HasRelation(stored))
+        {
+            TemporarySpecs.CheckRoom(view, Database.Name, schema, name.Offset);
+        }
+
+        return stored;
+    }
 
     // A check that is being added has its name already, and can be dropped.
     private static TableSpec SpecOf(TableInfo table) =>

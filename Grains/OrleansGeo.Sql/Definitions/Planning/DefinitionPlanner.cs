@@ -117,7 +117,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         var (tables, steps) = (new List<TableInfo>(), new Dictionary<long, DefinitionStep>());
         foreach (var name in drop.Tables.DistinctBy(table => catalog.Resolve(table) ?? $"{table.Schema?.Text}.{table.Name.Text}"))
         {
-            var missing = catalog.CheckSchema(name.Schema)
+            var missing = catalog.CheckQualifier(name.Schema)
                 ?? new(SqlStates.UndefinedTable, $"table \"{name.Name.Text}\" does not exist", name.Offset);
             if (catalog.FindTable(name) is not { } table)
             {
@@ -170,7 +170,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         foreach (var index in drop.Indexes)
         {
             var (name, offset) = (index.Name.Text, index.Name.Offset);
-            var missing = catalog.CheckSchema(index.Schema)
+            var missing = catalog.CheckQualifier(index.Schema)
                 ?? new(SqlStates.UndefinedObject, $"index \"{name}\" does not exist", offset);
             if (catalog.FindOwner(index) is not { } owner)
             {

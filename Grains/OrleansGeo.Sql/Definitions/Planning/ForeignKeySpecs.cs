@@ -18,6 +18,7 @@ internal static class ForeignKeySpecs
             : DefinitionNames.Generated(table.LocalName, syntax.Columns.Select(static column => column.Text), "fkey", table.HasConstraint);
         var parent = table.Catalog.Resolve(syntax.Table, table.Spec.Name) == table.Spec.Name ? table.Spec
             : table.Catalog.FindTable(syntax.Table) ?? throw table.Catalog.Missing(syntax.Table);
+        TemporarySpecs.CheckReference(table.Spec, parent, syntax.Table.Offset);
         var (columns, referenced) = (ColumnsOf(table.Spec, syntax.Columns), ReferencedOf(parent, syntax));
         if (columns.Length != referenced.Length)
         {

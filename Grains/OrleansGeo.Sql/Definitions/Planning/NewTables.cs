@@ -9,8 +9,8 @@ internal static class NewTables
     public static TableSpec SpecOf(CreateTableStatement create, DefinitionCatalog catalog, EvaluationContext context, List<string> notices)
     {
         var name = QualifiedNames.Beside(catalog.NewNameOf(create.Table), create.Table.Name.Text);
-        var table = new TableDraft(
-            catalog, new(name, [], [], LocalityOf(create.Locality, catalog), GoalOf(create.SurvivesRegion)), context);
+        var empty = new TableSpec(name, [], [], LocalityOf(create.Locality, catalog), GoalOf(create.SurvivesRegion));
+        var table = new TableDraft(catalog, TemporarySpecs.Of(empty, create, catalog, context), context);
         var likes = create.Likes.Select(like => new LikeClause(table, like)).ToList();
         if (likes.Count > 0 && create.Locality is { Form: LocalityForm.RegionalByRow, Name: { } given }
             && create.Columns.All(column => column.Name.Text != given.Text))

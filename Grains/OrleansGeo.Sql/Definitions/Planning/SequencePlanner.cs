@@ -89,7 +89,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
         }
 
         var table = SequenceObjects.TableOf(name, SequenceSpecs.CounterOf(create.Options, before: null, create.Offset));
-        plan.Add(new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, table))
+        plan.Add(new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, TemporarySpecs.NearConnection(table, catalog, context)))
         {
             Excuse = DefinitionPlan.Excuse(create.IfNotExists, "table-exists", exists),
         });

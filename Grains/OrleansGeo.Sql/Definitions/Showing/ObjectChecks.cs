@@ -8,7 +8,7 @@ namespace OrleansGeo.Sql;
 internal static class ObjectChecks
 {
     public static string? Check(DefinitionCatalog catalog, Identifier schema) =>
-        !SearchPath.IsBuiltIn(schema.Text) && catalog.CheckSchema(schema) is { } missing ? throw missing : null;
+        !SearchPath.IsBuiltIn(schema.Text) && catalog.CheckQualifier(schema) is { } missing ? throw missing : null;
 
     public static string? Check(DefinitionCatalog catalog, MaintenanceStatement statement)
     {

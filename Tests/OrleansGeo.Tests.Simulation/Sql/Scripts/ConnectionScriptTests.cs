@@ -16,7 +16,10 @@ public sealed class ConnectionScriptTests
     public Task A_script_gives_the_results_of_PostgreSQL(string name)
     {
         var host = new ScenarioHost(880_021, syncMicros: 200);
-        var connection = new SimSqlConnection(host.StoreOf(new(LockStory.Europe))!, SqlHost.Database);
+        var connection = new SimSqlConnection(host.StoreOf(new(LockStory.Europe))!, SqlHost.Database)
+        {
+            Options = SqlHost.Patient with { Link = new(0, static () => { }, static () => { }) },
+        };
         return ScriptFiles.Read(name).CheckAsync(
             entry =>
             {

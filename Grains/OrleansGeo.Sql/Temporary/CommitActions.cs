@@ -1,0 +1,55 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>Executes the ON COMMIT of temporary tables, as the last statements of their block.</summary>
+internal static class CommitActions
+{
+    /// <summary>Returns null, or the error that prevents the commit.</summary>
+    public static async Task<GeoError?> RunAsync(SqlServices sql, OpenBlock block, RequestState scope)
+    {
+        // After DISCARD TEMP, a block may have tables in several schemas.
+        foreach (var tables in Dropped(block).GroupBy(SchemaOf).ToList())
+        {
+            if (await RunAsync(sql, block, scope, "DROP TABLE", tables) is { } error)
+            {
+                return error;
+            }
+        }
+
+        scope.Draft = block.Draft;
+        foreach (var tables in Emptied(block, scope.View).GroupBy(SchemaOf).ToList())
+        {
+            if (await RunAsync(sql, block, scope, "TRUNCATE", tables) is { } error)
+            {
+                return error;
+            }
+        }
+
+        return null;
+    }
+
+    private static string SchemaOf(TableSpec table) => QualifiedNames.SchemaOf(table.Name);
+
+    private static IEnumerable<TableSpec> Dropped(OpenBlock block) => block.State.Definitions.Values.Select(static table => table.Spec)
+        .Where(static table => table.IsDroppedAtCommit && !DroppedTables.IsKeptName(table.Name));
+
+    // Such a table has only rows of this transaction. A table that it has rewritten may have them without having been used.
+    private static IEnumerable<TableSpec> Emptied(OpenBlock block, SystemView view) => block.State.Tables.All
+        .Where(table => table.Spec.IsEmptiedAtCommit && block.State.Writes.CountIn(TableKeys.Span(table.Id)) > 0)
+        .Concat(block.State.Definitions.Values.Where(static table => table is { Spec.IsEmptiedAtCommit: true, Lineage: not null }))
+        .Select(static table => table.Id).Distinct().Where(id => !view.Dropped.ContainsKey(id))
+        .Select(id => view.TableOf(id)?.Info.Spec).OfType<TableSpec>();
+
+    private static async Task<GeoError?> RunAsync(
+        SqlServices sql, OpenBlock block, RequestState scope, string command, IGrouping<string, TableSpec> tables)
+    {
+        var names = tables.Select(static table => $"{TemporaryNames.Alias}.{Identifiers.Quote(QualifiedNames.LocalOf(table.Name))}");
+        var settings = new TemporarySchema(tables.Key, HasTables: false).AddTo(SqlSession.NoSettings);
+        var text = new SqlText($"{command} {string.Join(", ", names)} CASCADE", [])
+        {
+            Connection = new(EvaluationContext.DefaultUser, settings, NowUnixMs: 0, ParameterTypes: [], BinaryColumns: []),
+        };
+        scope.Draft = block.Draft;
+        var (_, error) = await new BlockStatement(sql, block, scope, text).RunAsync(parsed: null);
+        return error is null ? null : error with { Facts = error.Facts?.Remove(SqlFacts.Position) };
+    }
+}

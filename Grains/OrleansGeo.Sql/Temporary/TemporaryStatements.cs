@@ -1,0 +1,76 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Rights;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Tells which changes of the schema concern temporary tables. These are always steps of a block, and need only the right to write. The
+/// node of the connection guesses that from the names, and the node of the block checks the plan. Pure.
+/// </summary>
+internal static class TemporaryStatements
+{
+    public static SqlException NeedsConnection(int offset) =>
+        new(SqlStates.FeatureNotSupported, "a temporary table or sequence needs a connection to the SQL port of a node", offset);
+
+    /// <summary>True if a statement creates a temporary table or sequence.</summary>
+    public static bool Creates(DefinitionStatement statement, SearchPath path) => NewNameOf(statement) is { } name
+        && (name.Schema?.Text ?? path.Listed.FirstOrDefault()) is { } schema && path.MeansTemporary(schema);
+
+    /// <summary>False if a statement certainly concerns no temporary table.</summary>
+    /// <exception cref="SqlException">It may concern one, but cannot be part of a transaction.</exception>
+    public static bool MayConcern(SystemView view, string database, SqlSession session, SessionAction.Define define)
+    {
+        var (statement, spec) = (define.Statement, view.Databases.GetValueOrDefault(database)?.Spec);
+        var path = SessionSettings.PathOf(define.Sql.Connection, DatabaseSchemas.In(view, database));
+        if (spec is null || TargetsOf(statement) is not [_, ..] targets)
+        {
+            return Creates(statement, path);
+        }
+
+        // A script drops its temporary table before it creates it, also if its caller may drop no other.
+        var catalog = new DefinitionCatalog(spec, view) { Connection = define.Sql.Connection };
+        if (DropsIfExists(statement) && !define.Sql.Rights.Include(database, new(RightLevel.Admin, database))
+            && targets.All(name => catalog.Resolve(name) is null))
+        {
+            return true;
+        }
+
+        // Only the node of the block knows the tables of its draft.
+        var mayConcern = path.Temporary is not null && (session.MayHaveDraft || targets.Any(name =>
+            (catalog.FindSerial(name)?.Table.Name ?? catalog.Resolve(name)) is { } stored && TemporaryNames.IsTable(stored)));
+        return !mayConcern || DefinitionRunner.IsTransactional(statement) ? mayConcern : throw SqlException.Unsupported(
+            "a change of placement for a temporary table, or in a transaction that may have changed one", statement.Offset);
+    }
+
+    /// <summary>True if a plan changes only the temporary tables of a connection.</summary>
+    public static bool ChangesOnlyOwn(DefinitionPlan plan, SqlConnection? connection) => plan.Steps.TrueForAll(step =>
+        ((step.Request as CreateTable)?.Spec.Name ?? step.Table?.Table) is { } name
+        && QualifiedNames.SchemaOf(name) == TemporarySchema.Of(connection?.Settings)?.Name);
+
+    private static TableSyntax? NewNameOf(DefinitionStatement statement) => statement switch
+    {
+        CreateTableStatement create => create.Table,
+        CreateTableAsStatement create => create.Create.Table,
+        CreateSequenceStatement create => create.Name,
+        _ => null,
+    };
+
+    private static ImmutableArray<TableSyntax> TargetsOf(DefinitionStatement statement) => statement switch
+    {
+        AlterTableStatement alter => [alter.Table],
+        DropTableStatement drop => drop.Tables,
+        CreateIndexStatement create => [create.Table],
+        RenameIndexStatement rename => [TargetOf(rename.Index)],
+        DropIndexStatement drop => [.. drop.Indexes.Select(TargetOf)],
+        AlterSequenceStatement alter => [alter.Name],
+        DropSequenceStatement drop => drop.Names,
+        CommentStatement { Subject: not CommentSubject.Schema } comment => [comment.Name],
+        _ => [],
+    };
+
+    private static TableSyntax TargetOf(IndexName index) => new(index.Schema, index.Table ?? index.Name, index.Name.Offset);
+
+    private static bool DropsIfExists(DefinitionStatement statement) => statement
+        is DropTableStatement { IfExists: true } or DropIndexStatement { IfExists: true } or DropSequenceStatement { IfExists: true };
+}
