@@ -51,7 +51,7 @@ internal sealed class TemporaryTableCleanup(GatewayServices core, CatalogCommit 
         ]),
     ];
 
-    private Task DropAbandonedAsync(IReadOnlySet<string> inUse) => Task.WhenAll(_schemas
+    private Task<CallEnd[]> DropAbandonedAsync(IReadOnlySet<string> inUse) => Task.WhenAll(_schemas
         .Where(tables => IsAbandoned(tables.Key, inUse) && tables.All(static table => table.Info.Hold is null))
         .Take(SchemasPerStepMax).Select(tables => commit.WriteOnceAsync(core.Host.NewRequest(s_timeout), DropsOf(tables))));
 
