@@ -109,12 +109,13 @@ internal sealed class PreparedQuery
         InsertSyntax => "INSERT",
         UpdateSyntax => "UPDATE",
         DeleteSyntax => "DELETE",
+        MergeSyntax => "MERGE",
         TruncateSyntax => "TRUNCATE TABLE",
         SetConstraintsSyntax => "SET CONSTRAINTS",
         _ => "SELECT",
     };
 
-    /// <summary>After a run of INSERT, UPDATE, DELETE or COPY, the number of PostgreSQL's command tag; else null.</summary>
+    /// <summary>After a run of INSERT, UPDATE, DELETE, MERGE or COPY, the number of PostgreSQL's command tag; else null.</summary>
     public long? ChangedRows { get; private set; }
 
     /// <summary>After a run of EXPLAIN (FORMAT JSON), its steps; else null. The caller adds the cost, and makes the only row.</summary>
@@ -176,7 +177,7 @@ internal sealed class PreparedQuery
             }
 
             await (changes?.ApplyAsync(sink) ?? default);
-            ChangedRows = _explain is null && (Copy is not null || _syntax is InsertSyntax or UpdateSyntax or DeleteSyntax) ? rows : null;
+            ChangedRows = _explain is null && (Copy is not null || _syntax is WriteSyntax and not TruncateSyntax) ? rows : null;
         }
 
         if (_explain is { IsJson: true })

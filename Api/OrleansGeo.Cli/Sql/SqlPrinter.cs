@@ -29,7 +29,7 @@ internal sealed class SqlPrinter(CliSession session)
                 PrintRows(output, result, command);
             }
 
-            if (!hasRows || command is "INSERT" or "UPDATE" or "DELETE")
+            if (!hasRows || command is "INSERT" or "UPDATE" or "DELETE" or "MERGE")
             {
                 // The zero is the object id that PostgreSQL still prints.
                 output.WriteLine($"{(command == "INSERT" ? "INSERT 0" : command)} {result.Text("rowCount")}".TrimEnd());

@@ -134,7 +134,7 @@ function sqlRequest(form, action) {
   const part = action === 'run' ? chosenPart(box) : chosenStatement(box);
   if (!part) return null;
   const text = whole.slice(part.from, part.to);
-  const [typed = '', analyze] = /^\s*explain\s+(analy[sz]e\s+)?(?=select|with|insert|upsert|update|delete|values|table)/i.exec(text) ?? [];
+  const [typed = '', analyze] = /^\s*explain\s+(analy[sz]e\s+)?(?=select|with|insert|upsert|update|delete|merge|values|table)/i.exec(text) ?? [];
   const analyzes = action === 'run' ? !!analyze : action === 'analyze';
   const prefix = action === 'run' && !typed ? '' : `EXPLAIN (${analyzes ? 'ANALYZE, ' : ''}FORMAT JSON) `;
   const executes = !prefix || analyzes || sqlStatements(text).length > 1;

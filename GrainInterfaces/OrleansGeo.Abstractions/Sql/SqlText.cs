@@ -16,10 +16,10 @@ internal sealed partial record SqlText(string Text, ImmutableArray<Datum> Parame
     public const int ParametersMax = ushort.MaxValue;
 
     /// <summary>The words of which every statement that writes has one, as a regular expression.</summary>
-    public const string WriteWords = $"insert|update|delete|upsert|truncate|nextval|setval|{SchemaWords}";
+    public const string WriteWords = $@"insert|update|delete|upsert|merge(?=\s+into\b)|truncate|nextval|setval|{SchemaWords}";
 
-    // Many columns have the name comment. An INTO without INSERT or UPSERT may be that of a SELECT. Escapes can hide the words in a DO.
-    private const string SchemaWords = @"create|alter|drop|comment(?=\s+on\b|\s*(?:/\*|--))|into(?<!\b(?:insert|upsert)\s+into)"
+    // Many columns have the name comment. An INTO without a verb before it may be that of a SELECT. Escapes can hide the words in a DO.
+    private const string SchemaWords = @"create|alter|drop|comment(?=\s+on\b|\s*(?:/\*|--))|into(?<!\b(?:insert|upsert|merge)\s+into)"
         + @"|do(?=\s*(?:language\b|\$|e?'|/\*|--))";
 
     /// <summary>The region of the called node, if that has passed the statements on; else null.</summary>

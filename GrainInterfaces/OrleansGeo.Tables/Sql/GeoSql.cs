@@ -66,7 +66,7 @@ public static class GeoSql
     private static async Task<SqlDone> CountAsync(GeoDatabase database, SqlText sql, SqlOptions? options, CancellationToken cancellation)
     {
         var (results, meta) = await SendAsync(database, sql, options, cancellation);
-        var changed = results.Sum(static result => result.Command is "INSERT" or "UPDATE" or "DELETE" ? result.RowCount ?? 0 : 0);
+        var changed = results.Sum(static one => one.Command is "INSERT" or "UPDATE" or "DELETE" or "MERGE" ? one.RowCount ?? 0 : 0);
         return new(changed, [.. results.SelectMany(static result => result.Notices.Concat(result.Warnings))], meta);
     }
 

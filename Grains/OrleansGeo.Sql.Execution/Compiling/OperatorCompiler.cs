@@ -61,7 +61,7 @@ internal sealed class OperatorCompiler
                 join.KeepsOrder),
             ApplyNode apply => CompileApply(apply, outer),
             SetOperationNode set => CompileSetOperation(set, outer),
-            WriteNode write => CompileWrite(write, outer),
+            WriteNode write => CompileWrite(write, Compile(write.Input, outer), outer),
             WithNode with => _run.Track(new WithOperator(
                 with, Compile(with.Definition, outer), Compile(with.Body, outer), _invariance.IsInvariant(with.Definition))),
             CteScanNode scan => new CteScanOperator(scan.Id),
@@ -129,13 +129,14 @@ internal sealed class OperatorCompiler
         return new(CompileReads(scan, [], outer), [.. steps]);
     }
 
-    private WriteOperator CompileWrite(WriteNode node, ImmutableArray<int> outer)
+    private WriteOperator CompileWrite(WriteNode node, Operator input, ImmutableArray<int> outer)
     {
-        var input = Compile(node.Input, outer);
         return node switch
         {
             InsertNode insert => _run.Track(new InsertOperator(input, insert, OnInput)),
             UpdateNode update => new UpdateOperator(input, new(update.Table, update.Update, OnInput)),
+            MergeNode merge =>
+                new MergeOperator(input, OnInput([merge.Choice]), [.. merge.Actions.Select(action => CompileWrite(action, input, outer))]),
             _ => new DeleteOperator(input, (DeleteNode)node, OnInput([((DeleteNode)node).Row])),
         };
 

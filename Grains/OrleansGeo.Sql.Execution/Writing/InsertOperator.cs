@@ -18,7 +18,7 @@ internal sealed class InsertOperator(Operator input, InsertNode node, Func<IEnum
 
     public void Reset() => _written = null;
 
-    protected override async ValueTask PrepareAsync(Frame frame)
+    public override async ValueTask PrepareAsync(Frame frame)
     {
         _written ??= node.Arbiters.IsEmpty ? [] : CreateKeys(frame.Run);
         foreach (var keys in _written)
@@ -30,7 +30,7 @@ internal sealed class InsertOperator(Operator input, InsertNode node, Func<IEnum
         }
     }
 
-    protected override SqlValue[]? Write(Frame frame, SqlValue[] row)
+    public override SqlValue[]? Write(Frame frame, SqlValue[] row)
     {
         var (values, changes) = (_values.Evaluate(frame, row), frame.Run.Changes);
         var meetsWritten = Array.Exists(_written!, keys => keys.Contains(values));

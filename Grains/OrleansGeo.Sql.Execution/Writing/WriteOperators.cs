@@ -32,10 +32,10 @@ internal abstract class WriteOperator(Operator input) : Operator
     }
 
     /// <summary>Runs before each batch. Other parts of the statement may have written since the last one.</summary>
-    protected virtual ValueTask PrepareAsync(Frame frame) => default;
+    public virtual ValueTask PrepareAsync(Frame frame) => default;
 
     /// <summary>Notes the change for a row of the input. Returns the row of the result, or null if nothing changes.</summary>
-    protected abstract SqlValue[]? Write(Frame frame, SqlValue[] row);
+    public abstract SqlValue[]? Write(Frame frame, SqlValue[] row);
 
     protected virtual void Finish(Frame frame)
     {
@@ -44,7 +44,7 @@ internal abstract class WriteOperator(Operator input) : Operator
 
 internal sealed class DeleteOperator(Operator input, DeleteNode node, Calculation handles) : WriteOperator(input)
 {
-    protected override SqlValue[]? Write(Frame frame, SqlValue[] row)
+    public override SqlValue[]? Write(Frame frame, SqlValue[] row)
     {
         var handle = handles.Evaluate(frame, row)[0];
         if (frame.Run.Changes.IsChanged(node.Table, handle))
@@ -67,7 +67,7 @@ internal sealed class DeleteOperator(Operator input, DeleteNode node, Calculatio
 
 internal sealed class UpdateOperator(Operator input, RowUpdater updater) : WriteOperator(input)
 {
-    protected override SqlValue[]? Write(Frame frame, SqlValue[] row) => updater.TryUpdate(frame, row) ? row : null;
+    public override SqlValue[]? Write(Frame frame, SqlValue[] row) => updater.TryUpdate(frame, row) ? row : null;
 }
 
 /// <summary>A compiled <see cref="RowUpdate"/>.</summary>

@@ -8,10 +8,10 @@ internal static class CallBinder
 {
     public static Expression Bind(CallSyntax call, Scope scope)
     {
-        if (SequenceBinder.TryBind(call, scope) is { } sequence)
+        if ((SequenceBinder.TryBind(call, scope) ?? MergeBinder.TryBindAction(call, scope)) is { } special)
         {
             RequirePlain(call);
-            return sequence;
+            return special;
         }
 
         var arguments = RowArguments.BindAll(call, scope);

@@ -26,14 +26,18 @@ internal static class JoinBinder
             join, Optional(left.Relations, keepsRight), Optional(right.Relations, kind is JoinKind.Left or JoinKind.Full), scope);
         if (join.Alias is not null)
             relations = [FromBinder.Rename(null, NameResolution.VisibleColumns(relations), join.Alias)];
-
-        // A join tests its pairs in an order of its own, and ahead of a LIMIT.
-        if (condition?.IsStepwise() == true)
-            throw SqlException.Unsupported("a function with effects, such as an advisory lock, in the condition of a join", join.Offset);
+        RefuseEffects(condition, join.Offset);
         PlanNode plan = right.IsLateral && !keepsRight && Reads(right.Plan, left.Plan, scope, join.Offset)
             ? new ApplyNode(kind, left.Plan, right.Plan, condition)
             : new JoinNode(kind, left.Plan, right.Plan, condition);
         return new(plan, relations, left.IsLateral || right.IsLateral, left.TableCount + right.TableCount);
+    }
+
+    // A join tests its pairs in an order of its own, and ahead of a LIMIT.
+    public static void RefuseEffects(Expression? condition, int offset)
+    {
+        if (condition?.IsStepwise() == true)
+            throw SqlException.Unsupported("a function with effects, such as an advisory lock, in the condition of a join", offset);
     }
 
     private static bool Reads(PlanNode right, PlanNode left, Scope scope, int offset)

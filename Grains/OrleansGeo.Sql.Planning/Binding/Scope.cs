@@ -39,6 +39,9 @@ internal sealed record Scope(BindingContext Statement, Scope? Parent, QueryLevel
     /// <summary>The construct around this place, if a recursive query may not refer to itself from within it.</summary>
     public string? RecursionBarrier { get; init; }
 
+    /// <summary>The value of <c>merge_action()</c> if this is the RETURNING of a MERGE; else null.</summary>
+    public Expression? MergeAction { get; init; }
+
     public Resolver Resolver => Statement.Resolver;
 
     public BindingBudget Budget => Statement.Budget;

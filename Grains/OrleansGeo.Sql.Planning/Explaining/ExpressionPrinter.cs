@@ -16,7 +16,7 @@ internal sealed class ExpressionPrinter
         // Inputs come first, so that a column that is only passed on has the name of its origin.
         var nodes = root.Descendants().Reverse().ToList();
         var qualifies = nodes.Count(node => node.Inputs.IsEmpty && node is not ValuesNode) > 1
-            || nodes.Exists(node => node is InsertNode { Arbiters.IsEmpty: false });
+            || nodes.Exists(node => node is InsertNode { Arbiters.IsEmpty: false } or MergeNode);
         foreach (var node in nodes.Where(node => node.Inputs.IsEmpty))
         {
             var table = (node as ScanNode)?.Alias ?? (node as CteScanNode)?.Name ?? (node as WorkTableNode)?.Name;

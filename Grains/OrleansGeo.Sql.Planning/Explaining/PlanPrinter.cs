@@ -79,6 +79,7 @@ internal sealed class PlanPrinter
         RecursiveUnionNode union => $"Recursive union{(union.All ? " all" : "")}",
         WorkTableNode table => $"Newest rows of {table.Name}",
         CacheNode => "Cache",
+        MergeNode merge => $"Merge into {merge.Table.Name}",
         WriteNode write => $"{write switch { InsertNode => "Insert into", UpdateNode => "Update", _ => "Delete from" }} {write.Table.Name}",
         _ => throw new InvalidOperationException($"{node.GetType().Name} has no title."),
     };
@@ -114,6 +115,9 @@ internal sealed class PlanPrinter
             .. DescribeUpdate(insert.Table, insert.OnConflict?.Update),
             .. _describeScan(new(insert.Table, insert.Table.LocalName, []))],
         UpdateNode update => DescribeUpdate(update.Table, update.Update),
+        MergeNode merge => [
+            .. merge.Actions.Select((action, index) => new PlanDetail($"Action {index + 1}", DescribeAction(action))),
+            .. merge.Actions.Any(action => action is InsertNode) ? _describeScan(new(merge.Table, merge.Table.LocalName, [])) : []],
         _ => [],
     };
 
@@ -122,6 +126,13 @@ internal sealed class PlanPrinter
 
     private static IEnumerable<PlanDetail> DescribeUpdate(SqlTable table, RowUpdate? update) =>
         List("Set", (update?.Columns ?? []).Select(column => table.Columns[column].Name));
+
+    private static string DescribeAction(WriteNode action) => action switch
+    {
+        UpdateNode update => $"update {DescribeUpdate(update.Table, update.Update).Single().Value}",
+        InsertNode => "insert",
+        _ => "delete",
+    };
 
     private IEnumerable<PlanDetail> Optional(string label, Expression? value) => value is null ? [] : [new(label, _text.Print(value))];
 

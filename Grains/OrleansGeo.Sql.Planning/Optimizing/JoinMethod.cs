@@ -29,7 +29,7 @@ internal static class JoinMethod
     public static Planned Plan(JoinKind kind, JoinStart start, PlanNode right, List<Expression> conjuncts)
     {
         var (left, ids) = (start.Planned, start.Planned.Node.ColumnIds());
-        if (kind == JoinKind.Full || !start.IsRestricted || FindLookup(right, conjuncts, ids, start) is null)
+        if (kind == JoinKind.Full || !LooksUp(start, right, conjuncts, ids))
         {
             var keys = Conjuncts.FindKeys(conjuncts, ids.Contains, right.ColumnIds().Contains);
             return new(
@@ -63,6 +63,11 @@ internal static class JoinMethod
         var filters = FilterPushdown.Place(right, conjuncts).Descendants(entersSubqueries: false).OfType<FilterNode>();
         return filters.Min(filter => FindLookup(filter, left, start));
     }
+
+    // The write of a row reads it by its key in any case. A scan of its table would also conflict with all other writers.
+    private static bool LooksUp(JoinStart start, PlanNode right, List<Expression> conjuncts, HashSet<int> left) => start.IsRestricted
+        ? FindLookup(right, conjuncts, left, start) is not null
+        : right.AsTable() is { Scan.PrefersLookup: true } && FindLookup(right, conjuncts, left, start) == Reach.One;
 
     private static Reach? FindLookup(FilterNode filter, HashSet<int> left, JoinStart start)
     {

@@ -23,6 +23,9 @@ internal sealed record ScanNode(SqlTable Table, string Alias, ImmutableArray<Pla
     /// <summary>True if it finds the rows with which those of an INSERT conflict.</summary>
     public bool IsArbiter { get; init; }
 
+    /// <summary>True if a join should find its rows by a unique key, however many rows the other side has.</summary>
+    public bool PrefersLookup { get; init; }
+
     /// <summary>Whether each span is a whole primary key, and so has at most one row.</summary>
     public bool IsByKey => Access is { Index: null, Prefix.IsEmpty: false } && Access.Prefix.Length == Table.PrimaryKey.Length;
 

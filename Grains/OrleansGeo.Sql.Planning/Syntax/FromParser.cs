@@ -44,7 +44,8 @@ internal static class FromParser
         return new(tokens.TakeName(), tokens.At("(") ? tokens.TakeListInParentheses(static t => t.TakeName()) : []);
     }
 
-    private static FromSyntax ParseNested(TokenCursor tokens)
+    /// <summary>Parses one item with its joins.</summary>
+    public static FromSyntax ParseNested(TokenCursor tokens)
     {
         var entered = tokens.Nesting.Enter(tokens.Offset);
         var item = ParseJoins(tokens, ParseItem(tokens));

@@ -12,7 +12,7 @@ internal static class Keywords
 
     private static readonly FrozenSet<string> s_otherStatements = Identifiers.Words("""
         abort alter analyse analyze begin call checkpoint close cluster comment commit copy create deallocate declare discard do drop
-        end execute fetch grant import listen load lock merge move notify prepare reassign refresh reindex release reset revoke
+        end execute fetch grant import listen load lock move notify prepare reassign refresh reindex release reset revoke
         rollback savepoint security set show start unlisten vacuum
         """);
 

@@ -25,7 +25,7 @@ internal readonly record struct LiteralTemplate(string Text, ImmutableArray<Cons
     {
         var tokens = Lexer.Split(text);
         var end = tokens.FindIndex(static token => token.Kind is TokenKind.End or TokenKind.Parameter || token.Is(";"));
-        if (tokens[0].Word is not ("select" or "insert" or "update" or "delete" or "upsert")
+        if (tokens[0].Word is not ("select" or "insert" or "update" or "delete" or "upsert" or "merge")
             || end != tokens.Count - (tokens[end].Is(";") ? 2 : 1))
         {
             return null;

@@ -115,7 +115,6 @@ internal static class SessionParser
         var (name, types) = (tokens.TakeName(), tokens.At("(") ? tokens.TakeListInParentheses(TypeParser.Parse) : []);
         tokens.Expect("as");
         var start = tokens.Offset;
-        tokens.Refuse("MERGE", "merge");
         QueryParser.Parse(tokens, allowsWrite: true);
         return new(name, types, $"{tokens.TextFrom(start)}", start);
     }

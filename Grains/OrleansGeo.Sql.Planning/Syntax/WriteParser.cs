@@ -1,17 +1,17 @@
 namespace OrleansGeo.Sql.Planning.Syntax;
 
-/// <summary>Parses INSERT, UPSERT, UPDATE, DELETE and TRUNCATE.</summary>
+/// <summary>Parses INSERT, UPSERT, UPDATE, DELETE and TRUNCATE, and the parts that MERGE shares with them.</summary>
 internal static class WriteParser
 {
     /// <summary>Parses any write but TRUNCATE. Returns null, and takes nothing, if none comes next.</summary>
     public static WriteSyntax? TryParse(TokenCursor tokens)
     {
-        tokens.Refuse("MERGE", "merge");
         WriteSyntax? write = tokens.Current.Word switch
         {
             "insert" or "upsert" => ParseInsert(tokens),
             "update" => ParseUpdate(tokens),
             "delete" => ParseDelete(tokens),
+            "merge" => MergeParser.Parse(tokens),
             _ => null,
         };
         return write is not null && tokens.Accept("returning") ? write with { Returning = tokens.TakeList(SelectParser.ParseItem) } : write;
@@ -26,6 +26,10 @@ internal static class WriteParser
         return new(tables, restartsIdentity, DefinitionParser.ParseCascade(tokens), offset);
     }
 
+    public static Overriding ParseOverriding(TokenCursor tokens) => tokens.Accept("overriding", "system", "value") ? Overriding.SystemValue
+        : tokens.Accept("overriding", "user", "value") ? Overriding.UserValue
+        : Overriding.Nothing;
+
     private static InsertSyntax ParseInsert(TokenCursor tokens)
     {
         var verb = tokens.Take();
@@ -38,9 +42,7 @@ internal static class WriteParser
         }
 
         var columns = tokens.At("(") && !tokens.AtQueryInParentheses ? tokens.TakeListInParentheses(ParseTarget) : [];
-        var overriding = tokens.Accept("overriding", "system", "value") ? Overriding.SystemValue
-            : tokens.Accept("overriding", "user", "value") ? Overriding.UserValue
-            : Overriding.Nothing;
+        var overriding = ParseOverriding(tokens);
         var source = QueryParser.Parse(tokens);
         return ParseConflict(tokens, new(table, columns, source, verb.Offset) { Overriding = overriding, IsUpsert = verb.Is("upsert") });
     }
@@ -95,7 +97,7 @@ internal static class WriteParser
         return new(ParseTable(tokens), tokens.Accept("using") ? FromParser.Parse(tokens) : null, ParseWhere(tokens), offset);
     }
 
-    private static TableSyntax ParseTable(TokenCursor tokens)
+    public static TableSyntax ParseTable(TokenCursor tokens)
     {
         var table = FromParser.ParseTableName(tokens);
         RefuseSystemTime(tokens);
@@ -111,7 +113,7 @@ internal static class WriteParser
         return ParseCondition(tokens);
     }
 
-    private static void RefuseSystemTime(TokenCursor tokens)
+    public static void RefuseSystemTime(TokenCursor tokens)
     {
         if (tokens.At("as", "of", "system"))
             throw new SqlException(SqlStates.ReadOnlyTransaction, "a statement that writes cannot have AS OF SYSTEM TIME", tokens.Offset);
@@ -119,7 +121,7 @@ internal static class WriteParser
 
     private static ExpressionSyntax? ParseCondition(TokenCursor tokens) => tokens.Accept("where") ? ExpressionParser.Parse(tokens) : null;
 
-    private static ImmutableArray<AssignmentSyntax> ParseAssignments(TokenCursor tokens)
+    public static ImmutableArray<AssignmentSyntax> ParseAssignments(TokenCursor tokens)
     {
         tokens.Expect("set");
         return tokens.TakeList(ParseAssignment);
@@ -133,7 +135,7 @@ internal static class WriteParser
         return new(columns, isRow, ExpressionParser.Parse(tokens));
     }
 
-    private static TargetSyntax ParseTarget(TokenCursor tokens)
+    public static TargetSyntax ParseTarget(TokenCursor tokens)
     {
         var target = new TargetSyntax(tokens.TakeName(), HasField: tokens.At("."));
         while (tokens.Accept("."))

@@ -26,9 +26,9 @@ internal sealed class StatementAccess
         var repeated = new HashSet<PlanNode>(
             nodes.SelectMany(RepeatedInputs).SelectMany(static one => one.Descendants()), ReferenceEqualityComparer.Instance);
         Reads = [.. nodes.OfType<ScanNode>().Select(scan => ReadOf(scan, repeated.Contains(scan)))];
-        Written = [.. nodes.OfType<WriteNode>().SelectMany(WrittenBy).Distinct()];
-        Searched =
-            [.. nodes.OfType<WriteNode>().Where(MustSearchAllRegions).SelectMany(static write => PlacesOf(InfoOf(write).Partitions))];
+        var writes = MergeNode.Expand(nodes).OfType<WriteNode>().ToList();
+        Written = [.. writes.SelectMany(WrittenBy).Distinct()];
+        Searched = [.. writes.Where(MustSearchAllRegions).SelectMany(static write => PlacesOf(InfoOf(write).Partitions))];
     }
 
     public ImmutableArray<TableInfo> Tables { get; }

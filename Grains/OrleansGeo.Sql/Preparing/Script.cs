@@ -57,10 +57,10 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
     public bool Changes => !IsRolledBack && (FirstWritten is not null
         || Statements.Any(static one => one is QueryStatement { SetsSequences: true } or DefinitionStatement { Changes: true }));
 
-    /// <summary>True if no other node may execute it: an older build returns null for a size, and refuses SET CONSTRAINTS.</summary>
+    /// <summary>True if no other node may execute it: an older build returns null for a size, and refuses the others.</summary>
     public bool NeedsThisBuild(ClusterVersion version) => version < ClusterVersion.Third
-        && Statements.Any(
-            static one => one is QueryStatement query && (query.CallsStatisticsFunctions || query.Query is SetConstraintsSyntax));
+        && Statements.Any(static one => ((one as ExplainStatement)?.Statement ?? one) is QueryStatement query
+            && (query.CallsStatisticsFunctions || query.Query is SetConstraintsSyntax || query.Writes.OfType<MergeSyntax>().Any()));
 }
 
 /// <summary>

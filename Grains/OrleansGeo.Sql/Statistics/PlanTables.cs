@@ -9,7 +9,8 @@ internal static class PlanTables
     public static UsedTables Of(SystemView view, ImmutableArray<PreparedQuery> queries)
     {
         var used = new UsedTablesBuilder(view);
-        foreach (var node in queries.Where(static query => query.Executes).SelectMany(static query => query.Plan.Descendants()))
+        var nodes = queries.Where(static query => query.Executes).SelectMany(static query => query.Plan.Descendants());
+        foreach (var node in MergeNode.Expand(nodes))
         {
             switch (node)
             {

@@ -46,7 +46,7 @@ internal static partial class StoreValues
     public static List<string> Lines(string sql, SqlResult result) => ResultText.Rows(
         sql, result.Columns.Select(column => (column.Name, column.Type)),
         result.Rows.Select(row => row.Zip(result.Columns, (value, column) => TextOf(value, column.Type))),
-        result.Command is "INSERT" or "UPDATE" or "DELETE" ? result.RowCount : null);
+        result.Command is "INSERT" or "UPDATE" or "DELETE" or "MERGE" ? result.RowCount : null);
 
     private static string? TextOf(Datum value, string typeName)
     {

@@ -18,19 +18,20 @@ public sealed class GeneratedWriteTests(PostgresTranscriptTests.Server server) :
     {
         var script = $"{RandomWrites.Script(isForStore: false)}; SET statement_timeout = '5s'; SET synchronous_commit = off";
         await using var database = await ReferenceDatabase.CreateAsync(server.Connect(), script);
-        await CompareAsync(seeds: 100, database.RunAsync);
+        var isNewer = await database.RunAsync("SELECT 1 WHERE current_setting('server_version_num')::integer >= 170000");
+        await CompareAsync(seeds: 100, database.RunAsync, hasNewerMerge: isNewer.Contains("1"));
     }
 
     private static Task CompareWithPlainExecutionAsync(int seeds)
     {
         var plain = RandomWrites.CreateEngine();
         (plain.Options, plain.YieldsMax) = (new() { Optimizes = false }, 200);
-        return CompareAsync(seeds, sql => TranscriptTests.RunAsync(plain, sql));
+        return CompareAsync(seeds, sql => TranscriptTests.RunAsync(plain, sql), hasNewerMerge: true);
     }
 
-    private static async Task CompareAsync(int seeds, Func<string, Task<List<string>>> reference)
+    private static async Task CompareAsync(int seeds, Func<string, Task<List<string>>> reference, bool hasNewerMerge)
     {
-        var comparison = new WriteComparison(reference);
+        var comparison = new WriteComparison(reference) { HasNewerMerge = hasNewerMerge };
         foreach (var seed in TestSeeds.Take(seeds))
         {
             var (random, engine) = (new Prng(seed), RandomWrites.CreateEngine());

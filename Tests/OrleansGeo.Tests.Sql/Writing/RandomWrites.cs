@@ -26,6 +26,9 @@ internal sealed class RandomWrites(Prng random)
     /// <summary>Whether a row of the last statement may take a key that a later one gives up. PostgreSQL refuses that.</summary>
     public bool MayPassKeys { get; private set; }
 
+    /// <summary>Whether MERGE may have the forms that PostgreSQL 17 has added.</summary>
+    public bool HasNewerMerge { get; init; }
+
     /// <summary>Returns the tables with the texts between the parentheses of CREATE TABLE.</summary>
     /// <param name="isForStore">The store has no computed columns, and caches the sequences of some tables unless they forbid it.</param>
     public static (string Name, string Body)[] Tables(bool isForStore)
@@ -71,6 +74,11 @@ internal sealed class RandomWrites(Prng random)
         if (random.Chance(0.01))
         {
             return $"TRUNCATE {Table()}{Pick("", " RESTART IDENTITY")}";
+        }
+
+        if (random.Chance(0.2))
+        {
+            return Merge(Table());
         }
 
         if (random.Chance(0.8))
@@ -142,7 +150,41 @@ internal sealed class RandomWrites(Prng random)
         _ => $"UPDATE {table} x SET {Set(table, () => "x")}{Maybe(0.9, () => $" WHERE {Condition("x")}")}",
     };
 
-    private string Set(string table, Func<string> row)
+    private string Merge(string table)
+    {
+        MayPassKeys = true;
+        var source = random.Below(4) switch
+        {
+            0 => $"{Table()} y",
+            1 => $"({Source()}) y",
+            2 => $"(VALUES ({Number()}, {Number()}, {Number()}, 'a'), ({Number()}, NULL, {Number()}, 'B')) y (id, a, b, t)",
+            _ => $"(SELECT id, min(a) a, max(b) b, min(t) t FROM ({Source()}) g GROUP BY id) y",
+        };
+        string[] matches = ["MATCHED", "NOT MATCHED", .. HasNewerMerge ? ["NOT MATCHED BY SOURCE"] : Array.Empty<string>()];
+        string[] clauses = [.. Enumerable.Range(0, 1 + random.Below(4)).Select(_ => Pick(matches))];
+        var actions = clauses.Select((match, i) =>
+            When(table, match, hasCondition: clauses.Skip(i + 1).Contains(match) || random.Chance(0.3), isFirst: i == 0));
+        var merge = $"MERGE INTO {table} x USING {source} ON {Join()}{Maybe(0.3, () => $" AND {Condition(Pick("x", "y"))}")} "
+            + string.Join(' ', actions);
+        return !HasNewerMerge ? merge
+            : Pick(merge, $"{merge} RETURNING merge_action(), y, *", $"WITH w AS ({merge} RETURNING x.*) TABLE w");
+    }
+
+    // The order of the joined rows is not defined, so no id comes from a sequence. PostgreSQL has an internal error if two clauses
+    // assign a query to a list of columns.
+    private string When(string table, string match, bool hasCondition, bool isFirst)
+    {
+        string Row() => match switch { "MATCHED" => Pick("x", "y"), "NOT MATCHED" => "y", _ => "x" };
+        string ValueOf(string column) => column != "id" && random.Chance(0.1) ? "DEFAULT" : Value(column, "y");
+        string[] columns = [.. Columns(table, 0.75).Union(["id"])];
+        var action = random.Chance(0.1) ? "DO NOTHING"
+            : match == "NOT MATCHED" ? $"INSERT ({string.Join(", ", columns)}) VALUES ({string.Join(", ", columns.Select(ValueOf))})"
+            : random.Chance(0.25) ? "DELETE"
+            : $"UPDATE SET {Set(table, Row, allowsQuery: isFirst)}";
+        return $"WHEN {match}{(hasCondition ? $" AND {Condition(Row())}" : "")} THEN {action}";
+    }
+
+    private string Set(string table, Func<string> row, bool allowsQuery = true)
     {
         var columns = Columns(table, 0.25);
         MayPassKeys |= table != "s" && columns.Any(column => table == "q" ? column != "b" : column is "id" or "b");
@@ -150,7 +192,7 @@ internal sealed class RandomWrites(Prng random)
         return random.Below(6) switch
         {
             0 => $"({string.Join(", ", columns)}) = ROW({string.Join(", ", columns.Select(ValueOf))})",
-            1 => $"({string.Join(", ", columns)}) = (SELECT {string.Join(", ", columns.Select(column => $"z.{column}"))} "
+            1 when allowsQuery => $"({string.Join(", ", columns)}) = (SELECT {string.Join(", ", columns.Select(column => $"z.{column}"))} "
                 + $"FROM {Pick("p", "r")} z WHERE z.id = {row()}.{Pick("id", "a", "b")})",
             _ => string.Join(", ", columns.Select(column => $"{column} = {ValueOf(column)}")),
         };

@@ -18,13 +18,16 @@ internal sealed class WriteComparison(Func<string, Task<List<string>>> reference
     private int _total;
     private int _changed;
 
+    /// <inheritdoc cref="RandomWrites.HasNewerMerge"/>
+    public bool HasNewerMerge { get; init; }
+
     /// <summary>Runs the statements of one seed on empty tables, until one differs.</summary>
     /// <param name="random">The source of the statements.</param>
     /// <param name="run">Runs a statement, and discards its changes if it is told to.</param>
     /// <param name="describe">Returns the seed, and the configuration of the last statement.</param>
     public async Task CompareAsync(Prng random, Func<string, bool, Task<List<string>>> run, Func<string> describe)
     {
-        var writes = new RandomWrites(random);
+        var writes = new RandomWrites(random) { HasNewerMerge = HasNewerMerge };
         await reference("TRUNCATE p, q, r, s RESTART IDENTITY");
         for (var i = 0; i < StatementsPerSeed; i++, _total++)
         {

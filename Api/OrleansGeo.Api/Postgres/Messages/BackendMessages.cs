@@ -85,7 +85,7 @@ internal static class BackendMessages
 
     public static void CommandComplete(this MessageWriter writer, string command, long? rows)
     {
-        if (rows is null || command is not ("SELECT" or "INSERT" or "UPDATE" or "DELETE" or "UPSERT" or "COPY" or "FETCH" or "MOVE"))
+        if (rows is null || command is not ("SELECT" or "INSERT" or "UPDATE" or "DELETE" or "MERGE" or "COPY" or "FETCH" or "MOVE"))
         {
             writer.AddString(command).End('C');
             return;

@@ -6,7 +6,7 @@ namespace OrleansGeo.Sql.Planning.Binding;
 /// <summary>The change of a stored row, and all values of the row after it.</summary>
 internal sealed record BoundUpdate(RowUpdate Update, ImmutableArray<Expression> Row);
 
-/// <summary>Binds the SET clause of UPDATE or of ON CONFLICT, and adds the evaluation of the new values to the plan.</summary>
+/// <summary>Binds the SET clause of UPDATE, ON CONFLICT or MERGE, and adds the evaluation of the new values to the plan.</summary>
 /// <param name="guard">Tells for which rows of the plan the values may be evaluated, or null for all.</param>
 internal sealed class AssignmentBinder(WriteTarget target, WritePlan plan, StoredRow stored, Expression? guard)
 {
@@ -24,10 +24,17 @@ internal sealed class AssignmentBinder(WriteTarget target, WritePlan plan, Store
 
     public BoundUpdate Bind(ImmutableArray<AssignmentSyntax> assignments, Scope outer)
     {
+        BindValues(assignments, outer);
+        return Finish();
+    }
+
+    /// <summary>Returns the assigned values by the positions of their columns. It adds only the subqueries of rows to the plan.</summary>
+    public IReadOnlyDictionary<int, Expression> BindValues(ImmutableArray<AssignmentSyntax> assignments, Scope outer)
+    {
         var scope = outer with { Clause = Clause.Update };
         var subqueries = assignments.Where(item => item is { IsRow: true, Value: SubquerySyntax { Form: SubqueryForm.Scalar } }).ToList();
         var others = assignments.Except(subqueries, ReferenceEqualityComparer.Instance).Cast<AssignmentSyntax>()
-            .Select(item => (Item: item, Values: BindValues(item, scope))).ToList();
+            .Select(item => (Item: item, Values: BindItem(item, scope))).ToList();
         var queries = subqueries.ConvertAll(item => SubqueryBinder.BindQuery((SubquerySyntax)item.Value, scope));
 
         // As in PostgreSQL, no column gives its type to a parameter before all values are bound.
@@ -37,7 +44,7 @@ internal sealed class AssignmentBinder(WriteTarget target, WritePlan plan, Store
         var rows = plan.Add(queries.Select(query => new NamedValue("row", WritePlan.Guard(Pack(query, scope), guard))));
         foreach (var (item, query, row) in subqueries.Zip(queries, rows))
             Set(item, [.. query.Columns.Select((column, index) => (Field(row, index, column.Type), item.Value.Offset))]);
-        return Finish();
+        return _values;
     }
 
     /// <summary>Assigns values that have the types of their columns.</summary>
@@ -46,6 +53,21 @@ internal sealed class AssignmentBinder(WriteTarget target, WritePlan plan, Store
         foreach (var column in columns)
             _values[column] = from[column];
         return Finish();
+    }
+
+    /// <summary>Binds the values for a list of columns. The value of DEFAULT is null.</summary>
+    public static List<(Expression? Value, int Offset)> BindFields(ImmutableArray<ExpressionSyntax> fields, Scope scope, bool expandsStars)
+    {
+        var values = new List<(Expression? Value, int Offset)>();
+        foreach (var field in fields)
+        {
+            if (expandsStars && RowBinder.TryExpand(field, scope) is { } columns)
+                values.AddRange(columns.Select(column => ((Expression?)column.Value, field.Offset)));
+            else
+                values.Add((field is DefaultSyntax ? null : ExpressionBinder.Bind(field, scope), field.Offset));
+        }
+
+        return values;
     }
 
     private static Subquery Pack(BoundRows query, Scope scope)
@@ -57,22 +79,12 @@ internal sealed class AssignmentBinder(WriteTarget target, WritePlan plan, Store
     private static Call Field(Expression row, int index, SqlType type) =>
         new(s_field, [row, new Constant(SqlValue.Int64(index + 1), SqlType.Integer)], type);
 
-    // The value of DEFAULT is null.
-    private static List<(Expression? Value, int Offset)> BindValues(AssignmentSyntax item, Scope scope)
+    private static List<(Expression? Value, int Offset)> BindItem(AssignmentSyntax item, Scope scope)
     {
         var fields = !item.IsRow ? [item.Value]
             : (item.Value as RowSyntax)?.Fields
                 ?? throw SqlException.Unsupported("a value for a list of columns that is neither a subquery nor a row", item.Value.Offset);
-        var values = new List<(Expression? Value, int Offset)>();
-        foreach (var field in fields)
-        {
-            if (item.IsRow && RowBinder.TryExpand(field, scope) is { } columns)
-                values.AddRange(columns.Select(column => ((Expression?)column.Value, field.Offset)));
-            else
-                values.Add((field is DefaultSyntax ? null : ExpressionBinder.Bind(field, scope), field.Offset));
-        }
-
-        return values;
+        return BindFields(fields, scope, expandsStars: item.IsRow);
     }
 
     private void Set(AssignmentSyntax item, List<(Expression? Value, int Offset)> values)

@@ -36,6 +36,38 @@ internal sealed class InsertBinder
     /// <summary>Returns the plan, and the row that RETURNING sees.</summary>
     public static BoundFrom Bind(InsertSyntax syntax, WriteTarget target) => new InsertBinder(syntax, target).Bind();
 
+    /// <summary>Binds the INSERT of a MERGE. Returns a value or the default for each column.</summary>
+    public static List<Expression> BindRow(InsertSyntax syntax, WriteTarget target, Scope scope)
+    {
+        var binder = new InsertBinder(syntax, target);
+        if (syntax.Source is ValuesSyntax { Rows: [var row] })
+        {
+            var values = AssignmentBinder.BindFields(row, scope with { Clause = Clause.Values }, expandsStars: true);
+            binder.RequireLength(values.Count, row[^1].Offset);
+            foreach (var (column, (value, offset)) in binder._listed.Zip(values))
+                binder._given[column] = value is null ? null : binder.Accept(value, column, offset);
+        }
+
+        return binder.WithDefaults();
+    }
+
+    /// <summary>Adds the computed columns of an evaluated row to the plan, and returns the node that inserts it.</summary>
+    /// <param name="isRandom">Tells if a column has a new random UUID in each row.</param>
+    /// <param name="guard">Tells which rows of the plan are inserted, or null for all.</param>
+    public static InsertNode CreateNode(
+        WritePlan plan, WriteTarget target, ImmutableArray<Expression> given, Func<int, bool> isRandom, Expression? guard)
+    {
+        var row = plan.AddRow(given.Select((value, column) => target.Compute(column, given) ?? value), guard);
+
+        // Another part of the statement could write a value of RETURNING into the same table.
+        return new(plan.Root, target.Table, row)
+        {
+            RandomColumns = target.Writers.Count() == 1 ? [.. Enumerable.Range(0, row.Length).Where(isRandom)] : [],
+        };
+    }
+
+    public static bool IsRandom(Expression value) => value is Call { Function.Name: "gen_random_uuid" };
+
     // pg_dump --inserts names no columns, and also gives the values of hidden ones. Its script has an empty search path.
     private static ImmutableArray<int> UnlistedColumnsOf(InsertSyntax syntax, WriteTarget target)
     {
@@ -44,8 +76,6 @@ internal sealed class InsertBinder
             && values.Rows[0].Length == columns.Count(static column => !column.IsRowId);
         return [.. Enumerable.Range(0, columns.Length).Where(column => isDump ? !columns[column].IsRowId : !columns[column].IsHidden)];
     }
-
-    private static bool IsRandom(Expression value) => value is Call { Function.Name: "gen_random_uuid" };
 
     private static bool IsNextValue(Expression value) => ((value as Cast)?.Operand ?? value) is SequenceCall { Arguments.IsEmpty: true };
 
@@ -59,22 +89,19 @@ internal sealed class InsertBinder
             var query => BindQuery(query),
         };
         var plan = new WritePlan(source, _target);
-        var complete = _given.Select((value, column) => value ?? _target.DefaultOf(column)).ToList();
-        var given = plan.AddRow(complete);
-        var row = plan.AddRow(given.Select((value, column) => _target.Compute(column, given) ?? value));
-
-        // Another part of the statement could write a value of RETURNING into the same table.
-        var random = Enumerable.Range(0, row.Length).Where(column => IsRandom(complete[column]) || _randomInValues.Contains(column));
-        var insert = new InsertNode(plan.Root, _target.Table, row)
+        var complete = WithDefaults();
+        bool HasRandomValue(int column) => IsRandom(complete[column]) || _randomInValues.Contains(column);
+        var insert = CreateNode(plan, _target, plan.AddRow(complete), HasRandomValue, guard: null) with
         {
-            RandomColumns = _target.Writers.Count() == 1 ? [.. random] : [],
             IsReturned = !_syntax.Returning.IsEmpty,
         };
         var conflicts = new ConflictBinder(_target, insert);
         return _syntax.IsUpsert ? conflicts.BindUpsert(_listed)
             : _syntax.OnConflict is { } conflict ? conflicts.Bind(conflict)
-            : new(insert, [_target.Expose(row)]);
+            : new(insert, [_target.Expose(insert.Values)]);
     }
+
+    private List<Expression> WithDefaults() => [.. _given.Select((value, column) => value ?? _target.DefaultOf(column))];
 
     private CopyNode BindCopy(CopyDataSyntax syntax)
     {

@@ -15,6 +15,12 @@ internal static class WriteBinder
         if (write is TruncateSyntax truncate)
             return BindTruncate(truncate, scope);
         var target = new WriteTarget(write.Table, scope);
+        if (write is MergeSyntax merge)
+        {
+            var (plan, returning) = MergeBinder.Bind(merge, target);
+            return BindReturning(write.Returning, plan, target, returning with { Clause = Clause.Returning });
+        }
+
         var rows = write switch
         {
             InsertSyntax insert => InsertBinder.Bind(insert, target),
@@ -24,7 +30,7 @@ internal static class WriteBinder
         var relations = write is DeleteSyntax || write.Returning.IsEmpty
             ? rows.Relations
             : rows.Relations.SetItem(0, target.AsStored(rows.Relations[0]));
-        return BindReturning(write.Returning, rows.Plan, target.Table, scope with { Relations = relations, Clause = Clause.Returning });
+        return BindReturning(write.Returning, rows.Plan, target, scope with { Relations = relations, Clause = Clause.Returning });
     }
 
     private static BoundFrom BindUpdate(UpdateSyntax syntax, WriteTarget target)
@@ -109,7 +115,7 @@ internal static class WriteBinder
     }
 
     // The values of a written row are computed, so only the text tells that one is a column of the table.
-    private static ShownColumn.Stored? SourceOf(ExpressionSyntax item, string name, SqlTable table, Scope scope)
+    private static ShownColumn.Stored? SourceOf(ExpressionSyntax item, string name, WriteTarget target, Scope scope)
     {
         var (qualifier, column) = item switch
         {
@@ -117,11 +123,11 @@ internal static class WriteBinder
             ColumnSyntax named => (named.Qualifier, scope.Statement.ResolvedNames[named.Offset]),
             _ => ([], null),
         };
-        var position = table.Columns.Select(static one => one.Name).ToList().IndexOf(column!);
-        return position >= 0 && (qualifier.IsEmpty || qualifier[^1].Text == scope.Relations[0].Name) ? new(table, position) : null;
+        var position = target.Table.Columns.Select(static one => one.Name).ToList().IndexOf(column!);
+        return position >= 0 && (qualifier.IsEmpty || qualifier[^1].Text == target.Name) ? new(target.Table, position) : null;
     }
 
-    private static BoundRows BindReturning(ImmutableArray<SelectItemSyntax> items, PlanNode plan, SqlTable table, Scope scope)
+    private static BoundRows BindReturning(ImmutableArray<SelectItemSyntax> items, PlanNode plan, WriteTarget target, Scope scope)
     {
         var results = new List<Projection>();
         foreach (var item in items)
@@ -129,7 +135,7 @@ internal static class WriteBinder
             foreach (var (name, value) in TargetList.BindItem(item, scope))
             {
                 var known = scope.Resolver.Known(value);
-                var source = SourceOf(item.Expression, name, table, scope) ?? scope.Columns.SourceOf(value);
+                var source = SourceOf(item.Expression, name, target, scope) ?? scope.Columns.SourceOf(value);
                 results.Add(new(scope.Columns.WithSource(scope.AddColumn(name, known.Type), source), known));
             }
 

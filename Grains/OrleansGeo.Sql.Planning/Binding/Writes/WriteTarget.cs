@@ -12,6 +12,9 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
 
     public SqlTable Table { get; } = TableResolution.Find(syntax, scope.Statement.Catalog);
 
+    /// <summary>The name that the statement gives to the table.</summary>
+    public string Name => syntax.Alias?.Name.Text ?? Table.LocalName;
+
     /// <summary>The scope of the statement, without relations.</summary>
     public Scope Scope => scope;
 
@@ -47,13 +50,12 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
         scope.Budget.Spend(Table.Columns.Length, syntax.Offset);
         ImmutableArray<PlanColumn> columns = [.. Table.Columns.Select(column => scope.AddColumn(column.Name, column.Type))];
         var (version, handle) = (scope.AddColumn(RowVersion.ColumnName, SqlType.Xid), scope.AddColumn("row", SqlType.Bytea));
-        var alias = syntax.Alias?.Name.Text ?? Table.LocalName;
-        var scan = new ScanNode(Table, alias, [.. columns, version, handle]) { Locking = RowLocking.Wait, Strength = strength };
+        var scan = new ScanNode(Table, Name, [.. columns, version, handle]) { Locking = RowLocking.Wait, Strength = strength };
         return new(scan, [.. columns.Select(column => column.Reference)], version.Reference, handle.Reference);
     }
 
     /// <summary>Makes a written row visible under the name that the statement gives to the table.</summary>
-    public Relation Expose(ImmutableArray<Expression> row) => Expose(row, syntax.Alias?.Name.Text ?? Table.LocalName) with
+    public Relation Expose(ImmutableArray<Expression> row) => Expose(row, Name) with
     {
         Schema = syntax.Alias is null ? Table.Schema : null,
         IsStored = true,

@@ -12,6 +12,8 @@ public sealed class SqlTextTests
     [InlineData("INSERT\n  INTO t SELECT 1; UPSERT INTO t VALUES (1)", true, false)]
     [InlineData("DO E'BEGIN\\nUPDATE t SET n = 1; END'", true, true)]
     [InlineData("INSERT INTO t VALUES (1) ON CONFLICT DO NOTHING", true, false)]
+    [InlineData("MERGE INTO t USING s ON true WHEN MATCHED THEN DO NOTHING", true, false)]
+    [InlineData("SELECT merge FROM t", false, false)]
     [InlineData("SELECT comment, comment online FROM t", false, false)]
     public void The_words_of_a_text_show_what_it_may_change(string text, bool mayWrite, bool mayChangeSchema)
     {

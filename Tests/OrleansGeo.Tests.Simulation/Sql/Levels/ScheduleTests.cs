@@ -41,6 +41,14 @@ public sealed class ScheduleTests
     [ShowsPlantedBug(SnapshotReads.BugLastUpdaterWins, "a cascade does not reach a newer child", "REGIONAL")]
     public void Writes_and_constraints_meet_a_snapshot_as_in_PostgreSQL(string locality) => Play("snapshots.txt", RepeatableRead, locality);
 
+    [Theory]
+    [Long]
+    [InlineData(ReadCommitted, "REGIONAL")]
+    [InlineData(ReadCommitted, "GLOBAL")]
+    [InlineData(ReadCommitted, "REGIONAL BY ROW")]
+    [InlineData(RepeatableRead, "REGIONAL")]
+    public void Merge_gives_the_recorded_answers_beside_other_writers(string level, string locality) => Play("merge.txt", level, locality);
+
     private static string ExpectedOf(string answers, string level)
     {
         var all = answers.Split(" | ");
