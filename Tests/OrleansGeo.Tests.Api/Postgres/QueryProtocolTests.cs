@@ -35,6 +35,8 @@ public sealed class QueryProtocolTests(ShopCluster shop) : IClassFixture<ShopClu
         await ExpectAsync(
             "INSERT 0 2, columns id:23 name:25, row 1 a, row 2 null, SELECT 2, ready I",
             _client.Query($"INSERT INTO {t} VALUES (1, 'a'), (2, null); SELECT * FROM {t} ORDER BY id"));
+        await ExpectAsync(
+            "MERGE 1, ready I", _client.Query($"MERGE INTO {t} USING (SELECT 1) s (k) ON id = k WHEN MATCHED THEN UPDATE SET name = k"));
         await ExpectAsync("BEGIN, UPDATE 2, ready T", _client.Query($"BEGIN; UPDATE {t} SET name = 'b'"));
         await ExpectAsync("ERROR 23505, ready E", _client.Query($"INSERT INTO {t} VALUES (1, 'c'); SELECT 1"));
         Assert.Equal((t, $"{t}_pkey"), (_client.Error['t'], _client.Error['n']));

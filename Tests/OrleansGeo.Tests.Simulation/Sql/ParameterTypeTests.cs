@@ -11,6 +11,7 @@ public sealed class ParameterTypeTests
     [Fact]
     public void A_parameter_has_one_type_that_keeps_its_value()
     {
+        const string Merge = "MERGE INTO t USING (SELECT 1) s (k) ON id = k WHEN MATCHED";
         _host.Expect("ok CREATE TABLE t (id int PRIMARY KEY, big bigint, day date, at timestamp, code text, name varchar(9))");
         var session = new SqlClientSession(_host, 1);
         (string Types, string Sql)[] cases =
@@ -29,6 +30,9 @@ public sealed class ParameterTypeTests
             ("1082", "UPDATE t SET at = $1 RETURNING day = $1"),
             ("23", "SELECT CASE id WHEN $1 THEN $1 END FROM t"),
             ("1114", "INSERT INTO t VALUES (1) ON CONFLICT (id) DO UPDATE SET at = $1 WHERE t.day < $1"),
+            ("1114", $"{Merge} AND id = 1 THEN UPDATE SET at = $1 WHEN MATCHED AND day < $1 THEN DELETE"),
+            ("1082", $"{Merge} THEN UPDATE SET at = $1 RETURNING merge_action(), day = $1"),
+            ("16 20", $"{Merge} AND $1 THEN DELETE WHEN NOT MATCHED THEN INSERT VALUES (k, $2)"),
 
             // PostgreSQL refuses these too, but no value can change.
             ("23 25", "INSERT INTO t (id, big, code, name) VALUES ($1, $1, $2, $2)"),

@@ -19,6 +19,7 @@ public sealed class MergeTests
     [InlineData($"{Merge} AND t = u WHEN NOT MATCHED BY SOURCE AND id > 1 THEN DELETE RETURNING id", "2")]
     [InlineData("MERGE INTO s USING (SELECT NULL::int) v (k) ON id = 1 WHEN NOT MATCHED BY SOURCE THEN DELETE RETURNING id", "2")]
     [InlineData($"WITH w AS ({Merge} {Upsert} RETURNING merge_action()) SELECT min(merge_action), count(*) FROM w", "INSERT,2")]
+    [InlineData($"COPY ({Merge} {Upsert} RETURNING id) TO STDOUT", "2 3")]
     public async Task The_forms_of_PostgreSQL_17_give_its_results(string sql, string expected)
     {
         await _engine.RunAsync("INSERT INTO s (id, t) VALUES (1, 'a'), (2, 'b')");

@@ -69,6 +69,13 @@ SELECT id, list, n, code FROM items ORDER BY id;
 > 20 | 6 | 1.3 | list 2
 > 30 | 5 | 0.0 | NULL
 > 40 | 4 | 0.0 | list 4
+-- A parent that is deleted loses its children, although its key is inserted again.
+MERGE INTO lists USING (VALUES (4), (9)) s (k) ON id = k WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT VALUES (4, 'again');
+> MERGE 2
+SELECT id, list FROM items WHERE list IS NOT NULL ORDER BY id;
+> id: integer | list: integer
+> 20 | 6
+> 30 | 5
 BEGIN READ ONLY;
 MERGE INTO items USING lists ON false WHEN MATCHED THEN DELETE;
 ROLLBACK;
