@@ -21,7 +21,7 @@ internal sealed class AdvisoryBookings : SwarmFeature
     private long _bookings;
     private bool _hasSilenced;
 
-    public override double Chance => Environment.GetEnvironmentVariable("ADV") is null ? 0.25 : 1; // TEMP
+    public override double Chance => 0.25;
 
     public override IEnumerable<string> Events => [Booked, Ended];
 
