@@ -205,7 +205,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private string? NewCallOf(SessionQuery[] queries) =>
         _machine.State.Block.Transaction is { } open && open.Node != sql.Core.Host.Self.Id.Value
         && Array.Exists(queries, query => query.Part.NeedsThisBuild(sql.Core.View.Version))
-            ? "a transaction in another region has SET CONSTRAINTS, or calls a function for sizes or statistics" : null;
+            ? "a transaction in another region has MERGE or SET CONSTRAINTS, or calls a function for sizes or statistics" : null;
 
     private static bool LacksPublic(SessionQuery query) =>
         !SessionSettings.PathOf(query.Sql.Connection, DatabaseSpec.FirstSchemas).Listed.Contains(QualifiedNames.Public);
@@ -244,8 +244,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     {
         var (state, part) = (_machine.State, PartOf(define.Sql, define.Part));
         var isTemporary = TemporaryStatements.MayConcern(sql.Core.View, request.Database, state.Session, define);
-        var refusal = isTemporary ? CallerStore.RefusalOfWrites(part.Whole)
-            : DefinitionRunner.RefusalOf(sql.DefinitionOf(part), define.Statement);
+        var refusal = isTemporary ? CallerStore.RefusalOfWrites(part.Whole) : RefusalOfPermanent();
         refusal ??= state.IsReadOnly ? null : await sql.RefusalOfVersionAsync(scope);
         var place = DefinitionPlace.Alone;
         if (refusal is null && !state.IsReadOnly)
@@ -255,9 +254,14 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
                 : request.Batch.Session.Link is { HasAdvisoryLocks: true } ? DefinitionPlace.UnderLocks
                 : DefinitionPlace.WithOthers;
             sql.Temporary.Admit(state, request.Database, define, hasDrafts: place != DefinitionPlace.Alone);
+
+            // Outside of a block, the change would be refused only after the commit of the statements before it.
+            refusal = isTemporary && place == DefinitionPlace.Alone ? RefusalOfPermanent() : null;
         }
 
         _machine.AdmittedDefinition(refusal, place);
+
+        GeoError? RefusalOfPermanent() => DefinitionRunner.RefusalOf(sql.DefinitionOf(part), define.Statement);
     }
 
     private async ValueTask DescribeAsync(SessionQuery copy)

@@ -28,6 +28,7 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
     {
         var statement = action.Statement;
         Check(statement);
+        TemporarySchema.CheckKept(sql.Core.View, request.Database, request.Sql.Connection);
         if (statement.IsShared)
         {
             // No change of a table affects a block in the past.

@@ -6,6 +6,7 @@ using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
 using OrleansGeo.Tests.Simulation.Backups;
+using OrleansGeo.Tests.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
 using OrleansGeo.Tests.Simulation.Sql.Activity;
 using static OrleansGeo.Tests.Simulation.Sql.LockStory;
@@ -153,8 +154,23 @@ public sealed class TemporaryTableTests
         Host.RunFor(10_000);
 
         Assert.Equal(counted, Story.Send(connection, "DELETE FROM items RETURNING 1"));
+        Assert.Equal(counted == "1" ? "" : counted, Story.Send(connection, "BEGIN; LOCK TABLE items"));
+        Assert.Equal("", Story.Send(connection, "ROLLBACK"));
         Assert.Equal(counted == "1" ? "" : counted, Story.Send(connection, "DROP TABLE items"));
         Assert.Equal("4", Story.Send(connection, $"DISCARD TEMP; {Count}"));
+    }
+
+    [Long]
+    [Fact]
+    public void Beside_older_nodes_a_refused_change_commits_nothing()
+    {
+        OlderBuild.Keep(Host, ClusterVersion.TaggedFields);
+        var connection = Story.Connect(1, "early");
+        foreach (var (change, state) in new[] { ("DROP TABLE IF EXISTS absent", "42501"), (Create, "55000") })
+        {
+            Assert.Equal(state, Write(connection, "BEGIN", "INSERT INTO items (id, u) VALUES (5, 5)", change));
+            Assert.Equal("4", Write(connection, "ROLLBACK", Count));
+        }
     }
 
     [Long]
