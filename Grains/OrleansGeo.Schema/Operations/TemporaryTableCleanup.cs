@@ -1,4 +1,3 @@
-using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Schema.Jobs;
 
 namespace OrleansGeo.Schema.Operations;
@@ -46,7 +45,8 @@ internal sealed class TemporaryTableCleanup(GatewayServices core, CatalogCommit 
     [
         .. tables.SelectMany(static table => (KeyWrite[])
         [
-            new(WriteKind.Delete, DraftPublication.KeyOf(table.Info), default, Precondition.VersionIs(table.Version)),
+            new(WriteKind.Delete, SystemKeys.Table(table.Info.Database, table.Info.Spec.Name), default,
+                Precondition.VersionIs(table.Version)),
             new(WriteKind.Put, SystemKeys.Dropped(table.Info.Id), SystemRecords.Encode(table.Info), Precondition.Absent),
         ]),
     ];
