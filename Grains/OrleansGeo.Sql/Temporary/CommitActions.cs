@@ -32,10 +32,11 @@ internal static class CommitActions
     private static IEnumerable<TableSpec> Dropped(OpenBlock block) => block.State.Definitions.Values.Select(static table => table.Spec)
         .Where(static table => table.IsDroppedAtCommit && !DroppedTables.IsKeptName(table.Name));
 
-    // Such a table has only rows of this transaction. A table that it has rewritten may have them without having been used.
+    // Such a table has only rows of this transaction. Those of a rewrite or a large write are stored already.
     private static IEnumerable<TableSpec> Emptied(OpenBlock block, SystemView view) => block.State.Tables.All
         .Where(table => table.Spec.IsEmptiedAtCommit && block.State.Writes.CountIn(TableKeys.Span(table.Id)) > 0)
-        .Concat(block.State.Definitions.Values.Where(static table => table is { Spec.IsEmptiedAtCommit: true, Lineage: not null }))
+        .Concat(block.State.Definitions.Values.Where(table =>
+            table.Spec.IsEmptiedAtCommit && (table.Lineage is not null || !block.Draft!.HasOnlyOwnRows(table.Id))))
         .Select(static table => table.Id).Distinct().Where(id => !view.Dropped.ContainsKey(id))
         .Select(id => view.TableOf(id)?.Info.Spec).OfType<TableSpec>();
 

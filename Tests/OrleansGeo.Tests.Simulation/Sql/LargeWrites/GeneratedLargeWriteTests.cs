@@ -117,6 +117,8 @@ public sealed class GeneratedLargeWriteTests(ReferenceServer server) : IClassFix
             $"UPDATE {table} SET n = n + {Pick("1", "1", "1", "998")} WHERE {Pick(some, "true", "n >= 0")}",
             $"UPDATE p SET id = id + {1_000 * _sent.Count}, u = u + {1_000 * _sent.Count} WHERE id < 1000 AND {some}",
             "UPDATE p SET n = p.n + 1 FROM c WHERE c.p = p.id",
+            $"MERGE INTO g USING {series} ON id = i WHEN MATCHED AND {some} THEN DELETE WHEN MATCHED THEN UPDATE SET n = n + 1 "
+                + "WHEN NOT MATCHED THEN INSERT VALUES (i, NULL, 0)",
             $"UPDATE {table} SET n = n + 1 WHERE id = {first}",
             $"DELETE FROM {table} WHERE {Pick(some, some, "true")}",
             $"WITH gone AS (DELETE FROM g WHERE {some} RETURNING id) SELECT count(*), sum(id) FROM gone",
