@@ -40,7 +40,15 @@ public sealed record DatabaseSpec(
     /// <summary>The values with which connections of SQL begin, by the names of their settings in lower case.</summary>
     [StoredSince(3)]
     internal ImmutableSortedDictionary<string, string> SessionDefaults { get; init; } = NoTexts;
+
+    /// <summary>The collations of CREATE COLLATION.</summary>
+    [StoredSince(3)]
+    internal ImmutableArray<CollationSpec> Collations { get; init; } = [];
 }
+
+/// <summary>A collation of ICU that a user has defined.</summary>
+[Encoded]
+internal sealed record CollationSpec(string Schema, string Name, string Locale, bool IsDeterministic);
 
 /// <summary>A group of regions. Data whose home is in one of them stays within the group, except that of global tables.</summary>
 /// <param name="Name">The name, with the rules of database names. It is unique in the database.</param>

@@ -80,6 +80,9 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     /// <summary>The form in which values for the column are read from a text.</summary>
     internal ValueForm Form => ValueForms.Of(SqlType);
 
+    /// <summary>Whether a valid <see cref="SqlType"/> has a collation.</summary>
+    internal bool HasCollation => SqlType?.Contains(" COLLATE ", StringComparison.Ordinal) == true;
+
     /// <summary>Whether the default is a random UUID, which follows from the request id and which no other row has.</summary>
     internal bool HasRandomUuid => Type == DatumType.Uuid && DefaultFunction == RandomUuid;
 

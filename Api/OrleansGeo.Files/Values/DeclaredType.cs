@@ -44,7 +44,7 @@ internal sealed partial record DeclaredType(string Name, int? Precision, int? Sc
     /// <summary>Reads a type as the description of a table has it, such as <c>timestamp(3) with time zone[]</c>.</summary>
     public static DeclaredType Parse(string text)
     {
-        var parts = Parts().Match(text).Groups;
+        var parts = Parts().Match(text.Split(" COLLATE ")[0]).Groups;
         return new($"{parts["first"]}{parts["rest"]}", NumberOf(parts["precision"]), NumberOf(parts["scale"]), parts["array"].Success);
 
         static int? NumberOf(Group digits) => digits.Success ? int.Parse(digits.ValueSpan, CultureInfo.InvariantCulture) : null;

@@ -38,7 +38,7 @@ internal static class ColumnWords
     // The catalog has the long names of the standard, such as timestamp(3) with time zone. Users write the short ones.
     private static string? Declared(ColumnSpec column)
     {
-        if (column.SqlType is not { } type)
+        if (column.SqlType?.Split(" (provider = ")[0] is not { } type)
         {
             return null;
         }

@@ -15,7 +15,8 @@ internal static class ArraySlice
     {
         array = VectorCasts.KeepBounds(array);
         return array.Type.Element is not null
-            ? new Call(s_function, [array, Bound(lower, 0), Bound(upper, int.MaxValue)], array.Type with { IsVector = false })
+            ? CollationRules.Apply(
+                new Call(s_function, [array, Bound(lower, 0), Bound(upper, int.MaxValue)], array.Type with { IsVector = false }))
             : throw new SqlException(SqlStates.DatatypeMismatch, $"cannot take a slice of type {array.Type.Name}");
 
         Expression Bound(Expression? given, int omitted) =>

@@ -41,12 +41,19 @@ internal static class TypeCategories
     public static bool IsPreferred(this SqlType type) =>
         type.Kind is TypeKind.Boolean or TypeKind.Double or TypeKind.Text or TypeKind.TimestampTz or TypeKind.Interval or TypeKind.Oid;
 
-    /// <summary>Chooses the type of a UNION or CASE, without modifiers. Returns null if the categories differ.</summary>
+    /// <summary>Chooses the type of a UNION or CASE, with its collation and without modifiers. Null if the categories differ.</summary>
     public static SqlType? FindCommon(IEnumerable<SqlType> types)
     {
         SqlType? common = null;
-        foreach (var type in types.Where(type => type.Kind != TypeKind.Unknown))
+        Collation? collation = null;
+        foreach (var type in types)
         {
+            collation = Collation.Merge(collation, type.Collation);
+            if (type.Kind == TypeKind.Unknown)
+            {
+                continue;
+            }
+
             if (common is not null && common.Category() != type.Category())
             {
                 return null;
@@ -65,6 +72,6 @@ internal static class TypeCategories
             }
         }
 
-        return common?.WithoutModifiers ?? SqlType.Text;
+        return (common?.WithoutModifiers ?? SqlType.Text).WithCollation(collation);
     }
 }

@@ -13,7 +13,7 @@ internal static class Overloads
             throw new SqlException(SqlStates.TooManyArguments, $"cannot pass more than {ArgumentsMax} arguments to a function");
         }
 
-        arguments = Array.ConvertAll(arguments, type => type.WithoutModifiers);
+        arguments = Array.ConvertAll(arguments, type => type.Plain);
         var candidates = FunctionCatalog.BuiltIn.Find(name).Where(routine => routine.IsOperator == isOperator
             && (routine.Parameters.Length == arguments.Length || (routine.IsVariadic && routine.Parameters.Length < arguments.Length)))
             .ToList();

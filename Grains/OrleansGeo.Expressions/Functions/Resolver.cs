@@ -29,7 +29,9 @@ internal sealed class Resolver(EvaluationContext context)
         return TypeCategories.FindCommon(types) is not { } common
             ? throw new SqlException(SqlStates.DatatypeMismatch, $"{construct} types {known.First().Name} and "
                 + $"{known.First(type => type.Category() != known.First().Category()).Name} cannot be matched")
-            : types.Count > 0 && types[0].HasModifiers && types.All(type => type == types[0]) ? types[0] : common;
+            : types.Count > 0 && types[0].HasModifiers && types[0].WithCollation(common.Collation) is var first
+                && types.All(type => type.WithCollation(common.Collation) == first) ? first
+            : common;
     }
 
     /// <summary>Converts to exactly this type, or fails with 42846. An unknown literal is read now, and becomes a constant.</summary>
@@ -38,6 +40,11 @@ internal sealed class Resolver(EvaluationContext context)
         if (operand.Type == type)
         {
             return operand;
+        }
+
+        if (operand is Cast { IsCollate: true, Type.Kind: TypeKind.Unknown } collate)
+        {
+            return Cast(collate.Operand, type, castContext);
         }
 
         if (!Conversions.Exists(operand.Type, type, castContext))
@@ -56,8 +63,8 @@ internal sealed class Resolver(EvaluationContext context)
 
         if (operand is Parameter { Type.Kind: TypeKind.Unknown } unknown)
         {
-            context.Deduction?.Add(unknown.Index, type.WithoutModifiers);
-            return Cast(context.ParameterCasts!.Add(unknown, type.WithoutModifiers), type, castContext);
+            context.Deduction?.Add(unknown.Index, type.Plain);
+            return Cast(context.ParameterCasts!.Add(unknown, type.Plain), type, castContext);
         }
 
         // An implicit cast of an integer cannot fail, and the planner needs constants to find spans.
@@ -70,6 +77,16 @@ internal sealed class Resolver(EvaluationContext context)
             ? new Constant(ExpressionCompiler.Evaluate(cast, context), type) : cast;
     }
 
+    /// <summary>Does the same, but the result keeps the collation of the operand, as with CAST.</summary>
+    public Expression Convert(Expression operand, SqlType type, CastContext castContext)
+    {
+        var derived = DerivedCollation.Of(operand);
+        var converted = operand is Cast { IsCollate: true, Type.Kind: TypeKind.Unknown } collate
+            ? Cast(collate.Operand, type.WithCollation(null), castContext)
+            : Cast(operand, type.WithCollation(derived.Collation), castContext);
+        return derived.IsExplicit && type.IsCollatable ? CollationRules.Collate(converted, derived.Collation) : converted;
+    }
+
     /// <summary>Returns the argument of WHERE, AND, LIMIT and the like as the type that it must have, or fails with 42804.</summary>
     public Expression Require(Expression operand, SqlType type, string construct) =>
         Conversions.Exists(operand.Type, type, CastContext.Assignment) ? Cast(operand, type, CastContext.Assignment)
@@ -78,7 +95,7 @@ internal sealed class Resolver(EvaluationContext context)
 
     /// <summary>Makes an unknown literal a text, as an output column or a sort key needs it.</summary>
     public Expression Known(Expression operand) =>
-        operand.Type.Kind == TypeKind.Unknown ? Cast(operand, SqlType.Text, CastContext.Implicit) : operand;
+        operand.Type.Kind == TypeKind.Unknown ? Convert(operand, SqlType.Text, CastContext.Implicit) : operand;
 
     /// <summary>Does the same, but leaves a parameter free to get its type from a later place.</summary>
     public Expression KnownForNow(Expression operand) =>
@@ -88,14 +105,8 @@ internal sealed class Resolver(EvaluationContext context)
     /// Resolves an operator with one or two operands. A comparison becomes a <see cref="Comparison"/>. LIKE is "~~", ILIKE "~~*", and
     /// their negations begin with "!". For ESCAPE, pass the pattern through the function like_escape(pattern, escape).
     /// </summary>
-    public Expression Operator(string symbol, params ImmutableArray<Expression> operands)
-    {
-        symbol = symbol == "!=" ? "<>" : symbol;
-        var (routine, parameters, result) = Overloads.Choose(symbol, [.. operands.Select(operand => operand.Type)], isOperator: true);
-        return ComparisonOperators.Find(symbol) is { } comparison
-            ? new Comparison(comparison, Comparable(operands[0], parameters[0]), Comparable(operands[1], parameters[1]))
-            : new Call((ScalarFunction)routine, Pass(operands, parameters), result);
-    }
+    public Expression Operator(string symbol, params ImmutableArray<Expression> operands) =>
+        CollationRules.Apply(OperatorWithoutCollation(symbol, operands));
 
     /// <summary>
     /// Resolves a function by its name in pg_proc. So the special forms are substring(text, from, for), position(text, sought),
@@ -106,13 +117,13 @@ internal sealed class Resolver(EvaluationContext context)
         if (arguments is [var operand] && TypeNames.FindByShortName(name) is { } type
             && Conversions.Exists(operand.Type, type, CastContext.Explicit))
         {
-            return Cast(operand, type, CastContext.Explicit);
+            return Convert(operand, type, CastContext.Explicit);
         }
 
         var (routine, passed, result) = Resolve(name, arguments);
         return routine switch
         {
-            ScalarFunction function => new Call(function, passed, result),
+            ScalarFunction function => CollationRules.Apply(new Call(function, passed, result)),
             GatewayFunction function => new GatewayCall(function, passed, result),
             _ => throw SqlException.Unsupported($"{name} in this place"),
         };
@@ -121,7 +132,7 @@ internal sealed class Resolver(EvaluationContext context)
     /// <summary>Resolves an aggregate. count(*) has no arguments.</summary>
     public AggregateCall Aggregate(string name, params ImmutableArray<Expression> arguments) =>
         Resolve(name, arguments) is (AggregateFunction function, var passed, var result)
-            ? new(function, passed, result) { Times = context.Times }
+            ? new(function, passed, result.WithCollation(DerivedCollation.Of(passed).Collation)) { Times = context.Times }
             : throw new SqlException(SqlStates.WrongObjectType, $"{name} is not an aggregate function");
 
     /// <summary>Resolves a function in FROM. A scalar function gives one row.</summary>
@@ -129,7 +140,8 @@ internal sealed class Resolver(EvaluationContext context)
     {
         if (IsTableFunction(name) && Resolve(name, arguments) is (TableFunction function, var passed, var result))
         {
-            return new(function, passed, result);
+            var collation = DerivedCollation.Of(passed).Collation;
+            return new(function, CollationRules.ArgumentsOf(name, passed, collation), result.WithCollation(collation));
         }
 
         return TableCall.OfValue(Function(name, arguments));
@@ -160,9 +172,9 @@ internal sealed class Resolver(EvaluationContext context)
             return Or.Of(items.Select(item => Equal(operand, item)));
         }
 
-        var equal = Equal(operand, new Constant(SqlValue.Null, common));
+        var equal = (Comparison)OperatorWithoutCollation("=", operand, new Constant(SqlValue.Null, common.Plain));
         var list = new InList(equal.Left, [.. listed.Select(item => Comparable(Comparable(item, common), equal.Right.Type))]);
-        return Or.Of([list, .. byColumns[true].Select(item => Equal(operand, item))]);
+        return Or.Of([CollationRules.Apply(list), .. byColumns[true].Select(item => Equal(operand, item))]);
     }
 
     /// <summary>Resolves "left symbol ANY (array)", or ALL.</summary>
@@ -170,7 +182,7 @@ internal sealed class Resolver(EvaluationContext context)
     {
         var element = array.Type.Kind == TypeKind.Unknown ? array.Type : array.Type.Element
             ?? throw new SqlException(SqlStates.WrongObjectType, "op ANY/ALL (array) requires array on right side");
-        var test = Operator(symbol, left, new Constant(SqlValue.Null, element));
+        var test = OperatorWithoutCollation(symbol, left, new Constant(SqlValue.Null, element));
         if (test.Type != SqlType.Boolean)
         {
             throw new SqlException(SqlStates.WrongObjectType, "op ANY/ALL (array) requires operator to yield boolean");
@@ -179,8 +191,8 @@ internal sealed class Resolver(EvaluationContext context)
         var (operand, needed) = (test.Children[0], test.Children[1].Type);
         var elements = needed.Element is null ? Comparable(array, needed.WithoutModifiers.ToArray())
             : throw new SqlException(SqlStates.UndefinedObject, $"could not find array type for data type {needed.Name}");
-        return test is Comparison comparison ? new Quantified(comparison.Operator, operand, elements, isAll)
-            : new Call(SpecialForms.Quantified((Call)test, isAll), [operand, elements], SqlType.Boolean);
+        return CollationRules.Apply(test is Comparison comparison ? new Quantified(comparison.Operator, operand, elements, isAll)
+            : new Call(SpecialForms.Quantified((Call)test, isAll), [operand, elements], SqlType.Boolean));
     }
 
     /// <summary>Resolves both forms of CASE.</summary>
@@ -190,13 +202,14 @@ internal sealed class Resolver(EvaluationContext context)
         var whens = branches.Select(branch =>
             operand is null ? Require(branch.When, SqlType.Boolean, "CASE/WHEN") : CaseValue(operand, branch.When)).ToList();
         var (results, type) = Unify([otherwise ?? Constant.Null, .. branches.Select(branch => branch.Then)], "CASE");
-        return new Case(operand, [.. whens.Select((when, i) => new CaseBranch(when, results[i + 1]))], results[0], type);
+        return CollationRules.Apply(
+            new Case(operand, [.. whens.Select((when, i) => new CaseBranch(when, results[i + 1]))], results[0], type));
     }
 
     public Expression Coalesce(ImmutableArray<Expression> operands)
     {
         var (unified, type) = Unify(operands, "COALESCE");
-        return new Coalesce(unified, type);
+        return CollationRules.Apply(new Coalesce(unified, type));
     }
 
     public Expression NullIf(Expression left, Expression right)
@@ -210,7 +223,7 @@ internal sealed class Resolver(EvaluationContext context)
             return Case(null, [new(Equal(left, right), Constant.Null)], left);
         }
 
-        var call = new Call(SpecialForms.NullIf, operands, operands[0].Type);
+        var call = CollationRules.Apply(new Call(SpecialForms.NullIf, operands, operands[0].Type));
 
         // PostgreSQL compares dates and timestamps without a cast, so the result keeps the type of the first.
         return left.Type.Category() == TypeCategory.DateTime && call.Type.Category() == TypeCategory.DateTime
@@ -232,19 +245,20 @@ internal sealed class Resolver(EvaluationContext context)
 
         if (castTo?.Element is { } target)
         {
-            return ArrayConstructor.Of([.. elements.Select(element => Cast(element, target, CastContext.Explicit))], target);
+            return CollationRules.Apply(
+                ArrayConstructor.Of([.. elements.Select(element => Convert(element, target, CastContext.Explicit))], target));
         }
 
         var (unified, type) = !elements.IsEmpty ? Unify(elements, "ARRAY")
             : throw new SqlException(SqlStates.IndeterminateDatatype, "cannot determine type of empty array");
-        return ArrayConstructor.Of(unified, type);
+        return CollationRules.Apply(ArrayConstructor.Of(unified, type));
     }
 
     /// <summary>Resolves array[index].</summary>
     public Expression Subscript(Expression array, Expression index) => array.Type switch
     {
-        { Element: { } element } =>
-            new Call(SpecialForms.Subscript, [VectorCasts.KeepBounds(array), Require(index, SqlType.Integer, "a subscript")], element),
+        { Element: { } element } => CollationRules.Apply(
+            new Call(SpecialForms.Subscript, [VectorCasts.KeepBounds(array), Require(index, SqlType.Integer, "a subscript")], element)),
         { Kind: TypeKind.Name } =>
             new Call(NameBehavior.Subscript, [array, Require(index, SqlType.Integer, "a subscript")], SqlType.Letter),
         { IsJson: true } => JsonSubscript.Resolve(this, array, index),
@@ -259,10 +273,19 @@ internal sealed class Resolver(EvaluationContext context)
         return ([.. operands.Select(operand => Pass(operand, type))], type);
     }
 
-    private Call Extreme(ScalarFunction function, ImmutableArray<Expression> operands, string construct)
+    private Expression OperatorWithoutCollation(string symbol, params ImmutableArray<Expression> operands)
+    {
+        symbol = symbol == "!=" ? "<>" : symbol;
+        var (routine, parameters, result) = Overloads.Choose(symbol, [.. operands.Select(operand => operand.Type)], isOperator: true);
+        return ComparisonOperators.Find(symbol) is { } comparison
+            ? new Comparison(comparison, Comparable(operands[0], parameters[0]), Comparable(operands[1], parameters[1]))
+            : new Call((ScalarFunction)routine, Pass(operands, parameters), result);
+    }
+
+    private Expression Extreme(ScalarFunction function, ImmutableArray<Expression> operands, string construct)
     {
         var (unified, type) = Unify(operands, construct);
-        return new(function, unified, type);
+        return CollationRules.Apply(new Call(function, unified, type));
     }
 
     /// <summary>Where the operand needs a cast, the value gets the same type, from which the node learns that cast.</summary>
@@ -288,6 +311,6 @@ internal sealed class Resolver(EvaluationContext context)
     private ImmutableArray<Expression> Pass(ImmutableArray<Expression> arguments, SqlType[] parameters) =>
         [.. arguments.Select((argument, i) => Pass(argument, parameters[i]))];
 
-    private Expression Pass(Expression argument, SqlType parameter) => argument.Type.WithoutModifiers == parameter.WithoutModifiers
-        ? argument : Cast(argument, parameter.WithoutModifiers, CastContext.Implicit);
+    private Expression Pass(Expression argument, SqlType parameter) =>
+        argument.Type.Plain == parameter.Plain ? argument : Convert(argument, parameter.Plain, CastContext.Implicit);
 }

@@ -11,9 +11,9 @@ internal static class TextFunctions
         AddParts(catalog);
         AddConcatenations(catalog);
         var (text, integer) = (SqlType.Text, SqlType.Integer);
-        catalog.Add("lower", text, text, a => SqlValue.Text(CodePoints.ToLower(a.AsText)));
-        catalog.Add("upper", text, text, a => SqlValue.Text(CodePoints.ToUpper(a.AsText)));
-        catalog.Add("initcap", text, text, a => SqlValue.Text(Capitalize(a.AsText)));
+        AddCase(catalog, "lower", static (value, collation) => collation?.ToLower(value) ?? CodePoints.ToLower(value));
+        AddCase(catalog, "upper", static (value, collation) => collation?.ToUpper(value) ?? CodePoints.ToUpper(value));
+        AddCase(catalog, "initcap", static (value, collation) => collation?.Capitalize(value) ?? Capitalize(value));
         catalog.Add("reverse", text, text, a => SqlValue.Text(Reverse(a.AsText)));
         catalog.Add("chr", integer, text, a => SqlValue.Text(Character(a.AsInt64)));
         catalog.Add("repeat", text, integer, text, (a, b) => SqlValue.Text(Repeat(a.AsText, a.AsText.Length * Math.Max(b.AsInt64, 0))));
@@ -40,6 +40,9 @@ internal static class TextFunctions
     /// <summary>Returns the counts of the items before the part that overlay removes, and before the part that follows it.</summary>
     public static (long Start, long End) OverlayBounds(long start, long count) => (
         SubstringBounds(1, start - 1).End, Math.Max(IntegerBehavior.Of(SqlType.Integer).Checked(start + count).AsInt64 - 1, 0));
+
+    private static void AddCase(FunctionCatalog catalog, string name, Func<string, Collation?, string> map) =>
+        catalog.Add(name, [SqlType.Text], SqlType.Text, call => SqlValue.Text(map(call[0].AsText, call.TypeOf(0).Collation)));
 
     private static void AddMeasures(FunctionCatalog catalog)
     {

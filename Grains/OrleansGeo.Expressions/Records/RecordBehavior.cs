@@ -28,6 +28,11 @@ internal sealed class RecordBehavior : TypeBehavior
                     SqlStates.DatatypeMismatch, $"cannot compare rows whose field {i + 1} has the types {type.Name} and {other.Name}");
             }
 
+            if (type.Collation != other.Collation)
+            {
+                throw UndecidedOrder.Error("string comparison");
+            }
+
             if (ArrayBehavior.CompareElements(type.Behavior, a.Values[i], b.Values[i]) is not 0 and var order)
             {
                 return order;

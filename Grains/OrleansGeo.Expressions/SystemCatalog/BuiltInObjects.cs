@@ -49,9 +49,6 @@ internal static class BuiltInObjects
     public static ImmutableArray<BuiltInObject> Schemas { get; } =
         [new(11, CatalogSchema), new(2200, PublicSchema), new(13_207, InformationSchema)];
 
-    public static ImmutableArray<BuiltInObject> Collations { get; } =
-        [new(DefaultCollationOid, "default"), new(CCollationOid, "C"), new(951, "POSIX")];
-
     public static ImmutableArray<BuiltInType> Types { get; } = [.. ListScalars().SelectMany(WithArray).OrderBy(type => type.Oid)];
 
     /// <summary>The functions that pg_type refers to.</summary>

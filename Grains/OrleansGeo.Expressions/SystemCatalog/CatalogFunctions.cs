@@ -17,8 +17,6 @@ internal static class CatalogFunctions
         catalog.Add("quote_ident", text, text, name => SqlValue.Text(Identifiers.Quote(name.AsText)));
         catalog.Add("quote_literal", text, text, value => SqlValue.Text(LiteralOf(value.AsText)));
         catalog.Add("quote_literal", [SqlType.AnyElement], text, QuoteValue, FunctionTraits.Stable);
-        catalog.Add("pg_collation_is_visible", [oid], SqlType.Boolean,
-            call => BuiltInObjects.Collations.Any(one => one.Oid == call[0].AsInt64) ? SqlValue.True : default, FunctionTraits.Stable);
         AddDefinitions(catalog);
         AddIndexMethods(catalog);
         AddTypeFunctions(catalog);
@@ -36,6 +34,8 @@ internal static class CatalogFunctions
             (known, call) => SqlValue.Text(known.NameOfOwnedSequence(call[0].AsText, call[1].AsText)));
         Add("pg_table_is_visible", [oid], flag,
             (known, call) => known.IsVisible(call[0].AsInt64) is { } visible ? SqlValue.Boolean(visible) : default);
+        Add("pg_collation_is_visible", [oid], flag,
+            (known, call) => known.IsCollationVisible(call[0].AsInt64) is { } visible ? SqlValue.Boolean(visible) : default);
         Add("pg_get_indexdef", [oid], text, (known, call) => SqlValue.Text(known.DescribeIndex(call[0].AsInt64, 0, isPretty: false)));
         Add("pg_get_indexdef", [oid, SqlType.Integer, flag], text,
             (known, call) => SqlValue.Text(known.DescribeIndex(call[0].AsInt64, call[1].AsInt64, call[2].IsTrue)));

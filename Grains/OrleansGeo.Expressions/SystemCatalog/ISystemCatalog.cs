@@ -25,6 +25,9 @@ internal interface ISystemCatalog
     /// <summary>Tells if the name of a relation finds it without a schema.</summary>
     bool? IsVisible(long oid);
 
+    /// <summary>Does the same for a collation.</summary>
+    bool? IsCollationVisible(long oid);
+
     /// <summary>Returns the statement that creates an index, or one of its columns.</summary>
     /// <param name="column">The number of the column from 1, or 0 for the statement.</param>
     /// <param name="isPretty">Whether to leave out the schema.</param>

@@ -51,7 +51,7 @@ internal sealed record Call(ScalarFunction Function, ImmutableArray<Expression> 
     }
 }
 
-/// <summary>A conversion to another type, or to other modifiers.</summary>
+/// <summary>A conversion to another type, to other modifiers, or to another collation.</summary>
 /// <param name="Truncates">Text that is too long is cut off, as an explicit cast does.</param>
 internal sealed record Cast(Expression Operand, SqlType Type, bool Truncates = false) : Expression(Type)
 {
@@ -59,6 +59,12 @@ internal sealed record Cast(Expression Operand, SqlType Type, bool Truncates = f
 
     /// <summary>True if it turns local times into instants in a zone whose offset changes. Two of them may then become one.</summary>
     public bool ShiftsUnevenly { get; init; }
+
+    /// <summary>True if it changes only the collation, which a COLLATE in it has chosen.</summary>
+    public bool IsCollate { get; init; }
+
+    /// <summary>True for a COLLATE, and for a change that the collation of another operand has caused.</summary>
+    public bool ChangesCollation => IsCollate || (Type.Kind == Operand.Type.Kind && Type.Collation != Operand.Type.Collation);
 
     /// <summary>The text of a time can be "now", and a regclass has the present name of its relation.</summary>
     public override Volatility OwnVolatility => (Type.Element ?? Type).Kind is var kind

@@ -134,6 +134,9 @@ internal sealed record SqlType(TypeKind Kind)
     /// <summary>Whether this is int2vector or oidvector: an array that begins at 0, and whose text is like "1 2".</summary>
     public bool IsVector { get; init; }
 
+    /// <summary>The collation of a string or of the strings in an array; null for the default. The name of the type lacks it.</summary>
+    public Collation? Collation { get => Element is null ? field : Element.Collation; private init; }
+
     /// <summary>The subscript of the first element of an array.</summary>
     public int LowerBound => IsVector ? 0 : 1;
 
@@ -143,6 +146,8 @@ internal sealed record SqlType(TypeKind Kind)
 
     public bool IsString => Kind is TypeKind.Text or TypeKind.VarChar or TypeKind.Char or TypeKind.Name;
 
+    public bool IsCollatable => (Element ?? this) is { IsString: true } or { Kind: TypeKind.Unknown };
+
     public bool IsJson => Kind is TypeKind.Jsonb or TypeKind.Json;
 
     /// <summary>Whether this is a record, or an array of records.</summary>
@@ -150,7 +155,14 @@ internal sealed record SqlType(TypeKind Kind)
 
     public bool HasModifiers => Length is not null || Precision is not null || Element is { HasModifiers: true };
 
-    public SqlType WithoutModifiers => !HasModifiers ? this : Element is null ? new(Kind) : Element.WithoutModifiers.ToArray();
+    public SqlType WithoutModifiers => !HasModifiers ? this
+        : Element is null ? new(Kind) { Collation = Collation } : Element.WithoutModifiers.ToArray();
+
+    /// <summary>The type with neither modifiers nor a collation, as functions and parameters have it.</summary>
+    public SqlType Plain => WithoutModifiers.WithCollation(null);
+
+    /// <summary>The text in the definition of a column, with its collation.</summary>
+    public string Declaration => Collation is { } collation ? $"{this} COLLATE {collation.Declaration}" : ToString();
 
     /// <summary>The name that pg_typeof prints, such as "character varying". <see cref="ToString"/> adds the modifiers.</summary>
     public string Name => TypeNames.Display(WithoutModifiers);
@@ -168,7 +180,11 @@ internal sealed record SqlType(TypeKind Kind)
     /// <summary>Returns the type of arrays of this type. An array type stays as it is.</summary>
     public SqlType ToArray() => Kind == TypeKind.Array ? this : new(TypeKind.Array) { Element = this };
 
-    /// <summary>Tells if values of both types can be compared and hashed together without a cast.</summary>
+    /// <summary>Returns the type with another collation. A type that can have none stays as it is.</summary>
+    public SqlType WithCollation(Collation? collation) => Collation == collation || !IsCollatable ? this
+        : Element is null ? this with { Collation = collation } : this with { Element = Element.WithCollation(collation) };
+
+    /// <summary>Tells if values of both types can be compared and hashed together without a cast, given the same collation.</summary>
     public bool SharesBehaviorWith(SqlType other) =>
         (IsInteger && other.IsInteger) || (IsFloat && other.IsFloat)
         || (IsString && other.IsString && Kind != TypeKind.Char && other.Kind != TypeKind.Char)

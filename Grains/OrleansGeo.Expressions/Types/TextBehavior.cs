@@ -2,12 +2,27 @@ using System.Buffers;
 
 namespace OrleansGeo.Expressions;
 
-/// <summary>A type whose values are texts in the order of code points.</summary>
+/// <summary>A type whose values are texts. They have the order of code points, unless a collation gives them another.</summary>
 internal abstract class StringBehavior : TypeBehavior
 {
-    public override int Compare(SqlValue left, SqlValue right) => CodePoints.Compare(Significant(left), Significant(right));
+    private TextOrder? _order;
 
-    public override int Hash(SqlValue value) => string.GetHashCode(Significant(value), StringComparison.Ordinal);
+    public override bool KeepsOrder => _order is null && base.KeepsOrder;
+
+    /// <summary>Returns a behavior that differs only in its order.</summary>
+    public StringBehavior InOrder(TextOrder order)
+    {
+        var copy = (StringBehavior)MemberwiseClone();
+        copy._order = order;
+        return copy;
+    }
+
+    public override int Compare(SqlValue left, SqlValue right) => _order is null
+        ? CodePoints.Compare(Significant(left), Significant(right))
+        : _order.Compare(left.AsText.AsMemory(0, Significant(left).Length), right.AsText.AsMemory(0, Significant(right).Length));
+
+    public override int Hash(SqlValue value) =>
+        _order?.Hash(Significant(value)) ?? string.GetHashCode(Significant(value), StringComparison.Ordinal);
 
     public override SqlValue Parse(string text, EvaluationContext context) => !text.Contains('\0') ? SqlValue.Text(text)
         : throw new SqlException(SqlStates.InvalidCharacter, "invalid byte sequence for encoding \"UTF8\": 0x00");

@@ -9,7 +9,8 @@ internal static class TypeBehaviors
     private static readonly TypeBehavior[] s_ofArrays =
         [.. s_ofScalars.Select((element, kind) => new ArrayBehavior(new SqlType((TypeKind)kind).ToArray(), element))];
 
-    public static TypeBehavior Of(SqlType type) => type.Element is not { } element ? s_ofScalars[(int)type.Kind]
+    public static TypeBehavior Of(SqlType type) => type.Collation?.Order is { } order ? order.BehaviorOf(type)
+        : type.Element is not { } element ? s_ofScalars[(int)type.Kind]
         : type.IsVector ? new VectorBehavior(type, Of(element))
         : s_ofArrays[(int)element.Kind];
 

@@ -4,7 +4,7 @@ namespace OrleansGeo.Protocol;
 
 /// <summary>
 /// Compares values in a condition of REST as SQL does, where their stored forms have another order or equality: an interval is stored as
-/// text, and an array as JSON. Ranges do so from <see cref="ClusterVersion.Third"/>. Pure.
+/// text, an array as JSON, and a text without its collation. Ranges do so from <see cref="ClusterVersion.Third"/>. Pure.
 /// </summary>
 internal static class DeclaredComparison
 {
@@ -14,6 +14,12 @@ internal static class DeclaredComparison
         if (!column.IsDeclared || column.KeepsOrder || comparison.Operator > ScanOperator.GreaterOrEqual)
         {
             return null;
+        }
+
+        if (column.Sql.Collation is { Order: not null } collation)
+        {
+            return collation.IsDeterministic && comparison.Operator is ScanOperator.Equal or ScanOperator.NotEqual ? null
+                : column.Sql.WithoutModifiers;
         }
 
         // JSON has the equality of these values, and the order of their parts.

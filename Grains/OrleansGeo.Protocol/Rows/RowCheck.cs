@@ -1,4 +1,5 @@
 using OrleansGeo.Expressions;
+using OrleansGeo.Sql.Planning.Binding;
 
 namespace OrleansGeo.Protocol;
 
@@ -17,6 +18,7 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
 
     // Only for a comparison with a declared type.
     private const byte WithType = 3;
+    private const byte WithCollation = 4;
 
     private RowCheck(RowCheck check, ImmutableArray<string> path, ImmutableArray<RowCheck> operands)
         : this(check.ColumnId, check.Operator, check.Literal, check.Default) =>
@@ -70,7 +72,8 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
     /// <summary>Writes the check.</summary>
     public void Write(CodecWriter writer)
     {
-        writer.WriteByte(IsPlain ? PlainVersion : DeclaredType is null ? WithGroups : WithType);
+        writer.WriteByte(
+            IsPlain ? PlainVersion : DeclaredType is null ? WithGroups : DeclaredType.Collation is null ? WithType : WithCollation);
         writer.WriteInt32(ColumnId);
         writer.WriteByte((byte)Operator);
         if (Operator <= ScanOperator.GreaterOrEqual)
@@ -85,7 +88,11 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
             writer.WriteList(Operands, static (w, operand) => operand.Write(w));
         }
 
-        if (DeclaredType is { } type)
+        if (DeclaredType is { Collation: not null } collated)
+        {
+            writer.WriteString(collated.Declaration);
+        }
+        else if (DeclaredType is { } type)
         {
             writer.WriteType(type);
         }
@@ -96,7 +103,7 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
 
     private static RowCheck Read(ref CodecReader reader, int depth)
     {
-        var version = reader.ReadVersion("a row check", WithType);
+        var version = reader.ReadVersion("a row check", WithCollation);
         var isPlain = version == PlainVersion;
         var (column, comparison) = (reader.ReadInt32(), (ScanOperator)reader.ReadByte());
         if (column < 0 || comparison < ScanOperator.Equal || comparison > (isPlain ? ScanOperator.GreaterOrEqual : ScanOperator.And))
@@ -118,11 +125,16 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
         }
 
         check = new(check, path, reader.ReadList((ref r) => Read(ref r, depth + 1)));
-        return version == WithType ? check with { DeclaredType = ReadTypeOf(literal, ref reader) } : check;
+        return version < WithType ? check
+            : check with { DeclaredType = TypeOf(literal, version == WithType ? reader.ReadType() : CollatedType(reader.ReadString())) };
     }
 
-    private static SqlType ReadTypeOf(Datum literal, ref CodecReader reader) =>
-        reader.ReadType() is { HasModifiers: false } type && !literal.IsNull && type.Behavior.Storage == literal.Type
+    // A node that cannot compare the texts must refuse the message, because no condition may stop a replica.
+    private static SqlType CollatedType(string declaration) => IcuOrder.LoadFailure is { } why ? throw new CodecException(why)
+        : ValueCodec.Checked(() => SchemaExpressions.ParseType(declaration));
+
+    private static SqlType TypeOf(Datum literal, SqlType type) =>
+        !type.HasModifiers && !literal.IsNull && type.Behavior.Storage == literal.Type
             ? type
             : throw new CodecException("a row check has a type that its value does not have");
 }

@@ -27,8 +27,8 @@ internal readonly record struct IndexEntry(Key Key, byte[] Value, bool IsSole)
 /// So equal values have the same entry, and null is equal to nothing. Pure.
 /// </para>
 /// <para>
-/// For <c>lower(column)</c>, the key has the folded text, and for <c>lowercase(column)</c> the text in lower case. The entry then does not
-/// contain the column itself, unless the column is also in the row's key or is stored.
+/// For <c>lower(column)</c>, the key has the folded text, for <c>lowercase(column)</c> the text in lower case, and for a collation that is
+/// not deterministic its sort key. The entry then does not contain the column itself, unless that is also in the row's key or is stored.
 /// </para>
 /// </summary>
 internal sealed class RowIndex
@@ -46,7 +46,7 @@ internal sealed class RowIndex
     {
         (_layout, Spec, State) = (layout, spec, state);
         _columns = [.. spec.ColumnNames().Select(layout.PositionOf)];
-        _isFolded = [.. spec.Columns.Select(IndexSpec.IsLower)];
+        _isFolded = [.. spec.Columns.Select((element, i) => IndexSpec.IsLower(element) || KeyCollationAt(i) is not null)];
         int[] exact = [.. _columns.Where((_, i) => !_isFolded[i])];
         _restOfKey = [.. layout.KeyPositions.Except(exact)];
         var storing = spec.Storing.Select(layout.PositionOf);
@@ -80,6 +80,13 @@ internal sealed class RowIndex
 
     /// <summary>The position of the column of each value that the key of every entry has; -1 for a folded text.</summary>
     public int[] KeyPositions => [.. _columns.Select((position, i) => _isFolded[i] ? -1 : position), .. Spec.Unique ? [] : _restOfKey];
+
+    /// <summary>The error for all uses of the index if this node would compute other keys than it has; otherwise null.</summary>
+    public GeoError? Refusal => _columns.Select((_, i) => KeyCollationAt(i)?.KeyRefusal).FirstOrDefault(static why => why is not null)
+        is { } reason
+            ? new GeoError(GeoErrorKind.Unprocessable, "wrong-collation", $"the index {Spec.Name} cannot be used, because {reason}")
+                .WithState(SqlStates.WrongObjectState)
+            : null;
 
     /// <summary>True when the index is defined on the column at a position.</summary>
     public bool HasColumn(int position) => Array.IndexOf(_columns, position) >= 0;
@@ -187,6 +194,11 @@ internal sealed class RowIndex
     public GeoError? TryPrefix(ImmutableArray<Datum> values, string field, out Key prefix)
     {
         prefix = default;
+        if (_layout.IndexRefusal is not null && Refusal is { } refused)
+        {
+            return refused;
+        }
+
         if (values.Length > _columns.Length)
         {
             return new(
@@ -220,9 +232,11 @@ internal sealed class RowIndex
     private static bool KeepsSpelling(StoredType type) =>
         type is { Storage: DatumType.Decimal } or { IsDeclared: true, HasSpellings: true };
 
-    private Datum InKey(Datum value, int column) =>
-        _isFolded[column] && !value.IsNull ? Datum.FromString(WithoutCase(value.AsString(), column)) : value;
+    private Collation? KeyCollationAt(int column) =>
+        _layout.Types[_columns[column]].Sql.Collation is { IsDeterministic: false } collation ? collation : null;
 
-    private string WithoutCase(string text, int column) =>
-        IndexSpec.IsLowerCase(Spec.Columns[column]) ? LowerCase.Of(text) : CaseFolding.Fold(text);
+    private Datum InKey(Datum value, int column) => _isFolded[column] && !value.IsNull ? Folded(value.AsString(), column) : value;
+
+    private Datum Folded(string text, int column) => KeyCollationAt(column) is { } collation ? Datum.FromBytes(collation.KeyOf(text))
+        : Datum.FromString(IndexSpec.IsLowerCase(Spec.Columns[column]) ? LowerCase.Of(text) : CaseFolding.Fold(text));
 }

@@ -16,6 +16,10 @@ internal sealed class RowLayout
     private readonly (string Name, int Position)[] _formerNames;
     private readonly int[] _widened;
     private readonly int[] _spelledKeyIds;
+    private readonly bool _hasSortKeys;
+
+    // Found at the first use, so that a node that never writes the table does not load ICU.
+    private StrongBox<GeoError?>? _indexRefusal;
 
     private RowLayout(TableInfo table)
     {
@@ -51,6 +55,7 @@ internal sealed class RowLayout
         _missing = [.. ValuePositions.Select(Missing)];
         _missing = Array.TrueForAll(_missing, static value => value.IsNull) ? [] : _missing;
         Indexes = [.. table.Spec.Indexes.Zip(table.IndexStates, (spec, state) => new RowIndex(this, spec, state))];
+        _hasSortKeys = Types.Any(static type => type.Sql.Collation is { IsDeterministic: false });
         Expiry = RowExpiry.Of(this);
         FirstKey = table.Partitions.IsEmpty ? default : TableKeys.Span(table.Partitions[0].Id).Start;
     }
@@ -80,6 +85,9 @@ internal sealed class RowLayout
 
     /// <summary>The table's secondary indexes, in their order.</summary>
     public ImmutableArray<RowIndex> Indexes { get; }
+
+    /// <summary>The first <see cref="RowIndex.Refusal"/>. No row can be written while there is one.</summary>
+    public GeoError? IndexRefusal => _hasSortKeys ? (_indexRefusal ??= new(FindIndexRefusal())).Value : null;
 
     /// <summary>The least key of the first partition.</summary>
     public Key FirstKey { get; }
@@ -392,4 +400,6 @@ internal sealed class RowLayout
         && DatumWidening.Back(former, value.WithoutTrailingZeros()) is var narrow && narrow.Type == former ? narrow : value;
 
     private string FirstNameOf(int position) => _histories[position]?.FirstName ?? Column(position).Name;
+
+    private GeoError? FindIndexRefusal() => Indexes.Select(static index => index.Refusal).FirstOrDefault(static error => error is not null);
 }

@@ -27,7 +27,7 @@ internal static class RowMapper
     {
         mapped = null!;
         var layout = RowLayout.Of(table);
-        if (CompleteKey(layout, write, requestId, out key) is { } badKey)
+        if ((CompleteKey(layout, write, requestId, out key) ?? layout.IndexRefusal) is { } badKey)
         {
             return badKey;
         }
@@ -76,7 +76,7 @@ internal static class RowMapper
     {
         var spelled = layout.KeyOf(row);
         (key, mapped) = (layout.AsStored(spelled), null!);
-        if (TryKey(layout.Table, key, out var rowKey) is { } badKey)
+        if ((TryKey(layout.Table, key, out var rowKey) ?? layout.IndexRefusal) is { } badKey)
         {
             return badKey;
         }

@@ -2,8 +2,8 @@ using OrleansGeo.Wire;
 
 namespace OrleansGeo.Protocol;
 
-/// <summary>A schema that a transaction has created, dropped or given a comment, perhaps more than once.</summary>
-/// <param name="Name">The name.</param>
+/// <summary>A schema, or a collation in it, that a transaction has created, dropped or given a comment, perhaps more than once.</summary>
+/// <param name="Name">The name of the schema.</param>
 /// <param name="Existed">Whether the transaction has found it before its first change.</param>
 /// <param name="Exists">Whether it exists after its last change.</param>
 [Encoded]
@@ -12,8 +12,15 @@ internal sealed record SchemaChange(string Name, bool Existed, bool Exists)
     /// <summary>Its comment afterwards, or null.</summary>
     public string? Comment { get; init; }
 
-    /// <summary>True if only its comment has changed.</summary>
+    /// <summary>True if only its comment or a collation has changed.</summary>
     public bool KeepsTables { get; init; }
+
+    /// <summary>The collation that has changed; null if the schema itself has.</summary>
+    public CollationSpec? Collation { get; init; }
+
+    /// <summary>True if a database is in the state that the change has found.</summary>
+    public bool Fits(DatabaseSpec database) => Existed == (Collation is null ? database.Schemas.Contains(Name)
+        : database.Collations.Any(one => (one.Schema, one.Name) == (Name, Collation.Name)));
 }
 
 /// <summary>
@@ -34,6 +41,7 @@ internal static class DatabaseSchemas
         Schemas = other?.Schemas ?? DatabaseSpec.FirstSchemas,
         SchemaComments = other?.SchemaComments ?? DatabaseSpec.NoTexts,
         SessionDefaults = other?.SessionDefaults ?? DatabaseSpec.NoTexts,
+        Collations = other?.Collations ?? [],
     };
 
     /// <summary>Returns the schemas of a database; those of a new one if the view does not have it.</summary>
@@ -50,7 +58,7 @@ internal static class DatabaseSchemas
 
     /// <summary>Returns the changes of a transaction after a further one.</summary>
     public static ImmutableArray<SchemaChange> Add(ImmutableArray<SchemaChange> changes, SchemaChange next) =>
-        changes.FirstOrDefault(one => one.Name == next.Name) is { } earlier
+        changes.FirstOrDefault(one => (one.Name, one.Collation?.Name) == (next.Name, next.Collation?.Name)) is { } earlier
             ? changes.Replace(earlier, next with { Existed = earlier.Existed, KeepsTables = earlier.KeepsTables && next.KeepsTables })
             : changes.Add(next);
 
@@ -60,6 +68,12 @@ internal static class DatabaseSchemas
 
     private static DatabaseRecord After(DatabaseRecord database, SchemaChange change)
     {
+        if (change.Collation is { } collation)
+        {
+            var kept = database.Spec.Collations.RemoveAll(one => (one.Schema, one.Name) == (collation.Schema, collation.Name));
+            return database with { Spec = database.Spec with { Collations = change.Exists ? kept.Add(collation) : kept } };
+        }
+
         var (others, comments) = (database.Spec.Schemas.Remove(change.Name), database.Spec.SchemaComments.Remove(change.Name));
         var spec = database.Spec with { SchemaComments = change.Comment is { } text ? comments.Add(change.Name, text) : comments };
         return Of(database with { Spec = spec }, change.Exists ? others.Add(change.Name) : others);

@@ -102,7 +102,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
     // The planner has checked this, but a statement that is repeated after a conflict has been planned on an earlier catalog.
     private GeoError? ChangeSchema(SchemaChange change)
     {
-        if (DatabaseSchemas.In(View, database.Name).Contains(change.Name) != change.Existed
+        if (!change.Fits(View.Databases.GetValueOrDefault(database.Name)?.Spec ?? DatabaseSchemas.As(database, null))
             || (!change.KeepsTables && DatabaseSchemas.TablesIn(View, database.Name, change.Name).Any()))
         {
             return DraftPublication.SchemaConflict(change.Name).WithState(SqlStates.SerializationFailure);

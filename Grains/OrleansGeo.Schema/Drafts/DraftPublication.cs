@@ -101,12 +101,13 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
     // A schema was empty when the draft created or dropped it, so a table that the draft does not know has come later.
     private string? FindChangedSchema(DatabaseRecord database)
     {
-        var after = DatabaseSchemas.After(database, Schemas).Spec.Schemas;
-        return Schemas.FirstOrDefault(change => database.Spec.Schemas.Contains(change.Name) != change.Existed
+        var after = DatabaseSchemas.After(database, Schemas).Spec;
+        return Schemas.FirstOrDefault(change => !change.Fits(database.Spec)
                 || (!change.KeepsTables
                     && DatabaseSchemas.TablesIn(view, database.Spec.Name, change.Name).Any(table => !result.ContainsKey(table.Id))))?.Name
             ?? result.Values.Select(static table => table.Spec.Name).Where(static name => !DroppedTables.IsKeptName(name))
-                .Select(QualifiedNames.SchemaOf).FirstOrDefault(schema => !after.Contains(schema));
+                .Select(QualifiedNames.SchemaOf).Concat(after.Collations.Select(static one => one.Schema))
+                .FirstOrDefault(schema => !after.Schemas.Contains(schema));
     }
 
     // By the ids of the tables that they replace. Others have never seen a predecessor that the draft has created.

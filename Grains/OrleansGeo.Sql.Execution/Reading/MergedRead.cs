@@ -30,7 +30,7 @@ internal sealed class MergedRead : IAsyncDisposable
             foreach (var span in requests[request]?.Spans ?? [])
             {
                 var cut = span.Prefix.Length == length ? span : new(span.Prefix[..length]);
-                Add(request, cut, columns, types.ElementAtOrDefault(length));
+                Add(request, cut, columns, types.ElementAtOrDefault(length)?.WithCollation(null));
             }
         }
 

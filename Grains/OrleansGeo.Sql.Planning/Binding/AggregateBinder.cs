@@ -11,7 +11,8 @@ internal static class AggregateBinder
         var filter = BindFilter(syntax, scope);
         var call = Resolve(syntax, arguments, scope);
         var order = WindowBinder.BindOrder(syntax.OrderBy, scope);
-        if (syntax.IsDistinct && order.Any(key => !arguments.Select(scope.Resolver.Known).Contains(key.Value)))
+        if (syntax.IsDistinct && order.Any(key =>
+            !arguments.Select(value => scope.Resolver.Known(CollationRules.ForSorting(value))).Contains(key.Value)))
         {
             throw new SqlException(
                 SqlStates.InvalidColumnReference, "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list");

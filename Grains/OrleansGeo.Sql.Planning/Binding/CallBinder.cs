@@ -19,12 +19,13 @@ internal static class CallBinder
         var isWindowFunction = WindowBinder.IsWindowFunction(call.Name);
         if (isAggregate || isWindowFunction)
         {
-            return call.Over is { } over ? WindowBinder.Bind(call, over, arguments, scope)
+            var result = call.Over is { } over ? WindowBinder.Bind(call, over, arguments, scope)
                 : !isWindowFunction ? AggregateBinder.Bind(call, arguments, scope)
                 : throw new SqlException(SqlStates.WrongObjectType, $"window function {call.Name} requires an OVER clause");
+            return CollationRules.Inherit(result, DerivedCollation.Of(arguments));
         }
         if (Resolver.IsTableFunction(call.Name))
-            return BindSetFunction(call, arguments, scope);
+            return CollationRules.Inherit(BindSetFunction(call, arguments, scope), DerivedCollation.Of(arguments));
         var function = scope.Resolver.Function(call.Name, arguments);
         RequirePlain(call);
 

@@ -50,12 +50,9 @@ internal static class ExpressionBinder
         }
     }
 
-    /// <summary>
-    /// Binds a value that is only sorted or compared. It may have the collation "C", which orders as ours does. Elsewhere that collation
-    /// would change upper, lower and ILIKE.
-    /// </summary>
+    /// <summary>Binds a value by which rows are sorted or grouped.</summary>
     public static Expression BindSortValue(ExpressionSyntax syntax, Scope scope) =>
-        Bind(syntax is CollateSyntax { Collation: "C" or "POSIX" } collate ? collate with { Collation = "default" } : syntax, scope);
+        CollationRules.ForSorting(CollationRules.RequireDecided(Bind(syntax, scope)));
 
     private static Expression BindNode(ExpressionSyntax syntax, Scope scope) => syntax switch
     {
@@ -74,7 +71,8 @@ internal static class ExpressionBinder
         SubquerySyntax subquery => SubqueryBinder.Bind(subquery, scope),
         CaseSyntax choice => BindCase(choice, scope),
         CastSyntax cast => BindCast(cast, scope),
-        CollateSyntax collate => BindCollate(collate, scope),
+        CollateSyntax collate =>
+            CollationRules.Collate(Bind(collate.Operand, scope), CollationResolution.Find(collate.Collation, scope.Statement.Catalog)),
         CallSyntax call => CallBinder.Bind(call, scope),
         KeywordCallSyntax call => CallBinder.BindKeyword(call, scope),
         ArraySyntax array => scope.Resolver.Array(BindAll(array.Elements, scope)),
@@ -119,8 +117,6 @@ internal static class ExpressionBinder
         { Left: RowSyntax left, Right: RowSyntax right } =>
             RowComparison.Build(
                 operation.Symbol, RowBinder.BindFields(left, scope), RowBinder.BindFields(right, scope), scope, operation.Offset),
-        _ when ComparisonOperators.Find(operation.Symbol) is not null =>
-            scope.Resolver.Operator(operation.Symbol, BindSortValue(operation.Left, scope), BindSortValue(operation.Right, scope)),
         _ => scope.Resolver.Operator(operation.Symbol, Bind(operation.Left, scope), Bind(operation.Right, scope)),
     };
 
@@ -156,7 +152,7 @@ internal static class ExpressionBinder
         var operand = cast.Operand is ArraySyntax array && type.Element is not null
             ? scope.Resolver.Array(BindAll(array.Elements, scope), type)
             : Bind(cast.Operand, scope);
-        return scope.Resolver.Cast(operand, type, CastContext.Explicit);
+        return scope.Resolver.Convert(operand, type, CastContext.Explicit);
     }
 
     public static SqlType BindType(TypeSyntax syntax, Scope scope)
@@ -175,18 +171,5 @@ internal static class ExpressionBinder
         {
             throw error.At(syntax.Offset);
         }
-    }
-
-    private static Expression BindCollate(CollateSyntax collate, Scope scope)
-    {
-        var operand = Bind(collate.Operand, scope);
-        if ((operand.Type.Element ?? operand.Type) is { IsString: false, Kind: not TypeKind.Unknown })
-            throw new SqlException(SqlStates.DatatypeMismatch, $"collations are not supported by type {operand.Type.Name}");
-        return collate.Collation switch
-        {
-            "default" or "C.utf8" => operand,
-            "C" or "POSIX" => throw SqlException.Unsupported($"the collation \"{collate.Collation}\" outside of a sort key or comparison"),
-            _ => throw SqlException.Unsupported($"the collation \"{collate.Collation}\""),
-        };
     }
 }

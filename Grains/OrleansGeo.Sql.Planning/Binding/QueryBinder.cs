@@ -12,6 +12,11 @@ internal sealed record BoundRows(PlanNode Plan, ImmutableArray<PlanColumn> Colum
     /// </summary>
     public ImmutableArray<Expression?> Literals { get; init; } = [];
 
+    /// <summary>Empty, or for each column whether its collation comes from a COLLATE in the select list.</summary>
+    public ImmutableArray<bool> HasCollate { get; init; } = [];
+
+    public DerivedCollation CollationAt(int index) => new(Columns[index].Type.Collation, HasCollate.ElementAtOrDefault(index));
+
     public Expression ValueAt(int index) => (Literals.IsEmpty ? null : Literals[index]) ?? Columns[index].Reference;
 }
 
@@ -76,7 +81,8 @@ internal static class QueryBinder
             if (rows[^1].Length != rows[0].Length)
                 throw new SqlException(SqlStates.SyntaxError, "VALUES lists must all be the same length", row[0].Offset);
         }
-        var types = rows[0].Select((_, index) => Resolver.CommonType(rows.ConvertAll(row => row[index].Type), "VALUES")).ToList();
+        var types = rows[0].Select((_, index) => Resolver.CommonType(rows.ConvertAll(row => row[index].Type), "VALUES")
+            .WithCollation(DerivedCollation.Of(rows.Select(row => row[index])).Collation)).ToList();
         ImmutableArray<PlanColumn> columns = [.. types.Select((type, index) => scope.AddColumn($"column{index + 1}", type))];
         ImmutableArray<Expression> Convert(Expression[] row) =>
             [.. row.Zip(types, (value, type) => scope.Resolver.Cast(value, type, CastContext.Implicit))];

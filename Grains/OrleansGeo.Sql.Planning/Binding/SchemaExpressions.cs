@@ -11,9 +11,13 @@ internal static class SchemaExpressions
     private static readonly Clause s_default = new("DEFAULT expressions");
     private static readonly Clause s_conversion = new("transform expressions");
 
-    /// <summary>Reads the name of a type.</summary>
+    /// <summary>Reads a <see cref="SqlType.Declaration"/>.</summary>
     /// <exception cref="SqlException">The text is not a supported type.</exception>
-    public static SqlType ParseType(string text) => TypeOf(Whole(text, TypeParser.Parse));
+    public static SqlType ParseType(string text) => Whole(text, static tokens =>
+    {
+        var type = TypeOf(TypeParser.Parse(tokens));
+        return tokens.At("collate") ? CollationRules.Declare(type, CollationResolution.ParseDeclared(tokens)) : type;
+    });
 
     /// <summary>Returns the type that a statement names.</summary>
     /// <exception cref="SqlException">The type is not supported.</exception>

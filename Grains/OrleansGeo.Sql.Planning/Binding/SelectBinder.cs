@@ -68,7 +68,8 @@ internal static class SelectBinder
             plan = new ProjectNode(plan, [.. visible.Select(Projection.Keep)]);
         var literals =
             targets.Items.Select(item => item.Value is (Constant or Parameter) and { Type.Kind: TypeKind.Unknown } ? item.Value : null);
-        return new(plan, visible) { Literals = [.. literals.Take(visible.Length)] };
+        var hasCollate = targets.Items.Select(item => DerivedCollation.Of(item.Value).IsExplicit);
+        return new(plan, visible) { Literals = [.. literals.Take(visible.Length)], HasCollate = [.. hasCollate.Take(visible.Length)] };
     }
 
     // PostgreSQL does not evaluate the select list of a simple query under EXISTS.

@@ -61,13 +61,19 @@ internal sealed class SetOperationBinder
         var comparesRows = _syntax is not { Form: SetForm.Union, IsAll: true };
         if (comparesRows && _types.Zip(TypesOf(operand)).Any(static pair => RecordShape.AreIncomparable(pair.First, pair.Second)))
             throw new SqlException(SqlStates.DatatypeMismatch, $"{Keyword} cannot compare rows whose fields have different types", offset);
-        ImmutableArray<SqlType> types = [.. _types.Zip(TypesOf(operand), (left, right) => Resolver.CommonType([left, right], Keyword))];
+        ImmutableArray<SqlType> types = [.. _types.Zip(TypesOf(operand), (left, right) => Resolver.CommonType([left, right], Keyword))
+            .Select((type, index) => type.WithCollation(CommonCollation(operand, index)))
+            .Select(type => comparesRows ? CollationRules.RequireDecided(type) : type)];
         if (_operands is [var first])
             DeduceParameters(first, types);
 
         DeduceParameters(operand, types);
         return types;
     }
+
+    private Collation? CommonCollation(BoundRows operand, int index) =>
+        (_operands is [var first] ? first.CollationAt(index) : new(_types[index].Collation, IsExplicit: false))
+            .With(operand.CollationAt(index)).Collation;
 
     // The next operand may use the parameter again, and must find its type.
     private void DeduceParameters(BoundRows rows, ImmutableArray<SqlType> types)
@@ -104,6 +110,13 @@ internal sealed class SetOperationBinder
         {
             if (own != common && own.HasRecords && common.HasRecords)
                 throw SqlException.Unsupported("rows of different types in a recursive query", offset);
+            if (own != common && own == common.WithCollation(own.Collation))
+            {
+                throw new SqlException(
+                    SqlStates.CollationMismatch,
+                    $"recursive query \"{defined.Name}\" column {index + 1} has another collation in non-recursive term than overall",
+                    _syntax.Operands[0].Offset);
+            }
             if (own != common)
             {
                 throw new SqlException(

@@ -48,7 +48,7 @@ internal sealed class TargetList
             return MakeKnown(named);
         var value = ExpressionBinder.BindSortValue(key, Scope with { Clause = clause });
         Scope.Budget.SpendOnSearch(Count, key.Offset);
-        if (_items.FindIndex(item => item.Value == value) is >= 0 and var index)
+        if (_items.FindIndex(item => CollationRules.ForSorting(item.Value) == value) is >= 0 and var index)
             return MakeKnown(index);
         _items.Add(new(ResultNames.Unnamed, value));
         BindingBudget.CheckListLength(Count, key.Offset);
@@ -60,7 +60,7 @@ internal sealed class TargetList
     {
         var isInput = key is ColumnSyntax { Qualifier.IsEmpty: true } column && NameResolution.IsLocalColumn(column.Name, Scope);
         if (isInput || FindByNameOrPosition(key, Clause.GroupBy) is not { } index)
-            return ExpressionBinder.BindKnown(key, Scope with { Clause = Clause.GroupBy });
+            return Scope.Resolver.Known(ExpressionBinder.BindSortValue(key, Scope with { Clause = Clause.GroupBy }));
         var value = _items[MakeKnown(index)].Value;
         Scope.Budget.Measure(value, key.Offset);
         if (Scope.Columns.Find(value, Scope.Level, ColumnRole.Aggregate) is { } aggregate)
@@ -70,10 +70,10 @@ internal sealed class TargetList
         return value;
     }
 
-    /// <summary>Gives the item the type text if it is a literal without a type.</summary>
+    /// <summary>Prepares an item that is a key: it gets the type text if it is a literal without a type.</summary>
     public int MakeKnown(int index)
     {
-        _items[index] = _items[index] with { Value = Scope.Resolver.Known(_items[index].Value) };
+        _items[index] = _items[index] with { Value = Scope.Resolver.Known(CollationRules.RequireDecided(_items[index].Value)) };
         return index;
     }
 

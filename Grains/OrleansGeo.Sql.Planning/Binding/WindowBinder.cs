@@ -122,6 +122,7 @@ internal static class WindowBinder
         {
             var common = TypeCategories.FindCommon([value.Type, fallback.Type]);
             type = common is not null && Converts(value, common) && Converts(fallback, common) ? common : throw Missing(name, arguments);
+            type = type.WithCollation(DerivedCollation.Of(arguments).Collation);
         }
         if (type.Kind == TypeKind.Unknown)
             throw new SqlException(SqlStates.DatatypeMismatch, "could not determine polymorphic type because input has type unknown");

@@ -12,6 +12,9 @@ internal enum TextCase
 
     /// <summary>The result of <see cref="CaseFolding"/>. Texts with the same lower case have the same, and a few others too.</summary>
     Folded,
+
+    /// <summary>The sort key of the column's collation, which is not deterministic. Texts have the same if they are equal.</summary>
+    Collated,
 }
 
 /// <summary>A column of a key or index.</summary>
@@ -22,8 +25,8 @@ internal readonly record struct SqlIndexColumn(int Column, TextCase Case = TextC
     public static readonly ScalarFunction Folding = new(
         "casefold", [SqlType.Text], SqlType.Text, FunctionTraits.None, _ => call => SqlValue.Text(CaseFolding.Fold(call[0].AsText)));
 
-    /// <summary>Whether the index ignores letter case. Such a column serves only equality, and gives no order.</summary>
-    public bool IsLower => Case != TextCase.Kept;
+    /// <summary>Whether the index has a value that is made from the text. It then serves only equality, and gives no order.</summary>
+    public bool IsDerived => Case != TextCase.Kept;
 
     /// <summary>Returns the expression by which the index tells values of the column apart.</summary>
     public Expression KeyOf(Expression value, Resolver resolver) => Case switch
@@ -33,7 +36,7 @@ internal readonly record struct SqlIndexColumn(int Column, TextCase Case = TextC
         _ => value,
     };
 
-    /// <summary>Returns what the index holds for a value that is sought in it.</summary>
+    /// <summary>Returns the same for a value that is sought in the index.</summary>
     public SqlValue KeyOf(SqlValue value) => Case switch
     {
         TextCase.Lower when !value.IsNull => SqlValue.Text(LowerCase.Of(value.AsText)),

@@ -3,19 +3,13 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Sql.Planning.Catalog;
 
 /// <summary>The tables that a statement can name.</summary>
-internal interface ISqlCatalog
+internal interface ISqlCatalog : ICollationCatalog
 {
-    /// <summary>The path of the session.</summary>
-    SearchPath Path => SearchPath.Public;
-
     /// <summary>Returns the table with exactly this stored name, or null. See <see cref="QualifiedNames"/>.</summary>
     SqlTable? FindTable(string name);
 
     /// <summary>Returns the tables of a schema in which a serial or identity column has a sequence with an unusual name.</summary>
     IEnumerable<SqlTable> FindTablesOfSequence(string schema, string name) => [];
-
-    /// <summary>True if the database has a schema that is not built in.</summary>
-    bool HasSchema(string name) => name == QualifiedNames.Public;
 
     /// <summary>Returns a table of pg_catalog or information_schema, or null.</summary>
     SystemTable? FindSystemTable(string schema, string name) => null;

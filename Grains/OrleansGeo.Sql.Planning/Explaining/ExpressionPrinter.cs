@@ -76,6 +76,8 @@ internal sealed class ExpressionPrinter
         IsDistinct test => $"{Operand(test.Left)} IS DISTINCT FROM {Operand(test.Right)}",
         InList list => Print($"{Operand(list.Operand)} IN ", list.Items),
         Quantified test => $"{Operand(test.Left)} {test.Operator.Symbol()} {(test.IsAll ? "ALL" : "ANY")} ({Print(test.Array)})",
+        Cast cast when cast.ChangesCollation =>
+            $"({Operand(cast.Operand)} COLLATE {cast.Type.Collation?.QuotedName ?? "\"default\""})",
         Cast cast => $"{Operand(cast.Operand)}::{cast.Type}",
         Call { Function.IsOperator: true, Arguments: [var left, var right] } call =>
             $"{Operand(left)} {call.Function.Name} {Operand(right)}",

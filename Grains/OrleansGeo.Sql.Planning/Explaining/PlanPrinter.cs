@@ -140,7 +140,7 @@ internal sealed class PlanPrinter
     private string Describe(ScanNode scan, KeyCondition condition)
     {
         var name = scan.Table.Columns[condition.Column.Column].Name;
-        var column = condition.Column.IsLower ? $"lower({name})" : name;
+        var column = condition.Column.Case is TextCase.Lower or TextCase.Folded ? $"lower({name})" : name;
         var values = ExpressionPrinter.Join(", ", condition.Values.Select(_text.Print));
         return (condition.Form, condition.Comparison) switch
         {

@@ -57,11 +57,11 @@ internal sealed class AccessChoice
         var key = _table.KeyOf(index);
         ImmutableArray<KeyCondition> prefix =
             [.. key.Select(FindEquality).TakeWhile(equality => equality is not null).OfType<KeyCondition>()];
-        var bounds = _conditions.Where(item => prefix.Length < key.Length && item.Column == key[prefix.Length] && !item.Column.IsLower);
+        var bounds = _conditions.Where(item => prefix.Length < key.Length && item.Column == key[prefix.Length] && !item.Column.IsDerived);
 
         // A subquery in a hint would run although no row may need it.
         var hints = _conditions.Except([.. prefix, .. bounds])
-            .Where(item => !item.Column.IsLower && item.Form != KeyForm.Null && !item.Values.Any(value => value.HasSubquery()));
+            .Where(item => !item.Column.IsDerived && item.Form != KeyForm.Null && !item.Values.Any(value => value.HasSubquery()));
         var path = new AccessPath(index, prefix, [.. bounds], [.. hints.Take(HintsMax)], ReadOrder.Any);
         var isOneSpan = prefix.All(condition => condition.IsSingleValue);
         var reach = IsUniqueMatch(path) && isOneSpan ? Reach.One
@@ -70,7 +70,7 @@ internal sealed class AccessChoice
             : _conditions.Exists(item => item.Comparison == KeyComparison.Equal && item.Form != KeyForm.Null) ? Reach.Matched
             : _conjuncts.Count > 0 ? Reach.Filtered : Reach.All;
         return reach == Reach.One ? new(path, reach, order.Length)
-            : isOneSpan && !key.Any(column => column.IsLower) ? MatchOrder(new(path, reach, 0), key, order) : new(path, reach, 0);
+            : isOneSpan && !key.Any(column => column.IsDerived) ? MatchOrder(new(path, reach, 0), key, order) : new(path, reach, 0);
     }
 
     private KeyCondition? FindEquality(SqlIndexColumn column) =>
@@ -81,7 +81,8 @@ internal sealed class AccessChoice
         var (path, next, sorted) = (access.Path, access.Path.Prefix.Length, 0);
         foreach (var wanted in order)
         {
-            if (_finder.PositionOf(wanted.Value) is not { } position || wanted.Value.Type is { IsJson: true } or { Kind: TypeKind.Array })
+            if (_finder.PositionOf(wanted.Value) is not { } position
+                || wanted.Value.Type is { IsJson: true } or { Kind: TypeKind.Array } or { Collation.Order: not null })
             {
                 break;
             }

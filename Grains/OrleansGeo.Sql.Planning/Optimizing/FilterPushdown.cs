@@ -95,8 +95,10 @@ internal static class FilterPushdown
     private static bool IsSubstitutable(Expression value) => !value.Descendants().Skip(SubstitutedNodesMax).Any() && value.IsRepeatable();
 
     // 1.0 and 1.00 are one group, but their texts differ. A condition that sees the difference could remove a part of a group.
-    private static bool TellsEqualValuesApart(Expression condition) => condition.Contains(node => node is Call or Cast or Subquery)
-        && condition.FindColumns().Exists(column => column.Type.IsFloat || column.Type.IsJson
+    private static bool TellsEqualValuesApart(Expression condition) =>
+        condition.Contains(node => node is Call or Cast or Subquery or Case { Operand.Type.Collation: not null })
+        && condition.FindColumns().Exists(column => column.Type is { IsFloat: true } or { IsJson: true }
+            or { Collation.IsDeterministic: false }
             || column.Type.Kind is TypeKind.Numeric or TypeKind.Char or TypeKind.Interval or TypeKind.Array or TypeKind.Record);
 
     private static PlanNode SinkIntoBoth(SetOperationNode set, List<Expression> conjuncts)

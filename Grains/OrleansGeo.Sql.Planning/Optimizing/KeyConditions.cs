@@ -51,10 +51,10 @@ internal sealed class KeyConditions(ScanNode scan)
         _ => KeyComparison.GreaterOrEqual,
     };
 
-    /// <summary>Removes a cast that keeps the order of all values, and keeps different values apart.</summary>
+    /// <summary>Removes a cast that keeps the order of all values, and keeps different values apart. It ignores collations.</summary>
     /// <remarks>A cast that shifts unevenly nearly does so. Its bounds are widened when they are evaluated.</remarks>
-    private static Expression Uncast(Expression operand) =>
-        operand is Cast { Type.HasModifiers: false, Operand: ColumnRef column } cast && (column.Type.Kind, cast.Type.Kind) is
+    private static Expression Uncast(Expression operand) => operand is Cast { ChangesCollation: true } relabel ? Uncast(relabel.Operand)
+        : operand is Cast { Type.HasModifiers: false, Operand: ColumnRef column } cast && (column.Type.Kind, cast.Type.Kind) is
             (TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt, TypeKind.BigInt or TypeKind.Numeric)
             or (TypeKind.SmallInt or TypeKind.Integer, TypeKind.Integer or TypeKind.Double)
             or (TypeKind.Date or TypeKind.Timestamp, TypeKind.Timestamp or TypeKind.TimestampTz)
@@ -65,10 +65,16 @@ internal sealed class KeyConditions(ScanNode scan)
     // Returns the text whose letter case an operand removes, and the indexes that can find its rows.
     private static (Expression Value, TextCase[] Cases) WithoutCase(Expression operand) => operand switch
     {
-        Call { Function.Name: "lower", Arguments: [var text] } => (text, [TextCase.Lower, TextCase.Folded]),
+        Call { Function.Name: "lower", Arguments: [var text], Type.Collation: null } => (text, [TextCase.Lower, TextCase.Folded]),
         Call call when call.Function == SqlIndexColumn.Folding => (call.Arguments[0], [TextCase.Folded]),
         _ => (operand, [TextCase.Kept]),
     };
+
+    // A key has a text in the order of code points, unless the collation of its column is not deterministic.
+    private static TextCase[] WithCollations(TextCase[] cases, Collation? column, Collation? compared, bool needsOrder) =>
+        Collation.EqualityOf(column) != Collation.EqualityOf(compared) || (needsOrder && compared?.Order is not null) ? []
+        : Collation.EqualityOf(column) is null ? cases
+        : [TextCase.Collated];
 
     private List<KeyCondition> Create(Expression operand, KeyComparison comparison, KeyForm form, ImmutableArray<Expression> values)
     {
@@ -83,6 +89,8 @@ internal sealed class KeyConditions(ScanNode scan)
 
         var (value, cases) = comparison == KeyComparison.Equal ? WithoutCase(operand) : (operand, [TextCase.Kept]);
         var column = Uncast(value);
+        cases = WithCollations(
+            cases, column.Type.Collation, operand.Type.Collation, comparison != KeyComparison.Equal && form != KeyForm.Pattern);
         return PositionOf(column) is { } position && column.Type.Kind is not (TypeKind.Jsonb or TypeKind.Json or TypeKind.Array)
             && !values.Any(item => item.IsVolatile || item.Reads(_own) || item.Contains(node => node is Subquery { Test: not null }))
             ? [.. cases.Select(textCase => new KeyCondition(new(position, textCase), comparison, form, values))] : [];

@@ -96,6 +96,10 @@ internal sealed class Pushdown
 
     private static PlanNode Unprojected(PlanNode node) => node is ProjectNode project ? project.Input : node;
 
+    // A fragment has no collations. That of "C" has the same order as none, but changes some functions.
+    private static bool NeedsCollation(Expression node) =>
+        node.Type.Collation?.Order is not null || (node is Call call && call.Arguments.Any(static one => one.Type.Collation is not null));
+
     // The rows of partial groups never pass the projection, so it must have no effects.
     private PushedWork? Aggregate(AggregateNode node) =>
         node.Aggregates.All(static one => one is { Distinct: false, Order.IsEmpty: true, Call.CanMerge: true })
@@ -134,7 +138,7 @@ internal sealed class Pushdown
     private Dependence Classify(Expression node, int depth)
     {
         if (--_nodesLeft < 0 || depth > ExpressionCodec.DepthMax || node is Subquery || node.OwnVolatility == Volatility.Volatile
-            || node.Type.HasRecords)
+            || node.Type.HasRecords || NeedsCollation(node))
         {
             return Dependence.Query;
         }

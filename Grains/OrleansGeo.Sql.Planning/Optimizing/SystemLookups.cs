@@ -41,6 +41,11 @@ internal static class SystemLookups
 
     private static SystemLookup? Create(SystemScanNode scan, Expression operand, Expression value)
     {
+        if (operand.Type.Collation is { IsDeterministic: false })
+        {
+            return null;
+        }
+
         while (operand is Cast { Type: { HasModifiers: false, Kind: not TypeKind.Name } } cast && AreAlike(cast.Operand.Type, cast.Type))
         {
             operand = cast.Operand;

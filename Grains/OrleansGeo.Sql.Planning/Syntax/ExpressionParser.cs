@@ -133,8 +133,7 @@ internal static class ExpressionParser
                 tokens.Expect("time", "zone");
                 return new CallSyntax("timezone", [ParseAbove(tokens, precedence), left], token.Offset);
             case Precedence.Collate:
-                var collation = tokens.Accept("pg_catalog", ".") ? tokens.TakeLabel() : tokens.TakeName();
-                return new CollateSyntax(left, collation.Text, token.Offset);
+                return new CollateSyntax(left, DefinitionParser.ParseName(tokens), token.Offset);
             case Precedence.Cast:
                 return new CastSyntax(left, TypeParser.Parse(tokens), token.Offset);
             default:

@@ -81,7 +81,7 @@ internal sealed record CaseSyntax(ExpressionSyntax? Operand, ImmutableArray<When
 
 internal sealed record CastSyntax(ExpressionSyntax Operand, TypeSyntax Type, int Offset) : ExpressionSyntax(Offset);
 
-internal sealed record CollateSyntax(ExpressionSyntax Operand, string Collation, int Offset) : ExpressionSyntax(Offset);
+internal sealed record CollateSyntax(ExpressionSyntax Operand, TableSyntax Collation, int Offset) : ExpressionSyntax(Offset);
 
 /// <summary>A call of a function, an aggregate or a window function. Forms such as <c>trim(x FROM y)</c> are calls too.</summary>
 internal sealed record CallSyntax(string Name, ImmutableArray<ExpressionSyntax> Arguments, int Offset) : ExpressionSyntax(Offset)

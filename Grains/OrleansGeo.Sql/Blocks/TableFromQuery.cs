@@ -72,6 +72,11 @@ internal sealed class TableFromQuery(SqlServices sql, PartRequest request, Creat
         }
 
         int?[] modifiers = [element.Length, element.Precision, element.Scale];
-        return new(name, new(TypeNames.Short(type), [.. modifiers.OfType<int>()], type is { Element: not null, IsVector: false }, Offset));
+        return new(name, new(TypeNames.Short(type), [.. modifiers.OfType<int>()], type is { Element: not null, IsVector: false }, Offset))
+        {
+            Collation = type.Collation is not { } collation ? null
+                : collation == Collation.Undecided ? throw UndecidedOrder.Error($"the column \"{name.Text}\"").At(Offset)
+                : new(name with { Text = collation.Schema }, name with { Text = collation.Name }, Offset),
+        };
     }
 }

@@ -45,7 +45,7 @@ internal sealed class KeptPlans
 
         public bool HoldsIn(SystemView view, string database)
         {
-            if (view.Version != _version)
+            if (view.Version != _version || plan?.NamedCollations?.SequenceEqual(DatabaseCollations.In(view, database)) == false)
             {
                 return false;
             }

@@ -43,6 +43,7 @@ internal sealed class PartPlan
         LocksFirst = IsLight && !IsBlindUpdate && Queries is [{ Command: "UPDATE" }]
             && Tables is [{ Spec.Locality: TableLocality.Regional }];
         NamedTables = ReadsDefinitions || !Truncated.IsEmpty || catalog.MissesSequence ? null : catalog.Named;
+        NamedCollations = catalog.NamedCollations;
         HasRegionalTable = Tables.Any(static table => table.Spec.Locality is TableLocality.Regional);
         Parts = Casts is null ? 0 : PlanWeight.PartsOf(Queries);
     }
@@ -67,6 +68,9 @@ internal sealed class PartPlan
 
     /// <summary>The names that the plans have looked up, each with its table or null. Null if they depend on other tables too.</summary>
     public IReadOnlyDictionary<string, TableInfo?>? NamedTables { get; }
+
+    /// <inheritdoc cref="StoreCatalog.NamedCollations"/>
+    public ImmutableArray<CollationSpec>? NamedCollations { get; }
 
     /// <summary>True if one of its tables has a home region.</summary>
     public bool HasRegionalTable { get; }

@@ -25,6 +25,9 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     public bool MissesSequence => _used.Values.SelectMany(static table => InfoOf(table).Spec.Columns)
         .Any(column => column.OwnedSequence is not null && Objects.FindSequence(column.OwnedSequence) is null);
 
+    /// <summary>The collations of the database if a name was looked up among them; otherwise null.</summary>
+    public ImmutableArray<CollationSpec>? NamedCollations { get; private set; }
+
     /// <summary>The definitions at the timestamp of the statements; null if they read the present, or choose their timestamp.</summary>
     public PastDefinitions? Past { get; init; }
 
@@ -62,6 +65,9 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
             .Select(owner => FindTable(owner.Record.Spec.Name)).OfType<SqlTable>();
 
     public bool HasSchema(string name) => DatabaseSchemas.In(view, database).Contains(name);
+
+    public Collation? FindCollation(string schema, string name) =>
+        DatabaseCollations.Find(NamedCollations ??= DatabaseCollations.In(view, database), schema, name);
 
     public SystemTable? FindSystemTable(string schema, string name) => SystemTables.Find(schema, name);
 
@@ -132,18 +138,22 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         .Where(index => !IndexOf(table, index).IsUnique)
         .Select(index => new SqlIndex(index.Name, [.. index.Columns.Select(element => PartOf(table, element))], IsUnique: true));
 
-    private static SqlIndexColumn PartOf(TableInfo table, string element) =>
-        new(table.IndexOf(IndexSpec.ColumnOf(element)), CaseOf(element));
-
-    private static TextCase CaseOf(string element) => element switch
+    private static SqlIndexColumn PartOf(TableInfo table, string element)
     {
+        var position = table.IndexOf(IndexSpec.ColumnOf(element));
+        return new(position, CaseOf(element, RowLayout.Of(table).Types[position].Sql));
+    }
+
+    private static TextCase CaseOf(string element, SqlType type) => element switch
+    {
+        _ when type.Collation is { IsDeterministic: false } => TextCase.Collated,
         _ when IndexSpec.IsLowerCase(element) => TextCase.Lower,
         _ when IndexSpec.IsLower(element) => TextCase.Folded,
         _ => TextCase.Kept,
     };
 
     // Stored times that SQL sees as equal can differ in their nanoseconds. So the columns after a time have no order, and the index is not
-    // unique for SQL. JSON has another order in keys than in SQL.
+    // unique for SQL. JSON has another order in keys than in SQL. So may a text with a collation, but the planner knows that.
     private static SqlIndex IndexOf(TableInfo table, IndexSpec index)
     {
         var columns = ImmutableArray.CreateBuilder<SqlIndexColumn>();
@@ -151,12 +161,13 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         {
             var part = PartOf(table, element);
             var type = RowLayout.Of(table).Types[part.Column];
-            if (type.KeepsOrder)
+            var isUsable = type.Sql.Collation is { } collation ? collation.KeyRefusal is null : type.KeepsOrder;
+            if (isUsable)
             {
                 columns.Add(part);
             }
 
-            if (!type.KeepsOrder || type.HasNanoseconds)
+            if (!isUsable || type.HasNanoseconds)
             {
                 return new(index.Name, columns.ToImmutable(), IsUnique: false);
             }

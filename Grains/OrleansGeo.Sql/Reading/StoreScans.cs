@@ -30,6 +30,8 @@ internal sealed class StoreScans
         };
     }
 
+    private bool HasDerivedKeys => _columns.Any(static column => column.IsDerived);
+
     /// <summary>
     /// Returns the stored form of a value; null if no stored value equals it. A double is compared with a real without a conversion. To
     /// round it would move a bound, or make two keys one.
@@ -60,7 +62,7 @@ internal sealed class StoreScans
     public List<(int? Span, ScanRequest Scan)> All()
     {
         var exact = new List<(int? Span, ScanRequest Scan)>();
-        var isWidened = _columns.Any(static column => column.IsLower);
+        var isWidened = HasDerivedKeys;
         foreach (var (position, span) in _read.Spans.Index())
         {
             if (PrefixOf(_read, RowLayout.Of(_table), span) is { } prefix && !IsTooLong(prefix))
@@ -80,14 +82,19 @@ internal sealed class StoreScans
 
     private static Key KeyOf(ImmutableArray<Datum> values) => TableKeys.Row(long.MaxValue, long.MaxValue, values.AsSpan());
 
-    private ImmutableArray<Datum> Folded(ImmutableArray<Datum> prefix) =>
-        [.. prefix.Select((value, i) =>
-            _columns[i].IsLower && !value.IsNull ? Datum.FromString(_columns[i].KeyOf(SqlValue.Text(value.AsString())).AsText) : value)];
+    private ImmutableArray<Datum> Folded(ImmutableArray<Datum> prefix) => [.. prefix.Select((value, i) => _columns[i] switch
+    {
+        { IsDerived: var isDerived } when !isDerived || value.IsNull => value,
+        { Case: TextCase.Collated, Column: var column } => Datum.FromBytes(TypeOf(column).Sql.Collation!.KeyOf(value.AsString())),
+        var column => Datum.FromString(column.KeyOf(SqlValue.Text(value.AsString())).AsText),
+    })];
 
     private StoredType TypeOf(int column) => RowLayout.Of(_table).Types[column];
 
+    // A sort key can be longer or shorter than its text.
     private bool IsTooLong(ImmutableArray<Datum> values) =>
-        TableKeys.Row(_table.Id, TableKeys.PrimaryIndex, values.AsSpan()).Length > GeoLimits.KeyBytesMax;
+        TableKeys.Row(_table.Id, TableKeys.PrimaryIndex, (HasDerivedKeys ? Folded(values) : values).AsSpan()).Length
+        > GeoLimits.KeyBytesMax;
 
     private ScanRequest ScanOf(IndexSpan span, ImmutableArray<Datum> prefix, ref bool isWidened)
     {

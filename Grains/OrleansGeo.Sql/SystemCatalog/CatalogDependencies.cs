@@ -31,6 +31,10 @@ internal sealed class CatalogDependencies
             .. objects.Indexes.Where(static index => index.Spec.Role == IndexRole.Index)
                 .SelectMany(static index => OnColumns(AddressOf(index), ColumnsOf(index), 'a')),
             .. objects.Constraints.SelectMany(Of),
+            .. objects.Collations.Own.Select(one =>
+                new CatalogDependency(AddressOf(one), new(Schemas, objects.SchemaOids[one.Schema]), 'n')),
+            .. objects.Tables.SelectMany(static table => table.Columns).Where(static one => one.Type.Collation is { IsPredefined: false })
+                .Select(one => new CatalogDependency(AddressOf(one), AddressOf(CatalogCollations.Of(one.Type, objects)!), 'n')),
             .. objects.Defaults.Where(static one => one.Column.Number > 0)
                 .SelectMany(one => OfDefault(new(Defaults, one.Oid), one.Column, objects)),
         ];
@@ -47,6 +51,8 @@ internal sealed class CatalogDependencies
     private static CatalogAddress AddressOf(CatalogRelation relation) => new(Classes, relation.Oid);
 
     private static CatalogAddress AddressOf(CatalogColumn column) => new(Classes, column.Relation.Oid, column.Number);
+
+    private static CatalogAddress AddressOf(CatalogCollation collation) => new(CatalogCollations.TableOid, collation.Oid);
 
     private static IEnumerable<CatalogColumn> ColumnsOf(CatalogIndex index) =>
         index.Elements.Select(IndexSpec.ColumnOf).Distinct(StringComparer.Ordinal).Select(index.Table.ColumnOf);

@@ -72,6 +72,8 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     public bool? IsVisible(long oid) => Objects.RelationsByOid.GetValueOrDefault(oid) is { } relation ? IsOnPath(relation) : null;
 
+    public bool? IsCollationVisible(long oid) => Objects.Collations.IsVisible(oid, Path);
+
     public string? DescribeIndex(long oid, long column, bool isPretty) =>
         Objects.RelationsByOid.GetValueOrDefault(oid) is not CatalogIndex index ? null
         : column == 0 ? InGenerated(DefinitionTexts.Of(index, isPretty, this))

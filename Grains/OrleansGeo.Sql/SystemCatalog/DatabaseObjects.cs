@@ -46,6 +46,8 @@ internal sealed class DatabaseObjects
 
     public CatalogDependencies Dependencies => field ??= new(this);
 
+    public CatalogCollations Collations => field ??= new(_spec?.Collations ?? [], this);
+
     public IReadOnlyList<BuiltInObject> Schemas => field ??= ListSchemas();
 
     public IReadOnlyList<CatalogTable> Tables => _tables.Value;

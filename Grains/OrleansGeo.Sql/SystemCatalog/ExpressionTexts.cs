@@ -46,7 +46,7 @@ internal sealed class ExpressionTexts(IReadOnlyList<CatalogColumn> columns, bool
         {
             ColumnRef column => (Identifiers.Quote(columns[column.Column].Name), Level.Atom),
             Constant constant => (PrintWidened(constant), Level.Atom),
-            Cast cast => (WithCast(cast.Operand, cast.Type), Level.Atom),
+            Cast { ChangesCollation: false } cast => (WithCast(cast.Operand, cast.Type), Level.Atom),
             And all => (string.Join(" AND ", all.Operands.Select(one => Print(one, Level.And))), Level.And),
             Or any => (string.Join(" OR ", any.Operands.Select(one => Print(one, Level.Or))), Level.Or),
             Not { Operand: IsNull test } => ($"{Print(test.Operand, Level.Sum)} IS NOT NULL", Level.Test),

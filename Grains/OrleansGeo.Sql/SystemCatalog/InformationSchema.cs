@@ -96,6 +96,9 @@ internal static class InformationSchema
             .With("numeric_scale", static column => column.Type.IsInteger ? 0 : column.Type.Scale)
             .With("datetime_precision", static column => column.Type.Kind == TypeKind.Date ? 0
                 : column.Type.Kind is >= TypeKind.Time and <= TypeKind.Interval ? column.Type.Precision ?? SecondDigits : null)
+            .WithContext("collation_catalog", static (column, context) => column.Type.Collation is null ? null : context.Database)
+            .WithCatalog("collation_schema", static (column, catalog) => CatalogCollations.Of(column.Type, catalog)?.Schema)
+            .With("collation_name", static column => column.Type.Collation?.Name)
             .WithContext("udt_catalog", static (_, context) => context.Database)
             .With("udt_name", static column => BuiltInObjects.FindType(TypeNames.Oid(column.Type))!.Name)
             .With("dtd_identifier", static column => $"{column.Number}")

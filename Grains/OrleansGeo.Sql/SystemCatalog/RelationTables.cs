@@ -53,7 +53,7 @@ internal static class RelationTables
             .With("atthasdef", static column => column.HasDefault)
             .With("attidentity", static column => column.Identity?.Kind switch { null => "", SequenceKind.Always => "a", _ => "d" })
             .With("attgenerated", static column => column.Rule is null ? "" : "s")
-            .With("attcollation", static column => column.Type.Behavior.CollationOid)
+            .WithCatalog("attcollation", static (column, catalog) => CatalogCollations.OidOf(column.Type, catalog))
             .WithConstant(-1, "attstattarget", "attcacheoff").WithConstant(true, "attislocal")
             .WithOidKey("attrelid", static (objects, oid) => objects.RelationsWith(oid).SelectMany(static one => one.Columns))
             .Of(static catalog => catalog.Objects.Relations.SelectMany(static one => one.Columns));
@@ -82,7 +82,8 @@ internal static class RelationTables
             .With("indisprimary", static index => index.Spec.Role == IndexRole.PrimaryKey)
             .With("indkey", static index => index.Elements
                 .Select(one => IndexSpec.IsLower(one) ? 0 : index.Table.ColumnOf(IndexSpec.ColumnOf(one)).Number))
-            .With("indcollation", static index => index.Keys.Select(static column => (int)column.Type.Behavior.CollationOid))
+            .WithCatalog("indcollation", static (index, catalog) =>
+                index.Keys.Select(column => (int)CatalogCollations.OidOf(column.Type, catalog)))
             .With("indclass", static index => index.Columns.Take(index.Spec.Columns.Length).Select(OperatorClasses.OidOf))
             .With("indoption", static index => index.Keys.Select((_, i) => OptionOf(index.Spec.OrderAt(i))))
             .With("indexprs", static index => DefinitionTexts.OfExpressions(index))

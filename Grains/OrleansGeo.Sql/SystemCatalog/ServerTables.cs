@@ -16,7 +16,7 @@ internal static class ServerTables
 
     public static SystemTable[] Create() =>
     [
-        Types(), Functions(), Databases(), DatabaseSettings(), Roles(), Users(), Collations(), Settings(),
+        Types(), Functions(), Databases(), DatabaseSettings(), Roles(), Users(), CatalogCollations.CreateTable(), Settings(),
         Named("nspname", 2615, "pg_namespace", "oid:oid nspname:name nspowner:oid nspacl:_text")
             .WithCatalog("nspowner", static (schema, catalog) => IsDumpedPublic(schema, catalog) ? DumpCatalog.DatabaseOwnerOid : Role)
             .WithCatalog("nspacl", static (schema, catalog) => IsDumpedPublic(schema, catalog) ? DumpCatalog.PublicPrivileges : null)
@@ -131,14 +131,4 @@ internal static class ServerTables
             .With("boot_val", static setting => setting.WithoutUnit(setting.Default))
             .WithConstant(null, "sourceline")
             .Of(SessionSettings.All.Where(static setting => setting.Name != SessionSettings.RoundTrips));
-
-    private static SystemTable Collations() =>
-        Named("collname", 3456, "pg_collation", """
-            oid:oid collname:name collnamespace collowner:oid collprovider:char collisdeterministic:bool collencoding:int4 collcollate
-            collctype colliculocale collversion:text
-            """)
-            .With("collprovider", static collation => collation.Oid == BuiltInObjects.DefaultCollationOid ? 'd' : 'c')
-            .WithConstant(s_catalog, "collnamespace").WithConstant(Role, "collowner").WithConstant(true, "collisdeterministic")
-            .WithConstant(-1, "collencoding")
-            .Of(BuiltInObjects.Collations);
 }

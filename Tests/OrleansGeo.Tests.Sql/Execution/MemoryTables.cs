@@ -79,7 +79,7 @@ internal sealed class MemoryTables : ISqlCatalog, IRowSource
         var others = new List<SqlValue[]>();
         foreach (var row in _tables[table.Name].Rows)
         {
-            SqlValue[] values = [.. key.Select(column => column.IsLower ? lower([row[column.Column]], new()) : row[column.Column])];
+            SqlValue[] values = [.. key.Select(column => column.IsDerived ? lower([row[column.Column]], new()) : row[column.Column])];
             if (spans.TryGetValue(values, out var index)
                 && (length == key.Length || (IsWithin(types[length], values[length], read.Spans[index].Lower, 1)
                     && IsWithin(types[length], values[length], read.Spans[index].Upper, -1)))

@@ -64,7 +64,7 @@ internal sealed class RandomTable
     public static string Literal(string? text) => text is null ? "NULL" : $"'{text}'";
 
     public string ColumnsOf(SqlIndex index) =>
-        string.Join(", ", index.Columns.Select(part => part.IsLower ? $"lower({Columns[part.Column].Name})" : Columns[part.Column].Name));
+        string.Join(", ", index.Columns.Select(part => part.IsDerived ? $"lower({Columns[part.Column].Name})" : Columns[part.Column].Name));
 
     public IEnumerable<string> CreateIndexes(bool unique) => Definition.Indexes.Where(index => index.IsUnique == unique).Select(index =>
         $"CREATE {(unique ? "UNIQUE " : "")}INDEX {index.Name} ON {Name} ({ColumnsOf(index)}){_included.GetValueOrDefault(index.Name)}");
@@ -106,5 +106,5 @@ internal sealed class RandomTable
         && Columns[part.Column].Type.Compare(Parse(x, part.Column), Parse(y, part.Column)) == 0));
 
     private static string? Fold(string?[] row, SqlIndexColumn part) =>
-        part.IsLower ? row[part.Column]?.ToLowerInvariant() : row[part.Column];
+        part.IsDerived ? row[part.Column]?.ToLowerInvariant() : row[part.Column];
 }

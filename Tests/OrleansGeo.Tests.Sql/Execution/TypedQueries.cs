@@ -111,10 +111,10 @@ internal sealed class TypedQueries(Prng random, RandomSchema schema)
         string Equality(SqlIndexColumn part)
         {
             var (column, value) = (table.Columns[part.Column], RandomTable.Literal(values[part.Column]));
-            var name = part.IsLower ? $"lower({row}.{column.Name})" : $"{row}.{column.Name}";
+            var name = part.IsDerived ? $"lower({row}.{column.Name})" : $"{row}.{column.Name}";
             return values[part.Column] is null ? $"{name} IS NULL"
                 : random.Chance(0.3) ? $"{name} IN ({value}, {Value(column)})"
-                : $"{name} = {(part.IsLower ? $"lower({value})" : value + random.Maybe(0.5, () => $"::{column.Type}"))}";
+                : $"{name} = {(part.IsDerived ? $"lower({value})" : value + random.Maybe(0.5, () => $"::{column.Type}"))}";
         }
     }
 

@@ -16,8 +16,9 @@ internal static class PatternFunctions
             // A char(n) keeps its padding here.
             foreach (var type in new[] { text, SqlType.Char })
             {
-                AddLike(catalog, $"{prefix}~~", [type, text], expected, value => value.AsText);
-                AddLike(catalog, $"{prefix}~~*", [type, text], expected, value => CodePoints.ToLowerWithDottedI(value.AsText));
+                AddLike(catalog, $"{prefix}~~", [type, text], expected, (value, _) => value.AsText);
+                AddLike(catalog, $"{prefix}~~*", [type, text], expected, (value, collation) =>
+                    collation?.ToLower(value.AsText) ?? CodePoints.ToLowerWithDottedI(value.AsText));
                 foreach (var (suffix, flags) in new[] { ("", default), ("*", default(RegexFlags) with { IgnoresCase = true }) })
                 {
                     AddRegex(catalog, $"{prefix}~{suffix}", [type, text], SqlType.Boolean, _ => flags, (call, pattern, _) =>
@@ -25,7 +26,7 @@ internal static class PatternFunctions
                 }
             }
 
-            AddLike(catalog, $"{prefix}~~", [bytea, bytea], expected, Latin1);
+            AddLike(catalog, $"{prefix}~~", [bytea, bytea], expected, (value, _) => Latin1(value));
         }
 
         catalog.Add("like_escape", text, text, text, (a, b) => SqlValue.Text(LikePattern.WithBackslash(a.AsText, b.AsText)));
@@ -48,9 +49,13 @@ internal static class PatternFunctions
     }
 
     private static void AddLike(
-        FunctionCatalog catalog, string symbol, ImmutableArray<SqlType> parameters, bool expected, Func<SqlValue, string> read) =>
+        FunctionCatalog catalog, string symbol, ImmutableArray<SqlType> parameters, bool expected,
+        Func<SqlValue, Collation?, string> read) =>
         catalog.Add(symbol, parameters, SqlType.Boolean, call =>
-            SqlValue.Boolean(LikePattern.Matches(read(call[0]), read(call[1]), call.Context) == expected));
+        {
+            var collation = call.TypeOf(0).Collation;
+            return SqlValue.Boolean(LikePattern.Matches(read(call[0], collation), read(call[1], collation), call.Context) == expected);
+        });
 
     /// <summary>Adds a function whose second argument is a pattern. Each call in a statement keeps the patterns that it compiled.</summary>
     private static void AddRegex(
@@ -69,12 +74,20 @@ internal static class PatternFunctions
                         cache.Clear();
                     }
 
-                    cache[key] = pattern = new(key.Text, key.Flags);
+                    cache[key] = pattern = call.TypeOf(0).Collation is null || !DependsOnCollation(key.Text, key.Flags)
+                        ? new(key.Text, key.Flags)
+                        : throw SqlException.Unsupported(
+                            "a regular expression with classes of characters or without case, on a value without COLLATE \"default\",");
                 }
 
                 return body(call, pattern, key.Flags);
             };
         }));
+
+    // Options at the start of a pattern can turn case off. The letters are those of classes and of the borders of words.
+    private static bool DependsOnCollation(string pattern, RegexFlags flags) => flags.IgnoresCase
+        || pattern.Contains("[:", StringComparison.Ordinal) || pattern is ['(', '?', >= 'a' and <= 'z', ..] or ['*', ..]
+        || "dDsSwWmMyY".Any(letter => pattern.Contains($"\\{letter}", StringComparison.Ordinal));
 
     private static string Latin1(SqlValue value) => Encoding.Latin1.GetString(value.AsBytes);
 

@@ -6,7 +6,7 @@ namespace OrleansGeo.Protocol;
 /// <param name="Record">The table or sequence whose record declares this.</param>
 internal sealed record Dependency(ObjectId Dependent, ObjectId On, TableInfo Record)
 {
-    /// <summary>The position in <see cref="Record"/> of the column that owns the dependent, or whose default that is.</summary>
+    /// <summary>The position in <see cref="Record"/> of the column that is the dependent, owns it, or has it as its default.</summary>
     public int Position => Record.ColumnIds.IndexOf(On.Kind == ObjectKind.Column ? On.Column : Dependent.Column);
 
     /// <summary>The column at <see cref="Position"/>.</summary>
@@ -23,6 +23,7 @@ internal sealed record Dependency(ObjectId Dependent, ObjectId On, TableInfo Rec
         ObjectKind.Table => $"table {Record.Spec.Name}",
         ObjectKind.ForeignKey => $"constraint {Dependent.Name} on table {Record.Spec.Name}",
         ObjectKind.Default => $"the default of column {Column.Name} of table {Record.Spec.Name}",
+        ObjectKind.Column => $"column {Column.Name} of table {Record.Spec.Name}",
         _ => $"sequence {Record.Spec.Name}",
     };
 
@@ -52,6 +53,11 @@ internal sealed record Dependency(ObjectId Dependent, ObjectId On, TableInfo Rec
             if (column.UsedSequence is { } used)
             {
                 yield return new(id with { Kind = ObjectKind.Default }, ObjectId.OfSequence(used), record);
+            }
+
+            if (DatabaseCollations.Of(column) is { } collation)
+            {
+                yield return new(id, ObjectId.OfCollation(collation), record);
             }
 
             if (column.OwnedSequence is { } owned)

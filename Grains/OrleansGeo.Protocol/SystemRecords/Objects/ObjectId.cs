@@ -19,6 +19,7 @@ internal enum ObjectKind
 
     /// <summary>A secondary index, or that of the primary key.</summary>
     Index,
+    Collation,
 }
 
 /// <summary>Identifies an object within its database.</summary>
@@ -32,6 +33,9 @@ internal readonly record struct ObjectId(ObjectKind Kind, long Id = 0, int Colum
     public static ObjectId Of(TableInfo relation) => SequenceObjects.Is(relation.Spec) ? OfSequence(relation.Id) : OfTable(relation.Id);
 
     public static ObjectId OfSchema(string name) => new(ObjectKind.Schema, Name: name);
+
+    public static ObjectId OfCollation(CollationSpec collation) =>
+        new(ObjectKind.Collation, Name: QualifiedNames.Join(collation.Schema, collation.Name));
 
     public static ObjectId OfTable(long id) => new(ObjectKind.Table, id);
 

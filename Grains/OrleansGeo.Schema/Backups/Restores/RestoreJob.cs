@@ -187,7 +187,8 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
         });
         ImmutableArray<KeyWrite> writes =
         [
-            CatalogChanges.Touch(DatabaseSchemas.With(database, schemas)),
+            CatalogChanges.Touch(
+                DatabaseCollations.WithThoseOf(DatabaseSchemas.With(database, schemas), tables.Select(static table => table.Info.Spec))),
             .. tables.Select(Remove),
             .. named.Select(static table => new KeyWrite(
                 WriteKind.Put, SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(table), Precondition.Absent)),

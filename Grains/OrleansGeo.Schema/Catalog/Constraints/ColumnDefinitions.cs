@@ -32,7 +32,7 @@ internal static class ColumnDefinitions
                 column, $"{type.Sql} is stored as {ColumnType.NameOf(type.Storage)}, but the column {column.Name} has another type");
         }
 
-        normal = column with { SqlType = type.IsDeclared ? type.Sql.ToString() : null };
+        normal = column with { SqlType = type.IsDeclared ? type.Sql.Declaration : null };
         return (column.Default is { IsNull: false }, column.DefaultFunction is not null, column.Sequence is not null) switch
         {
             (false, false, false) => null,

@@ -14,7 +14,8 @@ internal static class ConstraintRules
     public static GeoError? Check(TableSpec table, out TableSpec normal)
     {
         normal = table;
-        if ((CheckLimits(table) ?? CheckNames(table) ?? CheckKeys(table) ?? CheckRegionColumn(table)) is { } invalid)
+        if ((CheckLimits(table) ?? CheckNames(table) ?? CheckKeys(table) ?? CheckRegionColumn(table) ?? CollationLimits.Check(table))
+            is { } invalid)
         {
             return invalid;
         }

@@ -17,6 +17,11 @@ internal static class NewerValues
                 return $"the column {column.Name} has the type json";
             }
 
+            if (column.HasCollation)
+            {
+                return $"the column {column.Name} has a collation";
+            }
+
             if (column is not { SequenceLimits: null, OwnedSequence: null, SequenceName: null }
                 || SequenceObjects.NameIn(column) is not null)
             {
@@ -42,7 +47,7 @@ internal static class NewerValues
         var checks = table.Checks.Select(check => (Spec: check, CompiledCheck.Bind(check, table).Bound)).ToList();
         if (checks.Find(static check => IsNewer(check.Bound)).Spec is { } found)
         {
-            return $"the check {found.Name} uses the type json, or a newer function";
+            return $"the check {found.Name} uses the type json, a collation, or a newer function";
         }
 
         if (checks.Find(static check => !ReleasedTimeForms.Suffice(check.Spec.Expression, check.Bound)).Spec is { } timed)
@@ -59,7 +64,7 @@ internal static class NewerValues
         rule.Cases.SelectMany(static one => one.When).SelectMany(static test => test.Among);
 
     private static bool IsNewer(Expression root) => root.Contains(static node =>
-        (node.Type.Element ?? node.Type).Kind is TypeKind.Json or TypeKind.Record
+        (node.Type.Element ?? node.Type).Kind is TypeKind.Json or TypeKind.Record || node.Type.Collation is not null
         || (node is Call call && call.Function.Traits.HasFlag(FunctionTraits.SinceThird)));
 
     // Older nodes read JSON in any form.

@@ -42,7 +42,8 @@ internal static class TypeChanges
     {
         var (from, to) = (RowLayout.Of(table).Types[position], RowLayout.Of(changed).Types[position]);
         return !to.Holds(from) || RevealsForms(from, to)
-            || (!to.Sql.SharesBehaviorWith(from.Sql) && ConstraintRules.FindUse(table, table.Spec.Columns[position].Name) is not null);
+            || ((!to.Sql.SharesBehaviorWith(from.Sql) || to.Sql.Collation != from.Sql.Collation)
+                && ConstraintRules.FindUse(table, table.Spec.Columns[position].Name) is not null);
     }
 
     /// <summary>
@@ -56,7 +57,7 @@ internal static class TypeChanges
     private static GeoError? CheckConversion(TableInfo table, ColumnSpec column, StoredType from, StoredType to) =>
         !Conversions.Exists(from.Sql, to.Sql, CastContext.Assignment) ? DefinitionErrors.Of(
             SqlStates.DatatypeMismatch, "not-wider", $"the column {column.Name} cannot be cast automatically to the type {to.Sql}", Field)
-        : to.Storage == from.Storage ? null
+        : to.Storage == from.Storage ? CollationLimits.CheckChange(table.Spec, column.Name, from.Sql, to.Sql)
         : DatumWidening.Widens(from.Storage, to.Storage) ? ColumnRules.CheckStorageChange(table, column.Name)
         : DefinitionErrors.Unsupported(
             "not-wider",

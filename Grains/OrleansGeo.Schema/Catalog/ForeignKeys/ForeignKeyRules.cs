@@ -114,7 +114,8 @@ internal static class ForeignKeyRules
         {
             if (ReferencedKey.CheckTypes(from, to) is { } state)
             {
-                return (state, $"{from.Name} ({RowLayout.TypeOf(from).Sql}) cannot refer to {to.Name} ({RowLayout.TypeOf(to).Sql})");
+                return (state, ReferencedKey.HasLooseEquality(from, to) ? "a nondeterministic collation is not supported in it"
+                    : $"{from.Name} ({RowLayout.TypeOf(from).Sql}) cannot refer to {to.Name} ({RowLayout.TypeOf(to).Sql})");
             }
         }
 

@@ -81,7 +81,7 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
     private Expression PartOf(ImmutableArray<Expression> row, SqlIndexColumn part) => part.KeyOf(row[part.Column], target.Scope.Resolver);
 
     private Expression AsWritten(ImmutableArray<Expression> row, SqlIndexColumn part) =>
-        part.IsLower ? target.Scope.Resolver.Function("lower", row[part.Column]) : row[part.Column];
+        part.Case is TextCase.Lower or TextCase.Folded ? target.Scope.Resolver.Function("lower", row[part.Column]) : row[part.Column];
 
     // Of the keys with the same columns, one that folds letters finds all their conflicts. So a clause that names some gets only one.
     private IEnumerable<SqlIndex> FindKeys(ConflictSyntax syntax)

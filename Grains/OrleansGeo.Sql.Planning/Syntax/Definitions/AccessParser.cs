@@ -51,7 +51,7 @@ internal static class AccessParser
         var kind = tokens.Current.Word;
         var name = kind is "sequence" or "index" && tokens.Peek(1).Is("if") && tokens.Peek(2).Is("exists") ? 3 : 1;
         var after = name + (tokens.Peek(name + 1).Is(".") ? 3 : 1);
-        if (kind is not ("schema" or "database" or "sequence" or "index") || !tokens.Peek(after).Is("owner"))
+        if (kind is not ("schema" or "database" or "sequence" or "index" or "collation") || !tokens.Peek(after).Is("owner"))
             return null;
 
         tokens.Take();
@@ -60,6 +60,7 @@ internal static class AccessParser
         {
             "schema" => statement with { Schemas = [tokens.TakeName()] },
             "database" => statement with { Databases = [tokens.TakeName()] },
+            "collation" => statement with { Collation = DefinitionParser.ParseName(tokens) },
             "index" => statement with { Relations = [DefinitionParser.ParseName(tokens)], Kind = AccessKind.Index },
             _ => statement with { Relations = [DefinitionParser.ParseName(tokens)], Kind = AccessKind.Sequence },
         };

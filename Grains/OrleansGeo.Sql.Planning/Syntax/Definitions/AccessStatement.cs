@@ -29,6 +29,8 @@ internal sealed record AccessStatement(string Command) : DefinitionStatement(Com
     public ImmutableArray<Identifier> Schemas { get; init; } = [];
 
     public ImmutableArray<Identifier> Databases { get; init; } = [];
+
+    public TableSyntax? Collation { get; init; }
 }
 
 /// <summary>CREATE, DROP or COMMENT ON of extensions that every database has.</summary>

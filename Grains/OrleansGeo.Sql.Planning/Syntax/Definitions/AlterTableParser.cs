@@ -120,7 +120,7 @@ internal static class AlterTableParser
             return option;
         if (tokens.Accept("type") || tokens.Accept("set", "data", "type"))
         {
-            var (type, collation) = (TypeParser.Parse(tokens), ColumnParser.TryParseCollation(tokens));
+            var (type, collation) = (TypeParser.Parse(tokens), CollationParser.TryParseClause(tokens));
             return new TableAction.SetType(column, type, collation, tokens.Accept("using") ? ExpressionParser.Parse(tokens) : null);
         }
         if (tokens.At("restart") || tokens.At("set", "generated"))

@@ -26,14 +26,6 @@ internal static class ColumnParser
         }
     }
 
-    public static Identifier? TryParseCollation(TokenCursor tokens)
-    {
-        if (!tokens.Accept("collate"))
-            return null;
-        tokens.Accept("pg_catalog", ".");
-        return tokens.TakeName();
-    }
-
     /// <summary>Parses ALWAYS or BY DEFAULT, and tells whether it was ALWAYS.</summary>
     public static bool ParseAlways(TokenCursor tokens)
     {
@@ -88,7 +80,7 @@ internal static class ColumnParser
         }
         if (tokens.Accept("not", "visible"))
             return column with { IsHidden = true };
-        if (TryParseCollation(tokens) is { } collation)
+        if (CollationParser.TryParseClause(tokens) is { } collation)
             return column.Collation is null ? column with { Collation = collation } : throw Conflict("multiple COLLATE clauses");
         if (tokens.Current.Word is not ("default" or "generated" or "as"))
             return null;

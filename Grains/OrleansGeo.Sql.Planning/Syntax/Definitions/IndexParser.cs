@@ -76,15 +76,14 @@ internal static class IndexParser
         return index;
     }
 
-    // An index has the order of "C", so its collation and operator class change nothing.
+    // An index has the order of "C", so an operator class for patterns changes nothing.
     private static IndexColumnSyntax ParseColumn(TokenCursor tokens)
     {
         var offset = tokens.Offset;
         var isExpression = tokens.At("(") || tokens.Peek(1).Is("(") || tokens.Peek(1).Is(".");
         var column = !isExpression ? new(tokens.TakeName()) : ColumnOf(ExpressionParser.ParseSigned(tokens))
             ?? throw SqlException.Unsupported("an index on an expression other than lower(column)", offset);
-        if (ColumnParser.TryParseCollation(tokens) is { Text: not ("default" or "C" or "POSIX" or "C.utf8") } collation)
-            throw SqlException.Unsupported($"the collation \"{collation.Text}\"", collation.Offset);
+        column = column with { Collation = CollationParser.TryParseClause(tokens) };
         if (Keywords.IsName(tokens.Current) && !tokens.At("nulls")
             && tokens.TakeName() is { Text: not ("text_pattern_ops" or "varchar_pattern_ops" or "bpchar_pattern_ops") } other)
             throw SqlException.Unsupported($"the operator class {other.Text}", other.Offset);

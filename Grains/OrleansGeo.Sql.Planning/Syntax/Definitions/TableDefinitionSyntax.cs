@@ -15,7 +15,7 @@ internal sealed record ColumnDefinition(Identifier Name, TypeSyntax Type)
     /// <summary>The expression of a generated column.</summary>
     public ExpressionSyntax? Computed { get; init; }
 
-    public Identifier? Collation { get; init; }
+    public TableSyntax? Collation { get; init; }
 
     /// <summary>CockroachDB's NOT VISIBLE.</summary>
     public bool IsHidden { get; init; }
@@ -81,7 +81,7 @@ internal enum IndexForm
 }
 
 internal readonly record struct IndexColumnSyntax(
-    Identifier Name, bool IsLower = false, bool IsDescending = false, bool HasNullsFirst = false);
+    Identifier Name, bool IsLower = false, bool IsDescending = false, bool HasNullsFirst = false, TableSyntax? Collation = null);
 
 internal sealed record IndexSyntax(Identifier? Name, IndexForm Form, ImmutableArray<IndexColumnSyntax> Columns, int Offset)
     : ConstraintSyntax(Name, Offset)
@@ -148,7 +148,7 @@ internal abstract record TableAction
 
     public sealed record SetHidden(Identifier Column, bool IsHidden) : TableAction;
 
-    public sealed record SetType(Identifier Column, TypeSyntax Type, Identifier? Collation, ExpressionSyntax? Using) : TableAction;
+    public sealed record SetType(Identifier Column, TypeSyntax Type, TableSyntax? Collation, ExpressionSyntax? Using) : TableAction;
 
     public sealed record AlterPrimaryKey(IndexSyntax Key) : TableAction;
 

@@ -23,10 +23,10 @@ internal static class ColumnSpecs
         }
 
         var serial = SerialType(definition.Type);
-        var type = TypeOf(serial is null ? definition.Type : definition.Type with { Name = serial }, definition.Collation);
+        var type = TypeOf(serial is null ? definition.Type : definition.Type with { Name = serial }, definition.Collation, table.Catalog);
         var column = new ColumnSpec(name, type.Storage, definition.IsNullable ?? true)
         {
-            SqlType = type.Sql.ToString(),
+            SqlType = type.Sql.Declaration,
             Hidden = definition.IsHidden,
         };
         if (serial is null && definition.Identity is null)
@@ -60,18 +60,16 @@ internal static class ColumnSpecs
         }
     }
 
-    public static StoredType TypeOf(TypeSyntax syntax, Identifier? collation)
+    public static StoredType TypeOf(TypeSyntax syntax, TableSyntax? collation, DefinitionCatalog catalog)
     {
         var type = At(syntax.Offset, () => RegionColumns.IsRegionType(syntax)
             ? throw SqlException.Unsupported("crdb_internal_region, other than for the region column of a new table,")
             : StoredType.Declared(SchemaExpressions.TypeOf(syntax)));
         var element = type.Sql.Element ?? type.Sql;
         return element is { Kind: TypeKind.Char, Length: null } ? throw SqlException.Unsupported("bpchar without a length", syntax.Offset)
-            : collation is not { } name ? type
-            : !element.IsString
-                ? throw new SqlException(SqlStates.DatatypeMismatch, $"collations are not supported by type {element.Name}", name.Offset)
-            : name.Text is "default" or "C.utf8" ? type
-            : throw SqlException.Unsupported($"the collation \"{name.Text}\" of a column", name.Offset);
+            : collation is null ? type
+            : At(
+                collation.Offset, () => type with { Sql = CollationRules.Declare(type.Sql, CollationResolution.Find(collation, catalog)) });
     }
 
     /// <summary>Returns a column with another default, or with none. A constant is stored as its value, and all else as text.</summary>

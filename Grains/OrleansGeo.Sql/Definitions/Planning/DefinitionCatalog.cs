@@ -1,4 +1,5 @@
 using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -10,7 +11,7 @@ namespace OrleansGeo.Sql;
 /// </summary>
 /// <param name="database">The database.</param>
 /// <param name="view">The snapshot. Only the tables that a statement names are read from it.</param>
-internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view)
+internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) : ICollationCatalog
 {
     private readonly Dictionary<string, TableInfo> _read = new(StringComparer.Ordinal);
 
@@ -29,6 +30,10 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view)
 
     public static SqlException Exists(Identifier name) =>
         new(SqlStates.DuplicateTable, $"relation \"{name.Text}\" already exists", name.Offset);
+
+    public bool HasSchema(string name) => Database.Schemas.Contains(name);
+
+    public Collation? FindCollation(string schema, string name) => DatabaseCollations.Find(Database.Collations, schema, name);
 
     /// <summary>Returns the error for a schema that cannot have tables of users; otherwise null.</summary>
     public SqlException? CheckSchema(Identifier? schema) => schema switch

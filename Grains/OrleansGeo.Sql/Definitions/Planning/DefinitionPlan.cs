@@ -132,8 +132,9 @@ internal abstract record DefinitionStep
     {
         public override object Request => Change;
 
-        public override AuditName Audited =>
-            new(Change.KeepsTables ? "setComment" : Change.Exists ? "createSchema" : "dropSchema", $"{Database}/{Change.Name}");
+        public override AuditName Audited => Change.Collation is { } collation
+            ? new(Change.Exists ? "createCollation" : "dropCollation", $"{Database}/{QualifiedNames.Join(Change.Name, collation.Name)}")
+            : new(Change.KeepsTables ? "setComment" : Change.Exists ? "createSchema" : "dropSchema", $"{Database}/{Change.Name}");
     }
 
     public sealed record OnDatabase(StoreRequest<DatabaseInfo> Call) : DefinitionStep

@@ -51,6 +51,9 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             case SchemaStatement ofSchema:
                 new SchemaPlanner(catalog, context, plan).Add(ofSchema);
                 break;
+            case CollationStatement ofCollation:
+                new CollationPlanner(catalog, context, plan).Add(ofCollation);
+                break;
             case SequenceStatement ofSequence:
                 new SequencePlanner(catalog, context, plan).Add(ofSequence);
                 break;

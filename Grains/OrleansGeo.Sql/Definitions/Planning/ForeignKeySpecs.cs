@@ -27,6 +27,11 @@ internal static class ForeignKeySpecs
 
         foreach (var (from, to) in columns.Zip(referenced))
         {
+            if (ReferencedKey.HasLooseEquality(from, to))
+            {
+                throw SqlException.Unsupported("a foreign key on a column with a nondeterministic collation", syntax.Offset);
+            }
+
             if (ReferencedKey.CheckTypes(from, to) is { } state)
             {
                 throw new SqlException(

@@ -39,6 +39,9 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
 
     private IEnumerable<Dependency> MembersOf(Identifier schema) => catalog.Objects.DependentsOf(ObjectId.OfSchema(schema.Text));
 
+    private IEnumerable<CollationSpec> CollationsOf(Identifier schema) =>
+        catalog.Database.Collations.Where(one => one.Schema == schema.Text);
+
     private void Create(CreateSchemaStatement create)
     {
         var user = catalog.Connection?.User ?? EvaluationContext.DefaultUser;
@@ -68,6 +71,11 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
         }
 
         CheckName(name);
+        if (CollationsOf(schema).Any())
+        {
+            throw SqlException.Unsupported("a new name for a schema that has collations", schema.Offset);
+        }
+
         Change(name, exists: true, catalog.Database.SchemaComments.GetValueOrDefault(schema.Text));
         foreach (var table in MembersOf(schema).Select(static one => one.Record))
         {
@@ -104,9 +112,19 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
             }
         }
 
+        DropCollations(names, drop.Cascades);
         new DefinitionPlanner(catalog, context, plan).DropTables(new([.. tables], IfExists: false, Cascades: true));
         new SequencePlanner(catalog, context, plan).Drop(sequences, cascades: true);
         names.ForEach(name => Change(name, exists: false));
+    }
+
+    private void DropCollations(List<Identifier> schemas, bool cascades)
+    {
+        var collations = schemas.SelectMany(CollationsOf).ToList();
+        plan.Notices.AddRange(collations.Select(one => cascades ? $"drop cascades to collation {one.Name}" : throw new SqlException(
+            SqlStates.DependentObjects,
+            $"cannot drop schema {one.Schema} because collation {one.Name} depends on it; use CASCADE to drop that too", plan.Offset)));
+        new CollationPlanner(catalog, context, plan).Drop(collations, cascades, schemas.ConvertAll(static one => one.Text));
     }
 
     private void Change(Identifier name, bool exists, string? comment = null) => plan.Add(catalog.Version >= ClusterVersion.Third

@@ -188,12 +188,21 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
     {
         var column = ColumnOf(element.Name);
         var (type, offset) = (RowLayout.TypeOf(column).Sql, element.Name.Offset);
+        if (element.Collation is { } name && !Fits(type, CollationRules.Declare(type, CollationResolution.Find(name, catalog))))
+        {
+            throw SqlException.Unsupported("an index with another collation of ICU than its column has", name.Offset);
+        }
+
         return element.IsLower && !type.IsString
                 ? throw new SqlException(SqlStates.UndefinedFunction, $"function lower({type.Name}) does not exist", offset)
             : type.Kind is TypeKind.Interval or TypeKind.Array
                 ? throw SqlException.Unsupported($"a key or index on the type {type.Name}", offset)
             : element.IsLower ? LowerOf(column.Name, form) : IndexSpec.ElementOf(column.Name);
     }
+
+    // Entries have the order of "C" whenever the collation of their column is deterministic.
+    private static bool Fits(SqlType column, SqlType indexed) =>
+        indexed.Collation == column.Collation || (indexed.Collation?.Order is null && Collation.EqualityOf(column.Collation) is null);
 
     // Folded texts find the same rows. Only a unique index on them would refuse more than lower makes equal.
     private string LowerOf(string column, IndexForm form) =>

@@ -11,7 +11,7 @@ namespace OrleansGeo.Sql;
 internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
 {
     private readonly ColumnSpec _column = steps.Table.ColumnOf(set.Column);
-    private readonly StoredType _to = ColumnSpecs.TypeOf(set.Type, set.Collation);
+    private readonly StoredType _to = ColumnSpecs.TypeOf(set.Type, set.Collation, steps.Table.Catalog);
 
     private StoredType From => field ??= RowLayout.TypeOf(_column);
 
@@ -75,14 +75,16 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
     // Keys and index entries have the encoding of their type.
     private bool KeepsStoredValues() => (set.Using is not { } conversion || IsPlain(conversion))
         && Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment)
+        && (Collation.HaveSameKeys(From.Sql.Collation, _to.Sql.Collation) || !steps.IsIndexed(_column.Name))
         && (From.Storage == _to.Storage || (DatumWidening.Widens(From.Storage, _to.Storage)
             && !steps.Table.Spec.PrimaryKey.Contains(_column.Name) && !steps.IsIndexed(_column.Name) && !DecidesRegion
             && !steps.Table.Spec.ForeignKeys.Any(key => key.Columns.Contains(_column.Name)) && _column.Sequence is null));
 
     // A cast cuts a text that is too long, where an assignment refuses it.
     private bool IsPlain(ExpressionSyntax conversion) => conversion is CastSyntax cast
-        ? IsColumn(cast.Operand) && SchemaExpressions.TypeOf(cast.Type) is var type && type.WithoutModifiers == _to.Sql.WithoutModifiers
-            && (cast.Type.Modifiers.IsEmpty || (type == _to.Sql && !(steps.CanRewrite && MayRound && (type.Element ?? type).IsString)))
+        ? IsColumn(cast.Operand) && SchemaExpressions.TypeOf(cast.Type) is var type && type.Plain == _to.Sql.Plain
+            && (cast.Type.Modifiers.IsEmpty
+                || (type == _to.Sql.WithCollation(null) && !(steps.CanRewrite && MayRound && (type.Element ?? type).IsString)))
         : IsColumn(conversion);
 
     private bool IsColumn(ExpressionSyntax value) =>
@@ -92,7 +94,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
     {
         var name = _column.Name;
         steps.FreeColumn(name);
-        var call = new SetSqlType(steps.Table.Name, name, _to.Sql.ToString());
+        var call = new SetSqlType(steps.Table.Name, name, _to.Sql.Declaration);
         steps.Plan.Add(steps.StepOf(call, now => now.Spec.Columns.Any(one => one.Name == name && one.SqlType == call.SqlType)));
         steps.Plan.MayRound |= MayRound && steps.CanRewrite;
         if (From.Storage != _to.Storage)
@@ -144,5 +146,6 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
             : _column.Default is { } value ? From.Convert(_to, value, steps.Table.Context) : null;
     }
 
-    private ColumnSpec Converted(Datum? constant) => _column with { Type = _to.Storage, SqlType = _to.Sql.ToString(), Default = constant };
+    private ColumnSpec Converted(Datum? constant) =>
+        _column with { Type = _to.Storage, SqlType = _to.Sql.Declaration, Default = constant };
 }

@@ -118,7 +118,7 @@ internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest req
         found => [Of(found.Name), Of(TablePrinter.Print(catalog.InfoOf(found.Name), catalog.Path.Listed is [QualifiedNames.Public, ..]))]);
 
     private DefinitionCatalog CatalogOf(DatabaseSpec spec, SystemView view) =>
-        new(spec with { Schemas = DatabaseSchemas.In(view, spec.Name) }, view) { Connection = request.Connection };
+        new(DatabaseSchemas.As(spec, view.Databases.GetValueOrDefault(spec.Name)?.Spec), view) { Connection = request.Connection };
 
     private async Task<SystemView> CurrentViewAsync(string database)
     {
@@ -141,7 +141,7 @@ internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest req
         }
 
         var done = new SqlResult([], []) { Warnings = [AccessStatement.Warning] };
-        return statement is { Relations.IsEmpty: true, Schemas.IsEmpty: true } ? done
+        return statement is { Relations.IsEmpty: true, Schemas.IsEmpty: true, Collation: null } ? done
             : await CheckAsync(catalog => ObjectChecks.Check(catalog, statement), done);
     }
 

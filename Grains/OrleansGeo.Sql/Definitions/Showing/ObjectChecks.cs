@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -25,6 +26,11 @@ internal static class ObjectChecks
         foreach (var schema in statement.Schemas)
         {
             Check(catalog, schema);
+        }
+
+        if (statement.Collation is { } collation)
+        {
+            CollationResolution.Find(collation, catalog);
         }
 
         foreach (var name in statement.Relations)

@@ -60,7 +60,7 @@ internal static class TablePrinter
     {
         var type = RowLayout.TypeOf(column).Sql;
         var isSerial = column.Sequence == new ColumnSequence(SequenceKind.Serial);
-        var name = !isSerial ? $"{type}"
+        var name = !isSerial ? type.Collation is { } collation ? $"{type} COLLATE {collation.QuotedName}" : $"{type}"
             : type.Kind switch { TypeKind.SmallInt => "smallserial", TypeKind.Integer => "serial", _ => "bigserial" };
         var source = column switch
         {

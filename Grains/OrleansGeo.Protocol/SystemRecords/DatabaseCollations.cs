@@ -1,0 +1,37 @@
+using OrleansGeo.Expressions;
+
+namespace OrleansGeo.Protocol;
+
+/// <summary>
+/// The collations of CREATE COLLATION, which are a list in the record of their database. A column has a copy of its collation in its type,
+/// so rows never depend on that list. Pure. See docs/adr/0067.
+/// </summary>
+internal static class DatabaseCollations
+{
+    /// <summary>Every change of a table writes all of them again.</summary>
+    public const int CountMax = 200;
+
+    public static CollationSpec SpecOf(Collation collation) =>
+        new(collation.Schema, collation.Name, collation.Locale!, collation.IsDeterministic);
+
+    public static Collation CollationOf(CollationSpec spec) => Collation.OfIcu(spec.Schema, spec.Name, spec.Locale, spec.IsDeterministic);
+
+    /// <summary>Returns the collations of a database; none if the view does not have it.</summary>
+    public static ImmutableArray<CollationSpec> In(SystemView view, string database) =>
+        view.Databases.GetValueOrDefault(database)?.Spec.Collations ?? [];
+
+    public static Collation? Find(ImmutableArray<CollationSpec> collations, string schema, string name) =>
+        collations.FirstOrDefault(one => (one.Schema, one.Name) == (schema, name)) is { } found ? CollationOf(found) : null;
+
+    /// <summary>Returns the collation of a column, unless it is predefined.</summary>
+    public static CollationSpec? Of(ColumnSpec column) =>
+        column.HasCollation && RowLayout.TypeOf(column).Sql.Collation is { IsPredefined: false } collation ? SpecOf(collation) : null;
+
+    /// <summary>Returns a database with those collations of some tables whose names it lacks, and with their schemas.</summary>
+    public static DatabaseRecord WithThoseOf(DatabaseRecord database, IEnumerable<TableSpec> tables)
+    {
+        var used = tables.SelectMany(static table => table.Columns).Select(Of).OfType<CollationSpec>();
+        ImmutableArray<CollationSpec> all = [.. database.Spec.Collations.UnionBy(used, static one => (one.Schema, one.Name))];
+        return DatabaseSchemas.With(database with { Spec = database.Spec with { Collations = all } }, all.Select(static one => one.Schema));
+    }
+}

@@ -1,0 +1,91 @@
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Plans CREATE COLLATION and DROP COLLATION.</summary>
+internal sealed class CollationPlanner(DefinitionCatalog catalog, EvaluationContext context, DefinitionPlan plan)
+{
+    public void Add(CollationStatement statement)
+    {
+        if (statement is CreateCollationStatement create)
+        {
+            Create(create);
+            return;
+        }
+
+        var drop = (DropCollationStatement)statement;
+        Drop([.. drop.Names.Select(name => FindOwn(name, drop.IfExists)).OfType<CollationSpec>().Distinct()], drop.Cascades, []);
+    }
+
+    /// <summary>Drops collations, and with CASCADE the columns that have them.</summary>
+    /// <param name="collations">The collations.</param>
+    /// <param name="cascades">Whether the statement has CASCADE.</param>
+    /// <param name="droppedSchemas">The schemas whose tables the statement drops anyway.</param>
+    public void Drop(List<CollationSpec> collations, bool cascades, List<string> droppedSchemas)
+    {
+        var uses = collations.SelectMany(one => catalog.Objects.DependentsOf(ObjectId.OfCollation(one)).Select(use => (one.Name, use)))
+            .Where(one => !droppedSchemas.Contains(QualifiedNames.SchemaOf(one.use.Record.Spec.Name))).ToList();
+        uses.ForEach(one => plan.Cascade(one.use, $"collation {one.Name}", cascades, plan.Offset));
+        foreach (var table in uses.GroupBy(static one => one.use.Record.Spec.Name, static one => one.use.Column.Name))
+        {
+            new AlterTablePlanner(new(new(catalog, catalog.InfoOf(table.Key).Spec, context), plan))
+                .Add([.. table.Select(column => new TableAction.DropColumn(false, new(column, IsQuoted: true, plan.Offset), true))]);
+        }
+
+        collations.ForEach(one => Change(one, exists: false));
+    }
+
+    private static CollationSpec SpecOf(string schema, string name, CollationOptions options)
+    {
+        if (options.Version is not (null or IcuOrder.Version))
+        {
+            throw SqlException.Unsupported($"another version of a collation than {IcuOrder.Version}", options.Offset);
+        }
+
+        var collation = Collation.OfIcu(schema, name, options.Locale, options.IsDeterministic);
+        return IcuOrder.LoadFailure is { } why ? throw new SqlException(SqlStates.WrongObjectState, why)
+            : DatabaseCollations.SpecOf(collation);
+    }
+
+    private void Create(CreateCollationStatement create)
+    {
+        var (schema, name) = (QualifiedNames.SchemaOf(catalog.NewNameOf(create.Name)), create.Name.Name);
+        var spec = create.Options is { } options ? SpecOf(schema, name.Text, options)
+            : DatabaseCollations.SpecOf(Copied(create.Source!)) with { Schema = schema, Name = name.Text };
+        if (catalog.FindCollation(schema, name.Text) is not null)
+        {
+            plan.Skip(create.IfNotExists, new(SqlStates.DuplicateObject, $"collation \"{name.Text}\" already exists", name.Offset));
+            return;
+        }
+
+        Change(catalog.Database.Collations.Length < DatabaseCollations.CountMax ? spec : throw new SqlException(
+            SqlStates.LimitExceeded, $"a database can have at most {DatabaseCollations.CountMax} collations", name.Offset), exists: true);
+    }
+
+    private Collation Copied(TableSyntax source) => CollationResolution.Find(source, catalog) switch
+    {
+        { Locale: not null } collation => collation,
+        null when source.Name.Text == "default" =>
+            throw new SqlException(SqlStates.InvalidObjectDefinition, "collation \"default\" cannot be copied", source.Offset),
+        _ => throw SqlException.Unsupported("a collation without provider = icu", source.Offset),
+    };
+
+    private CollationSpec? FindOwn(TableSyntax name, bool ifExists)
+    {
+        if (CollationResolution.TryFind(name, catalog, out var collation))
+        {
+            return collation is { IsPredefined: false } ? DatabaseCollations.SpecOf(collation) : throw new SqlException(
+                SqlStates.DependentObjects, $"cannot drop collation \"{name.Name.Text}\" because it is predefined", name.Offset);
+        }
+
+        plan.Skip(ifExists, CollationResolution.Missing(name, catalog));
+        return null;
+    }
+
+    private void Change(CollationSpec collation, bool exists) => plan.Add(catalog.Version >= ClusterVersion.Third
+        ? new DefinitionStep.OnSchema(
+            catalog.Database.Name, new(collation.Schema, Existed: !exists, exists) { Collation = collation, KeepsTables = true })
+        : throw new SqlException(
+            SqlStates.WrongObjectState, "collations need the cluster version 3; upgrade all nodes first", plan.Offset));
+}
