@@ -30,6 +30,8 @@ internal readonly record struct DerivedCollation(Collation? Collation, bool IsEx
 /// </summary>
 internal static class CollationRules
 {
+    private const string RegularExpressions = "regular expressions";
+
     /// <summary>Returns "value COLLATE collation". A literal without a type keeps none.</summary>
     public static Expression Collate(Expression value, Collation? collation) =>
         new Cast(WithoutCollate(value), Declare(value.Type, collation)) { IsCollate = true };
@@ -101,6 +103,13 @@ internal static class CollationRules
             throw UndecidedOrder.Error(search ?? name);
         }
 
+        // Otherwise a table could get a check that no row passes.
+        if (search == RegularExpressions && collation is { IsDeterministic: true } && arguments is [_, var pattern, ..])
+        {
+            var text = WithoutCollate(pattern) is Constant { Value.Reference: string known } ? known : "";
+            PatternFunctions.CheckCollation(text, ignoresCase: name.EndsWith('*'), collation);
+        }
+
         return search is not null && collation is { IsDeterministic: false }
             ? throw new SqlException(SqlStates.FeatureNotSupported, $"nondeterministic collations are not supported for {search}")
             : [.. arguments.Select(value => Relabel(value, collation, other => other == collation))];
@@ -110,8 +119,8 @@ internal static class CollationRules
     {
         "~~" or "!~~" => "LIKE",
         "~~*" or "!~~*" => "ILIKE",
-        "~" or "!~" or "~*" or "!~*" or ['r', 'e', 'g', 'e', 'x', 'p', '_', ..] => "regular expressions",
-        "substring" when arguments is [_, { Type.IsString: true }] => "regular expressions",
+        "~" or "!~" or "~*" or "!~*" or ['r', 'e', 'g', 'e', 'x', 'p', '_', ..] => RegularExpressions,
+        "substring" when arguments is [_, { Type.IsString: true }] => RegularExpressions,
         "position" or "strpos" or "replace" or "split_part" or "string_to_array" or "starts_with" or "^@" => "substring searches",
         "hashtext" or "hashtextextended" => name,
         _ => null,

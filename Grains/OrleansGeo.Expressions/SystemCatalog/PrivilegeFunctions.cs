@@ -52,7 +52,7 @@ internal static class PrivilegeFunctions
         var (catalog, schema) = (CatalogFunctions.CatalogOf(call.Context), call.Count - 2);
         var privileges = PrivilegesOf(call, "usage", "create");
         return call.TypeOf(schema) == SqlType.Oid && catalog.Schemas.All(one => one.Oid != call[schema].AsInt64) ? default
-            : call.TypeOf(schema) == SqlType.Text && catalog.Schemas.All(one => one.Name != call[schema].AsText)
+            : call.TypeOf(schema).IsString && catalog.Schemas.All(one => one.Name != call[schema].AsText)
                 ? throw new SqlException(SqlStates.UndefinedSchema, $"schema \"{ValueLimits.Excerpt(call[schema].AsText)}\" does not exist")
             : SqlValue.Boolean(privileges.Contains("usage") || catalog.MayDefine);
     }

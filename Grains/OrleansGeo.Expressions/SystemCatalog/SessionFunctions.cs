@@ -27,6 +27,8 @@ internal static class SessionFunctions
         catalog.Add("current_schemas", [SqlType.Boolean], name.ToArray(), Schemas, FunctionTraits.Stable);
         catalog.Add("pg_encoding_to_char", SqlType.Integer, name,
             number => SqlValue.Text(number.AsInt64 == BuiltInObjects.Utf8 ? "UTF8" : ""));
+        catalog.Add("getdatabaseencoding", [], name, _ => SqlValue.Text("UTF8"), FunctionTraits.Stable | FunctionTraits.SinceThird);
+        catalog.Add("pg_char_to_encoding", [name], SqlType.Integer, NumberOfEncoding, FunctionTraits.Stable | FunctionTraits.SinceThird);
     }
 
     /// <summary>True for a call whose result depends on the search path.</summary>
@@ -35,6 +37,9 @@ internal static class SessionFunctions
     // A default can use the path, so a write without SQL has that of a new session. A plan for all sessions must not depend on it.
     private static ImmutableArray<string> PathOf(EvaluationContext context) => context.Catalog?.Path.Listed
         ?? (context.ParameterCasts is null ? SearchPath.Public.Listed : throw SqlException.Unsupported("the search path in this place"));
+
+    private static SqlValue NumberOfEncoding(Invocation call) => call[0].AsText.ToUpperInvariant() is "UTF8" or "UTF-8" or "UNICODE"
+        ? SqlValue.Int64(BuiltInObjects.Utf8) : throw SqlException.Unsupported($"the encoding \"{call[0].AsText}\"");
 
     private static SqlValue Schemas(Invocation call)
     {

@@ -114,12 +114,17 @@ internal sealed class RowFilter
     {
         try
         {
-            if (DeclaredComparison.TypeOf(column, comparison) is { } type)
+            if (DeclaredComparison.TypeOf(column, comparison) is not { } type)
             {
-                DeclaredComparison.Check(type, comparison);
+                return null;
             }
 
-            return null;
+            DeclaredComparison.Check(type, comparison);
+
+            // The condition of a write goes into a log, which this node could then not read.
+            return type.Collation is not null && IcuOrder.LoadFailure is { } why
+                ? new GeoError(GeoErrorKind.Unprocessable, "wrong-collation", why, comparison.Column).WithState(SqlStates.WrongObjectState)
+                : null;
         }
         catch (SqlException error)
         {

@@ -117,8 +117,17 @@ internal static class ExpressionBinder
         { Left: RowSyntax left, Right: RowSyntax right } =>
             RowComparison.Build(
                 operation.Symbol, RowBinder.BindFields(left, scope), RowBinder.BindFields(right, scope), scope, operation.Offset),
-        _ => scope.Resolver.Operator(operation.Symbol, Bind(operation.Left, scope), Bind(operation.Right, scope)),
+        _ => ResolveOperator(operation.Symbol, Bind(operation.Left, scope), Bind(operation.Right, scope), scope),
     };
+
+    // Before cluster version 3, a check could compare a value in "C" with one in "POSIX" or "default". Its table must stay usable.
+    private static Expression ResolveOperator(string symbol, Expression left, Expression right, Scope scope)
+    {
+        static bool AsksForCodePoints(Expression value) => value is Cast { IsCollate: true } && value.Type.Collation?.Order is null;
+        var isLenient = scope.Statement.Catalog is null && ComparisonOperators.Find(symbol) is not null
+            && AsksForCodePoints(left) && AsksForCodePoints(right);
+        return scope.Resolver.Operator(symbol, left, isLenient ? CollationRules.Collate(right, left.Type.Collation) : right);
+    }
 
     private static Expression BindLogical(LogicalSyntax logical, Scope scope)
     {

@@ -119,12 +119,15 @@ internal static class JoinBinder
     private static Expression MergeValues(JoinForm form, Expression left, Expression right, Resolver resolver)
     {
         var type = Resolver.CommonType([left.Type, right.Type], "JOIN/USING");
-        Expression Convert(Expression value) => resolver.Cast(value, type, CastContext.Implicit);
+
+        // A value from only one side keeps the collation of that side.
+        Expression Convert(Expression value) => resolver.Convert(value, type, CastContext.Implicit);
+        bool HasType(Expression value) => value.Type.WithCollation(type.Collation) == type;
         return form switch
         {
             JoinForm.Full => new Coalesce([Convert(left), Convert(right)], type),
             JoinForm.Right => Convert(right),
-            JoinForm.Inner when left.Type != type && right.Type == type => right,
+            JoinForm.Inner when !HasType(left) && HasType(right) => right,
             _ => Convert(left),
         };
     }

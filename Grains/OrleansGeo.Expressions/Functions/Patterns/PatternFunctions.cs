@@ -48,6 +48,16 @@ internal static class PatternFunctions
         catalog.AddUnsupported("substring", text, text, text);
     }
 
+    /// <summary>Fails with 0A000 if a collation would change what a regular expression matches.</summary>
+    public static void CheckCollation(string pattern, bool ignoresCase, Collation? collation)
+    {
+        if (collation is not null && (ignoresCase || DependsOnCollation(pattern)))
+        {
+            throw SqlException.Unsupported(
+                "a regular expression with classes of characters or without case, on a value without COLLATE \"default\",");
+        }
+    }
+
     private static void AddLike(
         FunctionCatalog catalog, string symbol, ImmutableArray<SqlType> parameters, bool expected,
         Func<SqlValue, Collation?, string> read) =>
@@ -74,10 +84,8 @@ internal static class PatternFunctions
                         cache.Clear();
                     }
 
-                    cache[key] = pattern = call.TypeOf(0).Collation is null || !DependsOnCollation(key.Text, key.Flags)
-                        ? new(key.Text, key.Flags)
-                        : throw SqlException.Unsupported(
-                            "a regular expression with classes of characters or without case, on a value without COLLATE \"default\",");
+                    CheckCollation(key.Text, key.Flags.IgnoresCase, call.TypeOf(0).Collation);
+                    cache[key] = pattern = new(key.Text, key.Flags);
                 }
 
                 return body(call, pattern, key.Flags);
@@ -85,8 +93,8 @@ internal static class PatternFunctions
         }));
 
     // Options at the start of a pattern can turn case off. The letters are those of classes and of the borders of words.
-    private static bool DependsOnCollation(string pattern, RegexFlags flags) => flags.IgnoresCase
-        || pattern.Contains("[:", StringComparison.Ordinal) || pattern is ['(', '?', >= 'a' and <= 'z', ..] or ['*', ..]
+    private static bool DependsOnCollation(string pattern) =>
+        pattern.Contains("[:", StringComparison.Ordinal) || pattern is ['(', '?', >= 'a' and <= 'z', ..] or ['*', ..]
         || "dDsSwWmMyY".Any(letter => pattern.Contains($"\\{letter}", StringComparison.Ordinal));
 
     private static string Latin1(SqlValue value) => Encoding.Latin1.GetString(value.AsBytes);

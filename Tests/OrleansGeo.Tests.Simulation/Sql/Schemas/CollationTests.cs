@@ -81,6 +81,10 @@ public sealed class CollationTests
             0A000 ALTER TABLE t ADD CHECK (plain COLLATE ci <> 'a')
             0A000 SELECT name ~* 'a' FROM users
             0A000 SELECT name ~ '\w' FROM users
+            0A000 CREATE TABLE words (w text COLLATE "C" CHECK (w ~ '^\w+$'))
+            0A000 ALTER TABLE users ADD CHECK (id < 9 OR name ~* 'a')
+            0A000 SELECT name ~ (name || '\w') FROM users
+            0A000 SELECT pg_char_to_encoding('LATIN1')
             0A000 SELECT 'a' COLLATE "sv-x-icu"
             0A000 CREATE COLLATION other (provider = icu, locale = 'sv')
             0A000 CREATE COLLATION other (provider = icu, locale = 'de-u-co-phonebk')
@@ -161,7 +165,9 @@ public sealed class CollationTests
             55000 CREATE TABLE t (k text COLLATE "C")
             55000 CREATE TABLE t (k text CHECK (k COLLATE "de-x-icu" < 'b'))
             ok CREATE TABLE t (k text COLLATE "default" CHECK (k COLLATE "C" < 'b')); CREATE INDEX ON t (k COLLATE "C")
+            ok ALTER TABLE t ADD CHECK (k COLLATE "C" > 'A' COLLATE "default" AND k COLLATE "POSIX" <> '' COLLATE "C")
             ok INSERT INTO t VALUES ('B'), ('a')
+            23514 INSERT INTO t VALUES ('A')
             """);
         Assert.Equal("a", host.Query(4, "SELECT min(k COLLATE \"de-x-icu\") FROM t").Text());
     }

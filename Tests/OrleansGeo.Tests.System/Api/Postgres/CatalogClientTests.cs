@@ -23,6 +23,7 @@ public sealed class CatalogClientTests(ReferenceServer server) : IClassFixture<R
     [
         "CREATE SCHEMA a; CREATE TABLE a.rooms (id serial PRIMARY KEY, other int REFERENCES rooms)", @"\dn a", @"\dt a.*", @"\d a.rooms",
         @"\dt rooms", "SET search_path = a", @"\dt", @"\d rooms", @"\d public.rooms",
+        "CREATE COLLATION ci (provider = icu, locale = 'und-u-ks-level2', deterministic = false)", @"\dO+",
     ];
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("geo-catalog-");

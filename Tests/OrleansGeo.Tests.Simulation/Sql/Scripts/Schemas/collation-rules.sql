@@ -99,6 +99,26 @@ SELECT a.id, b.id FROM t a JOIN t b ON a.plain = b.de WHERE a.plain = 'b' ORDER 
 SELECT count(*) FROM (SELECT plain AS k FROM t) a FULL JOIN (SELECT ci AS k FROM t) b USING (k) WHERE k = 'b';
 > count: bigint
 > 2
+SELECT k FROM (SELECT plain AS k FROM t) a JOIN (SELECT ci AS k FROM t) b USING (k) WHERE k = 'b';
+> k: text
+> b
+SELECT count(*) FROM (SELECT plain AS k FROM t) a LEFT JOIN (SELECT ci AS k FROM t) b USING (k) WHERE k = 'b';
+> count: bigint
+> 1
+SELECT count(*) FROM (SELECT ci AS k FROM t) a RIGHT JOIN (SELECT plain AS k FROM t) b USING (k) WHERE k = 'b';
+> count: bigint
+> 1
+SELECT count(*) FROM (SELECT de AS k FROM t) a JOIN (SELECT plain AS k FROM t) b USING (k) WHERE k < 'a';
+> count: bigint
+> 0
+SELECT id FROM t WHERE de LIKE 'B%' AND de COLLATE "C" < 'a';
+> id: integer
+> 1
+SELECT has_schema_privilege('nowhere' COLLATE "C", 'usage');
+> ERROR 3F000
+SELECT getdatabaseencoding(), pg_char_to_encoding(getdatabaseencoding()), pg_char_to_encoding('utf-8');
+> getdatabaseencoding: name | pg_char_to_encoding: integer | pg_char_to_encoding: integer
+> UTF8 | 6 | 6
 SELECT x FROM (SELECT plain COLLATE "de-x-icu" AS x FROM t) s ORDER BY x;
 > x: text
 > a
