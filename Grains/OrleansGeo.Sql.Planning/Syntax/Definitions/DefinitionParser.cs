@@ -20,6 +20,7 @@ internal static class DefinitionParser
             "create" when PersistenceParser.TryParse(tokens, "table") is { } persistence => CreateTableParser.Parse(tokens, persistence),
             "create" when tokens.At("index") || tokens.At("unique") => IndexParser.ParseCreate(tokens),
             "create" when tokens.Accept("schema") => SchemaParser.ParseCreate(tokens),
+            "create" when tokens.Accept("collation") => CollationParser.ParseCreate(tokens),
             "create" when tokens.Accept("extension") => ExtensionParser.ParseCreate(tokens, verb.Offset),
             "create" when PersistenceParser.TryParse(tokens, "sequence") is { } persistence =>
                 SequenceParser.ParseCreate(tokens, persistence),
@@ -34,6 +35,7 @@ internal static class DefinitionParser
             "drop" when tokens.Accept("table") => ParseDropTable(tokens),
             "drop" when tokens.Accept("index") => IndexParser.ParseDrop(tokens),
             "drop" when tokens.Accept("schema") => SchemaParser.ParseDrop(tokens),
+            "drop" when tokens.Accept("collation") => CollationParser.ParseDrop(tokens),
             "drop" when tokens.Accept("extension") => ExtensionParser.ParseDrop(tokens),
             "alter" or "drop" when tokens.Accept("sequence") => SequenceParser.Parse(tokens, verb),
             "comment" when tokens.Accept("on", "extension") => ExtensionParser.ParseComment(tokens),
