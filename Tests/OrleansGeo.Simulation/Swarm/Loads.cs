@@ -11,7 +11,7 @@ namespace OrleansGeo.Simulation.Swarm;
 internal sealed class Loads : SwarmFeature
 {
     private const string Loaded = "loads committed";
-    private const string Database = "loads";
+    private const string Database = "pieces";
     private const int Pieces = 3;
     private const int Parents = 40;
     private const string Groups = "SELECT batch, count(*), sum(n), count(p.id) FROM t LEFT JOIN p ON p.id = t.p GROUP BY batch";
