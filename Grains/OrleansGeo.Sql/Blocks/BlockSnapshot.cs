@@ -128,6 +128,20 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         return younger.Count == 0 || (plan.FirstWritten is not null && younger.Exists(static index => index.First.Unique)) ? null : at;
     }
 
+    /// <summary>Returns the timestamp of a pinned block for a <see cref="ReadBeforeLoad"/>, and keeps it from moving; else null.</summary>
+    public HlcTimestamp? TryStayBeforeLoad(PartPlan plan)
+    {
+        var reader = Queries ?? block.State;
+        if (_pinned is null || _isOfStatement || block is not { HasTriedToChange: false, Draft: null }
+            || reader.ReadAt is not { } at || at >= plan.FilledAt || !ReadBeforeLoad.Fits(sql.Core.View, plan, at))
+        {
+            return null;
+        }
+
+        reader.HasUnlistedReads = true;
+        return at;
+    }
+
     /// <summary>True if the block has created, rewritten or truncated a table. It then has only rows that the block must see.</summary>
     public bool ReadsNewest(TableInfo table) =>
         block.State.Truncated.Contains(table.Id) || (block.Draft is { } draft && draft.Has(table.Id) && draft.IsNew(table.Id));

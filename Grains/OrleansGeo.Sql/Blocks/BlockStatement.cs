@@ -253,6 +253,11 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             await block.Snapshot.TryExportAsync(scope, request.Part.IsReadOnly);
         }
 
+        if (block.Snapshot.TryStayBeforeLoad(plan) is { } before)
+        {
+            return await ReadBeforeLoad.RunAsync(sql, request, before, MayStream);
+        }
+
         await block.Snapshot.BeginRunAsync(scope, plan, request.Part.IsReadOnly);
         if (request.IndexedAt is null && block.Snapshot.FindTimeBeforeIndex(plan) is { } at)
         {

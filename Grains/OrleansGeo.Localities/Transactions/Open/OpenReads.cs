@@ -122,6 +122,11 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
             return OpenTransactionErrors.RowExpired(core.View, transaction, transaction.FirstToExpire);
         }
 
+        if (transaction.HasUnlistedReads && to > transaction.ReadAt)
+        {
+            return OpenTransactionErrors.RowChanged(core.View, transaction, key: null);
+        }
+
         if (transaction is { ReadAt: { } from, HasReadsToRefresh: true } && to > from && !PlantedBug.Is(BugMovesUnseen)
             && await RefreshAsync(scope, transaction, await AllReadsAsync(transaction), from, to, false) is { } error)
         {

@@ -67,6 +67,9 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>True while a statement that fits into memory must stay there, although a large write would be faster.</summary>
     public bool DeclinesLargeWrites { get; set; }
 
+    /// <summary>True if it has reads that no refresh can check, so that its timestamp cannot move.</summary>
+    public bool HasUnlistedReads { get; set; }
+
     /// <summary>True once a commit had an unknown outcome. A later commit that fails does not show what happened to that one.</summary>
     public bool IsInDoubt { get; set; }
 

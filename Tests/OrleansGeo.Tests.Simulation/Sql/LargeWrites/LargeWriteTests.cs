@@ -231,6 +231,36 @@ public sealed class LargeWriteTests
         string Run(string text) => _story.Finish(_story.Start(connection, text)).ToString();
     }
 
+    [Theory]
+    [Long]
+    [InlineData("", "SERIALIZABLE READ ONLY")]
+    [InlineData("SET geo.isolation_levels = postgresql", "REPEATABLE READ")]
+    [ShowsPlantedBug(ReadBeforeLoad.BugMovesUp, "Expected: 4; 0", "", "SERIALIZABLE READ ONLY")]
+    public void A_snapshot_from_before_two_loads_keeps_its_rows(string setting, string level)
+    {
+        var reader = _story.Connect(Europe);
+        _story.Send(reader, setting);
+        Assert.Equal("0", _story.Send(reader, $"BEGIN ISOLATION LEVEL {level}; SELECT count(*) FROM zonal"));
+
+        Ok(Host.Query(1, "INSERT INTO zonal VALUES ('a', 'b')"));
+        Assert.Equal("COPY 2", Copy(_story.Connect(1), CopyItems, "5,5,0\n", "6,6,0\n"));
+        Assert.Equal("COPY 2", Copy(_story.Connect(1), CopyItems, "7,7,0\n", "8,8,0\n"));
+
+        Assert.Equal("4; 0", _story.Send(reader, "SELECT count(*) FROM items WHERE u > 0; SELECT count(*) FROM zonal; COMMIT"));
+    }
+
+    [Fact]
+    [Long]
+    public void A_snapshot_that_has_read_a_table_before_its_load_cannot_write_it()
+    {
+        var reader = _story.Connect(1);
+        _story.Send(reader, "SET geo.isolation_levels = postgresql");
+        _story.Send(reader, "BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE zonal");
+        Copy(_story.Connect(1), CopyItems, "5,5,0\n", "6,6,0\n");
+
+        Assert.Equal(("4", "40001"), (_story.Send(reader, "SELECT count(*) FROM items"), _story.Send(reader, "UPDATE items SET n = 1")));
+    }
+
     [Fact]
     [Long]
     public void The_commit_empties_a_temporary_table_whose_rows_are_stored_already()
