@@ -216,21 +216,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     {
         var prepared = await sql.Preparer.PrepareAsync(request);
         var plan = prepared.Plan;
-        if (prepared.Bound is not ReadBound.StrongRead)
-        {
-            throw SqlException.Unsupported("AS OF SYSTEM TIME in a transaction of several statements", request.Part.Offset);
-        }
-
-        if (request.RefusalOf(plan) is { } refusal)
-        {
-            throw new StoreFailedException(refusal);
-        }
-
-        if (block.State.Nearby is not null && plan.LocksRows && plan.Queries.Any(static query => AsksForFreeRows(query.Plan)))
-        {
-            throw SessionSettings.NotOptimistic("NOWAIT or SKIP LOCKED");
-        }
-
+        RequireRunnable(request, prepared);
         block.HasTriedToChange |= plan.FirstWritten is not null || plan.LocksRows;
         var mayLeave = MayLeave && plan.ReadsRows && !request.Part.CallsAdvisoryFunctions;
         if (mayLeave && sql.Core.Homes.OfTables(plan.Tables) is { } home)
@@ -286,6 +272,25 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         {
             block.State.Nearby!.HasEnded = true;
             throw new StoreFailedException(OpenTransactionErrors.Conflict("a statement has failed on rows that may be outdated"));
+        }
+    }
+
+    private void RequireRunnable(PartRequest request, PreparedPart prepared)
+    {
+        var plan = prepared.Plan;
+        if (prepared.Bound is not ReadBound.StrongRead)
+        {
+            throw SqlException.Unsupported("AS OF SYSTEM TIME in a transaction of several statements", request.Part.Offset);
+        }
+
+        if (request.RefusalOf(plan) is { } refusal)
+        {
+            throw new StoreFailedException(refusal);
+        }
+
+        if (block.State.Nearby is not null && plan.LocksRows && plan.Queries.Any(static query => AsksForFreeRows(query.Plan)))
+        {
+            throw SessionSettings.NotOptimistic("NOWAIT or SKIP LOCKED");
         }
     }
 

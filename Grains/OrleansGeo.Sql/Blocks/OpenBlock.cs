@@ -108,13 +108,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         var runsAgain = false;
         for (var i = 0; i < request.Statements.Length && error is null && !isPaused; i++)
         {
-            _settings = request.Statements[i].Connection?.Settings ?? _settings;
-            if (IsEmpty && SessionSettings.IsSnapshotIsolation(_settings))
-            {
-                Snapshot.Isolate();
-            }
-
-            Holder.Timeout = SessionSettings.DurationOf(_settings, SessionSettings.LockTimeout) ?? WaitMax;
+            TakeSettings(request.Statements[i].Connection);
             var mayLeave = step.MayLeave && State.Tables.All.All(static table => table.Spec.Locality is TableLocality.Global);
             var statement = new BlockStatement(sql, this, scope, request.Statements[i])
             {
@@ -231,6 +225,17 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         State.Clear();
         Snapshot.Queries?.Clear();
         DraftEnded = Draft is null ? DraftEnded : sql.Drafts.Recovery.EndAsync(Draft.Record.Id);
+    }
+
+    private void TakeSettings(SqlConnection? connection)
+    {
+        _settings = connection?.Settings ?? _settings;
+        if (IsEmpty && SessionSettings.IsSnapshotIsolation(_settings))
+        {
+            Snapshot.Isolate();
+        }
+
+        Holder.Timeout = SessionSettings.DurationOf(_settings, SessionSettings.LockTimeout) ?? WaitMax;
     }
 
     private void BeginIfOptimistic(BlockStep step)

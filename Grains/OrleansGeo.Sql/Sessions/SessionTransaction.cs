@@ -42,10 +42,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         _mayStream = run.MayStream;
         if (queries is [{ IsDefinition: true }])
         {
-            var step = await DefineInBlockAsync(queries);
-            sql.Audit(step.Changes, step.Error, scope);
-            state.NoteQueries(hasQueried: true, scope.RoundTrips);
-            return new(step.Results, step.Error);
+            return await DefineAndAuditAsync(queries);
         }
 
         if (queries is [{ CopyPiece: { } piece } copy])
@@ -100,14 +97,9 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             state.NoteSeen(needsClock ? HlcTimestamp.Later(part.Seen, _core.Host.Clock) : part.Seen);
         }
 
-        if (hadDraft && outcomes.Error is { } failure && (!state.Block.HasDraft || failure.Kind == GeoErrorKind.OutcomeUnknown))
+        if (outcomes.Error is { } failure)
         {
-            sql.Audit([new("commitTransaction", request.Database)], failure, scope);
-        }
-
-        if (outcomes.Error is { Kind: GeoErrorKind.OutcomeUnknown })
-        {
-            state.NoteUnknownOutcome(_core.Host.Clock);
+            NoteFailure(failure, hadDraft);
         }
 
         state.NoteQueries(hasQueried: queries.Length > 0 && !isLast, scope.RoundTrips);
@@ -120,10 +112,9 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     public async Task<QueryOutcomes> RunLargeAsync(SessionQuery query, SqlLargeWrite large)
     {
         _large = large;
-        var step = await DefineInBlockAsync([query]);
+        var outcomes = await DefineAndAuditAsync([query]);
         _large = null;
-        state.NoteQueries(hasQueried: true, scope.RoundTrips);
-        return new(step.Results, step.Error);
+        return outcomes;
     }
 
     /// <summary>Ends the open transaction, if there is one. If its node does not answer, it is asked again in the background.</summary>
@@ -176,6 +167,27 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         {
             scope.SetRemaining(remaining);
         }
+    }
+
+    private void NoteFailure(GeoError failure, bool hadDraft)
+    {
+        if (hadDraft && (!state.Block.HasDraft || failure.Kind == GeoErrorKind.OutcomeUnknown))
+        {
+            sql.Audit([new("commitTransaction", request.Database)], failure, scope);
+        }
+
+        if (failure.Kind == GeoErrorKind.OutcomeUnknown)
+        {
+            state.NoteUnknownOutcome(_core.Host.Clock);
+        }
+    }
+
+    private async Task<QueryOutcomes> DefineAndAuditAsync(SessionQuery[] definition)
+    {
+        var step = await DefineInBlockAsync(definition);
+        sql.Audit(step.Changes, step.Error, scope);
+        state.NoteQueries(hasQueried: true, scope.RoundTrips);
+        return new(step.Results, step.Error);
     }
 
     // All that such a transaction has read was valid at one timestamp, so its end needs no answer from another node.

@@ -28,6 +28,18 @@ public sealed class TemporaryTableTests
     private SystemView View => Host.NodeOf(new(1)).System;
 
     [Fact]
+    [Long]
+    public void The_commit_empties_a_table_whose_rows_a_large_write_has_stored()
+    {
+        var loader = Story.Connect(1, "loader", "BEGIN; CREATE TEMP TABLE c (id int) ON COMMIT DELETE ROWS");
+        for (var round = 0; round < 2; round++)
+        {
+            Assert.Equal("COPY 2", Host.Ask(1, _ => loader.Sql.CopyAsync("COPY c FROM STDIN", ["1\n", "2\n"])).ToString());
+            Assert.Equal("2; 0", Story.Send(loader, "SELECT count(*) FROM c; COMMIT; BEGIN; SELECT count(*) FROM c"));
+        }
+    }
+
+    [Fact]
     public void Connections_have_their_own_tables_until_they_end()
     {
         var ranges = View.RangesByStart.Count;

@@ -263,18 +263,6 @@ public sealed class LargeWriteTests
 
     [Fact]
     [Long]
-    public void The_commit_empties_a_temporary_table_whose_rows_are_stored_already()
-    {
-        var loader = _story.Begin(1, ReadCommitted, "CREATE TEMP TABLE c (id int, p int) ON COMMIT DELETE ROWS");
-        foreach (var _ in Enumerable.Range(0, 2))
-        {
-            Assert.Equal("COPY 2", Copy(loader, CopyChildren, "1,1\n", "2,2\n"));
-            Assert.Equal("2; 0", _story.Send(loader, "SELECT count(*) FROM c; COMMIT; BEGIN; SELECT count(*) FROM c"));
-        }
-    }
-
-    [Fact]
-    [Long]
     public void A_table_whose_rows_expire_takes_no_large_write()
     {
         Host.Create(new("c", [new("id", DatumType.Int64), new("p", DatumType.Int64)], ["id"], SqlHost.LocalityOf("regional"))
