@@ -55,7 +55,10 @@ internal sealed class PastNames(GatewayServices core, FixedTimestampReads fixedR
 
         core.Host.TryObserve(read.Table.NamedSince);
         var again = await readAgain(new ReadBound.At(read.Table.NamedSince, isLocal));
-        return again with { Meta = again.Meta with { Consistency = meta.Consistency } };
+
+        // The staleness counts from the first choice of a timestamp, however long the look at the catalog has taken.
+        var stalenessMs = Math.Min(meta.StalenessMs, again.Meta.StalenessMs);
+        return again with { Meta = again.Meta with { Consistency = meta.Consistency, StalenessMs = stalenessMs } };
     }
 
     private static bool HasNoRows(object? value) => value is null or ScanPage { Rows.IsEmpty: true } or RowCount { Rows: 0 }
