@@ -13,6 +13,9 @@ namespace OrleansGeo.Sql;
 internal sealed class LargeStep(
     SqlServices sql, OpenBlock block, PartRequest request, Func<PartRequest, string, ValueTask<SqlResult>> runOrdinary)
 {
+    /// <summary>Test builds only: the statement keeps a plan for a table that another replaces meanwhile.</summary>
+    public const string BugPlansBeforeHold = "large-writes.plans-before-hold";
+
     // After this wait for the users of a table, a write that fits into memory leaves the table open.
     private static readonly TimeSpan s_optionalWait = TimeSpan.FromSeconds(1);
 
@@ -47,17 +50,35 @@ internal sealed class LargeStep(
     private async Task<SqlResult> RunInChunksAsync(SqlLargeWrite large)
     {
         var draft = await block.DraftAsync(_scope);
-        var plan = await AdmitAsync();
-        if (LargeWriteRules.RefusalOf(request, plan) is { } refusal)
-        {
-            throw refusal;
-        }
-
+        var plan = await HoldAsync(draft);
         block.HasTriedToChange = true;
         var copy = large.IsOfCopy ? block.Copy = OpenCopy.Continue(block.Copy, large, request, sql.Core.Host.Time) : null;
         var result = await new LargeWrite(sql, block, draft, request) { Copy = copy }.RunAsync(plan, _unused);
         block.Copy = large.HasMore ? copy : null;
         return copy?.Finish(result) ?? result;
+    }
+
+    // Another large write may replace a table until this one holds it. The statement is then planned for the successor.
+    private async Task<PartPlan> HoldAsync(CatalogDraft draft)
+    {
+        while (true)
+        {
+            var plan = await AdmitAsync();
+            if (LargeWriteRules.RefusalOf(request, plan) is { } refusal)
+            {
+                throw refusal;
+            }
+
+            var (view, written) = (draft.View, LargeWrite.TablesWrittenBy(plan).Select(static table => table.Id).ToArray());
+            var error = PlantedBug.Is(BugPlansBeforeHold) ? null
+                : Array.Exists(written, view.Dropped.ContainsKey) ? DraftHolds.Outdated
+                : await new DraftHolds(sql.Core, sql.Drafts, draft).HoldAsync(_scope, view, written);
+            if (!ReferenceEquals(error, DraftHolds.Outdated) || _scope.IsOver)
+            {
+                StepErrors.Require(error);
+                return plan;
+            }
+        }
     }
 
     private async Task<PartPlan> AdmitAsync()

@@ -53,6 +53,21 @@ public sealed class LargeWriteTests
 
     [Fact]
     [Long]
+    [ShowsPlantedBug(LargeStep.BugPlansBeforeHold, "40001")]
+    public void Loads_that_begin_together_take_turns()
+    {
+        var loads = ScenarioHost.NodesOf(ScenarioHost.Home).Select(node =>
+        {
+            var (connection, id) = (_story.Connect(node.Value), 10 * node.Value);
+            return _story.Start(() => connection.CopyAsync(CopyItems, [$"{id},{id},0\n", $"{id + 1},{id + 1},0\n"]));
+        }).ToArray();
+
+        Assert.Equal("COPY 2, COPY 2, COPY 2", string.Join(", ", loads.Select(load => _story.Finish(load))));
+        Assert.Equal("10", Host.Query(1, "SELECT count(*) FROM items").Text());
+    }
+
+    [Fact]
+    [Long]
     public void A_load_whose_node_crashes_leaves_the_table_as_it_was()
     {
         var loader = _story.Begin(_story.Followers[0], Serializable);
