@@ -236,6 +236,8 @@ internal static class TransactionMapper
 /// <summary>Errors of transactions that the stored rows do not allow.</summary>
 internal static class TransactionRefusals
 {
+    private const string TooLargeCode = "transaction-too-large";
+
     private const string CommittedAt = "committedAt";
 
     public static GeoError RowTooLarge { get; } = new(
@@ -293,19 +295,19 @@ internal static class TransactionRefusals
     public static GeoError Write(int position, GeoError alone) => alone with { Field = $"writes[{position}]" };
 
     /// <summary>True for an error of <see cref="TooLarge"/>.</summary>
-    public static bool IsTooLarge(GeoError error) => error.Code == TooLarge(bytes: 0).Code;
+    public static bool IsTooLarge(GeoError error) => error.Code == TooLargeCode;
 
     /// <summary>The transaction writes more bytes than the limit.</summary>
     public static GeoError TooLarge(long bytes, int bytesMax = GeoLimits.TransactionBytesMax) => new(
         GeoErrorKind.TooLarge,
-        "transaction-too-large",
+        TooLargeCode,
         $"the transaction writes {bytes} bytes; the limit is {bytesMax}",
         "writes");
 
     /// <summary>The transaction is within the limit, but what it stores is not.</summary>
     public static GeoError StoresTooMuch { get; } = new(
         GeoErrorKind.TooLarge,
-        "transaction-too-large",
+        TooLargeCode,
         $"the whole rows and their index entries would take more than {GeoLimits.TransactionBytesMax} bytes; write fewer rows at once",
         "writes");
 

@@ -98,6 +98,8 @@ internal sealed class CatalogDraft : ICatalogDraft
     /// <summary>Returns null unless the record of a table names this draft.</summary>
     public HeldTable? HoldOf(long table) => _held.GetValueOrDefault(table);
 
+    public bool HoldsExclusively(long id) => HoldOf(id) is { IsExclusive: true };
+
     /// <summary>Returns the ids of all indexes that it has added to a table, also before a return to a savepoint.</summary>
     public ImmutableArray<long> IndexesAddedTo(long table) => _addedIndexes.GetValueOrDefault(table, []);
 

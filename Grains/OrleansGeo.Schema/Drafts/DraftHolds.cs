@@ -78,7 +78,7 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
     /// <summary>Makes those of some tables exclusive that the draft has. New ones get their ranges, and others are closed.</summary>
     public async Task<GeoError?> MakeExclusiveAsync(RequestState scope, IEnumerable<long> tables)
     {
-        long[] open = [.. tables.Distinct().Where(id => draft.Has(id) && draft.HoldOf(id) is not { IsExclusive: true })];
+        long[] open = [.. tables.Distinct().Where(id => draft.Has(id) && !draft.HoldsExclusively(id))];
         TableInfo[] created = [.. open.Where(draft.IsNew).Select(id => draft.Transaction.Definitions[id])];
         long[] closing = [.. open.Where(id => !draft.IsNew(id))];
         long[] marked = [.. closing.Where(id => core.View.TableOf(id)?.Info.Hold is { IsClosed: false })];

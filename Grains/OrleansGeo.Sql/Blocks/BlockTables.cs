@@ -125,7 +125,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
         [
             .. own.Where(id => draft.IsNew(id) || !PlantedBug.Is(BugUsesOpenTable))
                 .Concat(followsKeys ? draft.Result.Keys.Where(draft.IsNew) : [])
-                .Where(id => draft.HoldOf(id) is not { IsExclusive: true }),
+                .Where(id => !draft.HoldsExclusively(id)),
         ];
         if (open.Length > 0)
         {

@@ -57,7 +57,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <summary>The result of now() in statements without a connection.</summary>
     public HlcTimestamp? Now { get; init; }
 
-    /// <summary>Called while its client reads a large result, which is no idle time.</summary>
+    /// <summary>The stream of a large result calls this while the client reads it, so that the client does not count as idle.</summary>
     public Action? OnUsed { get; set; }
 
     /// <inheritdoc cref="SqlCommit.HasTriedToChange"/>
@@ -74,7 +74,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
     public TransactionUse Use => field ??= new(sql.Core.TableUsage, database);
 
-    /// <summary>Null unless a COPY waits for more data, which is no idle time for its client.</summary>
+    /// <summary>The COPY that waits for more data, or null. The client does not count as idle during a COPY.</summary>
     public OpenCopy? Copy { get; set; }
 
     public TimeSpan IdleTimeout => Copy is null ? IdleTimeoutOf(_settings) : GeoLimits.IdleTimeoutMax;

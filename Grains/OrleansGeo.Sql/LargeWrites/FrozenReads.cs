@@ -70,5 +70,5 @@ internal sealed class FrozenReads
     }
 
     private static bool IsClosed(CatalogDraft draft, KeySpan span) =>
-        draft.View.TableOf(TableKeys.TableOf(span.Start.Span)) is { } table && draft.HoldOf(table.Info.Id) is { IsExclusive: true };
+        draft.View.TableOf(TableKeys.TableOf(span.Start.Span)) is { } table && draft.HoldsExclusively(table.Info.Id);
 }

@@ -112,7 +112,7 @@ internal static class LargeWriteRules
         var stored = await new RowEstimates(core, rows.Catalog).EstimateAsync(request.Scope, IndexSpans.Rows(table, null));
         return stored.Value?.Rows <= (isClosed ? LargeTruncation.DeletedRowsMax : 0);
 
-        bool IsClosed(long id) => (state.Draft as CatalogDraft)?.HoldOf(id) is { IsExclusive: true };
+        bool IsClosed(long id) => state.Draft is CatalogDraft held && held.HoldsExclusively(id);
     }
 
     private static GeoError ErrorOf(string size) =>
