@@ -300,7 +300,7 @@ public sealed unsafe partial class RocksDbEngine
         _log.Recover(batch => Apply(replaced.Filter(batch)));
         if (_log.Sequence < _mark.Sequence)
         {
-            throw LostWrites(Folder, _log.Sequence, _mark.Sequence);
+            throw OpenLog.LostWrites(Folder, _log.Sequence, _mark.Sequence);
         }
 
         StoreYoung();
@@ -308,9 +308,6 @@ public sealed unsafe partial class RocksDbEngine
         _closedMemtables.Clear();
         _log.BeginAfterRecovery();
     }
-
-    private static StorageCorruptException LostWrites(string folder, long recovered, long synced) => new(
-        $"The store in {folder} lost writes that were durable (recovered up to {recovered}, synced up to {synced}).");
 
     // The highest index of a log that RocksDB contains.
     private ulong? HighestStored(byte[] name)
@@ -338,53 +335,6 @@ public sealed unsafe partial class RocksDbEngine
         catch (IOException reason)
         {
             throw Fail($"A sync of the store in {Folder} failed: {reason.Message}");
-        }
-    }
-
-    /// <summary>The log and the synced mark of a folder. A store of a version that used RocksDB's own log has neither yet.</summary>
-    private sealed record OpenLog(WriteAheadLog Log, SyncedMark Mark)
-    {
-        internal static OpenLog Of(string folder, RocksDbOptions options, NativeHandle db)
-        {
-            var logs = Path.Combine(folder, LogFolder);
-            if (!Directory.Exists(logs))
-            {
-                RefuseLoss(folder, db);
-            }
-
-            DurableFolder.Create(logs);
-            SyncedMark.Delete(folder);
-            var mark = new SyncedMark(logs);
-            try
-            {
-                return new(WriteAheadLog.Open(logs, options), mark);
-            }
-            catch
-            {
-                mark.Dispose();
-                throw;
-            }
-        }
-
-        private static void RefuseLoss(string folder, NativeHandle db)
-        {
-            var recovered = (long)RocksDbNative.LatestSequenceNumber(db.Value);
-            if (!SyncedMark.Exists(folder))
-            {
-                if (recovered > 0)
-                {
-                    throw new StorageCorruptException(
-                        $"The store in {folder} lost writes: its write-ahead log, the subfolder {LogFolder}, is missing.");
-                }
-
-                return;
-            }
-
-            using var mark = new SyncedMark(folder);
-            if (recovered < mark.Sequence)
-            {
-                throw LostWrites(folder, recovered, mark.Sequence);
-            }
         }
     }
 }

@@ -102,7 +102,7 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
     {
         var count = new HandleCount();
         var reserve = SpaceReserve.Open(full, options.ReserveBytes);
-        var (db, compression) = OpenDatabase(full, options, count);
+        var (db, compression) = NativeDatabase.Open(full, options, count);
         try
         {
             var engine = new RocksDbEngine(full, options, db, compression, OpenLog.Of(full, options, db), reserve, count);
@@ -366,49 +366,6 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
             _children.Add(child);
             return child;
         }
-    }
-
-    private static (NativeHandle Db, string Compression) OpenDatabase(string folder, RocksDbOptions options, HandleCount count)
-    {
-        // RocksDB would begin an empty store, and delete the tables.
-        if (!File.Exists(Path.Combine(folder, "CURRENT")) && SyncedMark.Exists(Path.Combine(folder, LogFolder)))
-        {
-            throw new StorageCorruptException($"The store in {folder} is damaged: the file CURRENT is missing.");
-        }
-
-        var compression = "kLZ4Compression";
-        var (db, text) = TryOpenDatabase(folder, options, compression, count);
-        if (text is not null && RocksDbError.IsUnknownCompression(text))
-        {
-            // The library was built without LZ4.
-            compression = "kNoCompression";
-            (db, text) = TryOpenDatabase(folder, options, compression, count);
-        }
-
-        return text switch
-        {
-            null => (new(db, static (_, value) => RocksDbNative.Close(value), count), compression),
-            _ when RocksDbError.IsLocked(text) => throw new StorageUnavailableException(
-                $"The folder {folder} is in use by another node: stop that node or choose another folder ({text})."),
-            _ when RocksDbError.IsDamage(text) || RocksDbError.IsManifestMissing(text) =>
-                throw new StorageCorruptException($"The store in {folder} is damaged: {text}"),
-            _ => throw new StorageUnavailableException($"The folder {folder} cannot be opened as a store: {text}"),
-        };
-    }
-
-    private static (nint Db, string? Error) TryOpenDatabase(string folder, RocksDbOptions options, string compression, HandleCount count)
-    {
-        using var native = new NativeHandle(RocksDbNative.OptionsCreate(), static (_, value) => RocksDbNative.OptionsDestroy(value), count);
-        byte* error = null;
-        RocksDbNative.OptionsFromString(native.Value, options.ToNativeText(compression), native.Value, &error);
-        if (RocksDbError.Take(error) is { } text)
-        {
-            throw new StorageUnavailableException($"This version of RocksDB cannot be used: {text}");
-        }
-
-        RocksDbNative.OptionsParallelism(native.Value, options.BackgroundThreads);
-        var db = RocksDbNative.Open(native.Value, folder, &error);
-        return (db, RocksDbError.Take(error));
     }
 
     private StorageFailedException Fail(string message)
