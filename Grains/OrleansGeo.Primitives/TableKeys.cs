@@ -109,6 +109,20 @@ public static class TableKeys
         return table;
     }
 
+    /// <summary>The length of the <see cref="IndexPrefix"/> of a key; zero for a key that is not of a table.</summary>
+    public static int IndexPrefixLength(ReadOnlySpan<byte> key)
+    {
+        if (key.Length < 3 || key[0] != UserSpace)
+        {
+            return 0;
+        }
+
+        var rest = key[1..];
+        KeyEncoding.DecodeUnsigned(ref rest, out _);
+        KeyEncoding.DecodeUnsigned(ref rest, out _);
+        return key.Length - rest.Length;
+    }
+
     /// <summary>Splits a key into its parts; false if it is not a key of a table.</summary>
     public static bool TryDecodeRow(ReadOnlySpan<byte> key, out long tableId, out long indexId, out Datum[] columns)
     {

@@ -42,6 +42,14 @@ public interface IStorageEngine : IOrderedReader, IDisposable
     /// </summary>
     bool PrepareFor(SortedRun run);
 
+    /// <summary>
+    /// Stores a part of the <see cref="WriteBatch.PutInBulk">bulk puts</see> that the engine has in memory, of loads that have paused. Call
+    /// it about twice a second. It affects only speed and memory.
+    /// </summary>
+    void StoreIdleLoads()
+    {
+    }
+
     /// <summary>Writes a complete copy of the store into a folder that must not exist yet. Only for engines that use files.</summary>
     void Checkpoint(string folder);
 

@@ -25,6 +25,7 @@ public sealed class WriteBatch
 {
     private const int HeaderBytes = 9;
 
+    private readonly List<BulkSpan> _bulkSpans = [];
     private byte[] _buffer = new byte[1024];
     private int _length;
 
@@ -43,6 +44,28 @@ public sealed class WriteBatch
     /// <summary>Sets a key to a value.</summary>
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Add(WriteKind.Put, key, value);
 
+    /// <summary>
+    /// Does the same for a pair of a large load, whose keys mostly ascend. The engine may then write it to a sorted file of that load,
+    /// which affects only speed.
+    /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value.</param>
+    /// <param name="load">Any number that is the same for the pairs of one load, and differs where other keys lie between them.</param>
+    public void PutInBulk(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long load)
+    {
+        var at = _length;
+        Put(key, value);
+        if (_bulkSpans is [.., var span] && span.End == at && span.Load == load
+            && Operation.AtStartOf(_buffer.AsSpan(span.Last)).Key.SequenceCompareTo(key) < 0)
+        {
+            _bulkSpans[^1] = span with { Last = at, End = _length, Count = span.Count + 1 };
+        }
+        else
+        {
+            _bulkSpans.Add(new(load, at, at, _length, Count: 1));
+        }
+    }
+
     /// <summary>Removes a key.</summary>
     public void Delete(ReadOnlySpan<byte> key) => Add(WriteKind.Delete, key, default);
 
@@ -57,15 +80,23 @@ public sealed class WriteBatch
         _mayHaveRuns = true;
     }
 
-    /// <summary>Adds all operations of another batch at the end.</summary>
-    public void Append(WriteBatch other)
+    /// <summary>Adds all operations of another batch at the end. Its bulk puts become ordinary ones.</summary>
+    public void Append(WriteBatch other) => Append(other.Encoded);
+
+    /// <summary>Adds whole operations of an <see cref="Encoded"/> batch at the end.</summary>
+    internal void Append(ReadOnlySpan<byte> operations)
     {
-        Reserve(other._length);
-        other._buffer.AsSpan(0, other._length).CopyTo(_buffer.AsSpan(_length));
-        _length += other._length;
-        Count += other.Count;
-        _mayHaveRuns |= other._mayHaveRuns;
+        Reserve(operations.Length);
+        operations.CopyTo(_buffer.AsSpan(_length));
+        _length += operations.Length;
+        for (var each = new Enumerator(operations); each.MoveNext(); Count++)
+        {
+            _mayHaveRuns |= each.Current.Kind == WriteKind.AddRun;
+        }
     }
+
+    /// <summary>The places of its bulk puts, in order. They are not encoded.</summary>
+    internal List<BulkSpan> BulkSpans => _bulkSpans;
 
     /// <summary>The runs of the batch in order; null if there are none.</summary>
     internal List<SortedRun>? Runs()
@@ -121,6 +152,10 @@ public sealed class WriteBatch
     {
         _length = mark.Bytes;
         Count = mark.Count;
+        while (_bulkSpans is [.., var span] && span.End > _length)
+        {
+            _bulkSpans.RemoveAt(_bulkSpans.Count - 1);
+        }
     }
 
     /// <summary>Removes all operations but keeps the buffer.</summary>
@@ -129,6 +164,7 @@ public sealed class WriteBatch
         _length = 0;
         Count = 0;
         _mayHaveRuns = false;
+        _bulkSpans.Clear();
     }
 
     /// <summary>Enumerates the operations, as in <c>foreach (var op in batch)</c>. Spans are valid until the batch changes.</summary>
@@ -166,6 +202,17 @@ public sealed class WriteBatch
 
         /// <summary>The value, or the end of the range.</summary>
         public ReadOnlySpan<byte> Value { get; } = value;
+
+        /// <summary>Its size in an encoded batch.</summary>
+        internal int Bytes => HeaderBytes + Key.Length + Value.Length;
+
+        /// <summary>Reads the first of some encoded operations.</summary>
+        internal static Operation AtStartOf(ReadOnlySpan<byte> encoded)
+        {
+            var keyLength = BinaryPrimitives.ReadInt32LittleEndian(encoded[1..]);
+            var valueLength = BinaryPrimitives.ReadInt32LittleEndian(encoded[5..]);
+            return new((WriteKind)encoded[0], encoded.Slice(HeaderBytes, keyLength), encoded.Slice(HeaderBytes + keyLength, valueLength));
+        }
     }
 
     /// <summary>Enumerates the operations without allocating.</summary>
@@ -184,10 +231,8 @@ public sealed class WriteBatch
                 return false;
             }
 
-            var keyLength = BinaryPrimitives.ReadInt32LittleEndian(_rest[1..]);
-            var valueLength = BinaryPrimitives.ReadInt32LittleEndian(_rest[5..]);
-            Current = new((WriteKind)_rest[0], _rest.Slice(HeaderBytes, keyLength), _rest.Slice(HeaderBytes + keyLength, valueLength));
-            _rest = _rest[(HeaderBytes + keyLength + valueLength)..];
+            Current = Operation.AtStartOf(_rest);
+            _rest = _rest[Current.Bytes..];
             return true;
         }
     }

@@ -12,6 +12,9 @@ internal abstract record RecordedOutcome
     private static readonly RecordFormat<RecordedOutcome> s_format =
         new("a recorded outcome", ProtocolCodec.Write, ProtocolCodec.ReadRecordedOutcome);
 
+    // The version of the fields, and the number of the case.
+    private static readonly byte[] s_startOfRun = new Run(new(HlcTimestamp.Zero, 0, false, 0, [])).Encode()[..2];
+
     private RecordedOutcome()
     {
     }
@@ -42,6 +45,9 @@ internal abstract record RecordedOutcome
 
     /// <summary>Reads what <see cref="Encode"/> wrote.</summary>
     public static RecordedOutcome Read(ReadOnlySpan<byte> bytes) => s_format.Decode(bytes);
+
+    /// <summary>True if <see cref="Encode"/> wrote these bytes for a <see cref="Run"/>.</summary>
+    public static bool IsRun(ReadOnlySpan<byte> bytes) => bytes.StartsWith(s_startOfRun);
 
     /// <summary>Encodes the outcome.</summary>
     public byte[] Encode() => s_format.Encode(this);

@@ -32,6 +32,7 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
             replica.Garbage.NoteVersion(at);
         }
 
+        var isRun = RecordedOutcome.IsRun(request.Outcome);
         for (var i = 0; i < operations; i++)
         {
             var hasValue = RangeCommand.ReadOperation(ref reader, out var key, out var value);
@@ -41,11 +42,16 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
             if (hasValue)
             {
                 MvccValue.Encode(turn.Buffer, value);
-                turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
+            }
+
+            var stored = hasValue ? turn.Buffer.Written : MvccValue.EncodedTombstone;
+            if (isRun)
+            {
+                turn.Batch.PutInBulk(turn.Key.Written, stored, LoadOf(key.Span));
             }
             else
             {
-                turn.Batch.Put(turn.Key.Written, MvccValue.EncodedTombstone);
+                turn.Batch.Put(turn.Key.Written, stored);
             }
 
             replica.Data.BytesWritten += key.Length + value.Length + 24;
@@ -109,6 +115,18 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
         {
             PutRecord(request, turn);
         }
+    }
+
+    // Each index of each range gets files of its own, which do not overlap those of others. Equal numbers cost only speed.
+    private long LoadOf(ReadOnlySpan<byte> key)
+    {
+        var load = replica.Id.Value;
+        foreach (var part in key[..TableKeys.IndexPrefixLength(key)])
+        {
+            load = unchecked((load * 1_000_003) + part);
+        }
+
+        return load;
     }
 
     private void PutIntent(Intent intent, MonoTime now, GroupCommitBatch turn)

@@ -35,6 +35,7 @@ internal sealed class Housekeeping(Node node)
             node.Draining.HandOverAll();
         }
 
+        node.Storage.StoreIdleLoads();
         node.Rebalancer.Run();
         var now = node.Clock.Mono();
         CollectStatistics(now);

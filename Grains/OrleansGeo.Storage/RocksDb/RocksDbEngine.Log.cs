@@ -2,8 +2,8 @@ using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Storage.RocksDb;
 
-// The engine's own write-ahead log; that of RocksDB is off. A write goes to the log first and then to a memtable. Young writes (log entries
-// and short-lived values) go only to the log.
+// The engine's own write-ahead log; that of RocksDB is off. A write goes to the log first and then to a memtable. Young writes (log
+// entries, short-lived values and bulk puts) go only to the log.
 //
 // A memtable is closed, so that a table is made from it, only here, right after the log was synced. So no table contains data that the log
 // could lose in a power failure. A segment is freed when tables contain every memtable that was open while the segment was written, and
@@ -243,6 +243,7 @@ public sealed unsafe partial class RocksDbEngine
     // The entries stay in the log until the memtable that receives them now is stored.
     private void StoreYoungOf(WalSection section)
     {
+        _bulkFiles.MoveSection(section.Number);
         _moved.Clear();
         if (_young.Logs is { Count: > 0 } logs)
         {
@@ -285,7 +286,7 @@ public sealed unsafe partial class RocksDbEngine
     {
         foreach (var values in _young.ShortLived)
         {
-            using var cursor = OpenCursor(0, values.Space.Start, values.Space.End);
+            using var cursor = OpenStoredCursor(0, values.Space.Start, values.Space.End);
             for (var more = cursor.SeekAtOrAfter(values.Space.Start); more; more = cursor.MoveNext())
             {
                 values.NoteStored(cursor.Key);
@@ -314,7 +315,7 @@ public sealed unsafe partial class RocksDbEngine
     {
         var keys = _options.LogKeys!;
         var above = keys.Above(name);
-        using var cursor = OpenCursor(0, keys.KeyOf(name, 0), above);
+        using var cursor = OpenStoredCursor(0, keys.KeyOf(name, 0), above);
         return !cursor.SeekBefore(above) ? null
             : keys.Contains(cursor.Key) ? keys.IndexOf(cursor.Key)
             : ulong.MaxValue;

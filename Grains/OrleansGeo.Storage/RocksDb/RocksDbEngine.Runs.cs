@@ -12,13 +12,7 @@ public sealed unsafe partial class RocksDbEngine
     {
         ThrowIfUnusable();
         SortedRunWriter.CheckSpan(start, end);
-        var mayBeYoung = _options.LogKeys?.Overlaps(start, end) == true;
-        foreach (var space in _options.ShortLivedKeys)
-        {
-            mayBeYoung |= space.Overlaps(start, end);
-        }
-
-        return mayBeYoung
+        return _options.MayBeYoung(start, end)
             ? throw new ArgumentException("The span of a run must contain no log keys and no short-lived keys.", nameof(start))
             : _runs.Create(start, end);
     }
@@ -26,27 +20,32 @@ public sealed unsafe partial class RocksDbEngine
     public bool PrepareFor(SortedRun run)
     {
         ThrowIfUnusable();
+        return PrepareFor(run.Start, run.End) == Readiness.Ready;
+    }
 
-        // A run usually joins the first level.
+    private Readiness PrepareFor(byte[] start, byte[] end)
+    {
+        // A file may join the first level.
         if (IsFirstLevelCrowded())
         {
-            return false;
+            return Readiness.Waiting;
         }
 
         NoteStored();
-        if (!_memtables.Overlaps(run.Start, run.End))
+        if (!_memtables.Overlaps(start, end))
         {
-            return true;
+            return Readiness.Ready;
         }
 
-        if (_closedMemtables.Count == 0)
+        if (_closedMemtables.Count > 0)
         {
-            // The active segment continues, so this memtable covers only the segments before it.
-            SyncLog();
-            CloseMemtable(_log.ActiveNumber - 1, waits: false);
+            return Readiness.Waiting;
         }
 
-        return false;
+        // The active segment continues, so this memtable covers only the segments before it.
+        SyncLog();
+        CloseMemtable(_log.ActiveNumber - 1, waits: false);
+        return Readiness.ClosedMemtable;
     }
 
     private void WriteWithRuns(WriteBatch batch, List<SortedRun> runs)
@@ -56,13 +55,14 @@ public sealed unsafe partial class RocksDbEngine
 
         // Tables must contain nothing that the log can lose: neither the runs, nor a memtable that RocksDB closes for them.
         SyncLog();
-        Ingest(runs);
-        Apply(new ReplacedSpans(runs).Filter(batch));
+        Ingest(runs.SelectMany(_runs.PathsOf));
+        runs.ForEach(run => _bulk.RemoveRange(run.Start, run.End));
+        Apply(_bulk.Take(new ReplacedSpans(runs).Filter(batch), _log.LastSection));
     }
 
-    private void Ingest(List<SortedRun> runs)
+    private void Ingest(IEnumerable<string> paths)
     {
-        if (_runs.Ingest(runs) is { } text)
+        if (_runs.Ingest([.. paths]) is { } text)
         {
             throw FailBy("A write to", text);
         }
@@ -75,7 +75,7 @@ public sealed unsafe partial class RocksDbEngine
         _log.Recover(batch => all.AddRange(last = batch.Runs() ?? []));
         if (last.Count > 0 && last.TrueForAll(_runs.Holds))
         {
-            Ingest(last);
+            Ingest(last.SelectMany(_runs.PathsOf));
         }
 
         // The rest of the recovery may need their space.

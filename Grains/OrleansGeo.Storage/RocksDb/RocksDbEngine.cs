@@ -51,6 +51,8 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         _young = new(
             options.LogKeys is { } keys ? new(keys, HighestStored, _log.AddYoung) : null,
             [.. options.ShortLivedKeys.Select(space => new ShortLivedValues(space, _log.AddYoung))]);
+        _bulk = new(new(options.BulkFileBytes), options.MayBeYoung, _log.AddYoung);
+        _bulkFiles = new(_bulk, new(options.BulkFileBytes), _runs, this);
         _syncs = new("storage sync", SyncNow);
         _check = new(folder, db, _log, ThrowIfUnusable, FailAsDamaged);
     }
@@ -143,28 +145,28 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
             StoreYoung();
         }
 
-        return TryGet(_readOptions, key, out value);
+        return TryGet(_readOptions, _bulk.View, key, out value);
     }
 
     public IOrderedCursor OpenCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
         ThrowIfUnusable();
         StoreYoungOf(start, end);
-        return OpenCursor(0, start, end);
+        return OpenCursor(0, _bulk.View, start, end);
     }
 
     public DetachedCursor OpenDetachedCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, bool isBulk)
     {
         ThrowIfUnusable();
         StoreYoungOf(start, end);
-        return OpenDetachedCursor(0, start, end, isBulk);
+        return OpenDetachedCursor(0, _bulk.View, start, end, isBulk);
     }
 
     public IStorageSnapshot OpenSnapshot(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
         ThrowIfUnusable();
         StoreYoungOf(start, end);
-        return Own(new RocksDbSnapshot(this, _db, _count));
+        return Own(new RocksDbSnapshot(this, _db, _bulk.View.In(start, end), _count));
     }
 
     public void Write(WriteBatch batch)
@@ -182,8 +184,9 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         }
 
         Log(batch);
-        Apply(batch);
+        Apply(_bulk.Take(batch, _log.LastSection));
         StoreSomeYoung(batch);
+        _bulkFiles.Advance();
     }
 
     public ValueTask SyncAsync() =>
@@ -224,7 +227,7 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         // The data in memory was written last, so the latest samples show how it is distributed.
         _ = RocksDbNative.PropertyInt(_db.Value, "rocksdb.cur-size-all-mem-tables", &inMemory);
         GC.KeepAlive(this);
-        return (long)inFiles + _recent.Estimate(start, end, (long)inMemory);
+        return (long)inFiles + _recent.Estimate(start, end, (long)inMemory) + _bulk.View.In(start, end).Sum(static one => one.Bytes);
     }
 
     public StorageSpace? MeasureSpace()
@@ -292,6 +295,7 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
             child.Dispose();
         }
 
+        _bulkFiles.Dispose();
         _runs.Dispose();
         _flushOptions.Dispose();
         _writeOptions.Dispose();
@@ -301,8 +305,13 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         _mark.Dispose();
     }
 
-    internal bool TryGet(NativeHandle readOptions, ReadOnlySpan<byte> key, out byte[] value)
+    internal bool TryGet(NativeHandle readOptions, BulkView bulk, ReadOnlySpan<byte> key, out byte[] value)
     {
+        if (bulk.TryGet(key, out value!))
+        {
+            return true;
+        }
+
         byte* error = null;
         nint slice;
         fixed (byte* bytes = key)
@@ -328,11 +337,12 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         return true;
     }
 
-    internal RocksDbCursor OpenCursor(nint snapshot, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) =>
-        Own(new RocksDbCursor(this, _db, snapshot, start, end, isBulk: false, _count));
+    internal IOrderedCursor OpenCursor(nint snapshot, BulkView bulk, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) =>
+        WithBulk(OpenStoredCursor(snapshot, start, end), bulk.In(start, end));
 
-    internal DetachedCursor OpenDetachedCursor(nint snapshot, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, bool isBulk) =>
-        Own(new DetachedCursor(new RocksDbCursor(this, _db, snapshot, start, end, isBulk, _count), Forget));
+    internal DetachedCursor OpenDetachedCursor(
+        nint snapshot, BulkView bulk, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, bool isBulk) =>
+        Own(new DetachedCursor(WithBulk(new(this, _db, snapshot, start, end, isBulk, _count), bulk.In(start, end)), Forget));
 
     internal void Forget(IDisposable child)
     {
@@ -357,6 +367,9 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
             throw FailBy("A read from", text);
         }
     }
+
+    private RocksDbCursor OpenStoredCursor(nint snapshot, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) =>
+        Own(new RocksDbCursor(this, _db, snapshot, start, end, isBulk: false, _count));
 
     private T Own<T>(T child)
         where T : IDisposable

@@ -27,6 +27,9 @@ public sealed record RocksDbOptions
     /// <summary>The size from which a run continues in another file. The index and the filter of one file are in memory.</summary>
     internal long RunFileBytes { get; init; } = 256L << 20;
 
+    /// <summary>The size of a file of bulk puts. Four times as much may be in memory.</summary>
+    internal long BulkFileBytes { get; init; } = 16L << 20;
+
     /// <summary>Called for each synced file of the write-ahead log, for tests of power failures.</summary>
     internal Action<string>? Synced { get; init; }
 
@@ -47,6 +50,18 @@ public sealed record RocksDbOptions
 
     /// <summary>The names or paths of the native library to try, in order.</summary>
     public IReadOnlyList<string> LibraryNames { get; init; } = RocksDbLibrary.DefaultNames;
+
+    /// <summary>True if a span may contain log keys or short-lived keys.</summary>
+    internal bool MayBeYoung(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
+    {
+        var mayBeYoung = LogKeys?.Overlaps(start, end) == true;
+        for (var i = 0; i < ShortLivedKeys.Count; i++)
+        {
+            mayBeYoung |= ShortLivedKeys[i].Overlaps(start, end);
+        }
+
+        return mayBeYoung;
+    }
 
     /// <summary>Returns the options of RocksDB for the table of a run.</summary>
     internal static string TableText(string compression) => $"compression={compression};block_based_table_factory={{{TableFormat}}}";

@@ -36,22 +36,15 @@ internal sealed class RocksDbRunWriter(RunFolder folder, long id, byte[] start, 
     protected override void Release(bool isTaken)
     {
         _file?.Dispose();
-        try
+        for (var file = 0; file < _files && !isTaken; file++)
         {
-            for (var file = 0; file < _files && !isTaken; file++)
-            {
-                File.Delete(folder.PathOf(Id, file));
-            }
-        }
-        catch (Exception reason) when (reason is IOException or UnauthorizedAccessException)
-        {
-            // The next start removes them.
+            RunFolder.TryDelete(folder.PathOf(Id, file));
         }
 
         folder.Forget(Id);
     }
 
-    private TableFile OpenFile() => _file ??= folder.CreateFile(Id, _files++);
+    private TableFile OpenFile() => _file ??= folder.CreateFile(folder.PathOf(Id, _files++));
 
     private void CloseFile(byte[] before)
     {

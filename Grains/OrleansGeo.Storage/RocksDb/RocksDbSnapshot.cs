@@ -2,16 +2,17 @@ using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Storage.RocksDb;
 
-/// <summary>A native snapshot and the read options that refer to it.</summary>
+/// <summary>A native snapshot, the read options that refer to it, and the bulk puts that RocksDB did not have then.</summary>
 internal sealed class RocksDbSnapshot : IStorageSnapshot
 {
     private readonly RocksDbEngine _engine;
     private readonly NativeHandle _snapshot;
     private readonly NativeHandle _options;
+    private readonly BulkPiece[] _bulk;
 
-    internal RocksDbSnapshot(RocksDbEngine engine, NativeHandle db, HandleCount count)
+    internal RocksDbSnapshot(RocksDbEngine engine, NativeHandle db, BulkPiece[] bulk, HandleCount count)
     {
-        _engine = engine;
+        (_engine, _bulk) = (engine, bulk);
         _snapshot = new(
             RocksDbNative.CreateSnapshot(db.Value), static (owner, value) => RocksDbNative.ReleaseSnapshot(owner, value), count, db);
         _options = new(RocksDbNative.ReadOptionsCreate(), static (_, value) => RocksDbNative.ReadOptionsDestroy(value), count, _snapshot);
@@ -22,19 +23,19 @@ internal sealed class RocksDbSnapshot : IStorageSnapshot
     public bool TryGet(ReadOnlySpan<byte> key, out byte[] value)
     {
         ThrowIfUnusable();
-        return _engine.TryGet(_options, key, out value);
+        return _engine.TryGet(_options, new(_bulk), key, out value);
     }
 
     public IOrderedCursor OpenCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
         ThrowIfUnusable();
-        return _engine.OpenCursor(_snapshot.Value, start, end);
+        return _engine.OpenCursor(_snapshot.Value, new(_bulk), start, end);
     }
 
     public DetachedCursor OpenDetachedCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
         ThrowIfUnusable();
-        return _engine.OpenDetachedCursor(_snapshot.Value, start, end, isBulk: true);
+        return _engine.OpenDetachedCursor(_snapshot.Value, new(_bulk), start, end, isBulk: true);
     }
 
     public void Dispose()

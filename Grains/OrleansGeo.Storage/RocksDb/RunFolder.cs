@@ -4,7 +4,7 @@ using System.Globalization;
 namespace OrleansGeo.Storage.RocksDb;
 
 /// <summary>
-/// The runs of a store, as tables in a folder of their own. RocksDB ingests a table by linking it, and then removes it from here.
+/// The runs and bulk files of a store, in a folder of their own. RocksDB ingests a table by linking it, and then removes it from here.
 /// </summary>
 internal sealed unsafe class RunFolder(string store, NativeHandle db, string compression, long fileBytes, HandleCount count) : IDisposable
 {
@@ -24,22 +24,38 @@ internal sealed unsafe class RunFolder(string store, NativeHandle db, string com
 
     internal void Forget(long id) => _writers.TryRemove(id, out _);
 
-    internal TableFile CreateFile(long id, int file) => new(PathOf(id, file), compression, count);
+    internal TableFile CreateFile(string path) => new(path, compression, count);
 
     internal string PathOf(long id, int file) => Path.Combine(_folder, string.Create(CultureInfo.InvariantCulture, $"{id}-{file}.sst"));
+
+    internal string PathOfBulk(long id) => Path.Combine(_folder, string.Create(CultureInfo.InvariantCulture, $"bulk-{id}.sst"));
+
+    internal IEnumerable<string> PathsOf(SortedRun run) => Enumerable.Range(0, run.Files).Select(file => PathOf(run.Id, file));
+
+    /// <summary>Removes a file that the store does not need. If that fails, the next start removes it.</summary>
+    internal static void TryDelete(string path)
+    {
+        try
+        {
+            File.Delete(path);
+        }
+        catch (Exception reason) when (reason is IOException or UnauthorizedAccessException)
+        {
+            // See Clear.
+        }
+    }
 
     internal void SyncEntries() => DurableFolder.SyncEntries(_folder);
 
     /// <summary>True if all files of a run are here. RocksDB removes the first of them only when it has all durably.</summary>
     internal bool Holds(SortedRun run) => PathsOf(run).All(File.Exists);
 
-    /// <summary>Adds runs to the store, all or none, above all that it contains. Returns the error, if any.</summary>
-    internal string? Ingest(IEnumerable<SortedRun> runs)
+    /// <summary>Adds files to the store, all or none, above all that it contains. Returns the error, if any.</summary>
+    internal string? Ingest(string[] paths)
     {
         using var options = new NativeHandle(
             RocksDbNative.IngestOptionsCreate(), static (_, value) => RocksDbNative.IngestOptionsDestroy(value), count);
         RocksDbNative.IngestOptionsMoveFiles(options.Value, 1);
-        string[] paths = [.. runs.SelectMany(PathsOf)];
         byte* error = null;
         RocksDbNative.Ingest(db.Value, paths, (nuint)paths.Length, options.Value, &error);
         return RocksDbError.Take(error);
@@ -62,6 +78,4 @@ internal sealed unsafe class RunFolder(string store, NativeHandle db, string com
             writer.Dispose();
         }
     }
-
-    private IEnumerable<string> PathsOf(SortedRun run) => Enumerable.Range(0, run.Files).Select(file => PathOf(run.Id, file));
 }

@@ -30,7 +30,7 @@ internal sealed unsafe class TableFile : IDisposable
         }
     }
 
-    internal void Put(byte[] key, byte[] value)
+    internal void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         byte* error = null;
         RocksDbNative.TableWriterPut(_writer.Value, key, (nuint)key.Length, value, (nuint)value.Length, &error);

@@ -99,6 +99,13 @@ public sealed class RocksDbShortLivedHarness : RocksDbHarness
         new() { ShortLivedKeys = [new([0x00], [0xFE])], SegmentBytes = 4 << 10, SegmentsMax = 3, WriteBufferBytes = 16 << 10 };
 }
 
+/// <summary>A few bulk puts fill a file.</summary>
+public sealed class RocksDbBulkHarness : RocksDbHarness
+{
+    protected override RocksDbOptions Options =>
+        new() { BulkFileBytes = 1 << 10, SegmentBytes = 16 << 10, SegmentsMax = 3, WriteBufferBytes = 64 << 10 };
+}
+
 /// <summary>Some keys have short-lived values, and others in the same span do not. Keys of other lengths are log entries.</summary>
 public sealed class RocksDbMixedHarness : RocksDbHarness
 {

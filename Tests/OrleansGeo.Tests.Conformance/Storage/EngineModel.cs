@@ -1,4 +1,5 @@
 using OrleansGeo.Storage;
+using OrleansGeo.Storage.RocksDb;
 
 namespace OrleansGeo.Tests.Conformance.Storage;
 
@@ -91,10 +92,15 @@ public abstract class EngineModel<THarness> : IDisposable
                 case < 30:
                     Check(_engine, [.. _model], prng, key);
                     break;
+                case < 33:
+                    _engine.StoreIdleLoads();
+                    break;
                 default:
                     WriteBatch(prng, shape);
                     break;
             }
+
+            await ((_engine as RocksDbEngine)?.BulkFiles.Written ?? Task.CompletedTask);
         }
 
         Check(_engine, [.. _model], prng, key);
@@ -121,9 +127,17 @@ public abstract class EngineModel<THarness> : IDisposable
         _batch.Clear();
         var open = prng.Chance(0.3) ? _engine!.OpenCursor(EngineAssert.Lowest, EngineAssert.Highest) : null;
         KeyValuePair<byte[], byte[]>[] before = open is null ? [] : [.. _model];
-        for (var i = prng.Below(shape.BatchMax); i >= 0; i--)
+        var hasBulk = prng.Chance(0.5);
+        for (var i = prng.Below(hasBulk ? 6 : shape.BatchMax); i >= 0; i--)
         {
-            AddOperation(prng, shape);
+            if (hasBulk && prng.Chance(0.5))
+            {
+                AddBulk(prng, shape);
+            }
+            else
+            {
+                AddOperation(prng, shape);
+            }
         }
 
         _engine!.Write(_batch);
@@ -131,6 +145,20 @@ public abstract class EngineModel<THarness> : IDisposable
         {
             CheckScan(open, before);
             open.Dispose();
+        }
+    }
+
+    // Neighbouring keys, which mostly ascend.
+    private void AddBulk(Prng prng, Shape shape)
+    {
+        var keys = Enumerable.Range(0, 100).Select(_ => shape.Key(prng)).Order(ByteOrder.Instance).ToList();
+        var load = prng.Below(2);
+        foreach (var key in keys.Skip(prng.Below(100)).Take(1 + prng.Below(8)))
+        {
+            var value = new byte[prng.Below(80)];
+            prng.Fill(value);
+            _batch.PutInBulk(key, value, load);
+            _model[key] = value;
         }
     }
 
@@ -255,5 +283,7 @@ public sealed class RocksDbLogsEngineModel : EngineModel<RocksDbLogsHarness>;
 public sealed class RocksDbShortLogsEngineModel : EngineModel<RocksDbShortLogsHarness>;
 
 public sealed class RocksDbShortLivedEngineModel : EngineModel<RocksDbShortLivedHarness>;
+
+public sealed class RocksDbBulkEngineModel : EngineModel<RocksDbBulkHarness>;
 
 public sealed class RocksDbMixedEngineModel : EngineModel<RocksDbMixedHarness>;

@@ -13,6 +13,7 @@ public sealed class PowerCutTests : IDisposable
 {
     private const int SectorBytes = 512;
     private const int FirstSeedWithRuns = 13;
+    private const int FirstSeedWithLoads = 18;
 
     private readonly Scratch _scratch = new();
     private readonly SortedDictionary<string, byte[]> _model = new(StringComparer.Ordinal);
@@ -24,10 +25,12 @@ public sealed class PowerCutTests : IDisposable
     private Action? _afterSync;
     private long _appended;
     private long _trimmed;
+    private double _loadChance;
+    private int _loaded;
 
     public static TheoryData<int> Seeds => [1, 9, FirstSeedWithRuns];
 
-    public static TheoryData<int> FurtherSeeds => [2, 3, 4, 5, 6, 7, 8, 10, 11, 12, 14, 15, 16, 17];
+    public static TheoryData<int> FurtherSeeds => [2, 3, 4, 5, 6, 7, 8, 10, 11, 12, 14, 15, 16, 17, FirstSeedWithLoads, 19, 20];
 
     private string Folder => Path.Combine(_scratch.Root, "db");
 
@@ -39,6 +42,7 @@ public sealed class PowerCutTests : IDisposable
         SegmentsMax = 4,
         WriteBufferBytes = 24 << 10,
         RunFileBytes = 1 << 10,
+        BulkFileBytes = 2 << 10,
         Synced = path =>
         {
             _durable[Path.GetFileName(path)] = ReadShared(path);
@@ -56,13 +60,15 @@ public sealed class PowerCutTests : IDisposable
 
         // If all values are short-lived, memtables contain only values that outlive their segment.
         _keys = seed is > 8 and < FirstSeedWithRuns ? 15 : _keys;
-        _runChance = seed >= FirstSeedWithRuns ? 0.04 : 0;
+        _runChance = seed is >= FirstSeedWithRuns and not FirstSeedWithLoads ? 0.04 : 0;
+        _loadChance = seed >= FirstSeedWithLoads ? 0.5 : 0;
         var engine = RocksDbEngine.Open(Folder, Options);
         _states.Add(StateOf(engine));
         var synced = 0;
         for (var step = 0; step < 800; step++)
         {
             Write(engine, synced, prng);
+            await engine.BulkFiles.Written;
             if (prng.Chance(0.05))
             {
                 await engine.SyncAsync();
@@ -202,6 +208,11 @@ public sealed class PowerCutTests : IDisposable
         }
 
         using var run = _runChance > 0 && prng.Chance(_runChance) ? Replace(engine, prng) : null;
+        if (_loadChance > 0 && prng.Chance(_loadChance))
+        {
+            Load(prng);
+        }
+
         for (var i = prng.Below(4); i > 0; i--)
         {
             Put(Entry(++_appended), prng);
@@ -227,9 +238,29 @@ public sealed class PowerCutTests : IDisposable
 
         // The power also fails between the record of a run and its ingestion, and right after that.
         _afterSync = run is null ? null : () => CheckCut(synced, prng);
+        var ingested = engine.BulkFiles.IngestedBytes;
         engine.Write(_batch);
         _afterSync?.Invoke();
         _afterSync = null;
+        if (engine.BulkFiles.IngestedBytes > ingested && prng.Chance(0.3))
+        {
+            engine.BulkFiles.Written.Wait();
+            CheckCut(synced, prng);
+        }
+    }
+
+    // Adds rows with ascending keys in bulk, and sometimes deletes a recent one. The keys are used again after a while.
+    private void Load(Prng prng)
+    {
+        for (var i = prng.Below(4); i >= 0; i--)
+        {
+            Put([0x05, (byte)++_loaded], prng, isBulk: true);
+        }
+
+        if (prng.Chance(0.05))
+        {
+            Delete([0x05, (byte)(_loaded - prng.Below(20))]);
+        }
     }
 
     // Replaces some of the rows that are not short-lived. The batch may have written one of them before, and may write one afterwards.
@@ -255,11 +286,19 @@ public sealed class PowerCutTests : IDisposable
         return writer;
     }
 
-    private void Put(byte[] key, Prng prng)
+    private void Put(byte[] key, Prng prng, bool isBulk = false)
     {
         var value = new byte[20 + prng.Below(200)];
         prng.Fill(value);
-        _batch.Put(key, value);
+        if (isBulk)
+        {
+            _batch.PutInBulk(key, value, load: 1);
+        }
+        else
+        {
+            _batch.Put(key, value);
+        }
+
         _model[Convert.ToHexString(key)] = value;
     }
 
