@@ -7,13 +7,17 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Executes a write of any size in bounded memory. Its query has <see cref="FrozenReads"/>, and its changes go to
-/// <see cref="PrivateTables"/> in chunks. Each <see cref="Chunk"/> is planned like a small transaction, so all rules for rows apply. The
-/// statement never begins again. Errors are thrown, and the block can then continue only at a savepoint.
+/// <see cref="PrivateTables"/> in chunks. Each <see cref="Chunk"/> is planned like a small transaction, so all rules for rows apply; only
+/// <see cref="PlainInserts"/> need none. The statement never begins again. Errors are thrown, and the block can then continue only at a
+/// savepoint.
 /// </summary>
 internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft draft, PartRequest request)
 {
     /// <summary>Test builds only: the rows of a table that refers to itself are not tested at the end of the statement.</summary>
     public const string BugSkipsOwnReferences = "large-writes.skips-own-references";
+
+    /// <summary>Test builds only: a chunk reads indexes that lack the entries of earlier chunks.</summary>
+    public const string BugKeepsEntries = "large-writes.keeps-entries";
 
     // Only the rows of open tables can change, and only where a chunk looks for children or parents.
     private const int ConflictsMax = 16;
@@ -26,6 +30,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
     private readonly SortedDictionary<long, TableInfo> _written = [];
     private HashSet<long> _read = [];
     private PartRun _run = null!;
+    private PlainInserts _inserts = null!;
     private bool _hasRowsWithoutStamp;
 
     /// <summary>Null unless the statement is one of several steps of a COPY.</summary>
@@ -34,8 +39,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
     /// <summary>The transaction of the block, which knows the sequences that it has restarted.</summary>
     public SqlTransaction OfBlock { get; private set; } = null!;
 
-    // True once a chunk has not met the foreign keys of a table to itself. All its rows are then tested at the end.
-    private bool PostponesOwnReferences { get => field || Copy is { PostponesOwnReferences: true }; set; }
+    private LargeWriteProgress Progress => field ??= Copy?.Progress ?? new();
 
     /// <summary>Returns the ids of the tables whose rows a plan reads.</summary>
     public static HashSet<long> TablesReadBy(PartPlan plan) =>
@@ -58,7 +62,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
         using var memory = sql.Memory.Open(_scope);
         _run = new(sql.Core, sql.Rows, request, prepared, memory);
         _run.Taken.Import(unused);
-        OfBlock = new(_run, block.State);
+        (OfBlock, _inserts) = (new(_run, block.State), new(sql, _tables, _run, Progress));
         await _reads.BeginAsync(_scope, draft, prepared.Plan);
         var result = (await new RequestRun(_run, new SqlTransaction(_run, _reads.State)) { Large = this }.RunAsync()).Items[0];
         if (_hasRowsWithoutStamp && _reads.State.Stamp is not null)
@@ -66,10 +70,10 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
             throw LargeWriteRules.Refusal("the statement returns their xmin");
         }
 
+        await _inserts.StoreEntriesAsync();
         block.State.Stamp = _reads.State.Stamp;
         await _reads.EndAsync(_scope, draft);
-        Copy?.PostponesOwnReferences = PostponesOwnReferences;
-        var mustTest = PostponesOwnReferences && Copy is not { Input.HasMore: true } && !PlantedBug.Is(BugSkipsOwnReferences);
+        var mustTest = Progress.PostponesOwnReferences && Copy is not { Input.HasMore: true } && !PlantedBug.Is(BugSkipsOwnReferences);
         foreach (var table in mustTest ? _written.Values.ToArray() : [])
         {
             await TestOwnReferencesAsync(table);
@@ -87,12 +91,17 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
     public async Task WriteAsync(IReadOnlyList<RowChange> changes, QueryThread thread, Func<SqlTransaction, RowChange[], ValueTask> apply)
     {
         _reads.Compact();
+        if (await TryStorePlainAsync(changes, thread))
+        {
+            return;
+        }
+
         for (var (first, count, conflicts) = (0, changes.Count, 0); first < changes.Count;)
         {
             RowChange[] some = [.. changes.Skip(first).Take(count)];
             try
             {
-                var chunk = await thread.OnNodeAsync(() => Task.FromResult(BeginChunk(some)));
+                var chunk = await thread.OnNodeAsync(() => BeginChunkAsync(some));
                 await apply(chunk.Transaction, some);
                 first += await thread.OnNodeAsync(() => TryStoreAsync(chunk)) ? some.Length : 0;
             }
@@ -134,12 +143,21 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
         }
     }
 
-    private Chunk BeginChunk(RowChange[] changes)
+    private async Task<bool> TryStorePlainAsync(IReadOnlyList<RowChange> changes, QueryThread thread)
     {
+        var isStored = changes.Count > 0 && _reads.State.Stamp is null && CurrentOf(StoreCatalog.InfoOf(changes[0].Table)) is var table
+            && PlainInserts.ArePlain(table, changes) && await _inserts.TryStoreAsync(table, changes, thread);
+        _hasRowsWithoutStamp |= isStored;
+        return isStored;
+    }
+
+    private async Task<Chunk> BeginChunkAsync(RowChange[] changes)
+    {
+        await (PlantedBug.Is(BugKeepsEntries) ? Task.CompletedTask : _inserts.StoreEntriesAsync());
         StepErrors.Require(draft.FindLoss());
         var state = SqlTransaction.BeginBeside(block.State, mayAssume: Array.TrueForAll(changes, static one => one is RowChange.Insert));
         (state.ReadAt, state.Stamp) = (HlcTimestamp.Later(draft.SettledAt, sql.Core.Host.Clock), _reads.State.Stamp);
-        var chunk = new Chunk(_run, state, [.. _written.Values], PostponesOwnReferences);
+        var chunk = new Chunk(_run, state, [.. _written.Values], Progress.PostponesOwnReferences);
         draft.UpdateTransaction();
         return chunk;
     }
@@ -151,10 +169,11 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
         {
             await chunk.EnforceForeignKeysAsync(_tables);
         }
-        catch (Exception failure) when (!PostponesOwnReferences && chunk.OwnReferences.Length > 0 && request.ErrorOf(failure) is { } error
-            && LargeWriteRules.AskedBy(error) is null && SqlErrors.State(error) is SqlStates.ForeignKeyViolation or SqlStates.LimitExceeded)
+        catch (Exception failure) when (!Progress.PostponesOwnReferences && chunk.OwnReferences.Length > 0
+            && request.ErrorOf(failure) is { } error && LargeWriteRules.AskedBy(error) is null
+            && SqlErrors.State(error) is SqlStates.ForeignKeyViolation or SqlStates.LimitExceeded)
         {
-            PostponesOwnReferences = true;
+            Progress.PostponesOwnReferences = true;
             return false;
         }
 

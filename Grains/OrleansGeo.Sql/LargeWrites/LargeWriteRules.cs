@@ -27,6 +27,9 @@ internal static class LargeWriteRules
     /// <summary>The number of changes in one chunk.</summary>
     public static int ChunkRows => IsTested ? 2 : 10_000;
 
+    /// <summary>The memory for the index entries that <see cref="PlainInserts"/> sorts together.</summary>
+    public static long EntryBytesMax => IsTested ? 1 << 10 : 48 << 20;
+
     private static bool IsTested => PlantedBug.Is(Always) || PlantedBug.Is(SmallTransactions);
 
     /// <summary>Marks the error of a transaction that has no room for more reads or writes.</summary>

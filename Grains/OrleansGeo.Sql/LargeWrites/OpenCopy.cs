@@ -11,8 +11,7 @@ internal sealed class OpenCopy(long began)
     /// <summary>The data of the running step.</summary>
     public CopyInput Input { get; private set; } = new(default);
 
-    /// <summary>True if the last step must test the foreign keys of the table to itself.</summary>
-    public bool PostponesOwnReferences { get; set; }
+    public LargeWriteProgress Progress { get; } = new();
 
     /// <summary>Returns the COPY with the data of a step. The setting statement_timeout counts for all its steps together.</summary>
     /// <exception cref="SqlException">The step does not continue that COPY.</exception>

@@ -108,8 +108,16 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
     public async Task<Key?> StoreAsync(OpenTransaction transaction, TableInfo[] tables)
     {
         var spans = tables.SelectMany(static table => table.Partitions).Select(static one => one.Id).Order().Select(TableKeys.Span);
-        using var steps = spans.SelectMany(transaction.Writes.In).Select(one => RunWriteOf(transaction, one.Key, one.Value))
-            .OfType<KeyWrite>().Chunk(KeysAtOnce).GetEnumerator();
+        var writes = spans.SelectMany(transaction.Writes.In).Select(one => RunWriteOf(transaction, one.Key, one.Value));
+        var taken = await StoreAsync(writes.OfType<KeyWrite>(), tables);
+        return taken.Count == 0 ? null : taken.MinBy(key => transaction.Writes.Find(key)!.Order);
+    }
+
+    /// <summary>Stores sorted writes in some private tables, until an insert finds its key taken. Returns such keys.</summary>
+    public async Task<HashSet<Key>> StoreAsync(IEnumerable<KeyWrite> sorted, TableInfo[] tables)
+    {
+        StepErrors.Require(draft.FindLoss());
+        using var steps = sorted.Chunk(KeysAtOnce).GetEnumerator();
         foreach (var table in tables)
         {
             draft.NoteHeld(table.Id, draft.HoldOf(table.Id)! with { IsFilled = true });
@@ -126,7 +134,15 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
             StepErrors.Require(error);
         }
 
-        return taken.Count == 0 ? null : taken.MinBy(key => transaction.Writes.Find(key)!.Order);
+        return taken;
+    }
+
+    /// <summary>Reads a row that was stored.</summary>
+    public async Task<byte[]> ReadAsync(Key row)
+    {
+        var (found, error) = await sql.Drafts.ReadAsync(scope, [row], HlcTimestamp.Later(draft.SettledAt, _core.Host.Clock));
+        StepErrors.Require(error);
+        return found![row].Value!;
     }
 
     private static TableInfo FindIn(SystemView view, TableInfo table) =>

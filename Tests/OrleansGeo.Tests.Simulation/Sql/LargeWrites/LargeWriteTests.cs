@@ -278,6 +278,35 @@ public sealed class LargeWriteTests
 
     [Fact]
     [Long]
+    public void Rows_without_a_key_are_stored_in_the_order_of_their_load()
+    {
+        var pieces = Enumerable.Range(1, 20).Chunk(7).Select(static some => string.Concat(some.Select(static id => $"{id},0\n")));
+        Ok(Host.Query(1, "CREATE TABLE c (id int, p int)"));
+
+        Assert.Equal("COPY 20", Copy(_story.Connect(1), CopyChildren, [.. pieces]));
+
+        Assert.Equal(string.Join("; ", Enumerable.Range(1, 20)), Host.Query(1, "SELECT id FROM c ORDER BY rowid").Text());
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(LargeWrite.BugKeepsEntries, "23503")]
+    public void A_later_chunk_finds_a_parent_by_the_unique_value_of_an_earlier_one()
+    {
+        const int RowBytes = 500_000;
+        var rows = (TransactionLimits.OfStatements.BytesMax / RowBytes) + 1;
+        Ok(Host.Query(1, "CREATE TABLE p (id int PRIMARY KEY, u int UNIQUE, t text); CREATE TABLE c (u int REFERENCES p (u))"));
+
+        var answer = _story.Finish(_story.Start(
+            _story.Connect(1),
+            $"WITH parents AS (INSERT INTO p SELECT i, i, repeat('x', {RowBytes}) FROM generate_series(0, {rows}) i RETURNING u) "
+            + "INSERT INTO c SELECT min(u) FROM parents"));
+
+        Assert.Equal("INSERT 1", answer.ToString());
+    }
+
+    [Fact]
+    [Long]
     public void A_table_whose_rows_expire_takes_no_large_write()
     {
         Host.Create(new("c", [new("id", DatumType.Int64), new("p", DatumType.Int64)], ["id"], SqlHost.LocalityOf("regional"))

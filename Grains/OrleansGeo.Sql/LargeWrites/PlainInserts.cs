@@ -1,0 +1,135 @@
+using OrleansGeo.Sql.Execution;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Stores new rows of a <see cref="LargeWrite"/> that need no <see cref="Chunk"/>, because no rule reads another row for them. The run that
+/// inserts a key or a unique value finds out whether it is free. Index entries are collected over many chunks and sorted together, so that
+/// their runs are dense. Errors are thrown.
+/// </summary>
+internal sealed class PlainInserts(SqlServices sql, PrivateTables tables, PartRun run, LargeWriteProgress progress)
+{
+    private readonly List<IndexEntry> _entries = [];
+    private TableInfo? _table;
+    private long _entryBytes;
+
+    /// <summary>True if changes are such rows.</summary>
+    /// <param name="table">The table that gets the first change.</param>
+    /// <param name="changes">The changes; at least one.</param>
+    public static bool ArePlain(TableInfo table, IReadOnlyList<RowChange> changes) =>
+        table.Spec.ForeignKeys.IsEmpty && RowLayout.Of(table) is { Regions: null } layout
+        && layout.Indexes.All(static index => index.State.Phase == IndexPhase.Ready)
+        && changes.All(change => change is RowChange.Insert && ReferenceEquals(change.Table, changes[0].Table));
+
+    /// <summary>
+    /// Stores the rows. Call it on the thread of the query. Returns false, and stores nothing, if two of them have one key or their entries
+    /// are too large; a <see cref="Chunk"/> then finds the error.
+    /// </summary>
+    public async Task<bool> TryStoreAsync(TableInfo table, IReadOnlyList<RowChange> changes, QueryThread thread)
+    {
+        NumberRows(table, changes);
+        var mapping = new TableWrites(changes[0].Table, table, run.Prepared, isDivided: true);
+        mapping.Add([.. changes.Index()], [], []);
+        var rows = mapping.InOrder();
+        if (SortedInserts(rows) is not { } inserts || EntriesOf(RowLayout.Of(table), rows) is not var (entries, bytes))
+        {
+            return false;
+        }
+
+        return await thread.OnNodeAsync(async () =>
+        {
+            run.Scope.AddTable(table);
+            var taken = await tables.StoreAsync(inserts, [table]);
+            if (taken.Count > 0)
+            {
+                var first = rows.First(row => taken.Contains(row.Write.Key));
+                throw new StoreFailedException(SqlErrors.Duplicate(table, null, first.Row.Key, first.Write.Value.Span));
+            }
+
+            if (table.Id != _table?.Id || _entryBytes + bytes > LargeWriteRules.EntryBytesMax)
+            {
+                await StoreEntriesAsync();
+            }
+
+            _entries.AddRange(entries);
+            (_table, _entryBytes) = (table, _entryBytes + bytes);
+            return true;
+        });
+    }
+
+    /// <summary>Stores the index entries that are still in memory. Call it on the node's thread, before anything reads the table.</summary>
+    public async Task StoreEntriesAsync()
+    {
+        if (_entries.Count == 0)
+        {
+            return;
+        }
+
+        var host = sql.Core.Host;
+        var taken = await tables.StoreAsync(await host.ScanBesideAsync(() => SortedRuns.PutsOf(_entries, insertsSole: true)), [_table!]);
+        if (taken.Count > 0)
+        {
+            throw await DuplicateAsync(await host.ScanBesideAsync(() => _entries.Find(entry => taken.Contains(entry.Key))));
+        }
+
+        _entries.Clear();
+        _entryBytes = 0;
+    }
+
+    // Null if two rows have the same key.
+    private static KeyWrite[]? SortedInserts(StepWrite[] rows)
+    {
+        var inserts = Array.ConvertAll(rows, static row => row.Write);
+        if (!Ascend(inserts))
+        {
+            Array.Sort(inserts, static (a, b) => a.Key.CompareTo(b.Key));
+        }
+
+        return Ascend(inserts) ? inserts : null;
+
+        static bool Ascend(KeyWrite[] writes) => Enumerable.Range(1, writes.Length - 1).All(i => writes[i - 1].Key < writes[i].Key);
+    }
+
+    // Returns the entries and their memory; null if one is too large, or all together.
+    private static (List<IndexEntry> Entries, long Bytes)? EntriesOf(RowLayout layout, StepWrite[] rows)
+    {
+        var (entries, bytes) = (new List<IndexEntry>(rows.Length * layout.Indexes.Length), 0L);
+        foreach (var (row, write, _) in layout.Indexes.IsEmpty ? [] : rows)
+        {
+            var values = layout.Decode(row.Key.AsSpan(), write.Key, write.Value.Span);
+            foreach (var index in layout.Indexes)
+            {
+                var entry = index.EntryOf(values, layout.Table.Id);
+                bytes += HeapSize.EntryBytes + HeapSize.Of(entry.Key) + HeapSize.Of(entry.Value);
+                if (entry.CheckSize(0, index.State.Id) is not null || bytes > TransactionLimits.OfStatements.BytesMax)
+                {
+                    return null;
+                }
+
+                entries.Add(entry);
+            }
+        }
+
+        return (entries, bytes);
+    }
+
+    // Random keys would scatter a load over its table. So only the first generated rowid is random, and the others count on from it.
+    private void NumberRows(TableInfo table, IReadOnlyList<RowChange> changes)
+    {
+        var position = PrimaryKeys.HasRowId(table.Spec) ? RowLayout.Of(table).KeyPositions[0] : -1;
+        foreach (var insert in changes.Cast<RowChange.Insert>().Where(one => !one.IsReturned && one.RandomColumns.Contains(position)))
+        {
+            progress.LastRowId = progress.LastRowId + 1 ?? insert.Values[position].AsUuid;
+            insert.Values[position] = SqlValue.Uuid(progress.LastRowId.Value);
+        }
+    }
+
+    // An entry may have its values only in a folded form, so this reads its row.
+    private async Task<StoreFailedException> DuplicateAsync(IndexEntry entry)
+    {
+        TableKeys.TryDecodeRow(entry.Key.Span, out _, out var id, out _);
+        var index = RowLayout.Of(_table!).Indexes.First(one => one.State.Id == id);
+        var key = index.RowOf(entry.Key, index.Decode(entry.Key, entry.Value));
+        return new(SqlErrors.Duplicate(_table!, index.Spec, RowMapper.KeyOf(key), await tables.ReadAsync(key)));
+    }
+}
