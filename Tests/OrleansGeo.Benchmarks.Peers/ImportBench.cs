@@ -9,7 +9,7 @@ using OrleansGeo.Tables;
 
 namespace OrleansGeo.Benchmarks.Peers;
 
-/// <summary>Imports one CSV file into empty tables: by <c>rows:import</c>, and by PostgreSQL's <c>COPY</c>.</summary>
+/// <summary>Imports one CSV file into empty tables: by <c>rows:import</c>, and by <c>COPY</c>.</summary>
 internal sealed class ImportBench(int rows)
 {
     /// <summary>The word of <c>--only</c> for this load.</summary>
@@ -20,7 +20,8 @@ internal sealed class ImportBench(int rows)
     // Tables whose rows need transactions get a tenth of the rows.
     private static readonly Shape[] s_shapes =
     [
-        new("warmup"), new("sorted"), new("shuffled", IsShuffled: true), new("indexed", HasIndex: true), new("by-row", IsByRow: true),
+        new("warmup"), new("sorted"), new("shuffled") { IsShuffled = true }, new("indexed", Share: 10) { Indexed = ["name"] },
+        new("by-row", Share: 10) { IsByRow = true }, new("copied", Share: 5) { Indexed = ["name", "since"], UsesCopy = true },
     ];
 
     private readonly List<(string System, string Table, int Rows, double Seconds, double CpuSeconds)> _results = [];
@@ -58,9 +59,11 @@ internal sealed class ImportBench(int rows)
         foreach (var table in s_shapes.Where(table => !table.IsByRow || one.System == PeerInterface.OrleansGeo))
         {
             var isWarmup = table == s_shapes[0];
-            var count = isWarmup ? Math.Min(rows, WarmupRowsMax) : table.HasIndex || table.IsByRow ? Math.Max(1, rows / 10) : rows;
+            var count = isWarmup ? Math.Min(rows, WarmupRowsMax) : Math.Max(1, rows / table.Share);
             var file = CreateFile(count, table.IsShuffled);
-            await using ITarget target = one.System == PeerInterface.OrleansGeo ? new Geo(address, table) : new Postgres(address, table);
+            await using ITarget target = one.System == PeerInterface.OrleansGeo && !table.UsesCopy
+                ? new Geo(address, table)
+                : new Postgres(servers.SqlConnection, table);
             await target.CreateAsync(cancellation);
             var (began, cpuBefore) = (Stopwatch.GetTimestamp(), cpu.Total());
             await target.ImportAsync(file, cancellation);
@@ -120,7 +123,21 @@ internal sealed class ImportBench(int rows)
         return Encoding.UTF8.GetBytes(text.ToString());
     }
 
-    private sealed record Shape(string Name, bool IsShuffled = false, bool HasIndex = false, bool IsByRow = false);
+    /// <summary>A table and its file.</summary>
+    /// <param name="Name">The name of the table.</param>
+    /// <param name="Share">The number of rows is divided by this.</param>
+    private sealed record Shape(string Name, int Share = 1)
+    {
+        public bool IsShuffled { get; init; }
+
+        public bool IsByRow { get; init; }
+
+        /// <summary>The columns that have an index each.</summary>
+        public string[] Indexed { get; init; } = [];
+
+        /// <summary>True if OrleansGeo gets the file by COPY too.</summary>
+        public bool UsesCopy { get; init; }
+    }
 
     /// <summary>A table of one system.</summary>
     private interface ITarget : IAsyncDisposable
@@ -146,7 +163,10 @@ internal sealed class ImportBench(int rows)
                 new("amount", DatumType.Decimal), new("since", DatumType.Date),
             ];
             TableLocality locality = table.IsByRow ? new TableLocality.RegionalByRow("region") : new TableLocality.Regional();
-            var spec = new TableSpec(table.Name, columns, ["id"], locality) { Indexes = table.HasIndex ? [new("by-name", ["name"])] : [] };
+            var spec = new TableSpec(table.Name, columns, ["id"], locality)
+            {
+                Indexes = [.. table.Indexed.Select(static column => new IndexSpec($"by-{column}", [column]))],
+            };
             KvBench.Check(await _client.Store.CreateTableAsync(BenchCluster.Database, spec, s_patient, cancellation));
         }
 
@@ -182,7 +202,7 @@ internal sealed class ImportBench(int rows)
 
         public Task CreateAsync(CancellationToken cancellation) => RunAsync(
             $"CREATE TABLE {table.Name} (id bigint PRIMARY KEY, name text, email text, amount numeric, since date);"
-                + (table.HasIndex ? $"CREATE INDEX ON {table.Name} (name)" : ""),
+                + string.Concat(table.Indexed.Select(column => $"CREATE INDEX ON {table.Name} ({column});")),
             cancellation);
 
         public Task ImportAsync(byte[] file, CancellationToken cancellation) => CopyAsync(_source, table.Name, file, cancellation);

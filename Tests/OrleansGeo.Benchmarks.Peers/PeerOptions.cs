@@ -10,7 +10,7 @@ internal sealed record PeerOptions(BenchOptions Bench)
     private const string Usage = """
         usage: bench peers [options]
           puts, strong gets, a mix of both, and transfers on OrleansGeo, etcd and PostgreSQL, each with three servers on this machine;
-          then the import of a CSV file, sorted, shuffled, with an index and regional by row, beside PostgreSQL's COPY;
+          then the import of a CSV file, sorted, shuffled, with an index and regional by row, and by COPY, beside PostgreSQL;
           then SQL by key beside the rows interface, and aggregates and joins beside PostgreSQL
           --seconds N          length of each measurement after the warm-up (5)
           --warmup N           seconds before it (2)

@@ -36,6 +36,7 @@ public sealed class PeerBenchTests : IDisposable
         }
 
         Assert.Contains("| OrleansGeo | shuffled | ", bench.Output, StringComparison.Ordinal);
+        Assert.Contains("| OrleansGeo | copied | ", bench.Output, StringComparison.Ordinal);
         Assert.Contains("| PostgreSQL | shuffled | ", bench.Output, StringComparison.Ordinal);
     }
 
