@@ -35,6 +35,16 @@ internal static class DroppedTables
         FormerNames = [],
     };
 
+    /// <summary>Returns the writes that replace the record of a table, if it is unchanged, by that of a dropped one.</summary>
+    public static KeyWrite[] Drop(TableRecord table, TableInfo dropped) =>
+    [
+        new(WriteKind.Delete, SystemKeys.Table(table.Info.Database, table.Info.Spec.Name), default, Precondition.VersionIs(table.Version)),
+        new(WriteKind.Put, SystemKeys.Dropped(dropped.Id), SystemRecords.Encode(dropped), Precondition.Absent),
+    ];
+
+    /// <summary>Returns the writes that drop tables without keeping them for an undo.</summary>
+    public static IEnumerable<KeyWrite> Discard(IEnumerable<TableRecord> tables) => tables.SelectMany(static one => Drop(one, one.Info));
+
     /// <summary>Returns a table without the properties that only a dropped one has.</summary>
     public static TableInfo WithoutDrop(TableInfo table) => table with { DroppedAt = null, RemovedForeignKeys = [] };
 

@@ -41,19 +41,10 @@ internal sealed class TemporaryTableCleanup(GatewayServices core, CatalogCommit 
     }
 
     // A connection notices its loss because it has no table left. So all go with one write.
-    private static ImmutableArray<KeyWrite> DropsOf(IEnumerable<TableRecord> tables) =>
-    [
-        .. tables.SelectMany(static table => (KeyWrite[])
-        [
-            new(WriteKind.Delete, SystemKeys.Table(table.Info.Database, table.Info.Spec.Name), default,
-                Precondition.VersionIs(table.Version)),
-            new(WriteKind.Put, SystemKeys.Dropped(table.Info.Id), SystemRecords.Encode(table.Info), Precondition.Absent),
-        ]),
-    ];
-
     private Task<CallEnd[]> DropAbandonedAsync(IReadOnlySet<string> inUse) => Task.WhenAll(_schemas
         .Where(tables => IsAbandoned(tables.Key, inUse) && tables.All(static table => table.Info.Hold is null))
-        .Take(SchemasPerStepMax).Select(tables => commit.WriteOnceAsync(core.Host.NewRequest(s_timeout), DropsOf(tables))));
+        .Take(SchemasPerStepMax)
+        .Select(tables => commit.WriteOnceAsync(core.Host.NewRequest(s_timeout), [.. DroppedTables.Discard(tables)])));
 
     private bool IsAbandoned(string schema, IReadOnlySet<string> inUse)
     {

@@ -108,9 +108,7 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
         return
         [
             isOwn ? CatalogChanges.Touch(database) with { Kind = WriteKind.Delete, Value = default } : CatalogChanges.Touch(database),
-            .. tables.Select(Remove),
-            .. tables.Select(static table =>
-                new KeyWrite(WriteKind.Put, SystemKeys.Dropped(table.Info.Id), SystemRecords.Encode(table.Info), Precondition.Absent)),
+            .. DroppedTables.Discard(tables),
         ];
     }
 

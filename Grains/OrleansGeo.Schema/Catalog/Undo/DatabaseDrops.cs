@@ -121,13 +121,7 @@ internal sealed class DatabaseDrops(GatewayServices core, CatalogCommit commit, 
         var table = record.Info;
         var dropped = UnfinishedTables.IsUnlisted(table.Spec.Name) ? table
             : DroppedTables.Kept(table) with { FormerNames = table.FormerNames };
-        dropped = dropped with { Database = database };
-        return
-        [
-            new(WriteKind.Delete, SystemKeys.Table(table.Database, table.Spec.Name), default, Precondition.VersionIs(record.Version)),
-            new(WriteKind.Put, SystemKeys.Dropped(table.Id), SystemRecords.Encode(dropped), Precondition.Absent),
-            .. TableNames.Release(view, table, table.FormerNames),
-        ];
+        return [.. DroppedTables.Drop(record, dropped with { Database = database }), .. TableNames.Release(view, table, table.FormerNames)];
     }
 }
 
