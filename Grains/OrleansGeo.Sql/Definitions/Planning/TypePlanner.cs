@@ -57,14 +57,36 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         }
 
         ForeignKeySteps.Recreate(steps, _column.Name);
-        if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound) && !usesSettings)
+        var uncast = FindUncastDefault();
+        if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound) && !usesSettings && uncast is null)
         {
             AddInPlace();
         }
         else
         {
-            AddRewrite();
+            AddRewrite(uncast);
         }
+    }
+
+    private static string WithoutZeros(string number) => number.Contains('.') ? number.TrimEnd('0').TrimEnd('.') : number;
+
+    // PostgreSQL casts a default at each insert. That shows if the cast takes the settings of the session, or if it rounds and a later
+    // change of the type does not. Such a constant becomes an expression of its former type; for others the result is null.
+    private string? FindUncastDefault()
+    {
+        if (_column.Default is not { } value || !steps.CanRewrite || !MayRound || (From.Sql.Element ?? From.Sql).IsString
+            || !Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment))
+        {
+            return null;
+        }
+
+        var context = new EvaluationContext();
+        var before = From.Sql.Format(From.ToSql(value, context));
+        var after = _to.Sql.Format(_to.ToSql(From.Convert(_to, value, context), context));
+        var literal = $"'{before.Replace("'", "''", StringComparison.Ordinal)}'::{From.Sql.Plain.Name}";
+        var cast = SchemaExpressions.BindDefault(SchemaExpressions.Parse(literal), _to.Sql, context);
+        var isChanged = From.Sql.Kind == TypeKind.Numeric ? WithoutZeros(before) != WithoutZeros(after) : before != after;
+        return isChanged || cast.Contains(static node => TimeUses.Of(node) != TimeUse.None) ? literal : null;
     }
 
     private Expression BindConversion() => SchemaExpressions.BindConversion(
@@ -110,7 +132,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         steps.Table.SetColumn(Converted(_column.Default is { } value ? DatumWidening.To(_to.Storage, value) : null));
     }
 
-    private void AddRewrite()
+    private void AddRewrite(string? uncastDefault)
     {
         var change = $"a change from {From.Sql.Name} to {_to.Sql.Name}";
         var use = DecidesRegion ? "that decides the region of a row" : PrimaryKeys.IsRowId(_column) ? "that is a generated rowid" : null;
@@ -127,7 +149,8 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
 
         steps.RequireRewrites(change, set.Using?.Offset ?? Offset);
         steps.Rewrite.IsNeeded = true;
-        steps.Table.SetColumn(Converted(ConvertedDefault()));
+        steps.Table.SetColumn(
+            uncastDefault is null ? Converted(ConvertedDefault()) : Converted(constant: null) with { DefaultFunction = uncastDefault });
     }
 
     // As in PostgreSQL, USING does not apply to the default.
