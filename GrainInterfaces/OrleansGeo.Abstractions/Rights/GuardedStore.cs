@@ -38,6 +38,11 @@ internal abstract class GuardedStore(IGeoStore store) : IForwardingStore
     public Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
         where T : class
     {
+        if (TemporaryClaims.IsMadeBy(request))
+        {
+            return Task.FromResult(new GeoResult<T>(null, TemporaryClaims.Refusal, ResponseMeta.Local()));
+        }
+
         var needed = request.Right;
         if (Has(needed))
         {

@@ -1,3 +1,4 @@
+using OrleansGeo.Rights;
 using Settings = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
 
 namespace OrleansGeo.Sql;
@@ -13,7 +14,7 @@ internal readonly record struct TemporarySchema(string Name, bool HasTables)
     /// <summary>Test builds only: a connection continues without the tables that it has lost.</summary>
     public const string BugIgnoresLoss = "temporary.ignores-loss";
 
-    private const string Setting = "geo.temporary_schema";
+    private const string Setting = TemporaryClaims.Setting;
     private const char TablesMark = '+';
 
     /// <summary>Returns null for a connection that has never created a temporary table.</summary>

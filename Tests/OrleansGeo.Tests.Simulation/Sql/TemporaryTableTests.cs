@@ -1,5 +1,6 @@
 using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
+using OrleansGeo.Requests;
 using OrleansGeo.Rights;
 using OrleansGeo.Schema.Operations;
 using OrleansGeo.Simulation.Cluster;
@@ -187,6 +188,30 @@ public sealed class TemporaryTableTests
 
     [Long]
     [Fact]
+    public void A_client_that_knows_the_name_of_a_schema_cannot_use_its_tables()
+    {
+        var owner = Story.Connect(1, "owner", Create).Sql.Session.Settings;
+        var (plain, none) = (new SqlSession("other", SqlSession.NoSettings), SqlSession.NoSettings);
+        var text = new SqlText(Count, []) { Connection = new("other", owner, 0, [], []) };
+        SqlSession[] sessions =
+        [
+            plain with { Settings = owner },
+            plain with { Block = new(0, owner) },
+            plain with { Block = new(0, none) { LocalSettings = owner } },
+            plain with { Block = new(0, none) { Savepoints = [new("s", 0, owner, none)] } },
+        ];
+
+        Assert.All(sessions, session => Assert.Equal(StoreRight.RefusalCode, CodeOf(new ExecuteSqlBatch(
+            SqlHost.Database, new(session, [SimSqlConnection.Command(Count)])))));
+        Assert.Equal(StoreRight.RefusalCode, CodeOf(new ExecuteSql(SqlHost.Database, text, ReadBound.Strong)));
+        Assert.Null(CodeOf(new ExecuteSqlBatch(SqlHost.Database, new(plain, [SimSqlConnection.Command(Count)]))));
+
+        string? CodeOf<T>(StoreRequest<T> request)
+            where T : class => Host.Ask(2, store => new ClientStore(store).AskAsync(request, SqlHost.Patient, default)).Error?.Code;
+    }
+
+    [Long]
+    [Fact]
     public void Other_interfaces_have_no_temporary_tables()
     {
         var backups = new BackupStory(880_066);
@@ -253,4 +278,17 @@ public sealed class TemporaryTableTests
     // Returns the rows of the statements, or the first SQLSTATE.
     private string Write(PortConnection connection, params string[] texts) =>
         texts.Select(text => Story.Send(connection, text, s_writer).Text).FirstOrDefault(static text => text.Length > 0) ?? "";
+
+    private sealed class ClientStore(IGeoStore store) : GuardedStore(store)
+    {
+        protected override RequestSource? Source => null;
+
+        protected override IRequestLog? Log => null;
+
+        protected override bool Has(StoreRight needed) => true;
+
+        protected override string Refuse(StoreRight needed) => "refused";
+
+        protected override TransactionBegin WithCaller(TransactionBegin begin) => begin;
+    }
 }
