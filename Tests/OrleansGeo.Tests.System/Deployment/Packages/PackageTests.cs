@@ -94,6 +94,15 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
     }
 
     [Fact]
+    public void Tools_have_the_third_party_notices()
+    {
+        var tools = Nuspecs().Select(static package => package.Files)
+            .Where(static files => files.Any(static file => file.StartsWith("tools/", StringComparison.Ordinal))).ToList();
+        Assert.NotEmpty(tools);
+        Assert.All(tools, static files => Assert.Contains("tools/net10.0/any/THIRD-PARTY-NOTICES.md", files));
+    }
+
+    [Fact]
     public void Packages_depend_on_packages_that_exist()
     {
         var existing = XElement.Load(Path.Combine(SourceTree.Root, "Directory.Packages.props")).Descendants("PackageVersion")
