@@ -21,6 +21,10 @@ internal sealed record SqlResultColumn(string Name, string Type)
     /// <summary>The attnum of that column.</summary>
     [Since(3)]
     public int ColumnNumber { get; init; }
+
+    /// <summary>For a name beyond ASCII, the encoding of the client at its statement. The rest of the batch may change that.</summary>
+    [NotEncoded]
+    public string? NameEncoding { get; init; }
 }
 
 /// <summary>A call of set_config, with the value in its usual form.</summary>

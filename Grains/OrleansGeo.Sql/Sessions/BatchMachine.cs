@@ -164,7 +164,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     /// <summary>Takes the result of the current statement.</summary>
     public void Completed(SqlResult result)
     {
-        _results.Add(_at.Index, ParserNotices.AddTo(result, _at.Statement));
+        _results.Add(_at.Index, ParserNotices.AddTo(result, _at.Statement), result.Columns.IsEmpty ? SqlSession.NoSettings : State.Changed);
         _at.Advance();
         OpenCursors.Of(State.Session)?.Follow(result);
         _ = LargeResult.HasRest(result) ? Pause() : null;
@@ -217,9 +217,6 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
                 ? new SessionAction.LockTables(TextOf(_at.Command.Text), new(_at.Index, _at.Start, TextOf(_at.Text), alone), locking)
                 : new SessionAction.Parse(_at.Text),
             SessionStatement.RollBackTo back => RollBackTo(back),
-
-            // The port writes the names of the earlier columns in the encoding that the batch leaves.
-            SessionStatement.Set { Name: ClientEncoding.Setting } when batch.MayPause && _results.HasRows => Pause(),
             SessionStatement.Set set when Version < ClusterVersion.Third => SetBesideOlderNodes(set),
             SessionStatement.Execute when _at.Query is { } bound => Queue(bound.Part),
             SessionStatement.Execute or SessionStatement.Fetch when _results.IsFull =>

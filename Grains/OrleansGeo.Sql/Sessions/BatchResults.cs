@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text;
 
 namespace OrleansGeo.Sql;
 
@@ -25,17 +26,14 @@ internal sealed class BatchResults(SqlBatch batch)
     /// <summary>True if the results so far leave no room for others.</summary>
     public bool IsFull => _bytes > RequestRun.ResultBytesMax;
 
-    /// <summary>True if a statement so far has columns.</summary>
-    public bool HasRows => _results.Exists(static one => one.Result.Encoded is not null);
-
     /// <summary>Records that a command was reached, which may have no statements.</summary>
     public void Reach(int command) => _reached = Math.Max(_reached, command + 1);
 
-    /// <summary>Adds the next result. Results come in the order of their commands.</summary>
-    public void Add(int command, SqlResult result)
+    /// <summary>Adds the next result, with the settings of its statement. Results come in the order of their commands.</summary>
+    public void Add(int command, SqlResult result, ImmutableSortedDictionary<string, string> settings)
     {
         Reach(command);
-        _results.Add((command, result));
+        _results.Add((command, result.Columns.All(static column => Ascii.IsValid(column.Name)) ? result : WithEncoding(result, settings)));
         foreach (var row in result.Encoded?.Messages ?? [])
         {
             _bytes += row.Length;
@@ -51,7 +49,7 @@ internal sealed class BatchResults(SqlBatch batch)
     {
         for (var i = 0; i < Math.Min(queries.Length, results.Length); i++)
         {
-            Add(queries[i].Command, ParserNotices.AddTo(results[i], queries[i].Part.Statements[0]));
+            Add(queries[i].Command, ParserNotices.AddTo(results[i], queries[i].Part.Statements[0]), queries[i].Sql.Connection!.Settings);
         }
 
         if (error is null)
@@ -108,6 +106,12 @@ internal sealed class BatchResults(SqlBatch batch)
             Node = node,
             Reported = ReportedBy(after),
         };
+    }
+
+    private static SqlResult WithEncoding(SqlResult result, ImmutableSortedDictionary<string, string> settings)
+    {
+        var encoding = SessionSettings.ValueOf(settings, ClientEncoding.Setting);
+        return result with { Columns = [.. result.Columns.Select(column => column with { NameEncoding = encoding })] };
     }
 
     private static SqlResults ResultsOf(ReadOnlySpan<(int Command, SqlResult Result)> some, SessionState after)

@@ -103,6 +103,23 @@ public sealed class PostgresEncodingTests(ShopCluster shop, ReferenceServer serv
     }
 
     [Theory]
+    [InlineData("SET client_encoding = UTF8", "EXECUTE p; RESET ALL; EXECUTE p")]
+    [InlineData("BEGIN; SET client_encoding = UTF8", "EXECUTE p; ROLLBACK")]
+    [InlineData("BEGIN; SET LOCAL client_encoding = UTF8", "EXECUTE p; COMMIT")]
+    [InlineData("", "SET LOCAL client_encoding = UTF8; EXECUTE p")]
+    [InlineData("", "SET client_encoding = UTF8; EXECUTE p; TABLE missing")]
+    [InlineData("", "EXECUTE p; SELECT set_config('client_encoding', 'UTF8', false); EXECUTE p")]
+    [InlineData("BEGIN; DECLARE c CURSOR FOR SELECT 1 AS é", "FETCH c; SET client_encoding = UTF8; FETCH c; ROLLBACK")]
+    public async Task The_names_of_columns_have_the_encoding_of_their_statement(string before, string text)
+    {
+        await using var both = await OpenAsync("LATIN1");
+        await QueryAsync(both, "PREPARE p AS SELECT 1 AS é");
+
+        await both.SendAsync(client => client.Message('Q', Bytes(before)));
+        await both.QueryAsync(text);
+    }
+
+    [Theory]
     [InlineData("", "/* first */ SET client_encoding = WIN1251")]
     [InlineData("", "/* a /* b */ SELECT */ SET NAMES 'WIN1251'")]
     [InlineData("", "SELECT SET_CONFIG($1, $2, false)", "client_encoding", "WIN1251")]

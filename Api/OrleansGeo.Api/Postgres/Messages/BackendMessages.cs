@@ -76,7 +76,8 @@ internal static class BackendMessages
         {
             var column = columns[index];
             var isBinary = areBinary.Length == 1 ? areBinary[0] : index < areBinary.Length && areBinary[index];
-            writer.AddString(column.Name).AddInt32(column.TableOid).AddInt16(column.ColumnNumber);
+            var encoding = column.NameEncoding is { } name ? ClientEncoding.Find(name) : writer.ClientEncoding;
+            writer.AddString(column.Name, encoding).AddInt32(column.TableOid).AddInt16(column.ColumnNumber);
             writer.AddInt32(column.TypeOid).AddInt16(SizeOf(column.TypeOid)).AddInt32(column.TypeModifier).AddInt16(isBinary ? 1 : 0);
         }
 

@@ -59,10 +59,13 @@ internal sealed class MessageWriter(PipeWriter output, CancellationToken abandon
     }
 
     /// <summary>Adds a text and its zero byte. A zero inside the text would begin another field, so it becomes a question mark.</summary>
-    public MessageWriter AddString(ReadOnlySpan<char> text)
+    public MessageWriter AddString(ReadOnlySpan<char> text) => AddString(text, ClientEncoding);
+
+    /// <summary>Does the same in an encoding; null stands for UTF-8.</summary>
+    public MessageWriter AddString(ReadOnlySpan<char> text, ClientEncoding? encoding)
     {
         // An error must keep its SQLSTATE, also if it has a character that the client lacks.
-        if (ClientEncoding is { } encoding)
+        if (encoding is not null)
         {
             encoding.Encode(text.ToString().Replace('\0', '?'), _fields, replaces: true);
             return AddByte(0);
