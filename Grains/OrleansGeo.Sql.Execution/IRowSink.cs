@@ -57,6 +57,9 @@ internal abstract record RowChange(SqlTable Table)
     {
         /// <summary>True if RETURNING may show the values.</summary>
         public bool IsReturned { get; init; }
+
+        /// <summary>True if a MERGE has found no match for it.</summary>
+        public bool IsOfMerge { get; init; }
     }
 
     /// <summary>New values for a stored row.</summary>

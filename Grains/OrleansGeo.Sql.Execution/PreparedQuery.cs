@@ -53,6 +53,7 @@ internal sealed class PreparedQuery
         (Sources, ChangesSequences) = (_explain is null ? bound.Sources : [null], Executes && bound.ChangesSequences);
         WritesOnce = (_syntax, nodes.OfType<WriteNode>().ToList()) is (InsertSyntax, [InsertNode { Arbiters.IsEmpty: true }])
             or (UpdateSyntax { From: null } or DeleteSyntax { Using: null }, [_]);
+        InsertsByMerge = Executes && MergeNode.Expand(nodes).Any(static node => node is InsertNode { IsOfMerge: true });
         Copy = query.Copy is not { } copy ? null
             : copy.IsFrom ? nodes.OfType<CopyNode>().Single().Layout : CopyBinder.LayoutOf(copy, Columns);
         Plan = options.Optimizes ? Optimizer.Optimize(bound, context.Times) : Optimizer.AddResultProjection(bound);
@@ -84,6 +85,9 @@ internal sealed class PreparedQuery
 
     /// <summary>True if it is one write that cannot meet a row twice, so that it need not remember the rows that it has changed.</summary>
     public bool WritesOnce { get; }
+
+    /// <summary>True if a run may insert a row for which a MERGE has found no match.</summary>
+    public bool InsertsByMerge { get; }
 
     /// <summary>The tables whose sequences the statement uses.</summary>
     public ImmutableArray<SqlTable> SequenceTables { get; }

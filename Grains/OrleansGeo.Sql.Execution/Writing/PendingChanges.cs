@@ -29,7 +29,12 @@ internal sealed class PendingChanges(long bytesMax, bool writesOnce)
 
     public void Insert(InsertNode node, SqlValue[] values)
     {
-        Add(new RowChange.Insert(node.Table, values, node.RandomColumns) { IsReturned = node.IsReturned }, MemoryBudget.BytesOf(values));
+        var insert = new RowChange.Insert(node.Table, values, node.RandomColumns)
+        {
+            IsReturned = node.IsReturned,
+            IsOfMerge = node.IsOfMerge,
+        };
+        Add(insert, MemoryBudget.BytesOf(values));
         Of(node.Table).NewRows.Add(values);
     }
 

@@ -35,6 +35,9 @@ internal sealed record InsertNode(PlanNode Input, SqlTable Table, ImmutableArray
     /// <summary>True if the statement has RETURNING, which may show these values.</summary>
     public bool IsReturned { get; init; }
 
+    /// <summary>True for the action of a MERGE.</summary>
+    public bool IsOfMerge { get; init; }
+
     /// <summary>The unique keys of ON CONFLICT. A row whose value of one of them exists is not inserted.</summary>
     public ImmutableArray<Arbiter> Arbiters { get; init; } = [];
 

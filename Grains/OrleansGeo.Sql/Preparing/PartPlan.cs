@@ -33,6 +33,7 @@ internal sealed class PartPlan
         ChangesSequences = Queries.Any(static query => query.ChangesSequences);
         SetsSequences = Queries.Any(static query => query.SetsSequences);
         LocksRows = Queries.Any(static query => query.LocksRows);
+        InsertsByMerge = Queries.Any(static query => query.InsertsByMerge);
         Truncated = TablesOf(Queries.Where(static query => query.Truncates));
         FilledAt = Tables.IsEmpty ? HlcTimestamp.Zero : Tables.Max(static table => table.FilledAt);
         NeedsPresent = FirstWritten is not null || UsesSequences || LocksRows;
@@ -93,6 +94,9 @@ internal sealed class PartPlan
 
     /// <summary>True if a statement has FOR UPDATE or FOR SHARE.</summary>
     public bool LocksRows { get; }
+
+    /// <inheritdoc cref="PreparedQuery.InsertsByMerge"/>
+    public bool InsertsByMerge { get; }
 
     public ImmutableArray<TableInfo> Truncated { get; }
 

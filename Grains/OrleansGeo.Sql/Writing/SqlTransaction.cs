@@ -23,6 +23,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     private readonly string _caller;
     private readonly ImmutableArray<TableInfo> _truncated;
     private readonly bool _mayFollowCascade;
+    private readonly bool _insertsByMerge;
     private bool _mayLeave;
 
     /// <summary>Begins an attempt.</summary>
@@ -38,6 +39,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     {
         (_core, _rows, _scope, _caller, _mayLeave) = (run.Core, run.Rows, run.Scope, run.Prepared.Plan.CallerRegion, run.MayLeave);
         _mayFollowCascade = run.MayLeave && !run.Prepared.Plan.UsesSequences;
+        _insertsByMerge = run.Prepared.Plan.InsertsByMerge;
         IsBlind = state.MayAssume && run.Prepared.Plan.IsBlindUpdate;
         (_reads, _state, _truncated) = (new(_core, _rows.TransactionReads), state, run.Prepared.Plan.Truncated);
         _state.Fence ??= run.Request.Advisory is { } advisory ? advisory.ConfirmAsync : null;
@@ -65,6 +67,11 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
 
     /// <summary>True if it executes a <see cref="BlindUpdate"/>, and so reads nothing.</summary>
     public bool IsBlind { get; }
+
+    /// <summary>True if the statement needs <see cref="ConcurrentInserts"/>.</summary>
+    public bool RefusesNewMatches => _insertsByMerge && Snapshot is null && _state.Statement is { ForgetsQueries: true };
+
+    public WriteBuffer Writes => _state.Writes;
 
     /// <summary>True if <see cref="EndStatementAsync"/> has work to do.</summary>
     public bool HasUncheckedWrites => !_state.Writes.Unchecked.IsEmpty;
@@ -117,10 +124,19 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     /// <summary>The error for a row that a scan has shown, but whose key was taken as free.</summary>
     public static StoreFailedException WrongAssumption() => new(OpenTransactionErrors.Conflict("a key that seemed free has a row"));
 
+    /// <summary>Returns a transaction that sees the newest rows and some earlier writes of this one. It must not commit.</summary>
+    public SqlTransaction Beside(PartRun run, WriteBuffer writes)
+    {
+        var state = BeginBeside(_state, mayAssume: false);
+        state.Writes = writes;
+        return new(run, state) { _mayLeave = false };
+    }
+
     /// <summary>Returns the calls for one read of a plan.</summary>
     public IStoreReads ReadsOf(TableRead read)
     {
-        var strengthOfSpan = read.Spans.Count == 1 ? read.Strength : (LockStrength?)null;
+        // A read that waited for the lock of an absent key would find the row that its holder inserts.
+        var strengthOfSpan = read.Spans.Count == 1 && !RefusesNewMatches ? read.Strength : (LockStrength?)null;
         IStoreReads newest = Locks is null ? this : new LockingReads(this, Locks, read.Locking, strengthOfSpan);
         return Snapshot?.ReadsOf(read, newest) ?? newest;
     }

@@ -38,7 +38,9 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     }
 
     public ValueTask WriteAsync(IReadOnlyList<RowChange> changes) =>
-        statements.Large is { } large ? new(large.WriteAsync(changes, thread, ApplyToChunkAsync)) : ApplyAsync(changes);
+        statements.Large is { } large ? new(large.WriteAsync(changes, thread, ApplyToChunkAsync))
+        : transaction!.RefusesNewMatches ? ApplyMergeAsync(changes)
+        : ApplyAsync(changes);
 
     public async ValueTask<bool[]> LockAsync(SqlTable table, IReadOnlyList<SqlValue> rows, RowLocking locking, LockStrength strength)
     {
@@ -92,6 +94,21 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
 
     private ValueTask ApplyToChunkAsync(SqlTransaction chunk, RowChange[] changes) =>
         new StoreSink(run, thread, chunk, statements).ApplyAsync(changes);
+
+    private async ValueTask ApplyMergeAsync(IReadOnlyList<RowChange> changes)
+    {
+        var before = transaction!.Writes;
+        try
+        {
+            await ApplyAsync(changes);
+        }
+        catch (StoreFailedException failure) when (SqlTransaction.IsConflict(failure.Error))
+        {
+            var newest = await OnNodeAsync(() => Task.FromResult(transaction.Beside(run, before)));
+            await new ConcurrentInserts(thread, newest, new(run, thread, newest, statements)).CheckAsync(changes);
+            throw;
+        }
+    }
 
     private async ValueTask ApplyAsync(IReadOnlyList<RowChange> changes)
     {

@@ -46,6 +46,9 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     // A single statement that runs again after a conflict has snapshot isolation already at READ COMMITTED.
     private bool ForgetsQueries => SessionSettings.IsReadCommitted(Settings) || SessionSettings.IsSnapshotIsolation(Settings);
 
+    // See ConcurrentInserts. A conflict of the commit would come too late for it.
+    private bool RefusesNewMatches => run.Prepared.Plan.InsertsByMerge && ForgetsQueries;
+
     /// <summary>Returns the results, or the error that the statements have caused.</summary>
     /// <exception cref="StoreFailedException">The store could not execute the statements in time.</exception>
     public async Task<GeoResult<SqlResults>> RunAsync(TransactionRunner runner)
@@ -100,7 +103,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         }
 
         var takesLocks = run.Prepared.Plan is { LocksRows: true } or { LocksFirst: true }
-            || round >= RoundsWithoutLocks || _holder.Count > 0 || _needsLocks;
+            || round >= RoundsWithoutLocks || _holder.Count > 0 || _needsLocks || RefusesNewMatches;
         if (await AttemptAsync(takesLocks) is { } ended)
         {
             return ended;
@@ -116,7 +119,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     // Null if another attempt is needed.
     private async Task<GeoResult<SqlResults>?> AttemptAsync(bool takesLocks)
     {
-        var state = SqlTransaction.Begin(run.Core, run.Request.Whole.Database, _mayAssume);
+        var state = SqlTransaction.Begin(run.Core, run.Request.Whole.Database, _mayAssume && !RefusesNewMatches);
         state.EndsWithRequest = true;
         if (_snapshot is { } snapshot)
         {

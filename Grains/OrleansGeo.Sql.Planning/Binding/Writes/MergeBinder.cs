@@ -117,7 +117,8 @@ internal sealed class MergeBinder
         {
             case InsertSyntax:
                 var insert = InsertBinder.CreateNode(_plan, _target, given, column => InsertBinder.IsRandom(own[column]), GuardOf(action));
-                return (insert with { IsReturned = !_syntax.Returning.IsEmpty }, _target.AsStored(_target.Expose(insert.Values)));
+                insert = insert with { IsReturned = !_syntax.Returning.IsEmpty, IsOfMerge = true };
+                return (insert, _target.AsStored(_target.Expose(insert.Values)));
             case UpdateSyntax:
                 var (update, row) = new AssignmentBinder(_target, _plan, _join.Stored, GuardOf(action)).Copy(own.Keys, given);
                 return (new UpdateNode(_plan.Root, _target.Table, update), _target.AsStored(_target.Expose(row)));
