@@ -54,6 +54,7 @@ internal sealed class PreparedQuery
         WritesOnce = (_syntax, nodes.OfType<WriteNode>().ToList()) is (InsertSyntax, [InsertNode { Arbiters.IsEmpty: true }])
             or (UpdateSyntax { From: null } or DeleteSyntax { Using: null }, [_]);
         InsertsByMerge = Executes && MergeNode.Expand(nodes).Any(static node => node is InsertNode { IsOfMerge: true });
+        CursorSettings = query.Cursor is null ? default : SettingsUsed.By(nodes);
         Copy = query.Copy is not { } copy ? null
             : copy.IsFrom ? nodes.OfType<CopyNode>().Single().Layout : CopyBinder.LayoutOf(copy, Columns);
         Plan = options.Optimizes ? Optimizer.Optimize(bound, context.Times) : Optimizer.AddResultProjection(bound);
@@ -88,6 +89,9 @@ internal sealed class PreparedQuery
 
     /// <summary>True if a run may insert a row for which a MERGE has found no match.</summary>
     public bool InsertsByMerge { get; }
+
+    /// <summary>For the query of a DECLARE, the settings on which its rows may depend.</summary>
+    public SettingsUsed CursorSettings { get; }
 
     /// <summary>The tables whose sequences the statement uses.</summary>
     public ImmutableArray<SqlTable> SequenceTables { get; }

@@ -50,7 +50,10 @@ internal sealed record SqlResult(ImmutableArray<SqlResultColumn> Columns, Immuta
     /// <summary>For a connection, the rows are here instead of in <see cref="Rows"/>. Null if the statement returns none.</summary>
     public SqlEncodedRows? Encoded { get; init; }
 
-    /// <summary>The name of the prepared statement of a DEALLOCATE, or <see cref="ISqlCursors.BinaryRows"/>.</summary>
+    /// <summary>
+    /// The name of the prepared statement of a DEALLOCATE, <see cref="ISqlCursors.BinaryRows"/>, or the settings that the query of a
+    /// DECLARE reads.
+    /// </summary>
     public string? Subject { get; init; }
 
     /// <summary>The number of savepoints after SAVEPOINT, RELEASE or any ROLLBACK; else null.</summary>

@@ -39,7 +39,8 @@ internal sealed class CursorDeclaration(SqlServices sql, ExecuteSqlBatch request
             // A large result has its own limit of time, which is longer than that of a batch.
             var last = await transaction.DefineAsync(part => CollectAsync(part, query.Results[0], pages));
             var cursors = (OpenCursors)(link.Cursors ??= new OpenCursors());
-            cursors.Add(new(facts, last.Columns, pages) { Savepoints = state.Block.Savepoints.Length });
+            var settings = new CursorSettings(last.Subject, state.Changed);
+            cursors.Add(new(facts, last.Columns, pages) { Settings = settings, Savepoints = state.Block.Savepoints.Length });
             cursors.UsedBlockAt = sql.Core.Host.Time.GetTimestamp();
             return query with { Results = [new([], []) { Command = CursorSyntax.Tag, Warnings = last.Warnings }] };
         }

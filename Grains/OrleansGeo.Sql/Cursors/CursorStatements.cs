@@ -26,6 +26,11 @@ internal sealed class CursorStatements(SqlServices sql, ExecuteSqlBatch request,
             throw new SqlException(SqlStates.WrongObjectState, $"portal \"{fetch.Cursor}\" cannot be run");
         }
 
+        if (cursor.ChangedSetting is { } setting)
+        {
+            throw SqlException.Unsupported($"{fetch.Tag} after a change of {setting}, which the query of the cursor may read,");
+        }
+
         await UseBlockAsync(OpenCursors.Of(state.Session)!);
         var rows = fetch.IsMove ? null : new FetchedRows(cursor, use.Connection, isBinary: use.IsSimple && cursor.Facts.Syntax.IsBinary);
         cursor.HasFailed = true;

@@ -1,9 +1,11 @@
+using OrleansGeo.Sql.Execution;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>
 /// The rows of a DECLARE, as exact values. Only a FETCH knows their format, and the settings that decide their texts.
 /// </summary>
-internal sealed class DeclaredRows(ResultShape shape) : IDivisibleRows
+internal sealed class DeclaredRows(ResultShape shape, SettingsUsed settings) : IDivisibleRows
 {
     private const int RowOverheadBytes = 32;
 
@@ -40,7 +42,11 @@ internal sealed class DeclaredRows(ResultShape shape) : IDivisibleRows
 
     public SqlResult TakePiece() => ToResult();
 
-    public SqlResult ToResult() => new(shape.ForConnections, []) { Encoded = new(_rows.DrainToImmutable(), Copy: null) };
+    public SqlResult ToResult() => new(shape.ForConnections, [])
+    {
+        Encoded = new(_rows.DrainToImmutable(), Copy: null),
+        Subject = CursorSettings.NamesOf(settings),
+    };
 
     private static SqlValue Read(ref CodecReader reader, SqlType type)
     {

@@ -21,6 +21,11 @@ internal sealed class OpenCursor(CursorFacts facts, ImmutableArray<SqlResultColu
     /// <summary>The number of savepoints before it. A return to one of them closes it. Null once its transaction has committed.</summary>
     public int? Savepoints { get; set; }
 
+    public required CursorSettings Settings { get; init; }
+
+    /// <summary>A setting of its query that has another value now, or had one at its commit; else null.</summary>
+    public string? ChangedSetting { get; set; }
+
     /// <summary>True until its last FETCH or MOVE has succeeded. A later one would skip the rows that the client has not got.</summary>
     public bool HasFailed { get; set; }
 }
@@ -71,6 +76,15 @@ internal sealed class OpenCursors : ISqlCursors
         Bytes -= cursor.Bytes;
         cursor.Pages.Dispose();
         return true;
+    }
+
+    /// <summary>Takes the settings before a statement, or before the end of a batch.</summary>
+    public void Follow(ImmutableSortedDictionary<string, string> settings)
+    {
+        foreach (var cursor in All.Where(static cursor => cursor.Savepoints is not null))
+        {
+            cursor.ChangedSetting = cursor.Settings.FindChanged(settings);
+        }
     }
 
     /// <summary>Closes the cursors that an executed statement has ended.</summary>

@@ -160,7 +160,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     private IResultRows RowsOf(PreparedQuery query, ResultShape shape) => (query.Copy, run.Request.Whole.Sql.Connection) switch
     {
         ({ } copy, _) => new CopyRows(copy, _context),
-        _ when run.Request.Part.Cursor is not null => new DeclaredRows(shape),
+        _ when run.Request.Part.Cursor is not null => new DeclaredRows(shape, query.CursorSettings),
         (_, { } connection) => ConnectionRows.Create(shape, connection.BinaryColumns, _context, connection.Settings),
         _ => new RequestRows(shape, _context),
     };

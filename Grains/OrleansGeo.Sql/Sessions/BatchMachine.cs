@@ -197,6 +197,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         }
 
         State.Enter(_at.Statement, nowUnixMs);
+        OpenCursors.Of(State.Session)?.Follow(State.Changed);
         return _at.Statement switch
         {
             QueryStatement { Cursor: { } cursor } when _at.Alone is { } part =>
@@ -420,6 +421,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
 
     private SessionAction? EndBatch()
     {
+        OpenCursors.Of(State.Session)?.Follow(State.Changed);
         var commits = batch is { EndsImplicitBlock: true, EndsWithError: false } && State.Session.Block is { IsExplicit: false };
         if (!_results.HasEnded && !_hasRunLast && (commits ? HasWorkToCommit() : _queued.Count > 0))
         {

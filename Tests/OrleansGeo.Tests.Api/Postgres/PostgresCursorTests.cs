@@ -88,6 +88,24 @@ public sealed class PostgresCursorTests(ShopCluster shop, ReferenceServer server
         await _both.SendAsync(static client => client.RunBinary("FETCH c").Run("FETCH b").Sync());
     }
 
+    [Theory]
+    [InlineData("now()::date", "SET LOCAL TimeZone = 'Asia/Tokyo'")]
+    [InlineData("(SELECT date '2024-03-01'::text)", "SET DateStyle = German; COMMIT; RESET DateStyle")]
+    [InlineData("concat(interval '1 day')", "SELECT set_config('IntervalStyle', 'iso_8601', true)")]
+    [InlineData("current_setting('shop.user', true)", "SET shop.user = 7")]
+    public async Task A_FETCH_is_refused_after_a_change_of_a_setting_of_its_query(string value, string change)
+    {
+        await _both.Own.Query($"BEGIN; DECLARE c CURSOR WITH HOLD FOR SELECT {value}; {change}").ReadAsync();
+
+        Assert.StartsWith("ERROR 0A000", await _both.Own.Query("FETCH c").ReadAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public Task Other_changes_of_settings_leave_a_cursor_usable() => _both.QueryAsync(
+        "BEGIN; DECLARE c CURSOR WITH HOLD FOR SELECT n, timestamptz '2024-03-01 20:00+00'::date FROM generate_series(1, 3) n",
+        "SET DateStyle = German; FETCH c", "SAVEPOINT s; SET TimeZone = 'Asia/Tokyo'; ROLLBACK TO s; FETCH c",
+        "COMMIT; SET TimeZone = 'Asia/Tokyo'; FETCH c");
+
     [Fact]
     public async Task A_prepared_FETCH_has_the_columns_of_the_present_cursor()
     {
