@@ -14,6 +14,9 @@ internal static class LargeWriteRules
     /// <summary>Test builds only: every write of several rows is large, and has small chunks. This must change no result.</summary>
     public const string Always = "large-writes.always";
 
+    /// <summary>Test builds only: a setting that has the same effect on one connection.</summary>
+    public const string AlwaysSetting = "large_writes.always";
+
     /// <summary>Test builds only: the transactions of blocks keep only a few rows in memory. This must change no result.</summary>
     public const string SmallTransactions = "large-writes.small-transactions";
 
@@ -24,10 +27,8 @@ internal static class LargeWriteRules
     private const string Exceeded = "exceeded";
     private const string Many = "many";
 
-    /// <summary>The number of changes in one chunk.</summary>
-    public static int ChunkRows => IsTested ? 2 : 10_000;
-
-    private static bool IsTested => PlantedBug.Is(Always) || PlantedBug.Is(SmallTransactions);
+    /// <summary>Returns the number of changes in one chunk.</summary>
+    public static int ChunkRowsOf(PartRequest request) => IsAlways(request) || PlantedBug.Is(SmallTransactions) ? 2 : 10_000;
 
     /// <summary>Marks the error of a transaction that has no room for more reads or writes.</summary>
     public static GeoError AsExceeded(GeoError error) => SqlErrors.With(error, SqlFacts.Size, Exceeded);
@@ -74,7 +75,7 @@ internal static class LargeWriteRules
             return ErrorOf(Exceeded);
         }
 
-        var isFirst = changes <= ChunkRows && bytes < 2 * IRowSink.ChunkBytes;
+        var isFirst = changes <= ChunkRowsOf(run.Request) && bytes < 2 * IRowSink.ChunkBytes;
         return isFirst && !state.DeclinesLargeWrites && state.Nearby is null && RefusalOf(run.Request, run.Prepared.Plan) is null
             && await IsFasterAsync(run.Core, run.Rows, run.Request, run.Prepared.Plan, state, state.EndsWithRequest)
                 ? ErrorOf(Many)
@@ -88,9 +89,9 @@ internal static class LargeWriteRules
     public static async Task<bool> IsFasterAsync(
         GatewayServices core, RowServices rows, PartRequest request, PartPlan plan, OpenTransaction state, bool isWhole)
     {
-        if (PlantedBug.Is(Always) || plan.Queries is not [{ Command: "INSERT" or "COPY", WrittenTables: [var written] }])
+        if (IsAlways(request) || plan.Queries is not [{ Command: "INSERT" or "COPY", WrittenTables: [var written] }])
         {
-            return PlantedBug.Is(Always);
+            return IsAlways(request);
         }
 
         var (table, read, deferred) = (StoreCatalog.InfoOf(written), LargeWrite.TablesReadBy(plan), state.Writes.Deferred);
@@ -114,6 +115,13 @@ internal static class LargeWriteRules
 
         bool IsClosed(long id) => state.Draft is CatalogDraft held && held.HoldsExclusively(id);
     }
+
+#if PLANTED_BUGS
+    private static bool IsAlways(PartRequest request) =>
+        PlantedBug.Is(Always) || request.Whole.Sql.Connection?.Settings.ContainsKey(AlwaysSetting) == true;
+#else
+    private static bool IsAlways(PartRequest _) => false;
+#endif
 
     private static GeoError ErrorOf(string size) =>
         SqlErrors.With(SqlErrors.Of(new(SqlStates.LimitExceeded, "the statement writes too many rows"), ""), SqlFacts.Size, size);

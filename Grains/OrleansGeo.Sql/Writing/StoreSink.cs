@@ -21,7 +21,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     /// <summary>See <see cref="SqlResult.Sequences"/>.</summary>
     public SqlSequenceValues? Taken { get; private set; }
 
-    public int ChunkRows => LargeWriteRules.ChunkRows;
+    public int ChunkRows => LargeWriteRules.ChunkRowsOf(run.Request);
 
     private StatementSequences Sequences => field ??= new(run, statements.Large?.OfBlock ?? transaction);
 
