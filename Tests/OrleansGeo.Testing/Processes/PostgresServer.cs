@@ -61,7 +61,7 @@ public sealed class PostgresServer : IDisposable
         place ??= new("127.0.0.1", "127.0.0.1", "127.0.0.1/32", []);
         return Start(place, server =>
         {
-            server.Do([Binary("initdb")!, "-D", server.Data, "-U", "postgres", "-A", "trust", "--no-sync", "-E", "UTF8", "--locale=C"]);
+            server.Do([server.PathOf("initdb"), "-D", server.Data, "-U", "postgres", "-Atrust", "--no-sync", "-EUTF8", "--locale=C"]);
             File.AppendAllText(Path.Combine(server.Data, "pg_hba.conf"), $"host all all {place.Clients} trust\n");
         });
     }
@@ -69,7 +69,7 @@ public sealed class PostgresServer : IDisposable
     /// <summary>Copies this running server, and starts the copy as its standby. The server knows the standby by its name.</summary>
     public PostgresServer StartStandby(string name) => Start(_place, server => server.Do(
     [
-        Binary("pg_basebackup")!, "-D", server.Data, "--write-recovery-conf", "--checkpoint=fast", "--no-sync",
+        PathOf("pg_basebackup"), "-D", server.Data, "--write-recovery-conf", "--checkpoint=fast", "--no-sync",
         "-d", $"host={_place.Address} port={Port.ToString(CultureInfo.InvariantCulture)} user=postgres application_name={name}",
     ]));
 
@@ -81,7 +81,7 @@ public sealed class PostgresServer : IDisposable
         var log = Path.Combine(_root, "log");
         try
         {
-            Do([Binary("pg_ctl")!, "-D", Data, "-w", "-t", "60", "-l", log, "-o", Settings, "start"]);
+            Do([PathOf("pg_ctl"), "-D", Data, "-w", "-t", "60", "-l", log, "-o", Settings, "start"]);
         }
         catch (InvalidOperationException failure)
         {
@@ -106,7 +106,7 @@ public sealed class PostgresServer : IDisposable
     }
 
     /// <summary>Stops the server gracefully.</summary>
-    public void Stop() => Do([Binary("pg_ctl")!, "-D", Data, "-m", "fast", "-w", "stop"]);
+    public void Stop() => Do([PathOf("pg_ctl"), "-D", Data, "-m", "fast", "-w", "stop"]);
 
     /// <summary>Pauses all processes of the server: connections stay open, but there are no answers.</summary>
     public void Pause() => Processes().ForEach(process => Posix.Signal(process, "STOP", mayFail: true));
@@ -185,6 +185,8 @@ public sealed class PostgresServer : IDisposable
         }
     }
 
+    private string PathOf(string program) => _place.Programs is { } folder ? Path.Combine(folder, program) : Binary(program)!;
+
     private void Do(IEnumerable<string> command) => Posix.Run([.. _place.Inside, .. _as, .. command]);
 
     // The arguments of setpriv, followed by the name of the user; null if the current user is not root.
@@ -217,6 +219,9 @@ public sealed record PostgresPlace(string Address, string Listens, string Client
 {
     /// <summary>The parent folder of the server's files; null for <see cref="PostgresServer.Temporary"/>.</summary>
     public string? Folder { get; init; }
+
+    /// <summary>The folder with the programs of the server; null for the installed ones.</summary>
+    public string? Programs { get; init; }
 
     /// <summary>Further options of the command <c>postgres</c>.</summary>
     public string Settings { get; init; } = "";

@@ -44,6 +44,10 @@ public sealed partial class PgDumpTests(ReferenceServer server) : IClassFixture<
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("geo-dump-");
     private readonly int _port = FreePorts.Next();
 
+    // Empty for those on PATH.
+    private string _programs = "";
+    private int _dumps;
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
@@ -61,6 +65,44 @@ public sealed partial class PgDumpTests(ReferenceServer server) : IClassFixture<
         Run("pg_restore", "--exit-on-error", "--no-owner", "-d", AddressOf(target), Dump(third, "tar"));
 
         Assert.Equal(expected, TextOf(AddressOf(target)));
+    }
+
+    [Fact]
+    public async Task A_newer_version_moves_a_database_in_and_out_in_every_format()
+    {
+        var folder = Environment.GetEnvironmentVariable("GEO_NEW_POSTGRES");
+        Assert.SkipWhen(folder is null, "NOT TESTED: GEO_NEW_POSTGRES names no folder, so no newer pg_dump was run.");
+        _programs = Path.Combine(SourceTree.Root, folder);
+        using var newer = PostgresServer.Start(new("127.0.0.1", "127.0.0.1", "127.0.0.1/32", []) { Programs = _programs });
+        await using var source = await ReferenceDatabase.CreateAsync(newer.ConnectionString, Shop);
+        using var silo = await StartAsync();
+
+        foreach (var format in (string[])["plain", "custom", "tar", "directory"])
+        {
+            await using var target = await ReferenceDatabase.CreateAsync(newer.ConnectionString, "");
+            var own = Create(format);
+            Move(AddressOf(source), own, format);
+            Move(own, AddressOf(target), format);
+            Assert.Equal(TextOf(AddressOf(source)), TextOf(AddressOf(target)));
+        }
+    }
+
+    [Fact]
+    public async Task A_dump_with_jobs_succeeds_while_temporary_tables_come_and_go()
+    {
+        using var silo = await StartAsync();
+        var source = Create("source");
+        Query(source, Placed);
+
+        var dump = Task.Run(() => Dump(source, "directory", "--jobs=2"), TestContext.Current.CancellationToken);
+        await using var other = NpgsqlDataSource.Create($"Host=127.0.0.1;Port={_port};Username=app;Database=source");
+        await using var command = other.CreateCommand("CREATE TEMP TABLE incoming AS SELECT 1");
+        while (!dump.IsCompleted)
+        {
+            await command.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
+        }
+
+        Assert.DoesNotContain("incoming", Run("pg_restore", "--list", await dump), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -107,18 +149,18 @@ public sealed partial class PgDumpTests(ReferenceServer server) : IClassFixture<
         return $"host={to.Host} port={to.Port} user={to.Username} dbname={to.Database} password='{to.Password}'";
     }
 
-    private static string Run(string program, params string[] arguments)
+    private string Run(string program, params string[] arguments)
     {
-        var (code, output, errors) = InstalledTool.Run(program, ["-w", .. arguments], "no database was dumped");
+        var (code, output, errors) = InstalledTool.Run(Path.Combine(_programs, program), ["-w", .. arguments], "no database was dumped");
         Assert.True(code == 0, $"{program}: {errors}");
         return output;
     }
 
-    private static string Query(string database, string text) => Run("psql", "-XAt", "-d", database, "-c", text);
+    private string Query(string database, string text) => Run("psql", "-XAt", "-d", database, "-c", text);
 
-    private static void Load(string database, string file) => Run("psql", "-X", "-v", "ON_ERROR_STOP=1", "-d", database, "-f", file);
+    private void Load(string database, string file) => Run("psql", "-X", "-v", "ON_ERROR_STOP=1", "-d", database, "-f", file);
 
-    private static string TextOf(string database, params string[] options) =>
+    private string TextOf(string database, params string[] options) =>
         RandomKey().Replace(Run("pg_dump", ["--no-owner", "-d", database, .. options]), "");
 
     // The lines whose names the server writes.
@@ -141,9 +183,23 @@ public sealed partial class PgDumpTests(ReferenceServer server) : IClassFixture<
 
     private string Dump(string database, string format, params string[] options)
     {
-        var file = Path.Combine(_folder.FullName, format);
+        var file = Path.Combine(_folder.FullName, $"{format}-{++_dumps}");
         Run("pg_dump", [$"--format={format}", "-f", file, "-d", database, .. options]);
         return file;
+    }
+
+    // Only a directory can be written with jobs, and a custom archive can also be read so.
+    private void Move(string from, string to, string format)
+    {
+        var file = Dump(from, format, "--no-owner", $"--jobs={(format == "directory" ? 2 : 1)}");
+        if (format == "plain")
+        {
+            Load(to, file);
+        }
+        else
+        {
+            Run("pg_restore", "--exit-on-error", "--no-owner", $"--jobs={(format == "tar" ? 1 : 2)}", "-d", to, file);
+        }
     }
 
     private async Task<GeoSiloProcess> StartAsync()
