@@ -21,6 +21,10 @@ internal sealed record SqlResultColumn(string Name, string Type)
     /// <summary>The attnum of that column.</summary>
     [Since(3)]
     public int ColumnNumber { get; init; }
+
+    /// <summary>For a name beyond ASCII, the encoding of the client at its statement. The rest of the batch may change that.</summary>
+    [NotEncoded]
+    public string? NameEncoding { get; init; }
 }
 
 /// <summary>A call of set_config, with the value in its usual form.</summary>
@@ -46,7 +50,10 @@ internal sealed record SqlResult(ImmutableArray<SqlResultColumn> Columns, Immuta
     /// <summary>For a connection, the rows are here instead of in <see cref="Rows"/>. Null if the statement returns none.</summary>
     public SqlEncodedRows? Encoded { get; init; }
 
-    /// <summary>The name of the prepared statement of a DEALLOCATE, or <see cref="ISqlCursors.BinaryRows"/>.</summary>
+    /// <summary>
+    /// The name of the prepared statement of a DEALLOCATE, <see cref="ISqlCursors.BinaryRows"/>, or the settings that the query of a
+    /// DECLARE reads.
+    /// </summary>
     public string? Subject { get; init; }
 
     /// <summary>The number of savepoints after SAVEPOINT, RELEASE or any ROLLBACK; else null.</summary>

@@ -46,7 +46,7 @@ internal sealed class PlainInserts(SqlServices sql, PrivateTables tables, PartRu
                 throw new StoreFailedException(SqlErrors.Duplicate(table, null, first.Row.Key, first.Write.Value.Span));
             }
 
-            if (table.Id != _table?.Id || _entryBytes + bytes > LargeWriteRules.EntryBytesMax)
+            if (table.Id != _table?.Id || _entryBytes + bytes > LargeWriteRules.EntryBytesMaxOf(run.Request))
             {
                 await StoreEntriesAsync();
             }
