@@ -99,6 +99,11 @@ public readonly record struct StoragePart(string Name, long Bytes);
 /// <summary>A view of an <see cref="IStorageEngine"/> at one moment.</summary>
 public interface IStorageSnapshot : IOrderedReader, IDisposable
 {
+    /// <summary>Frees the memory that the view holds for a span. Later reads of that span are undefined.</summary>
+    void Release(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
+    {
+    }
+
     /// <summary>Opens a bulk cursor for another thread. It stays valid after the view is disposed.</summary>
     DetachedCursor OpenDetachedCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => new(OpenCursor(start, end));
 }

@@ -29,6 +29,10 @@ internal sealed class SnapshotView : IDisposable
         var stretches = ReplicatedSpaces.Of(_descriptor.Span);
         _stretches = _descriptor.Configuration.IsWitness(asked.To) ? [] : stretches;
         _storage = node.Storage.OpenSnapshot(stretches[0].Start, stretches[^1].End);
+        foreach (var (before, after) in stretches.Zip(stretches.Skip(1)))
+        {
+            _storage.Release(before.End, after.Start);
+        }
     }
 
     public NodeId To => _asked.To;

@@ -22,7 +22,9 @@ public sealed partial class RocksDbEngine : IBulkTarget
         _bulkFiles.StoreIdle();
     }
 
-    Readiness IBulkTarget.PrepareFor(byte[] start, byte[] end) => PrepareFor(start, end);
+    Readiness IBulkTarget.ReadinessFor(byte[] start, byte[] end) => ReadinessFor(start, end);
+
+    void IBulkTarget.CloseMemtable() => CloseMemtableForFile();
 
     void IBulkTarget.Ingest(string path)
     {

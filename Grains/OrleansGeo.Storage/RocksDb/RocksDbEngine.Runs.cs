@@ -20,10 +20,16 @@ public sealed unsafe partial class RocksDbEngine
     public bool PrepareFor(SortedRun run)
     {
         ThrowIfUnusable();
-        return PrepareFor(run.Start, run.End) == Readiness.Ready;
+        var readiness = ReadinessFor(run.Start, run.End);
+        if (readiness == Readiness.InMemtable)
+        {
+            CloseMemtableForFile();
+        }
+
+        return readiness == Readiness.Ready;
     }
 
-    private Readiness PrepareFor(byte[] start, byte[] end)
+    private Readiness ReadinessFor(byte[] start, byte[] end)
     {
         // A file may join the first level.
         if (IsFirstLevelCrowded())
@@ -32,20 +38,14 @@ public sealed unsafe partial class RocksDbEngine
         }
 
         NoteStored();
-        if (!_memtables.Overlaps(start, end))
-        {
-            return Readiness.Ready;
-        }
+        return !_memtables.Overlaps(start, end) ? Readiness.Ready : _closedMemtables.Count > 0 ? Readiness.Waiting : Readiness.InMemtable;
+    }
 
-        if (_closedMemtables.Count > 0)
-        {
-            return Readiness.Waiting;
-        }
-
+    private void CloseMemtableForFile()
+    {
         // The active segment continues, so this memtable covers only the segments before it.
         SyncLog();
         CloseMemtable(_log.ActiveNumber - 1, waits: false);
-        return Readiness.ClosedMemtable;
     }
 
     private void WriteWithRuns(WriteBatch batch, List<SortedRun> runs)

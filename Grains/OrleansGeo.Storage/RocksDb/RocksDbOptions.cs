@@ -46,7 +46,7 @@ public sealed record RocksDbOptions
     public int BackgroundThreads { get; init; } = 2;
 
     /// <summary>The maximum number of open files.</summary>
-    public int OpenFilesMax { get; init; } = 512;
+    public int OpenFilesMax { get; init; } = 2_048;
 
     /// <summary>The names or paths of the native library to try, in order.</summary>
     public IReadOnlyList<string> LibraryNames { get; init; } = RocksDbLibrary.DefaultNames;

@@ -8,7 +8,7 @@ internal sealed class RocksDbSnapshot : IStorageSnapshot
     private readonly RocksDbEngine _engine;
     private readonly NativeHandle _snapshot;
     private readonly NativeHandle _options;
-    private readonly BulkPiece[] _bulk;
+    private BulkPiece[] _bulk;
 
     internal RocksDbSnapshot(RocksDbEngine engine, NativeHandle db, BulkPiece[] bulk, HandleCount count)
     {
@@ -36,6 +36,12 @@ internal sealed class RocksDbSnapshot : IStorageSnapshot
     {
         ThrowIfUnusable();
         return _engine.OpenDetachedCursor(_snapshot.Value, new(_bulk), start, end, isBulk: true);
+    }
+
+    public void Release(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
+    {
+        var view = new BulkView(_bulk);
+        _bulk = _bulk is [.., var last] ? [.. view.In([], start), .. view.In(end, [.. last.LastKey, 0])] : [];
     }
 
     public void Dispose()

@@ -106,7 +106,7 @@ public sealed class BulkFileTests : IDisposable
     [Fact]
     public async Task A_load_whose_file_fills_the_disk_goes_to_the_memtable()
     {
-        File.CreateSymbolicLink(Path.Combine(Runs, "bulk-1.sst"), "/dev/full");
+        Array.ForEach([1, 2, 3], file => File.CreateSymbolicLink(Path.Combine(Runs, $"bulk-{file}.sst"), "/dev/full"));
         await LoadAsync(2 * PiecesInFile);
         await SettleAsync();
         Assert.Equal((0, _next), (_engine.BulkFiles.IngestedBytes, Count));
@@ -125,6 +125,32 @@ public sealed class BulkFileTests : IDisposable
 
         await SettleAsync();
         Assert.Equal((0, _next + 1), (_engine.BulkFiles.IngestedBytes, Count));
+    }
+
+    [Fact]
+    public async Task A_load_whose_keys_do_not_ascend_makes_no_files()
+    {
+        for (var round = 0; round < 4; round++)
+        {
+            _next = 0;
+            await LoadAsync(PiecesInFile / 2);
+        }
+
+        await SettleAsync();
+        await LoadAsync(2 * PiecesInFile);
+
+        Assert.Equal((0, 0, _next), (_engine.BulkFiles.IngestedBytes, _engine.BulkBytes, Count));
+    }
+
+    [Fact]
+    public async Task A_view_keeps_the_pairs_beside_a_span_that_it_releases()
+    {
+        await LoadAsync(2);
+        using var snapshot = _engine.OpenSnapshot(Lowest, Highest);
+
+        snapshot.Release(B(KeyOf(1)), B(KeyOf(_next - 1)));
+
+        Assert.Equal($"a {KeyOf(0)} {KeyOf(_next - 1)}", snapshot.Keys());
     }
 
     [Fact]

@@ -27,10 +27,12 @@ public sealed class PowerCutTests : IDisposable
     private long _trimmed;
     private double _loadChance;
     private int _loaded;
+    private bool _hasIngested;
 
-    public static TheoryData<int> Seeds => [1, 9, FirstSeedWithRuns];
+    public static TheoryData<int> Seeds => [1, 9, FirstSeedWithLoads + 1];
 
-    public static TheoryData<int> FurtherSeeds => [2, 3, 4, 5, 6, 7, 8, 10, 11, 12, 14, 15, 16, 17, FirstSeedWithLoads, 19, 20];
+    public static TheoryData<int> FurtherSeeds =>
+        [2, 3, 4, 5, 6, 7, 8, 10, 11, 12, FirstSeedWithRuns, 14, 15, 16, 17, FirstSeedWithLoads, 20];
 
     private string Folder => Path.Combine(_scratch.Root, "db");
 
@@ -94,6 +96,7 @@ public sealed class PowerCutTests : IDisposable
         }
 
         engine.Dispose();
+        Assert.Equal(_loadChance > 0, _hasIngested);
     }
 
     [Theory]
@@ -242,6 +245,7 @@ public sealed class PowerCutTests : IDisposable
         engine.Write(_batch);
         _afterSync?.Invoke();
         _afterSync = null;
+        _hasIngested |= engine.BulkFiles.IngestedBytes > 0;
         if (engine.BulkFiles.IngestedBytes > ingested && prng.Chance(0.3))
         {
             engine.BulkFiles.Written.Wait();

@@ -21,7 +21,7 @@ internal sealed class BulkBuffer(
 
     internal bool IsEmpty => _pieces.Count == 0;
 
-    /// <summary>The loads that have pieces.</summary>
+    /// <summary>The loads that have pieces, or were given up recently.</summary>
     internal IList<BulkLoad> Loads => _loads.Values;
 
     /// <summary>Valid until the next change.</summary>
@@ -72,6 +72,16 @@ internal sealed class BulkBuffer(
         }
     }
 
+    /// <summary>Counts a pass for each load, and forgets those without pieces that may try again.</summary>
+    internal void CountPass()
+    {
+        foreach (var load in _loads.Values.ToArray())
+        {
+            load.CountPass();
+            ForgetIfUnused(load);
+        }
+    }
+
     private void Leave(ReadOnlySpan<byte> operations)
     {
         RemoveWritten(operations);
@@ -101,14 +111,19 @@ internal sealed class BulkBuffer(
 
         // A small piece of a load is taken too. In a memtable, it would be in the way of the file.
         var isWanted = _loads.TryGetValue(span.Load, out var load) ? !load.IsGivenUp : span.End - span.Start >= limits.FirstPieceBytesMin;
-        if (!isWanted || Bytes >= limits.BufferBytes || _pieces.Count >= BulkLimits.PiecesMax || View.HasAny(first, last)
-            || mayBeYoung(first, [.. last, 0]))
+        if (!isWanted || Bytes >= limits.BufferBytes || _pieces.Count >= BulkLimits.PiecesMax || mayBeYoung(first, [.. last, 0]))
         {
             return false;
         }
 
+        if (View.HasAny(first, last))
+        {
+            load?.NoteSetback();
+            return false;
+        }
+
         Insert(DivideAt(first), BulkPiece.Of(batch[span.Start..span.End], span, section));
-        _loads[span.Load].IdlePasses = 0;
+        _loads[span.Load].NoteGrowth();
         return true;
     }
 
@@ -140,9 +155,14 @@ internal sealed class BulkBuffer(
         var piece = _pieces[at];
         _pieces.RemoveAt(at);
         Count(piece, -1);
-        if (_loads[piece.Load].Bytes == 0)
+        ForgetIfUnused(_loads[piece.Load]);
+    }
+
+    private void ForgetIfUnused(BulkLoad load)
+    {
+        if (load is { Bytes: 0, IsGivenUp: false })
         {
-            _loads.Remove(piece.Load);
+            _loads.Remove(load.Id);
         }
     }
 
@@ -152,18 +172,4 @@ internal sealed class BulkBuffer(
         _loads[piece.Load].Bytes += sign * piece.Bytes;
         countYoung(piece.Section, sign);
     }
-}
-
-/// <summary>The state of a load that has pieces in a <see cref="BulkBuffer"/>.</summary>
-internal sealed class BulkLoad(long id)
-{
-    internal long Id => id;
-
-    internal long Bytes { get; set; }
-
-    /// <summary>The calls of <see cref="IStorageEngine.StoreIdleLoads"/> since its last piece.</summary>
-    internal int IdlePasses { get; set; }
-
-    /// <summary>True if its file could not be written or ingested. Its pieces then go to the memtable.</summary>
-    internal bool IsGivenUp { get; set; }
 }

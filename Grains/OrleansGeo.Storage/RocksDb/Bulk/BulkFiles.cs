@@ -1,6 +1,6 @@
 namespace OrleansGeo.Storage.RocksDb;
 
-/// <summary>The result of preparing RocksDB for a file.</summary>
+/// <summary>The state of RocksDB with regard to a file.</summary>
 internal enum Readiness
 {
     /// <summary>It can ingest the file now without a long wait.</summary>
@@ -9,14 +9,16 @@ internal enum Readiness
     /// <summary>Its background work must end first.</summary>
     Waiting,
 
-    /// <summary>The memtable has keys in the span of the file, and is now being written to a table.</summary>
-    ClosedMemtable,
+    /// <summary>The open memtable has keys in the span of the file, and must be closed first.</summary>
+    InMemtable,
 }
 
 /// <summary>The ways by which bulk puts reach RocksDB. The engine fails if one of them does.</summary>
 internal interface IBulkTarget
 {
-    Readiness PrepareFor(byte[] start, byte[] end);
+    Readiness ReadinessFor(byte[] start, byte[] end);
+
+    void CloseMemtable();
 
     void Ingest(string path);
 
@@ -29,13 +31,12 @@ internal interface IBulkTarget
 /// </summary>
 internal sealed class BulkFiles(BulkBuffer buffer, BulkLimits limits, RunFolder folder, IBulkTarget target) : IDisposable
 {
-    private const int IdlePassesMax = 4;
-
-    // Others write between the keys of the load all the time.
-    private const int ClosedMemtablesMax = 3;
+    // A file that waits for RocksDB must not slow down each write.
+    private const int BatchesBetweenTries = 32;
 
     private PendingFile? _file;
     private long _lastId;
+    private int _skippedBatches;
 
     /// <summary>Completes when no file is being written.</summary>
     internal Task Written => _file?.IsWritten ?? Task.CompletedTask;
@@ -46,9 +47,9 @@ internal sealed class BulkFiles(BulkBuffer buffer, BulkLimits limits, RunFolder 
     /// <summary>Ingests the file that is written, and begins the next. Call it after each batch.</summary>
     internal void Advance()
     {
-        if (_file is { IsWritten.IsCompleted: true } written && TryFinish(written))
+        if (_file is { IsWritten.IsCompleted: true } written && _skippedBatches-- <= 0 && TryFinish(written))
         {
-            _file = null;
+            (_file, _skippedBatches) = (null, 0);
         }
 
         if (_file is null && buffer.Bytes >= limits.FileBytesMin && FindDue() is { } load)
@@ -60,11 +61,11 @@ internal sealed class BulkFiles(BulkBuffer buffer, BulkLimits limits, RunFolder 
     /// <inheritdoc cref="IStorageEngine.StoreIdleLoads"/>
     internal void StoreIdle()
     {
+        buffer.CountPass();
         var movable = limits.MovedBytesMax;
         foreach (var load in buffer.Loads.ToArray())
         {
-            load.IdlePasses++;
-            if (movable > 0 && (load.IsGivenUp || (IsIdle(load) && load.Bytes < limits.FileBytesMin)))
+            if (movable > 0 && (load.IsGivenUp || (load.IsIdle && load.Bytes < limits.FileBytesMin)))
             {
                 foreach (var piece in buffer.PiecesOf(load).TakeWhile(_ => movable > 0))
                 {
@@ -74,6 +75,7 @@ internal sealed class BulkFiles(BulkBuffer buffer, BulkLimits limits, RunFolder 
             }
         }
 
+        _skippedBatches = 0;
         Advance();
     }
 
@@ -89,8 +91,6 @@ internal sealed class BulkFiles(BulkBuffer buffer, BulkLimits limits, RunFolder 
         }
     }
 
-    private static bool IsIdle(BulkLoad load) => load.IdlePasses >= IdlePassesMax;
-
     private void Move(BulkPiece piece)
     {
         target.WriteToMemtable(piece);
@@ -104,7 +104,7 @@ internal sealed class BulkFiles(BulkBuffer buffer, BulkLimits limits, RunFolder 
         for (var i = 0; i < buffer.Loads.Count; i++)
         {
             var load = buffer.Loads[i];
-            var bytesMin = IsIdle(load) || buffer.Bytes >= limits.BufferBytes / 2 ? limits.FileBytesMin : limits.FileBytes;
+            var bytesMin = load.IsIdle || buffer.Bytes >= limits.BufferBytes / 2 ? limits.FileBytesMin : limits.FileBytes;
             due = !load.IsGivenUp && load.Bytes >= bytesMin && load.Bytes > (due?.Bytes ?? 0) ? load : due;
         }
 
@@ -115,7 +115,7 @@ internal sealed class BulkFiles(BulkBuffer buffer, BulkLimits limits, RunFolder 
     {
         // Runs overtake each other. The highest pieces stay, so that a late one does not make the next file overlap this one.
         var all = buffer.PiecesOf(load);
-        var (pieces, path) = (IsIdle(load) ? all : all[..(all.Count - (all.Count / 8))], folder.PathOfBulk(++_lastId));
+        var (pieces, path) = (load.IsIdle ? all : all[..(all.Count - (all.Count / 8))], folder.PathOfBulk(++_lastId));
         return new(load, pieces, path, Task.Factory.StartNew(
             () => TryWrite(pieces, path), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
     }
@@ -146,33 +146,37 @@ internal sealed class BulkFiles(BulkBuffer buffer, BulkLimits limits, RunFolder 
     // Returns false while the file must wait.
     private bool TryFinish(PendingFile file)
     {
-        file.Load.IsGivenUp = !file.IsWritten.Result || file.ClosedMemtables == ClosedMemtablesMax;
-
         // RocksDB puts the file above all that it has. So the file must not have a pair that was replaced or deleted since.
-        if (file.Load.IsGivenUp || !file.Pieces.TrueForAll(buffer.Contains))
+        if (file.Load.IsGivenUp || !file.IsWritten.Result || !file.Pieces.TrueForAll(buffer.Contains))
         {
+            file.Load.NoteSetback();
             RunFolder.TryDelete(file.Path);
             return true;
         }
 
-        if (target.PrepareFor(file.Start, file.End) is var readiness and not Readiness.Ready)
+        var readiness = target.ReadinessFor([.. file.Pieces[0].FirstKey], [.. file.Pieces[^1].LastKey, 0]);
+        if (readiness == Readiness.Ready)
         {
-            file.ClosedMemtables += readiness == Readiness.ClosedMemtable ? 1 : 0;
-            return false;
+            target.Ingest(file.Path);
+            IngestedBytes += file.Pieces.Sum(static piece => (long)piece.Bytes);
+            file.Load.NoteIngested();
+            file.Pieces.ForEach(buffer.Remove);
+            return true;
         }
 
-        target.Ingest(file.Path);
-        IngestedBytes += file.Pieces.Sum(static piece => (long)piece.Bytes);
-        file.Pieces.ForEach(buffer.Remove);
-        return true;
+        if (readiness == Readiness.InMemtable)
+        {
+            // Others may write between the keys of the load all the time.
+            file.Load.NoteSetback();
+            if (!file.Load.IsGivenUp)
+            {
+                target.CloseMemtable();
+            }
+        }
+
+        _skippedBatches = BatchesBetweenTries;
+        return false;
     }
 
-    private sealed record PendingFile(BulkLoad Load, List<BulkPiece> Pieces, string Path, Task<bool> IsWritten)
-    {
-        public byte[] Start { get; } = Pieces[0].FirstKey.ToArray();
-
-        public byte[] End { get; } = [.. Pieces[^1].LastKey, 0];
-
-        public int ClosedMemtables { get; set; }
-    }
+    private sealed record PendingFile(BulkLoad Load, List<BulkPiece> Pieces, string Path, Task<bool> IsWritten);
 }
