@@ -74,9 +74,10 @@ internal sealed class DraftServices
     /// <summary>Stores sorted writes in tables that only their draft uses, as such a step. Returns the newest version.</summary>
     /// <param name="scope">The state of the request.</param>
     /// <param name="writes">Puts and inserts.</param>
-    /// <param name="taken">Receives the keys of the inserts that have found a value.</param>
+    /// <param name="taken">Receives the keys of the inserts that have found a value, or that follow another with the same key.</param>
     public async Task<(HlcTimestamp Newest, GeoError? Error)> PutAsync(RequestState scope, KeyWrite[] writes, HashSet<Key>? taken)
     {
+        writes = taken is null ? writes : WithoutRepeatedKeys(writes, taken);
         var runs = new List<ReadOnlyMemory<KeyWrite>>();
         for (var first = 0; first < writes.Length; first += runs[^1].Length)
         {
@@ -105,4 +106,12 @@ internal sealed class DraftServices
         to > (draft.Transaction.ReadAt ?? HlcTimestamp.Zero)
             ? Reads.MoveTimestampAsync(scope, draft.Transaction, to)
             : Task.FromResult<GeoError?>(null);
+
+    // Each repeated key would be a run of its own, and all of these would wait for one latch.
+    private static KeyWrite[] WithoutRepeatedKeys(KeyWrite[] sorted, HashSet<Key> taken)
+    {
+        var repeated = Enumerable.Range(0, sorted.Length).Where(i => i > 0 && sorted[i].Key == sorted[i - 1].Key).ToHashSet();
+        taken.UnionWith(repeated.Select(i => sorted[i].Key));
+        return repeated.Count == 0 ? sorted : [.. sorted.Where((_, i) => !repeated.Contains(i))];
+    }
 }

@@ -62,7 +62,8 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
         using var memory = sql.Memory.Open(_scope);
         _run = new(sql.Core, sql.Rows, request, prepared, memory);
         _run.Taken.Import(unused);
-        (OfBlock, _inserts) = (new(_run, block.State), new(sql, _tables, _run, Progress));
+        OfBlock = new(_run, block.State);
+        using var inserts = _inserts = new(sql, _tables, _run, Progress);
         await _reads.BeginAsync(_scope, draft, prepared.Plan);
         var result = (await new RequestRun(_run, new SqlTransaction(_run, _reads.State)) { Large = this }.RunAsync()).Items[0];
         if (_hasRowsWithoutStamp && _reads.State.Stamp is not null)

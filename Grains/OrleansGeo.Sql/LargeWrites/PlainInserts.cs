@@ -7,8 +7,12 @@ namespace OrleansGeo.Sql;
 /// inserts a key or a unique value finds out whether it is free. Index entries are collected over many chunks and sorted together, so that
 /// their runs are dense. Errors are thrown.
 /// </summary>
-internal sealed class PlainInserts(SqlServices sql, PrivateTables tables, PartRun run, LargeWriteProgress progress)
+internal sealed class PlainInserts(SqlServices sql, PrivateTables tables, PartRun run, LargeWriteProgress progress) : IDisposable
 {
+    // The entries leave this much of the node's memory to statements, which are refused without it.
+    private const long FreeBytesMin = 128L << 20;
+
+    private readonly SharedLimit.Share _memory = sql.Memory.Open(run.Scope);
     private readonly List<IndexEntry> _entries = [];
     private TableInfo? _table;
     private long _entryBytes;
@@ -46,13 +50,7 @@ internal sealed class PlainInserts(SqlServices sql, PrivateTables tables, PartRu
                 throw new StoreFailedException(SqlErrors.Duplicate(table, null, first.Row.Key, first.Write.Value.Span));
             }
 
-            if (table.Id != _table?.Id || _entryBytes + bytes > LargeWriteRules.EntryBytesMaxOf(run.Request))
-            {
-                await StoreEntriesAsync();
-            }
-
-            _entries.AddRange(entries);
-            (_table, _entryBytes) = (table, _entryBytes + bytes);
+            await CollectAsync(table, entries, bytes);
             return true;
         });
     }
@@ -69,12 +67,14 @@ internal sealed class PlainInserts(SqlServices sql, PrivateTables tables, PartRu
         var taken = await tables.StoreAsync(await host.ScanBesideAsync(() => SortedRuns.PutsOf(_entries, insertsSole: true)), [_table!]);
         if (taken.Count > 0)
         {
-            throw await DuplicateAsync(await host.ScanBesideAsync(() => _entries.Find(entry => taken.Contains(entry.Key))));
+            throw await DuplicateAsync(await host.ScanBesideAsync(() => _entries.FindLast(entry => taken.Contains(entry.Key))));
         }
 
         _entries.Clear();
-        _entryBytes = 0;
+        _memory.Set(_entryBytes = 0);
     }
+
+    public void Dispose() => _memory.Dispose();
 
     // Null if two rows have the same key.
     private static KeyWrite[]? SortedInserts(StepWrite[] rows)
@@ -111,6 +111,16 @@ internal sealed class PlainInserts(SqlServices sql, PrivateTables tables, PartRu
         }
 
         return (entries, bytes);
+    }
+
+    private async Task CollectAsync(TableInfo table, List<IndexEntry> entries, long bytes)
+    {
+        await (table.Id == _table?.Id ? Task.CompletedTask : StoreEntriesAsync());
+        _entries.AddRange(entries);
+        (_table, _entryBytes) = (table, _entryBytes + bytes);
+        var isFull = _entryBytes >= LargeWriteRules.EntryBytesMaxOf(run.Request) || _memory.Set(_entryBytes + FreeBytesMin) is not null;
+        _memory.Set(_entryBytes);
+        await (isFull ? StoreEntriesAsync() : Task.CompletedTask);
     }
 
     // Random keys would scatter a load over its table. So only the first generated rowid is random, and the others count on from it.

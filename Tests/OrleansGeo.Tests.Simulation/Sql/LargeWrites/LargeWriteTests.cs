@@ -278,6 +278,20 @@ public sealed class LargeWriteTests
 
     [Fact]
     [Long]
+    public void Many_rows_with_one_unique_value_fail_after_few_log_entries()
+    {
+        Ok(Host.Query(1, "CREATE TABLE t (id int PRIMARY KEY, u int UNIQUE)"));
+        var node = Host.Cluster.Nodes[0].Node!;
+        var before = node.Counters.Applied;
+
+        var answer = _story.Finish(_story.Start(_story.Connect(1), "INSERT INTO t SELECT i, 0 FROM generate_series(1, 12000) i"));
+
+        Assert.Equal(("23505", "Key (u)=(0) already exists."), (answer.State, answer.Error!.Facts![SqlFacts.Detail]));
+        Assert.InRange(node.Counters.Applied - before, 1, 200);
+    }
+
+    [Fact]
+    [Long]
     public void Rows_without_a_key_are_stored_in_the_order_of_their_load()
     {
         var pieces = Enumerable.Range(1, 20).Chunk(7).Select(static some => string.Concat(some.Select(static id => $"{id},0\n")));
