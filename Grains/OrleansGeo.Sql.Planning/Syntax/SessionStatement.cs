@@ -7,7 +7,13 @@ internal abstract record SessionStatement(string Tag) : SqlStatement(0, 0)
     /// <summary>SET, or RESET of one setting.</summary>
     /// <param name="Name">The name in lower case.</param>
     /// <param name="Value">Null for the default.</param>
-    public sealed record Set(string Tag, string Name, string? Value, bool IsLocal) : SessionStatement(Tag);
+    public sealed record Set(string Tag, string Name, string? Value, bool IsLocal) : SessionStatement(Tag)
+    {
+        /// <summary>The changes that come first. Only <see cref="DoSettings"/> has several.</summary>
+        public ImmutableArray<Set> Earlier { get; init; } = [];
+
+        public bool Changes(string name) => Name == name || Earlier.Any(one => one.Name == name);
+    }
 
     /// <summary>SET TRANSACTION, or with <paramref name="IsDefault"/> SET SESSION CHARACTERISTICS.</summary>
     public sealed record SetModes(TransactionModes Modes, bool IsDefault) : SessionStatement("SET")

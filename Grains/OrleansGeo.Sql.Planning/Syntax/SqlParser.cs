@@ -21,7 +21,7 @@ internal static class SqlParser
             else if (SessionParser.TryParse(tokens) is { } session)
                 statements.Add(session);
             else if (DefinitionParser.Begins(tokens.Current))
-                statements.Add(DefinitionParser.Parse(tokens));
+                statements.Add(DoSettings.Simplify(DefinitionParser.Parse(tokens)));
             else if (tokens.At("copy"))
                 statements.Add(CopyParser.Parse(tokens));
             else if (tokens.At("declare"))

@@ -201,12 +201,13 @@ internal sealed class Script
     {
         const string Name = SessionSettings.CommitsBeforeDefinition;
         if (_done + _open.Count > 0 || _isOnlyStatement
-            || statement is not SessionStatement.Set { Name: Name, IsLocal: false, Value: { } value }
+            || statement is not SessionStatement.Set { Name: Name, IsLocal: false, Earlier: [], Value: { } value }
             || SettingForms.ReadFlag(value) != "on")
         {
             throw new SqlException(
                 SqlStates.FeatureNotSupported,
-                $"{statement.Tag} is not supported in a request; it needs a connection to the port of SQL"
+                $"{(statement.Tag == "DO" ? "set_config" : statement.Tag)} is not supported in a request; "
+                + "it needs a connection to the port of SQL"
                 + (statement is SessionStatement.Set { Name: Name } ? $", unless it is SET {Name} = on before all other statements" : ""),
                 statement.Offset);
         }

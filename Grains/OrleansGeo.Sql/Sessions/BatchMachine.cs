@@ -219,7 +219,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
             SessionStatement.RollBackTo back => RollBackTo(back),
 
             // The port writes the names of the earlier columns in the encoding that the batch leaves.
-            SessionStatement.Set { Name: ClientEncoding.Setting } when batch.MayPause && _results.HasRows => Pause(),
+            SessionStatement.Set set when set.Changes(ClientEncoding.Setting) && batch.MayPause && _results.HasRows => Pause(),
             SessionStatement.Set set when Version < ClusterVersion.Third => SetBesideOlderNodes(set),
             SessionStatement.Execute when _at.Query is { } bound => Queue(bound.Part),
             SessionStatement.Execute or SessionStatement.Fetch when _results.IsFull =>

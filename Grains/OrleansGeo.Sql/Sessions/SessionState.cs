@@ -315,6 +315,11 @@ internal sealed class SessionState(SqlSession session)
             case SessionStatement.Show show:
                 return Show(show);
             case SessionStatement.Set set:
+                foreach (var earlier in set.Earlier)
+                {
+                    Execute(earlier);
+                }
+
                 return Set(set.Tag, set.IsLocal, (set.Name, set.Value));
             case SessionStatement.SetModes { Modes: var (level, isReadOnly), IsDefault: var isDefault }:
                 (string Name, string? Value)[] modes =

@@ -183,6 +183,20 @@ public sealed class AdvisoryLockTests
 
     [Fact]
     [Long]
+    public void A_writer_limits_its_wait_with_set_config_in_DO()
+    {
+        const string Wait = "DO $$ BEGIN PERFORM set_config('lock_timeout', '50', true); END $$; SELECT pg_advisory_lock(1)";
+        Holder(1, "pg_advisory_lock(1)");
+        var connection = _story.Connect(Europe);
+        var writer = new SqlBatch(connection.Session, [SimSqlConnection.Command(Wait) with { IsSimple = true }])
+        {
+            Rights = new(RightLevel.Write, null),
+        };
+        Assert.Equal("55P03", _story.Finish(_story.Start(() => connection.SendAsync(writer))).State);
+    }
+
+    [Fact]
+    [Long]
     public void Each_database_has_its_own_locks_in_a_table_that_users_never_meet()
     {
         Holder(1, "pg_advisory_lock(1)");

@@ -123,7 +123,7 @@ SELECT set_config('app.tenant', 'c', true), current_setting('app.tenant');
 > set_config: text | current_setting: text
 > c | c
 -- refused: 0A000
-DO $$ BEGIN PERFORM set_config('app.tenant', 'c', true); END $$;
+DO $$ BEGIN PERFORM set_config('app.tenant', v, true) FROM t; END $$;
 > DO
 SELECT pg_catalog.set_config('search_path', '', false); SELECT count(*) FROM public.t;
 > set_config: text

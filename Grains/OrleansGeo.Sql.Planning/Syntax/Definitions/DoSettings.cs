@@ -1,0 +1,39 @@
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>
+/// Finds a DO that only changes settings. Clients send one as a SET LOCAL that gives no warning outside a transaction. It is executed as
+/// SET is, so it needs no rights, no transaction and no other node.
+/// </summary>
+internal static class DoSettings
+{
+    /// <summary>Returns the SET that has the effect of a statement, or else the statement.</summary>
+    public static SqlStatement Simplify(DefinitionStatement statement)
+    {
+        if (statement is not DoStatement { Steps: [_, ..] steps })
+            return statement;
+        var changes = steps.Select(ChangeOf).TakeWhile(static one => one is not null).OfType<SessionStatement.Set>().ToImmutableArray();
+        return changes.Length < steps.Length ? statement
+            : changes[^1] with { Earlier = changes[..^1], Offset = statement.Offset, Length = statement.Length };
+    }
+
+    private static SessionStatement.Set? ChangeOf(DoStep step)
+    {
+        if (step is not DoStep.Execute { DiscardsRows: true, Text: var text })
+            return null;
+        var tokens = new TokenCursor(text);
+        tokens.Expect("select");
+        tokens.Accept(BuiltInObjects.CatalogSchema, ".");
+        if (!tokens.Accept(GatewayFunction.SetConfig, "(") || TakeText(tokens)?.ToLowerInvariant() is not { } name
+            || TakeText(tokens) is not { } value)
+            return null;
+
+        // In PostgreSQL, DO is the first query of its transaction, after which these modes are fixed.
+        var isLocal = tokens.Accept("true", ")");
+        return (isLocal || tokens.Accept("false", ")")) && tokens.Current.Kind == TokenKind.End
+            && !name.StartsWith("transaction_", StringComparison.Ordinal) ? new("DO", name, value, isLocal) : null;
+    }
+
+    // Takes a literal and its comma.
+    private static string? TakeText(TokenCursor tokens) =>
+        tokens.Current.Kind == TokenKind.String && tokens.Take() is var literal && tokens.Accept(",") ? literal.Text : null;
+}
