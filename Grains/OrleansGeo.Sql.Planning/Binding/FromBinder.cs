@@ -61,6 +61,7 @@ internal static class FromBinder
 
     private static BoundFrom BindTable(TableSyntax syntax, Scope scope)
     {
+        TableResolution.CheckDatabase(syntax, scope.Statement.Catalog);
         if (syntax.Schema is null && CommonTable.TryRead(syntax.Name, scope) is { } common)
             return new(common, [Expose(syntax.Name.Text, common.Columns, syntax.Alias, scope, syntax.Offset)]);
         if (TableResolution.FindSystem(syntax, scope.Statement.Catalog) is { } system)

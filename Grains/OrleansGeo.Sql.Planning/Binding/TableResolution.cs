@@ -16,6 +16,7 @@ internal static class TableResolution
     /// <summary>Returns a table of the database.</summary>
     public static SqlTable Find(TableSyntax syntax, ISqlCatalog? catalog)
     {
+        CheckDatabase(syntax, catalog);
         var (table, system) = Search(syntax, catalog);
         if (table is { IsSequence: true })
             throw new SqlException(SqlStates.WrongObjectType, $"\"{table.LocalName}\" is a sequence, and not a table", syntax.Offset);
@@ -36,6 +37,13 @@ internal static class TableResolution
     public static TableSyntax InSchema(TableSyntax syntax, ISqlCatalog? catalog) =>
         syntax.Schema is { } schema && !SearchPath.IsBuiltIn(schema.Text) && catalog?.HasSchema(schema.Text) != true
             ? throw NoSchema(schema) : syntax;
+
+    /// <summary>Refuses a name in another database.</summary>
+    public static void CheckDatabase(TableSyntax syntax, ISqlCatalog? catalog)
+    {
+        if (syntax.Database is { } database && database.Text != catalog?.DatabaseName)
+            throw SqlException.Unsupported("a name in another database", syntax.Offset);
+    }
 
     public static SqlException NoSchema(Identifier name) =>
         new(SqlStates.UndefinedSchema, $"schema \"{name.Text}\" does not exist", name.Offset);

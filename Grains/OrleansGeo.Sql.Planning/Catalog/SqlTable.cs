@@ -5,6 +5,9 @@ namespace OrleansGeo.Sql.Planning.Catalog;
 /// <summary>The tables that a statement can name.</summary>
 internal interface ISqlCatalog : ICollationCatalog
 {
+    /// <summary>The name that current_database returns; null if the tables are in no database.</summary>
+    string? DatabaseName => null;
+
     /// <summary>Returns the table with exactly this stored name, or null. See <see cref="QualifiedNames"/>.</summary>
     SqlTable? FindTable(string name);
 

@@ -34,7 +34,7 @@ internal static class FromParser
     {
         var first = tokens.TakeName();
         var table = tokens.Accept(".") ? new TableSyntax(first, tokens.TakeLabel(), first.Offset) : new(null, first, first.Offset);
-        return tokens.At(".") ? throw SqlException.Unsupported("a name with a database", first.Offset) : table;
+        return tokens.Accept(".") ? new(table.Name, tokens.TakeLabel(), first.Offset) { Database = first } : table;
     }
 
     public static AliasSyntax? ParseAlias(TokenCursor tokens)

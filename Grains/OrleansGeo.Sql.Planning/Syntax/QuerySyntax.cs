@@ -94,7 +94,11 @@ internal abstract record FromSyntax(int Offset)
     public AliasSyntax? Alias { get; init; }
 }
 
-internal sealed record TableSyntax(Identifier? Schema, Identifier Name, int Offset) : FromSyntax(Offset);
+internal sealed record TableSyntax(Identifier? Schema, Identifier Name, int Offset) : FromSyntax(Offset)
+{
+    /// <summary>The name before the schema, or null. A change of the schema never has one.</summary>
+    public Identifier? Database { get; init; }
+}
 
 internal sealed record DerivedTableSyntax(QuerySyntax Query, bool IsLateral, int Offset) : FromSyntax(Offset);
 

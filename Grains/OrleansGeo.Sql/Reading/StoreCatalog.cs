@@ -14,6 +14,8 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
 
     public SystemView View => view;
 
+    public string DatabaseName => QualifiedNames.NameOf(database);
+
     public string CallerRegion => caller;
 
     public SearchPath Path => path;

@@ -6,7 +6,7 @@ internal static class AlterTableParser
     public static DefinitionStatement Parse(TokenCursor tokens)
     {
         var ifExists = tokens.Accept("if", "exists");
-        var table = FromParser.ParseTableName(tokens);
+        var table = DefinitionParser.ParseTableName(tokens);
         ImmutableArray<TableAction> actions = tokens.At("set", "schema") ? [Placed(tokens, ParseSchema)]
             : tokens.At("rename") ? [Placed(tokens, ParseRename)]
             : tokens.TakeList(t => Placed(t, ParseAction));

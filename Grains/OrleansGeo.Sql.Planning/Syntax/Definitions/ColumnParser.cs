@@ -100,7 +100,7 @@ internal static class ColumnParser
         if (tokens.Accept("no", "cycle") || tokens.Accept("no", "minvalue") || tokens.Accept("no", "maxvalue"))
             return identity;
         if (tokens.Accept("sequence", "name"))
-            return identity with { Name = FromParser.ParseQualifiedName(tokens) };
+            return identity with { Name = DefinitionParser.ParseName(tokens) };
         if (tokens.Current.Word is "cycle" or "restart" or "owned" or "logged" or "unlogged")
             throw SqlException.Unsupported($"the option {tokens.Current.Text.ToUpperInvariant()} of an identity column", tokens.Offset);
         return tokens.Accept("start", "with") || tokens.Accept("start") ? identity with { Start = ParseInteger(tokens) }

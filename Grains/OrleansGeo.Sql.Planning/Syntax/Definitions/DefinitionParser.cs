@@ -47,17 +47,18 @@ internal static class DefinitionParser
     }
 
     /// <summary>Parses the name of a table or index, which may have a schema.</summary>
-    public static TableSyntax ParseName(TokenCursor tokens)
-    {
-        var first = tokens.TakeName();
-        var table = tokens.Accept(".") ? new TableSyntax(first, tokens.TakeLabel(), first.Offset) : new(null, first, first.Offset);
-        return tokens.At(".") ? throw SqlException.Unsupported("a name with a database", first.Offset) : table;
-    }
+    public static TableSyntax ParseName(TokenCursor tokens) => WithoutDatabase(FromParser.ParseQualifiedName(tokens));
+
+    /// <summary>Does the same where ONLY may come first.</summary>
+    public static TableSyntax ParseTableName(TokenCursor tokens) => WithoutDatabase(FromParser.ParseTableName(tokens));
 
     public static ImmutableArray<Identifier> ParseNames(TokenCursor tokens) => tokens.TakeListInParentheses(static t => t.TakeName());
 
     /// <summary>Takes CASCADE or RESTRICT. Returns true for CASCADE.</summary>
     public static bool ParseCascade(TokenCursor tokens) => !tokens.Accept("restrict") && tokens.Accept("cascade");
+
+    private static TableSyntax WithoutDatabase(TableSyntax name) =>
+        name.Database is null ? name : throw SqlException.Unsupported("a name with a database", name.Offset);
 
     private static DropTableStatement ParseDropTable(TokenCursor tokens)
     {

@@ -11,7 +11,7 @@ internal static class IndexParser
         var ifNotExists = tokens.Accept("if", "not", "exists");
         Identifier? name = ifNotExists || !tokens.At("on") ? tokens.TakeName() : null;
         tokens.Expect("on");
-        var table = FromParser.ParseTableName(tokens);
+        var table = DefinitionParser.ParseTableName(tokens);
         if (tokens.Accept("using") && tokens.TakeName() is { Text: not "btree" } method)
         {
             throw method.Text is "hash" or "gin" or "gist" or "spgist" or "brin"
