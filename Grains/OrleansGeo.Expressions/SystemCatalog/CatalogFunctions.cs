@@ -21,7 +21,21 @@ internal static class CatalogFunctions
         AddIndexMethods(catalog);
         AddTypeFunctions(catalog);
         PrivilegeFunctions.AddTo(catalog);
+        RelationFunctions.AddTo(catalog);
         AddAbsentObjects(catalog);
+    }
+
+    /// <summary>Returns the relation that a text names; null if there is none.</summary>
+    public static SqlValue ToRegClass(ISystemCatalog known, string text)
+    {
+        try
+        {
+            return known.FindRelation(text) is { } oid ? SqlValue.Object(known.NameOfRelation(oid)!, oid) : default;
+        }
+        catch (SqlException missing) when (missing.State == SqlStates.UndefinedSchema)
+        {
+            return default;
+        }
     }
 
     private static void AddDefinitions(FunctionCatalog catalog)
@@ -118,18 +132,6 @@ internal static class CatalogFunctions
     private static SqlValue QuoteValue(Invocation call) => SqlValue.Text(LiteralOf(call.TypeOf(0).Kind == TypeKind.Boolean
         ? call[0].IsTrue ? "true" : "false"
         : call.TypeOf(0).Format(call[0], call.Context)));
-
-    private static SqlValue ToRegClass(ISystemCatalog known, string text)
-    {
-        try
-        {
-            return known.FindRelation(text) is { } oid ? SqlValue.Object(known.NameOfRelation(oid)!, oid) : default;
-        }
-        catch (SqlException missing) when (missing.State == SqlStates.UndefinedSchema)
-        {
-            return default;
-        }
-    }
 
     private static SqlValue FormatType(Invocation call) => call[0].IsNull ? default
         : NameOfType(call) is var name && call.Context.Catalog is { } known ? SqlValue.Text(known.InWritten(name))

@@ -33,6 +33,12 @@ internal interface ISystemCatalog
     /// <param name="isPretty">Whether to leave out the schema.</param>
     string? DescribeIndex(long oid, long column, bool isPretty);
 
+    /// <summary>Returns the order of a column of an index, by its number from 1.</summary>
+    IndexColumnOrder? OrderOf(long oid, long column);
+
+    /// <summary>True for a table whose rows statements can change; false for any other oid.</summary>
+    bool IsWritable(long oid);
+
     /// <summary>Returns a constraint as CREATE TABLE declares it, without its name.</summary>
     /// <param name="isPretty">Whether to leave out needless parentheses.</param>
     string? DescribeConstraint(long oid, bool isPretty);

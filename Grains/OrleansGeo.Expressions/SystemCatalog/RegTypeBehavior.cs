@@ -9,40 +9,47 @@ internal sealed class RegTypeBehavior() : NamedOidBehavior(SqlType.RegType)
     /// <summary>Returns the type that a text names; null if there is none.</summary>
     public static SqlValue TryFind(string text, EvaluationContext context)
     {
+        var written = WrittenType.Parse(text);
         try
         {
-            return SqlValue.Int64(OidOf(text));
+            return SqlValue.Int64(OidOf(written));
         }
         catch (SqlException missing) when (missing.State == SqlStates.UndefinedObject)
         {
-            return CatalogFunctions.CatalogOf(context).FindRelation(text.TrimEnd('[', ']')) is null ? default
+            return CatalogFunctions.ToRegClass(CatalogFunctions.CatalogOf(context), written.QualifiedName).IsNull ? default
                 : throw SqlException.Unsupported("the row type of a table");
         }
     }
 
-    protected override SqlValue Find(string text, EvaluationContext context) => SqlValue.Int64(OidOf(text));
+    protected override SqlValue Find(string text, EvaluationContext context) => SqlValue.Int64(OidOf(WrittenType.Parse(text)));
 
     protected override string? NameOf(SqlValue value) =>
         BuiltInObjects.FindType(value.AsInt64)?.Display ?? Array.Find(s_pseudo, one => one.Oid == value.AsInt64)?.Name;
 
-    private static long OidOf(string text)
+    private static long OidOf(WrittenType written)
     {
-        var isArray = text.EndsWith("[]", StringComparison.Ordinal);
-        var written = (isArray ? text[..^2] : text).Trim(' ');
-        var name = Identifiers.OfBuiltIn(written);
-        if (!isArray && Array.Find(s_pseudo, one => one.Name == name) is { } pseudo)
+        if (written.Schema is { } schema and not BuiltInObjects.CatalogSchema)
+        {
+            throw schema == BuiltInObjects.InformationSchema ? SqlException.Unsupported($"a type of {schema}")
+                : Missing($"{schema}.{written.Name}");
+        }
+
+        if (written is { IsArray: false, Modifiers: [] } && Array.Find(s_pseudo, one => one.Name == written.Name) is { } pseudo)
         {
             return pseudo.Oid;
         }
 
-        var isPlain = name is [>= 'a' and <= 'z', ..] && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is ' ' or '_');
-        var type = !isPlain ? throw SqlException.Unsupported("a regtype that is not the plain name of a type")
-            : written.Contains('"') || written.Contains('.') ? OfExactName(name)
-            : SqlType.Named(name);
-        return TypeNames.Oid(isArray ? type.ToArray() : type);
+        var type = TypeNames.Find(written.IsExact ? NameOfExact(written.Name) : written.Name, written.Modifiers.AsSpan());
+        return !written.IsArray ? TypeNames.Oid(type)
+            : type.IsVector ? throw SqlException.Unsupported($"an array of {written.Name}")
+            : type.Element is null && TypeNames.Oid(type.ToArray()) is > 0 and var oid ? oid
+            : throw Missing($"{written.Name}[]");
     }
 
-    // Only a name without quotes and without a schema can be a keyword, such as integer.
-    private static SqlType OfExactName(string name) => TypeNames.FindByShortName(name) ?? throw (TypeNames.IsUnsupported(name)
-        ? SqlException.Unsupported($"the type {name}") : new SqlException(SqlStates.UndefinedObject, $"type \"{name}\" does not exist"));
+    // An exact name is one of pg_type. So "char" is not the keyword, and "integer" does not exist.
+    private static string NameOfExact(string name) => TypeNames.FindByShortName(name) is { } type ? TypeNames.Display(type)
+        : name is ['_', ..] or "int2vector" or "oidvector" || TypeNames.IsUnsupported(name) ? name
+        : throw Missing(name);
+
+    private static SqlException Missing(string name) => new(SqlStates.UndefinedObject, $"type \"{name}\" does not exist");
 }

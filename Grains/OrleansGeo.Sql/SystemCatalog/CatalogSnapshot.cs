@@ -80,6 +80,19 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
         : column > 0 && column <= index.Elements.Length ? DefinitionTexts.OfElement(index.Table, index.Elements[(int)column - 1], isPretty)
         : "";
 
+    public IndexColumnOrder? OrderOf(long oid, long column)
+    {
+        if (Objects.RelationsByOid.GetValueOrDefault(oid) is not CatalogIndex index || column < 1 || column > index.Elements.Length)
+        {
+            return null;
+        }
+
+        var order = index.Spec.OrderAt((int)column - 1);
+        return new(IsKey: column <= index.Spec.Columns.Length, order.IsDescending, order.HasNullsFirst);
+    }
+
+    public bool IsWritable(long oid) => Objects.RelationsByOid.GetValueOrDefault(oid) is CatalogTable;
+
     public string? DescribeConstraint(long oid, bool isPretty) =>
         Objects.ConstraintsByOid.GetValueOrDefault(oid) is not { } constraint ? null
         : constraint.Check is null ? InGenerated(DefinitionTexts.Of(constraint, isPretty, this))
