@@ -82,7 +82,8 @@ usage: ./geo <command>
        --limit L             requests-per-second=N, bytes-per-second=SIZE or open-transactions=N; can be repeated
        --expires WHEN        when the key ends, such as 90d or 2030-03-31; by default it never does
        --api-keys FILE       add the key to this file; by default the line for the file is printed
-  packages                 install the Debian packages that the system tier and the long tier need, as "test --install" does
+  packages [long]          install the Debian packages that the system tier needs, as "test --install" does
+       long                  also those that only the long tier needs: Java, and clients of PostgreSQL for it, Python and Ruby
   verify [PART]            check all code; changes no file that git tracks
        code                  only the format, the build with analyzers, and the architecture
        release               only the build of the programs and packages, which have no planted bugs
@@ -157,8 +158,9 @@ need_etcd() {
   install_package etcd-server "etcd (the benchmark compares with it)"
 }
 
-# Prints the Debian packages that tests of the system tier and the long tier need and that are missing.
+# Prints the missing Debian packages for the tests of a tier. Any other word than "system" includes the long tier.
 missing_for_tests() {
+  [[ $1 == system ]] || missing_clients
   has_postgres || echo postgresql
   has_chromium || echo chromium
   has_iso_codes || echo iso-codes
@@ -166,6 +168,14 @@ missing_for_tests() {
   [[ $(type -P zsh) ]] || echo zsh
   [[ $(type -P fish) ]] || echo fish
   [[ $(id -u) -ne 0 || $(PATH="$PATH:/usr/sbin:/sbin" type -P ip) ]] || echo iproute2 # Only root can use it to cut regions off.
+}
+
+missing_clients() {
+  local package
+  [[ $(type -P javac) ]] || echo default-jdk-headless
+  for package in libpostgresql-jdbc-java python3-django python3-psycopg python3-psycopg2 ruby-activerecord ruby-pg; do
+    [[ $(dpkg-query --show --showformat="\${db:Status-Status}" "$package" 2>/dev/null) == installed ]] || echo "$package"
+  done
 }
 
 has_chromium() { [[ -n $(type -P chromium chromium-browser google-chrome) ]]; }
@@ -413,7 +423,7 @@ build_default_tier() {
 
 command_packages() {
   local missing
-  missing="$(missing_for_tests | xargs)"
+  missing="$(missing_for_tests "$1" | xargs)"
   [[ $missing ]] || return 0
   refresh_packages
   install_package "$missing" "software that the tests need"
@@ -428,8 +438,8 @@ command_test() {
   if [[ ${words[0]:-default} == default ]]; then
     build_default_tier
   else
-    ((install == 0)) || command_packages
-    missing="$(missing_for_tests | xargs)"
+    ((install == 0)) || command_packages "${words[0]}"
+    missing="$(missing_for_tests "${words[0]}" | xargs)"
     if [[ $missing ]]; then
       say "tests that need these Debian packages will be skipped: $missing. The option --install installs them."
     fi
@@ -495,8 +505,8 @@ main() {
   case "$command" in
     help | -h | --help) show_help ;;
     packages)
-      (($# == 0)) || { show_command packages; asks_for_help "$@" || exit $EXIT_USAGE; exit; }
-      command_packages
+      [[ $# -eq 0 || $* == long ]] || { show_command packages; asks_for_help "$@" || exit $EXIT_USAGE; exit; }
+      command_packages "${1:-system}"
       ;;
     demo | cluster | sample | test | bench | sim | compare | trial | key | verify)
       case "$command" in

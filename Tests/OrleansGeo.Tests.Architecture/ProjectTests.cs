@@ -4,6 +4,9 @@ public sealed class ProjectTests
 {
     private const string Empty = "<Project></Project>";
 
+    // Only the long tier needs its large packages, and builds it.
+    private const string Clients = "OrleansGeo.PostgresClients";
+
     private static Repository Here => Repository.Current;
 
     [Fact]
@@ -11,7 +14,8 @@ public sealed class ProjectTests
         Expect.Nothing(Here.Projects.SelectMany(project => ProjectRules.Kind(project, Here.Exists)));
 
     [Fact]
-    public void Solution_lists_every_project() => Expect.Nothing(ProjectRules.Listed(Here.Projects, Here.Read("OrleansGeo.sln")));
+    public void Solution_lists_every_project_except_the_clients() => Expect.Nothing(
+        ProjectRules.Listed([.. Here.Projects.Where(static project => project.Name != Clients)], Here.Read("OrleansGeo.sln")));
 
     [Fact]
     public void Package_versions_are_exact() => Expect.Nothing(ProjectRules.InexactVersions(Here.Read("Directory.Packages.props")));
