@@ -281,7 +281,7 @@ public sealed class LargeWriteTests
     public void Many_rows_with_one_unique_value_fail_after_few_log_entries()
     {
         Ok(Host.Query(1, "CREATE TABLE t (id int PRIMARY KEY, u int UNIQUE)"));
-        var node = Host.Cluster.Nodes[0].Node!;
+        var node = Host.NodeOf(new(1));
         var before = node.Counters.Applied;
 
         var answer = _story.Finish(_story.Start(_story.Connect(1), "INSERT INTO t SELECT i, 0 FROM generate_series(1, 12000) i"));
