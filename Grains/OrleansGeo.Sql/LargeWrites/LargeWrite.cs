@@ -60,10 +60,10 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
         prepared.Context.CopyInput = Copy?.Input ?? prepared.Context.CopyInput;
 
         using var memory = sql.Memory.Open(_scope);
+        using var memoryOfEntries = sql.Memory.Open(_scope);
         _run = new(sql.Core, sql.Rows, request, prepared, memory);
         _run.Taken.Import(unused);
-        OfBlock = new(_run, block.State);
-        using var inserts = _inserts = new(sql, _tables, _run, Progress);
+        (OfBlock, _inserts) = (new(_run, block.State), new(_tables, _run, Progress, memoryOfEntries));
         await _reads.BeginAsync(_scope, draft, prepared.Plan);
         var result = (await new RequestRun(_run, new SqlTransaction(_run, _reads.State)) { Large = this }.RunAsync()).Items[0];
         if (_hasRowsWithoutStamp && _reads.State.Stamp is not null)

@@ -7,12 +7,11 @@ namespace OrleansGeo.Sql;
 /// inserts a key or a unique value finds out whether it is free. Index entries are collected over many chunks and sorted together, so that
 /// their runs are dense. Errors are thrown.
 /// </summary>
-internal sealed class PlainInserts(SqlServices sql, PrivateTables tables, PartRun run, LargeWriteProgress progress) : IDisposable
+internal sealed class PlainInserts(PrivateTables tables, PartRun run, LargeWriteProgress progress, SharedLimit.Share memory)
 {
     // The entries leave this much of the node's memory to statements, which are refused without it.
     private const long FreeBytesMin = 128L << 20;
 
-    private readonly SharedLimit.Share _memory = sql.Memory.Open(run.Scope);
     private readonly List<IndexEntry> _entries = [];
     private TableInfo? _table;
     private long _entryBytes;
@@ -63,7 +62,7 @@ internal sealed class PlainInserts(SqlServices sql, PrivateTables tables, PartRu
             return;
         }
 
-        var host = sql.Core.Host;
+        var host = run.Core.Host;
         var taken = await tables.StoreAsync(await host.ScanBesideAsync(() => SortedRuns.PutsOf(_entries, insertsSole: true)), [_table!]);
         if (taken.Count > 0)
         {
@@ -71,10 +70,8 @@ internal sealed class PlainInserts(SqlServices sql, PrivateTables tables, PartRu
         }
 
         _entries.Clear();
-        _memory.Set(_entryBytes = 0);
+        memory.Set(_entryBytes = 0);
     }
-
-    public void Dispose() => _memory.Dispose();
 
     // Null if two rows have the same key.
     private static KeyWrite[]? SortedInserts(StepWrite[] rows)
@@ -118,8 +115,8 @@ internal sealed class PlainInserts(SqlServices sql, PrivateTables tables, PartRu
         await (table.Id == _table?.Id ? Task.CompletedTask : StoreEntriesAsync());
         _entries.AddRange(entries);
         (_table, _entryBytes) = (table, _entryBytes + bytes);
-        var isFull = _entryBytes >= LargeWriteRules.EntryBytesMaxOf(run.Request) || _memory.Set(_entryBytes + FreeBytesMin) is not null;
-        _memory.Set(_entryBytes);
+        var isFull = _entryBytes >= LargeWriteRules.EntryBytesMaxOf(run.Request) || memory.Set(_entryBytes + FreeBytesMin) is not null;
+        memory.Set(_entryBytes);
         await (isFull ? StoreEntriesAsync() : Task.CompletedTask);
     }
 
