@@ -9,6 +9,7 @@ namespace OrleansGeo.Tests.Conformance.Storage;
 public sealed class BulkFileTests : IDisposable
 {
     private const int FileBytes = 64 << 10;
+    private const int SegmentBytes = 1 << 20;
     private const int PairBytes = 128;
     private const int PairsInPiece = 16;
     private const int PiecesInFile = FileBytes / PairBytes / PairsInPiece;
@@ -104,6 +105,22 @@ public sealed class BulkFileTests : IDisposable
     }
 
     [Fact]
+    public async Task The_log_keeps_a_piece_until_the_memtable_that_got_it_is_stored()
+    {
+        await LoadAsync(1);
+        _engine.ReclaimSpace();
+        await Eventually.HoldsAsync("the first memtable is stored", () => _engine.ListParts().Count > _engine.LogSegments);
+        await SettleAsync();
+        _engine.Put("a", new('a', SegmentBytes / 2));
+        _engine.Put("a", new('b', SegmentBytes / 2));
+
+        _engine.Dispose();
+        _engine = Open();
+
+        Assert.Equal(PairsInPiece, Count);
+    }
+
+    [Fact]
     public async Task A_load_whose_file_fills_the_disk_goes_to_the_memtable()
     {
         Array.ForEach([1, 2, 3], file => File.CreateSymbolicLink(Path.Combine(Runs, $"bulk-{file}.sst"), "/dev/full"));
@@ -166,7 +183,7 @@ public sealed class BulkFileTests : IDisposable
 
     private static string KeyOf(int number) => $"k{number:D6}";
 
-    private RocksDbEngine Open() => RocksDbEngine.Open(_scratch.Root, new() { BulkFileBytes = FileBytes });
+    private RocksDbEngine Open() => RocksDbEngine.Open(_scratch.Root, new() { BulkFileBytes = FileBytes, SegmentBytes = SegmentBytes });
 
     private void WritePiece(long load)
     {
