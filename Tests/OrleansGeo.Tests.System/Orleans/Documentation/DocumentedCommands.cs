@@ -47,6 +47,7 @@ public static partial class DocumentedCommands
         new("./geo verify", Builds),
         new("./geo packages", Installs),
         new("dotnet test", Builds),
+        new("dotnet restore", Installs),
         new("psql -h pg.", "needs the servers of a cluster", Written, "[\"-h\", \"127.0.0.1\""),
         new("psql -h geo.example", "needs a cluster", $"{SystemTier}/Api/Postgres/PgDumpTests.cs", "ON_ERROR_STOP=1"),
         new("psql -h localhost -p 7500", "needs the default ports of the demo", Psql, "DemoBanner.Print("),
