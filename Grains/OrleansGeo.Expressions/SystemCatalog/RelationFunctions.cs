@@ -9,7 +9,7 @@ internal static class RelationFunctions
     // The bits of UPDATE, INSERT and DELETE.
     private const int AllWrites = 4 | 8 | 16;
 
-    // That of the database, pg_default and pg_global.
+    // The oids of the database's default tablespace (0), pg_default and pg_global.
     private static readonly long[] s_tablespaces = [0, 1663, 1664];
 
     public static void AddTo(FunctionCatalog catalog)

@@ -2,7 +2,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Answers a query of a read-only block whose snapshot is older than a large write to one of its tables. Only the predecessor has the rows
-/// of that time, so this class runs the query at the snapshot's timestamp. It throws if the query fails.
+/// at the snapshot's timestamp, so the query reads the predecessor. A failed query throws an exception.
 /// </summary>
 internal static class ReadBeforeLoad
 {

@@ -7,7 +7,7 @@ namespace OrleansGeo.Simulation.Swarm;
 
 /// <summary>
 /// Connections change groups of rows by MERGE, UPDATE and DELETE, half of them as large writes. Beside them, requests count by a MERGE
-/// of new keys. Every read must show each statement whole or not at all, and no addition may be lost or made twice.
+/// of new keys. The feature checks that each statement is atomic for readers, and that each increment is applied exactly once.
 /// </summary>
 internal sealed class ChangedGroups : SwarmFeature
 {
