@@ -33,6 +33,11 @@ public sealed unsafe partial class RocksDbEngine
         }
     }
 
+    /// <summary>The number of tables in the first level, all of which a compaction must still merge with the next level.</summary>
+    internal int FirstLevelTables => int.TryParse(
+        RocksDbError.Take(RocksDbNative.PropertyText(_db.Value, "rocksdb.num-files-at-level0")), CultureInfo.InvariantCulture,
+        out var tables) ? tables : 0;
+
     /// <summary>Lets RocksDB merge the tables of a span into the next lower level, in the background.</summary>
     public void SuggestCompaction(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
@@ -46,11 +51,7 @@ public sealed unsafe partial class RocksDbEngine
         ThrowOnRead(error);
     }
 
-    private bool IsFirstLevelCrowded()
-    {
-        var text = RocksDbError.Take(RocksDbNative.PropertyText(_db.Value, "rocksdb.num-files-at-level0"));
-        return int.TryParse(text, CultureInfo.InvariantCulture, out var tables) && tables >= FirstLevelTablesMax;
-    }
+    private bool IsFirstLevelCrowded() => FirstLevelTables >= FirstLevelTablesMax;
 
     [LibraryImport(RocksDbNative.Library, EntryPoint = "rocksdb_suggest_compact_range")]
     private static partial void SuggestCompactRange(nint db, byte* start, nuint startLength, byte* end, nuint endLength, byte** error);

@@ -90,6 +90,9 @@ public sealed record RocksDbOptions
         "memtable_prefix_bloom_size_ratio=0.02",
         "memtable_whole_key_filtering=true",
         "level_compaction_dynamic_level_bytes=true",
+
+        // No table of a compaction has keys with different first bytes. So the files of a new table of rows fit into the last level.
+        "sst_partitioner_factory={id=SstPartitionerFixedPrefixFactory;length=1}",
         $"compression={compression}",
         $"block_based_table_factory={{block_cache={{capacity={BlockCacheBytes}}};{TableFormat};{TableCaching}}}",
         $"max_open_files={OpenFilesMax.ToString(CultureInfo.InvariantCulture)}",

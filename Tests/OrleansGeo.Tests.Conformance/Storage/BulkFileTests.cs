@@ -43,6 +43,40 @@ public sealed class BulkFileTests : IDisposable
         Assert.Empty(Directory.GetFiles(Runs));
     }
 
+    // As in a restore.
+    [Fact]
+    public async Task The_files_of_a_load_that_arrives_from_its_last_part_to_its_first_do_not_overlap()
+    {
+        const int PiecesInPart = PiecesInFile / 4;
+        for (var part = 19; part >= 0; part--)
+        {
+            _next = part * PiecesInPart * PairsInPiece;
+            await LoadAsync(PiecesInPart);
+        }
+
+        await SettleAsync();
+
+        Assert.Equal((5 * FileBytes, 0), (_engine.BulkFiles.IngestedBytes, _engine.FirstLevelTables));
+    }
+
+    [Fact]
+    public async Task A_file_fits_between_the_compacted_keys_of_other_spaces()
+    {
+        // RocksDB compacts four tables.
+        for (var tables = 1; tables <= 4; tables++)
+        {
+            _engine.Put("a", "below");
+            _engine.Put("z", "above");
+            _engine.ReclaimSpace();
+            await Eventually.HoldsAsync("the memtable is stored or compacted", () => _engine.FirstLevelTables == tables % 4);
+        }
+
+        await LoadAsync(PiecesInFile);
+        await SettleAsync();
+
+        Assert.Equal((FileBytes, 0), (_engine.BulkFiles.IngestedBytes, _engine.FirstLevelTables));
+    }
+
     [Fact]
     public async Task A_small_load_goes_to_the_memtable()
     {

@@ -16,6 +16,7 @@ internal sealed class BulkBuffer(
     private readonly List<BulkPiece> _pieces = [];
     private readonly SortedList<long, BulkLoad> _loads = [];
     private readonly WriteBatch _rest = new();
+    private long _lastNumber;
 
     internal long Bytes { get; private set; }
 
@@ -122,7 +123,7 @@ internal sealed class BulkBuffer(
             return false;
         }
 
-        Insert(DivideAt(first), BulkPiece.Of(batch[span.Start..span.End], span, section));
+        Insert(DivideAt(first), BulkPiece.Of(batch[span.Start..span.End], span, section, ++_lastNumber));
         _loads[span.Load].NoteGrowth();
         return true;
     }
@@ -137,8 +138,8 @@ internal sealed class BulkBuffer(
         }
 
         var whole = _pieces[at];
-        Insert(at + 1, whole.Slice(0, index)!);
-        Insert(at + 2, whole.Slice(index, whole.Count)!);
+        Insert(at + 1, whole.Slice(0, index));
+        Insert(at + 2, whole.Slice(index, whole.Count));
         RemoveAt(at);
         return at + 1;
     }

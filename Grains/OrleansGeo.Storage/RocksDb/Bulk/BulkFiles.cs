@@ -111,11 +111,26 @@ internal sealed class BulkFiles(BulkBuffer buffer, BulkLimits limits, RunFolder 
         return due;
     }
 
+    // A load grows beside its newest pieces: runs overtake each other, and a restore reads its files from the last to the first. A file that
+    // spanned such a place would overlap the next one. So it gets the longest sequence of pieces without the newest eighth.
+    private static List<BulkPiece> Settled(List<BulkPiece> pieces)
+    {
+        var newestSettled = pieces.Select(static piece => piece.Number).OrderDescending().ElementAt(pieces.Count / 8);
+        var (start, longest) = (0, (Start: 0, Count: 0));
+        for (var i = 0; i < pieces.Count; i++)
+        {
+            start = pieces[i].Number > newestSettled ? i + 1 : start;
+            longest = i + 1 - start > longest.Count ? (start, i + 1 - start) : longest;
+        }
+
+        // If it grows in many places, a large file is better than a small one that overlaps nothing.
+        return longest.Count < pieces.Count / 4 ? pieces : pieces.GetRange(longest.Start, longest.Count);
+    }
+
     private PendingFile Begin(BulkLoad load)
     {
-        // Runs overtake each other. The highest pieces stay, so that a late one does not make the next file overlap this one.
         var all = buffer.PiecesOf(load);
-        var (pieces, path) = (load.IsIdle ? all : all[..(all.Count - (all.Count / 8))], folder.PathOfBulk(++_lastId));
+        var (pieces, path) = (load.IsIdle ? all : Settled(all), folder.PathOfBulk(++_lastId));
         return new(load, pieces, path, Task.Factory.StartNew(
             () => TryWrite(pieces, path), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
     }

@@ -10,14 +10,17 @@ internal sealed class BulkPiece
     // The position of each operation, and the end of the last one.
     private readonly ReadOnlyMemory<int> _offsets;
 
-    private BulkPiece(byte[] operations, ReadOnlyMemory<int> offsets, long load, long section) =>
-        (_operations, _offsets, Load, Section) = (operations, offsets, load, section);
+    private BulkPiece(byte[] operations, ReadOnlyMemory<int> offsets, long load, long section, long number) =>
+        (_operations, _offsets, Load, Section, Number) = (operations, offsets, load, section, number);
 
     /// <inheritdoc cref="BulkSpan.Load"/>
     internal long Load { get; }
 
     /// <summary>The section of the write-ahead log that has its batch.</summary>
     internal long Section { get; }
+
+    /// <summary>Later pieces have higher numbers.</summary>
+    internal long Number { get; }
 
     internal int Count => _offsets.Length - 1;
 
@@ -30,7 +33,7 @@ internal sealed class BulkPiece
     internal WriteBatch.Operation this[int index] => WriteBatch.Operation.AtStartOf(_operations.AsSpan(_offsets.Span[index]));
 
     /// <summary>Copies encoded puts.</summary>
-    internal static BulkPiece Of(ReadOnlySpan<byte> operations, BulkSpan span, long section)
+    internal static BulkPiece Of(ReadOnlySpan<byte> operations, BulkSpan span, long section, long number)
     {
         var offsets = new int[span.Count + 1];
         for (var i = 0; i < span.Count; i++)
@@ -38,7 +41,7 @@ internal sealed class BulkPiece
             offsets[i + 1] = offsets[i] + WriteBatch.Operation.AtStartOf(operations[offsets[i]..]).Bytes;
         }
 
-        return new(operations.ToArray(), offsets, span.Load, section);
+        return new(operations.ToArray(), offsets, span.Load, section, number);
     }
 
     /// <summary>Returns the number of its keys that are below a key.</summary>
@@ -54,9 +57,9 @@ internal sealed class BulkPiece
         return low;
     }
 
-    /// <summary>Returns the pairs from one index up to, not including, another; null if there are none.</summary>
-    internal BulkPiece? Slice(int from, int to) =>
-        from >= to ? null : to - from == Count ? this : new(_operations, _offsets[from..(to + 1)], Load, Section);
+    /// <summary>Returns the pairs from one index up to, not including, another: at least one.</summary>
+    internal BulkPiece Slice(int from, int to) =>
+        to - from == Count ? this : new(_operations, _offsets[from..(to + 1)], Load, Section, Number);
 
     internal void CopyTo(WriteBatch batch) => batch.Append(_operations.AsSpan(_offsets.Span[0], Bytes));
 }

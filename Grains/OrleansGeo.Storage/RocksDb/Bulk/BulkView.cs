@@ -41,8 +41,8 @@ internal readonly ref struct BulkView(ReadOnlySpan<BulkPiece> pieces)
         }
 
         var within = _pieces[from.Piece..(to.Index == 0 ? to.Piece : to.Piece + 1)].ToArray();
-        within[^1] = to.Index == 0 ? within[^1] : within[^1].Slice(0, to.Index)!;
-        within[0] = within[0].Slice(from.Index, within[0].Count)!;
+        within[^1] = to.Index == 0 ? within[^1] : within[^1].Slice(0, to.Index);
+        within[0] = within[0].Slice(from.Index, within[0].Count);
         return within;
     }
 }
