@@ -64,6 +64,9 @@ internal sealed record OperationRecord(
     /// <summary>True when the operation has ended.</summary>
     public bool HasEnded => State is OperationState.Done or OperationState.Cancelled or OperationState.Failed;
 
+    /// <summary>True unless the operation has ended or is paused.</summary>
+    public bool NeedsSteps => !HasEnded && State != OperationState.Paused;
+
     /// <summary>Writes the record after a version byte.</summary>
     public byte[] Encode()
     {

@@ -40,7 +40,7 @@ internal sealed class LeaseRebalancer(Node node)
             if (replica.Descriptor is { Configuration: { IsJoint: false } members } && members.Voters.Contains(node.Id)
                 && !replica.Stopped && IsHere(replica.Core.Leader))
             {
-                var ((weight, user), heirs) = (Weigh(replica, micros), HeirsOf(replica));
+                var ((weight, user), heirs) = (Weigh(replica, micros), RunsJobs(replica) ? [] : HeirsOf(replica));
                 var isWanted = heirs.Contains(user);
                 ranges.Add(new(replica.Id, weight, replica.Core.Leader, isWanted || user == node.Id ? [] : heirs));
                 wanted.AddRange(isWanted ? [(replica.Id, user)] : []);
@@ -86,6 +86,10 @@ internal sealed class LeaseRebalancer(Node node)
             voter != node.Id && IsHere(voter) && node.StatusOf(voter) == NodeStatus.Live
             && !replica.Descriptor.Configuration.IsWitness(voter))]
         : [];
+
+    // A new leader of the system range would repeat the running steps of operations.
+    private bool RunsJobs(RangeReplica replica) =>
+        replica.Id == SystemKeys.RangeId && node.System.Operations.Values.Any(static operation => operation.NeedsSteps);
 
     private bool IsHere(NodeId other) => node.System.Nodes.TryGetValue(other, out var record)
         && string.Equals(record.Region, node.Self.Region, StringComparison.Ordinal);

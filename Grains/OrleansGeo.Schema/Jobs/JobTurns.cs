@@ -16,15 +16,15 @@ internal sealed class JobTurns(GatewayServices core, CatalogCommit commit, IOper
     private readonly OperationObstacles _obstacles = new(core, commit);
     private string _last = string.Empty;
 
-    public Task StartStep() => core.View.Operations.Count > 0 && Next() is not null ? RunAsync() : Task.CompletedTask;
+    private bool HasLease => core.Host.LocalReplica(SystemKeys.RangeId) is { HasLease: true };
 
-    private static bool IsOpen(OperationRecord operation) => operation is { HasEnded: false, State: not OperationState.Paused };
+    public Task StartStep() => core.View.Operations.Count > 0 && Next() is not null ? RunAsync() : Task.CompletedTask;
 
     private static string? KindOf(OperationRecord operation) => operation.Index is null ? operation.Job?.Kind : IOperationJob.IndexKind;
 
     private OperationRecord? Next()
     {
-        var open = core.View.Operations.Values.Where(operation => IsOpen(operation) && KindOf(operation) == job.Kind);
+        var open = core.View.Operations.Values.Where(operation => operation.NeedsSteps && KindOf(operation) == job.Kind);
         return open.FirstOrDefault(operation => string.CompareOrdinal(operation.Id, _last) > 0) ?? open.FirstOrDefault();
     }
 
@@ -35,8 +35,7 @@ internal sealed class JobTurns(GatewayServices core, CatalogCommit commit, IOper
         while (continues && Next() is { } operation)
         {
             await RunAsync(operation.Id);
-            continues = core.View.Operations.GetValueOrDefault(operation.Id) is { HasEnded: true }
-                && core.Host.LocalReplica(SystemKeys.RangeId) is { HasLease: true };
+            continues = core.View.Operations.GetValueOrDefault(operation.Id) is { HasEnded: true } && HasLease;
         }
     }
 
@@ -45,10 +44,10 @@ internal sealed class JobTurns(GatewayServices core, CatalogCommit commit, IOper
         _last = id;
         var began = core.Host.Time.GetTimestamp();
         while (core.Host.Time.GetElapsedTime(began) < s_turnTime
-            && core.View.Operations.TryGetValue(id, out var operation) && IsOpen(operation)
-            && await StepAsync(operation))
+            && core.View.Operations.TryGetValue(id, out var operation) && operation.NeedsSteps
+            && await StepAsync(operation) && HasLease)
         {
-            // The record determines the next step.
+            // The record determines the next step. After a move of the lease, the new leader takes it.
         }
     }
 

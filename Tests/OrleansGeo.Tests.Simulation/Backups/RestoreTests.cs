@@ -19,14 +19,52 @@ public sealed class RestoreTests
         _story.Write(table, Put("a", "old"));
         _story.BackUp(Spec("b"));
         var delayed = 0;
-        _story.Host.Cluster.Net.Delays = message => message is RangeRequest { Operation: RangeOperation.BackupWork work }
-            && Encoding.UTF8.GetString(work.Request.AsSpan()).Contains("\"load\"", StringComparison.Ordinal)
-                && delayed++ == 0 ? 35_000_000 : 0;
+        _story.Host.Cluster.Net.Delays = message => IsLoad(message) && delayed++ == 0 ? 35_000_000 : 0;
         var (_, tookMs) = _story.Host.Measure(() => _story.End(_story.BeginRestore("b", "copy")));
         Assert.InRange(tookMs, 20_000, 33_000);
         _story.Write(table with { Database = "copy" }, Put("a", "new"));
         _story.Host.RunFor(20_000);
         Assert.Equal(["k=a v=new"], _story.Rows(table with { Database = "copy" }));
+    }
+
+    // The task of the former leader ends first, so it records the step.
+    [Fact]
+    public void A_former_leader_begins_no_further_task()
+    {
+        _story.Write(_story.Create("far", new TableLocality.Regional(_story.FarRegion)), Put("a", "1"));
+        _story.BackUp(Spec("b"));
+        var (former, loads, fromFormer) = (_story.Runner, 0, 0);
+        _story.Host.Cluster.Net.Delays = message => !IsLoad(message) ? 0 : loads++ == 0 ? 1_000_000 : 5_000_000;
+        var restore = _story.BeginRestore("b", "copy");
+        _story.Host.RunUntil(() => loads > 0, 20_000, "no task is sent");
+
+        MoveLease(SystemKeys.RangeId, ScenarioHost.NodesOf(ScenarioHost.RegionOf(former)).First(node => node != former));
+        _story.Host.Cluster.Net.Loses = (envelope, message) =>
+        {
+            fromFormer += envelope.From == former && message is RangeRequest { Operation: RangeOperation.BackupWork } ? 1 : 0;
+            return false;
+        };
+        _story.End(restore);
+
+        Assert.Equal(0, fromFormer);
+    }
+
+    [Fact]
+    public void The_lease_of_the_system_range_is_not_balanced_while_a_job_runs()
+    {
+        _story.Write(_story.Create("far", new TableLocality.Regional(_story.FarRegion)), Put("a", "1"));
+        _story.BackUp(Spec("b"));
+        _story.Host.Cluster.Net.Loses = static (_, message) => IsLoad(message);
+        _story.BeginRestore("b", "copy");
+        var (runner, near) = (_story.Runner, new TableLocality.Regional(ScenarioHost.RegionOf(_story.Runner)));
+        RangeId[] ranges = [.. Enumerable.Range(0, 8).Select(i => _story.Host.RangeOf(_story.Create($"t{i}", near)).Id)];
+        _story.Host.RunFor(20_000);
+        Array.ForEach(ranges, range => MoveLease(range, runner));
+
+        _story.Host.RunFor(25_000);
+
+        Assert.Contains(ranges, range => _story.Host.NodeOf(runner).LocalReplica(range) is { HasLease: false });
+        Assert.Equal(runner, _story.Runner);
     }
 
     [Fact]
@@ -196,4 +234,10 @@ public sealed class RestoreTests
         Assert.Equal(4_400, _story.End(copy).Examined);
         Assert.Equal(_story.Rows(table, index: "by-v"), _story.Rows(table with { Table = "copy" }, index: "by-v"));
     }
+
+    private static bool IsLoad(object message) => message is RangeRequest { Operation: RangeOperation.BackupWork work }
+        && Encoding.UTF8.GetString(work.Request.AsSpan()).Contains("\"load\"", StringComparison.Ordinal);
+
+    private void MoveLease(RangeId range, NodeId to) =>
+        _story.Do((store, options) => store.TransferLeaderAsync(range.Value, $"{to}", options, default));
 }
