@@ -78,15 +78,15 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
     private async Task<GeoError?> FillAsync(RequestState scope, TableInfo table, int position, WriteBuffer? pending)
     {
         var (index, rows) = (RowLayout.Of(table).Indexes[position], services.Rows);
-        var backfill = new IndexBackfill(core, rows.TransactionReads, rows.Resolver, rows.Removal) { Pending = pending };
+        var backfill = new IndexBackfill(core, rows.TransactionReads, rows.Resolver, rows.Removal, pending);
         var job = new IndexJobState(new IndexWork.Add(index.Spec), index.State.Id, IsWanted: true);
         var advancedAt = core.Host.Time.GetTimestamp();
-        for (var round = 0; !scope.IsOver && draft.FindLoss() is null; round++)
+        for (var round = 0; !MustStop(); round++)
         {
             var part = core.Host.NewRequest(s_stepTimeout);
             part.ReliesOnSchema = true;
             part.AddTable(table);
-            if (await backfill.FillAsync(part, table, index, job) is var (next, isAtEnd))
+            if (await backfill.FillAsync(part, table, index, job, MustStop) is var (next, isAtEnd))
             {
                 (job, advancedAt) = (next, core.Host.Time.GetTimestamp());
                 if (isAtEnd || job.Failure is not null)
@@ -107,6 +107,8 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
         }
 
         return draft.FindLoss() ?? GatewayServices.Deadline($"the request ended before the index {index.Spec.Name} was built");
+
+        bool MustStop() => scope.IsOver || draft.FindLoss() is not null;
     }
 
     private async Task<GeoError?> AddOwnRowsAsync(RequestState scope, TableInfo table)

@@ -202,15 +202,8 @@ public sealed class ImportStoryTests
     [ShowsPlantedBug(IncompleteIndexEntries.BugSkipsAbsent, "Expected: 0", true, false)]
     public void Late_run_of_an_index_leaves_out_rows_that_have_changed(bool isUnique, bool isOpen)
     {
-        var worker = _host.Nodes.First(node => _host.NodeOf(node).LocalReplica(SystemKeys.RangeId) is { HasLease: true });
-        Create();
-        var other = ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != worker);
-        Ok(_host.Ask(1, store => store.TransferLeaderAsync(_host.RangeOf(s_table).Id.Value, $"{other}", s_patient, default)));
-        Ok(Import(1, DistinctPuts(0, 10)));
-        var lost = 0;
-        _host.Cluster.Net.Loses = (_, message) => IsRun(message) && ++lost > 0;
-        var adding = Begin(new IndexWork.Add(s_byValue with { Unique = isUnique }));
-        _host.RunUntil(() => lost > 0, 20_000, "the index is not filled by runs");
+        CreateAwayFromWorker(10);
+        var adding = BeginIndexUntilLost(isUnique, IsRun);
         Ok(_host.Write(1, s_table, KeyOf(3), "changed"));
         var deletion = Put(5) with { Kind = WriteKind.Delete, Values = [] };
         if (isOpen)
@@ -236,25 +229,81 @@ public sealed class ImportStoryTests
 
     // The two rows are in different pages of the backfill.
     [Fact]
-    [ShowsPlantedBug(IndexBackfill.BugIgnoresKept, "Expected: Failed")]
+    [ShowsPlantedBug(SortedEntries.BugDropsRepeated, "Expected: Failed")]
     public void Runs_of_a_unique_index_find_two_rows_with_one_value()
     {
-        Create();
-        for (var from = 0; from < 3_000; from += 1_000)
-        {
-            Ok(Import(1, DistinctPuts(from, 1_000), $"from-{from}"));
-        }
-
+        CreateAwayFromWorker(3_000);
         Ok(_host.Write(1, s_table, KeyOf(2_900), "v5"));
         var failed = Await(Begin(new IndexWork.Add(s_byValue with { Unique = true })), OperationState.Failed);
         Assert.Contains("the rows k0005 and k2900 have the same v", failed.Failure, StringComparison.Ordinal);
     }
 
+    [Fact]
+    [ShowsPlantedBug(IndexBackfill.BugIgnoresKept, "Expected: Failed")]
+    public void Late_run_of_a_unique_index_finds_a_row_that_has_taken_its_value()
+    {
+        CreateAwayFromWorker(10);
+        var adding = BeginIndexUntilLost(isUnique: true, IsRun);
+        Ok(_host.Write(1, s_table, KeyOf(20), "v5"));
+        _host.Cluster.Net.Loses = null;
+        Assert.Contains("the rows k0020 and k0005", Await(adding, OperationState.Failed).Failure, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [ShowsPlantedBug(SortedEntries.BugTakesLastTime, "Expected: 0")]
+    public void Runs_of_an_index_leave_out_a_row_that_has_changed_between_two_pages()
+    {
+        CreateAwayFromWorker(3_000);
+        var early = TableKeys.Row(_host.RangeOf(s_table).PartitionId, TableKeys.PrimaryIndex, Put(10).Key.AsSpan());
+        var adding = BeginIndexUntilLost(isUnique: false, message => ScanOf(message)?.Span.Start > early);
+        Ok(_host.Write(1, s_table, KeyOf(3), "changed"));
+        _host.Cluster.Net.Loses = null;
+        Await(adding);
+        Assert.Equal(0, Work(new IndexWork.Verify(s_byValue.Name)).Faults);
+    }
+
+    // The values are not in the order of the keys: v10 is before v2.
+    [Fact]
+    public void Runs_of_an_index_do_not_overlap()
+    {
+        CreateAwayFromWorker(6_000);
+        var runs = new List<Key[]>();
+        _host.Cluster.Net.Loses = (_, message) =>
+        {
+            runs.AddRange(RunOf(message) is { } run ? [[.. run.Writes.Select(static write => write.Key)]] : []);
+            return false;
+        };
+        Work(new IndexWork.Add(s_byValue));
+        Key[] keys = [.. runs.OrderBy(static run => run[0]).SelectMany(static run => run)];
+        Assert.Equal(6_000, keys.Length);
+        Assert.Equal(keys.Order(), keys);
+    }
+
+    [Fact]
+    public void Index_is_built_although_every_long_step_fails()
+    {
+        CreateAwayFromWorker(6_000);
+        var sinceScan = 0;
+        _host.Cluster.Net.Loses = (_, message) =>
+        {
+            sinceScan = ScanOf(message) is null ? sinceScan + (RunOf(message)?.Writes.Length ?? 0) : 0;
+            return IsRun(message) && sinceScan > 4_000;
+        };
+        Assert.Equal(6_000, Work(new IndexWork.Add(s_byValue)).Examined);
+    }
+
     private static ImmutableArray<RowWrite> DistinctPuts(int from, int count) =>
         [.. Enumerable.Range(from, count).Select(static key => ScenarioHost.Put(KeyOf(key), $"v{key}"))];
 
-    private static bool IsRun(NodeMessage message) =>
-        message is RangeRequest { Operation.Unwrapped: RangeOperation.Write { Run: not null } };
+    private static bool IsRun(NodeMessage message) => RunOf(message) is not null;
+
+    private static RangeOperation.Write? RunOf(NodeMessage message) =>
+        message is RangeRequest { Operation.Unwrapped: RangeOperation.Write { Run: not null } run } ? run : null;
+
+    private static RangeOperation.Scan? ScanOf(NodeMessage message) =>
+        message is RangeRequest { Operation.Unwrapped: RangeOperation.Scan scan, Range: var range } && range != SystemKeys.RangeId
+            ? scan
+            : null;
 
     private static string KeyOf(int number) => $"k{number:D4}";
 
@@ -279,6 +328,28 @@ public sealed class ImportStoryTests
     {
         _host.CreateTable(s_table, SurvivalGoal.Zone);
         _host.RunFor(2_000);
+    }
+
+    // So the requests of an index build cross the network.
+    private void CreateAwayFromWorker(int rows)
+    {
+        var worker = _host.Nodes.First(node => _host.NodeOf(node).LocalReplica(SystemKeys.RangeId) is { HasLease: true });
+        Create();
+        var other = ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != worker);
+        Ok(_host.Ask(1, store => store.TransferLeaderAsync(_host.RangeOf(s_table).Id.Value, $"{other}", s_patient, default)));
+        for (var from = 0; from < rows; from += 1_000)
+        {
+            Ok(Import(1, DistinctPuts(from, Math.Min(1_000, rows - from)), $"from-{from}"));
+        }
+    }
+
+    private GeoResult<OperationInfo> BeginIndexUntilLost(bool isUnique, Func<NodeMessage, bool> isLost)
+    {
+        var lost = 0;
+        _host.Cluster.Net.Loses = (_, message) => isLost(message) && ++lost > 0;
+        var adding = Begin(new IndexWork.Add(s_byValue with { Unique = isUnique }));
+        _host.RunUntil(() => lost > 0, 20_000, "the build does not send the message");
+        return adding;
     }
 
     private GeoResult<ImportedRows> Import(int node, ImmutableArray<RowWrite> writes, string key = "import") =>

@@ -47,7 +47,7 @@ public sealed class IncompleteIndexEntriesTests
         static bool NeedsEntry(string id, long now)
         {
             var (there, row) = (Entry("a", 5), new FoundValue(Place(id), new(9), Value(now)));
-            return IndexBackfill.NeedsEntry(
+            return EntryTransactions.NeedsEntry(
                 RowLayout.Of(s_table).Indexes[0], new(Place(id), new(1), Value(5)),
                 new Dictionary<Key, FoundValue> { [row.Key] = row, [there.Key] = new(there.Key, new(3), there.Value) });
         }

@@ -37,7 +37,7 @@ internal sealed class IndexJob(GatewayServices core, SchemaFences fences, IndexB
         {
             IndexStep.Maintain => Move(operation, table, index.State with { Phase = IndexPhase.Filling }),
             IndexStep.Leave => Move(operation, table, index.State with { Phase = IndexPhase.Leaving }),
-            IndexStep.Fill => await backfill.FillAsync(scope, table.Info, index, job) is { } filled
+            IndexStep.Fill => await backfill.FillAsync(scope, table.Info, index, job, IsOutdated) is { } filled
                 ? Filled(operation, table, index.State, filled) : null,
             IndexStep.Clear => await _cursors.ContinueAsync(scope, job, from => backfill.ClearAsync(scope, table.Info, from))
                 is { } cleared ? Cleared(operation, table, cleared) : null,
@@ -45,6 +45,8 @@ internal sealed class IndexJob(GatewayServices core, SchemaFences fences, IndexB
                 is { } compared ? Compared(operation, compared) : null,
             _ => Step(Ended(operation, job, true)),
         };
+
+        bool IsOutdated() => core.View.Operations.GetValueOrDefault(operation.Id)?.Version != operation.Version;
     }
 
     private static JobStep Step(params ImmutableArray<KeyWrite> writes) => new(Job: null) { Writes = writes };
