@@ -17,10 +17,11 @@ internal sealed class ImportBench(int rows)
 
     private const int WarmupRowsMax = 500_000;
 
-    // Tables whose rows need transactions get a tenth of the rows.
+    // Tables whose rows need transactions get a tenth of the rows, and large writes a fifth.
     private static readonly Shape[] s_shapes =
     [
         new("warmup"), new("sorted"), new("shuffled") { IsShuffled = true }, new("indexed", Share: 10) { Indexed = ["name"] },
+        new("indexed-atomic", Share: 5) { Indexed = ["name"], IsAtomic = true },
         new("by-row", Share: 10) { IsByRow = true }, new("copied", Share: 5) { Indexed = ["name", "since"], UsesCopy = true },
     ];
 
@@ -31,12 +32,12 @@ internal sealed class ImportBench(int rows)
     public static bool RunsOn(PeerInterface one) => one.Word is "rest" or "npgsql";
 
     /// <summary>Imports CSV into a table of OrleansGeo.</summary>
-    public static async Task ImportAsync(string url, string table, byte[] file, CancellationToken cancellation)
+    public static async Task ImportAsync(string url, string table, byte[] file, CancellationToken cancellation, string query = "")
     {
         using var http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
         using var content = new ByteArrayContent(file);
         using var answer = await http.PostAsync(
-            new Uri($"{url}/v1/databases/{BenchCluster.Database}/tables/{table}/rows:import"), content, cancellation);
+            new Uri($"{url}/v1/databases/{BenchCluster.Database}/tables/{table}/rows:import{query}"), content, cancellation);
         var report = await answer.Content.ReadAsStringAsync(cancellation);
         if (!answer.IsSuccessStatusCode || JsonElement.Parse(report).GetProperty("failed").GetInt64() > 0)
         {
@@ -56,7 +57,7 @@ internal sealed class ImportBench(int rows)
     public async Task MeasureAsync(PeerInterface one, PeerServers servers, CancellationToken cancellation)
     {
         var (address, cpu) = (servers.AddressesOf(one)[0], new ProcessTimes(servers.Processes));
-        foreach (var table in s_shapes.Where(table => !table.IsByRow || one.System == PeerInterface.OrleansGeo))
+        foreach (var table in s_shapes.Where(table => table is { IsByRow: false, IsAtomic: false } || one.System == PeerInterface.OrleansGeo))
         {
             var isWarmup = table == s_shapes[0];
             var count = isWarmup ? Math.Min(rows, WarmupRowsMax) : Math.Max(1, rows / table.Share);
@@ -132,6 +133,8 @@ internal sealed class ImportBench(int rows)
 
         public bool IsByRow { get; init; }
 
+        public bool IsAtomic { get; init; }
+
         /// <summary>The columns that have an index each.</summary>
         public string[] Indexed { get; init; } = [];
 
@@ -171,7 +174,7 @@ internal sealed class ImportBench(int rows)
         }
 
         public Task ImportAsync(byte[] file, CancellationToken cancellation) =>
-            ImportBench.ImportAsync(url, table.Name, file, cancellation);
+            ImportBench.ImportAsync(url, table.Name, file, cancellation, table.IsAtomic ? "?atomic=true" : "");
 
         public async Task<long> CountAsync(CancellationToken cancellation)
         {

@@ -11,13 +11,17 @@ internal static class FileSteps
 {
     private static readonly TimeSpan s_attemptMax = TimeSpan.FromSeconds(30);
 
+    /// <summary>Returns the time for a step.</summary>
+    public static TimeSpan LimitOf(HttpContext http) => http.Request.Headers.ContainsKey("Geo-Timeout-Ms")
+        ? GeoRequest.Of(http).Options.Timeout
+        : TimeSpan.FromMilliseconds(GeoRequest.TimeoutMsMax);
+
     /// <summary>Runs a step. A write must have an idempotency key, and a batch gives the errors of its writes.</summary>
     public static Task<GeoResult<T>> RunAsync<T>(
         HttpContext http, Func<RequestOptions, CancellationToken, Task<GeoResult<T>>> step, Func<T, IEnumerable<GeoError?>>? errors = null)
         where T : class
     {
-        var given = GeoRequest.Of(http).Options;
-        var limit = http.Request.Headers.ContainsKey("Geo-Timeout-Ms") ? given.Timeout : TimeSpan.FromMilliseconds(GeoRequest.TimeoutMsMax);
+        var (given, limit) = (GeoRequest.Of(http).Options, LimitOf(http));
         var (options, cancellation) = (given with { Timeout = limit < s_attemptMax ? limit : s_attemptMax }, http.RequestAborted);
         return new RetryPolicy(limit, http.RequestServices.GetRequiredService<TimeProvider>()).RunAsync(
             _ => step(options, cancellation),

@@ -21,9 +21,16 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
             "continue, the default: report rows that fail, and write the others; stop: write nothing if a row cannot be read, and end "
                 + "after the first batch in which the table refuses a row",
             "continue", "stop"),
+        new(
+            AtomicImportRun.Option,
+            "insert all rows in one transaction, or none. That is much faster for a table with indexes, but others wait for the table "
+                + "meanwhile",
+            "false", "true"),
     ];
 
-    private bool StopsAtFailure => _request.Query["onError"] == "stop";
+    private bool IsAtomic => _request.Query[AtomicImportRun.Option] == "true";
+
+    private bool StopsAtFailure => _request.Query["onError"] == "stop" || IsAtomic;
 
     /// <summary>Executes the request.</summary>
     public async Task<IResult> RunAsync()
@@ -36,9 +43,10 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
                 CreateScratchFile = upload.Folder.CreateFile,
                 HasScratchRoom = upload.Folder.HasRoomFor,
             };
-            if (_request.Query["onError"] is not (null or "continue" or "stop"))
+            if (Options.Except(ImportOptions.All).FirstOrDefault(one => OptionOf(one.Name) is { } word && !one.Words.Contains(word))
+                is (var wrong, _, var words))
             {
-                return new GeoProblem(Refusal.Malformed("onError", "bad-parameter", "'onError' must be continue or stop."));
+                return new GeoProblem(Refusal.Malformed(wrong, "bad-parameter", $"'{wrong}' must be {string.Join(" or ", words)}."));
             }
 
             var found = await store.GetTableAsync(name, ReadBound.Strong, _request.Options, http.RequestAborted);
@@ -47,7 +55,8 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
                 return refused;
             }
 
-            return await upload.ReceiveAsync() ?? await RunAsync(upload, found, options);
+            return IsAtomic && AtomicImportRun.RefusalOf(_request, found.Value) is { } unfit ? new GeoProblem(unfit)
+                : await upload.ReceiveAsync() ?? await RunAsync(upload, found, options);
         }
         catch (FileRefusedException refusal)
         {
@@ -81,6 +90,7 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
 
     // The media type is not used for the format: programs send text/csv for any delimiter, and curl sends the type of a form.
     private string? OptionOf(string option) => _request.Query[option]
+        ?? (option == "mode" && IsAtomic ? "insert" : null)
         ?? (option == "encoding" && MediaTypeHeaderValue.TryParse(http.Request.ContentType, out var type) && type.Charset.HasValue
             ? HeaderUtilities.RemoveQuotes(type.Charset).Value
             : null);
@@ -124,16 +134,20 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
             return await report.PreviewAsync();
         }
 
+        var stop = IsAtomic
+            ? await AdvanceSequencesAsync(file, options, report)
+                ?? await new AtomicImportRun(http, store, table.Value!, report).WriteAsync(file)
+            : await WriteBatchesAsync(file, options, report, IdentityOf(upload, table.Value!));
+        return stop is null ? await report.EndAsync() : await report.StopAsync(stop);
+    }
+
+    private async Task<GeoError?> WriteBatchesAsync(RowFile file, ImportOptions options, ImportReport report, string identity)
+    {
         using var order = await ReadAsync(() => WriteOrder.Of(file, file.Read(), options, http.RequestAborted));
         report.AddNote(order.Note);
-        var run = new ImportRun(http, store, name, report, order)
-        {
-            Name = IdentityOf(upload, table.Value!),
-            StopsAtFailure = StopsAtFailure,
-        };
-        var stop = await AdvanceSequencesAsync(file, options, report)
+        var run = new ImportRun(http, store, name, report, order) { Name = identity, StopsAtFailure = StopsAtFailure };
+        return await AdvanceSequencesAsync(file, options, report)
             ?? await run.WriteAsync(file, Enum.Parse<WriteKind>(options.Mode, ignoreCase: true));
-        return stop is null ? await report.EndAsync() : await report.StopAsync(stop);
     }
 
     // Reading a whole file can take minutes, so it gets a thread of its own.

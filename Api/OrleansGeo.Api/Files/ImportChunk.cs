@@ -44,6 +44,40 @@ internal sealed class ImportChunk(long number)
         }
     }
 
+    /// <summary>Returns the write of a row that was read without an error.</summary>
+    public static RowWrite WriteOf(FileRow row, FileTable table, WriteKind kind)
+    {
+        var key = row.ValuesAt(table.Key);
+        var values = ImmutableArray.CreateBuilder<KeyValuePair<string, Datum>>(Math.Max(0, row.Values.Length - key.Length));
+        foreach (var (position, value) in row.Values)
+        {
+            if (!table.Key.Contains(position))
+            {
+                values.Add(new(table.Columns[position].Name, value));
+            }
+        }
+
+        return new(kind, ImmutableCollectionsMarshal.AsImmutableArray(key), values.DrainToImmutable(), Precondition.None);
+    }
+
+    /// <summary>Estimates the size of its values.</summary>
+    public static long CharsOf(FileRow row)
+    {
+        var chars = 0L;
+        foreach (var (_, value) in row.Values)
+        {
+            chars += value.Type switch
+            {
+                DatumType.String => value.AsString().Length,
+                DatumType.Json => value.AsJson().Length,
+                DatumType.Bytes => value.AsBytes().Length,
+                _ => sizeof(long),
+            };
+        }
+
+        return chars;
+    }
+
     /// <summary>Returns whether both chunks write a row.</summary>
     public bool Overlaps(ImportChunk other) => _counts.Keys.Any(other._counts.ContainsKey);
 
@@ -55,27 +89,12 @@ internal sealed class ImportChunk(long number)
             return;
         }
 
-        var key = row.ValuesAt(table.Key);
-        var values = ImmutableArray.CreateBuilder<KeyValuePair<string, Datum>>(Math.Max(0, row.Values.Length - key.Length));
-        foreach (var (position, value) in row.Values)
-        {
-            if (!table.Key.Contains(position))
-            {
-                values.Add(new(table.Columns[position].Name, value));
-            }
-
-            _chars += value.Type switch
-            {
-                DatumType.String => value.AsString().Length,
-                DatumType.Json => value.AsJson().Length,
-                DatumType.Bytes => value.AsBytes().Length,
-                _ => sizeof(long),
-            };
-        }
+        var write = WriteOf(row, table, kind);
+        _chars += CharsOf(row);
 
         // Generated keys are all different.
         var round = 0;
-        if (mayRepeat && FileRow.EncodeKey(key) is { } encoded)
+        if (mayRepeat && FileRow.EncodeKey(ImmutableCollectionsMarshal.AsArray(write.Key)!) is { } encoded)
         {
             round = _counts.GetValueOrDefault(encoded);
             _counts[encoded] = round + 1;
@@ -88,7 +107,6 @@ internal sealed class ImportChunk(long number)
             Rounds.Add([]);
         }
 
-        var write = new RowWrite(kind, ImmutableCollectionsMarshal.AsImmutableArray(key), values.DrainToImmutable(), Precondition.None);
         Rounds[round].Add((Rows.Count - 1, write));
     }
 }

@@ -47,6 +47,9 @@ internal sealed class ImportReport(HttpContext http, RowFile file, string tableS
         AddCompleted(batch);
     }
 
+    /// <summary>Counts the new rows of one transaction.</summary>
+    public void AddCommitted(long rows, ResponseMeta commit) => (Written, _created, _meta) = (rows, rows, commit);
+
     /// <summary>Adds second writes of rows that are counted already.</summary>
     public void AddCompleted(GeoResult<ImportedRows> batch)
     {

@@ -26,6 +26,9 @@ internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef tabl
     private GeoError? _stop;
     private bool _isCompleting;
 
+    /// <summary>The error of an import whose key may no longer write.</summary>
+    public static GeoError LostRight { get; } = Refusal.Wrong("Authorization", RefusedChanges.Code, "the API key has lost its right");
+
     /// <summary>The text from which idempotency keys are derived. A run with the same name writes no row a second time.</summary>
     public required string Name { get; init; }
 
@@ -63,7 +66,7 @@ internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef tabl
 
             if (_stop is null && !ApiKeyAuthentication.IsStillAllowed(http))
             {
-                _stop = AtLine(Refusal.Wrong("Authorization", RefusedChanges.Code, "the API key has lost its right"), chunk.Rows[0].Line);
+                _stop = AtLine(LostRight, chunk.Rows[0].Line);
             }
 
             if (_stop is not null)

@@ -30,6 +30,13 @@ internal sealed record SqlCopyData(ImmutableArray<byte> Bytes)
     /// <summary>The maximum length.</summary>
     public const int BytesMax = 32 << 20;
 
+    /// <summary>The fact of an error that has the position of its row in <see cref="Rows"/>.</summary>
+    public const string RowFact = "row";
+
+    /// <summary>The inserts of an import, which a piece has instead of bytes; else null.</summary>
+    [NotEncoded]
+    public ImmutableArray<RowWrite>? Rows { get; init; }
+
     /// <summary>The number of earlier pieces.</summary>
     [NotEncoded]
     public int Piece { get; init; }

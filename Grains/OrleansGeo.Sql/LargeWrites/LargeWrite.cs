@@ -65,7 +65,9 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
         _run.Taken.Import(unused);
         (OfBlock, _inserts) = (new(_run, block.State), new(_tables, _run, Progress, memoryOfEntries));
         await _reads.BeginAsync(_scope, draft, prepared.Plan);
-        var result = (await new RequestRun(_run, new SqlTransaction(_run, _reads.State)) { Large = this }.RunAsync()).Items[0];
+        var result = request.Whole.Sql.Connection!.CopyData?.Rows is { } imported
+            ? await new LargeImport(this, _run, TablesWrittenBy(prepared.Plan)[0]).RunAsync(imported)
+            : (await new RequestRun(_run, new SqlTransaction(_run, _reads.State)) { Large = this }.RunAsync()).Items[0];
         if (_hasRowsWithoutStamp && _reads.State.Stamp is not null)
         {
             throw LargeWriteRules.Refusal("the statement returns their xmin");
@@ -92,17 +94,37 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
     public async Task WriteAsync(IReadOnlyList<RowChange> changes, QueryThread thread, Func<SqlTransaction, RowChange[], ValueTask> apply)
     {
         _reads.Compact();
-        if (await TryStorePlainAsync(changes, thread))
+        if (!await TryStorePlainAsync(changes, thread))
         {
-            return;
+            await WriteInChunksAsync(changes, thread, apply, static change => change is RowChange.Insert);
         }
+    }
 
+    /// <summary>Does the same for new rows of a table that do not come from a query.</summary>
+    /// <param name="table">The table of the plan.</param>
+    /// <param name="rows">The rows.</param>
+    /// <param name="thread">The thread of the caller.</param>
+    /// <param name="map">Returns their writes.</param>
+    /// <param name="apply">Applies some of them to a transaction.</param>
+    public async Task InsertAsync<T>(
+        TableInfo table, IReadOnlyList<T> rows, QueryThread thread, Func<IReadOnlyList<T>, StepWrite[]> map,
+        Func<SqlTransaction, T[], ValueTask> apply)
+    {
+        if (!PlainInserts.Suits(CurrentOf(table)) || !await _inserts.TryStoreAsync(CurrentOf(table), map(rows), thread))
+        {
+            await WriteInChunksAsync(rows, thread, apply, static _ => true);
+        }
+    }
+
+    private async Task WriteInChunksAsync<T>(
+        IReadOnlyList<T> changes, QueryThread thread, Func<SqlTransaction, T[], ValueTask> apply, Predicate<T> isInsert)
+    {
         for (var (first, count, conflicts) = (0, changes.Count, 0); first < changes.Count;)
         {
-            RowChange[] some = [.. changes.Skip(first).Take(count)];
+            T[] some = [.. changes.Skip(first).Take(count)];
             try
             {
-                var chunk = await thread.OnNodeAsync(() => BeginChunkAsync(some));
+                var chunk = await thread.OnNodeAsync(() => BeginChunkAsync(Array.TrueForAll(some, isInsert)));
                 await apply(chunk.Transaction, some);
                 first += await thread.OnNodeAsync(() => TryStoreAsync(chunk)) ? some.Length : 0;
             }
@@ -152,11 +174,11 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
         return isStored;
     }
 
-    private async Task<Chunk> BeginChunkAsync(RowChange[] changes)
+    private async Task<Chunk> BeginChunkAsync(bool hasOnlyInserts)
     {
         await (PlantedBug.Is(BugKeepsEntries) ? Task.CompletedTask : _inserts.StoreEntriesAsync());
         StepErrors.Require(draft.FindLoss());
-        var state = SqlTransaction.BeginBeside(block.State, mayAssume: Array.TrueForAll(changes, static one => one is RowChange.Insert));
+        var state = SqlTransaction.BeginBeside(block.State, mayAssume: hasOnlyInserts);
         (state.ReadAt, state.Stamp) = (HlcTimestamp.Later(draft.SettledAt, sql.Core.Host.Clock), _reads.State.Stamp);
         var chunk = new Chunk(_run, state, [.. _written.Values], Progress.PostponesOwnReferences);
         draft.UpdateTransaction();

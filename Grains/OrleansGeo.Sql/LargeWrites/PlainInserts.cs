@@ -16,24 +16,31 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, LargeWrite
     private TableInfo? _table;
     private long _entryBytes;
 
+    /// <summary>True if the new rows of a table are such rows.</summary>
+    public static bool Suits(TableInfo table) => table.Spec.ForeignKeys.IsEmpty && RowLayout.Of(table) is { Regions: null } layout
+        && layout.Indexes.All(static index => index.State.Phase == IndexPhase.Ready);
+
     /// <summary>True if changes are such rows.</summary>
     /// <param name="table">The table that gets the first change.</param>
     /// <param name="changes">The changes; at least one.</param>
     public static bool ArePlain(TableInfo table, IReadOnlyList<RowChange> changes) =>
-        table.Spec.ForeignKeys.IsEmpty && RowLayout.Of(table) is { Regions: null } layout
-        && layout.Indexes.All(static index => index.State.Phase == IndexPhase.Ready)
-        && changes.All(change => change is RowChange.Insert && ReferenceEquals(change.Table, changes[0].Table));
+        Suits(table) && changes.All(change => change is RowChange.Insert && ReferenceEquals(change.Table, changes[0].Table));
 
     /// <summary>
     /// Stores the rows. Call it on the thread of the query. Returns false, and stores nothing, if two of them have one key or their entries
     /// are too large; a <see cref="Chunk"/> then finds the error.
     /// </summary>
-    public async Task<bool> TryStoreAsync(TableInfo table, IReadOnlyList<RowChange> changes, QueryThread thread)
+    public Task<bool> TryStoreAsync(TableInfo table, IReadOnlyList<RowChange> changes, QueryThread thread)
     {
         NumberRows(table, changes);
         var mapping = new TableWrites(changes[0].Table, table, run.Prepared, isDivided: true);
         mapping.Add([.. changes.Index()], [], []);
-        var rows = mapping.InOrder();
+        return TryStoreAsync(table, mapping.InOrder(), thread);
+    }
+
+    /// <summary>Does the same for rows that are mapped already.</summary>
+    public async Task<bool> TryStoreAsync(TableInfo table, StepWrite[] rows, QueryThread thread)
+    {
         if (SortedInserts(rows) is not { } inserts || EntriesOf(RowLayout.Of(table), rows) is not var (entries, bytes))
         {
             return false;

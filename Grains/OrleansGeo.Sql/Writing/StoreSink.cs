@@ -13,10 +13,10 @@ namespace OrleansGeo.Sql;
 /// <param name="statements">The execution to which the statement belongs.</param>
 internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction? transaction, RequestRun statements) : IRowSink
 {
-    private const int StepRows = 128;
+    /// <summary>The rows of a step that may have to ask other regions for its rows, keys and unique values.</summary>
+    public const int FarStepRows = 1_000;
 
-    // Each step may have to ask other regions for its rows, keys and unique values.
-    private const int FarStepRows = 1_000;
+    private const int StepRows = 128;
 
     /// <summary>See <see cref="SqlResult.Sequences"/>.</summary>
     public SqlSequenceValues? Taken { get; private set; }

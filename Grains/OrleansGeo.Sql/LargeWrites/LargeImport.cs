@@ -1,0 +1,76 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Takes the place of the query of a <see cref="LargeWrite"/> whose COPY has <see cref="SqlCopyData.Rows"/>. These are completed and mapped
+/// as the rows of any import, so no value passes a type of SQL. Errors are thrown.
+/// </summary>
+/// <param name="write">Stores the rows.</param>
+/// <param name="run">The COPY.</param>
+/// <param name="table">Its table.</param>
+internal sealed class LargeImport(LargeWrite write, PartRun run, TableInfo table)
+{
+    private readonly QueryThread _thread = new(run.Core.Host, isLight: false);
+
+    /// <summary>Call it on the node's thread.</summary>
+    public ValueTask<SqlResult> RunAsync(ImmutableArray<RowWrite> rows) => _thread.RunAsync(rows, StoreAsync);
+
+    private async ValueTask<SqlResult> StoreAsync(ImmutableArray<RowWrite> rows)
+    {
+        foreach (var chunk in rows.Index().Chunk(LargeWriteRules.ChunkRowsOf(run.Request)))
+        {
+            var completed = new List<ImportedRow>(chunk.Length);
+            foreach (var batch in chunk.Chunk(GeoLimits.BatchWritesMax))
+            {
+                completed.AddRange(await CompleteAsync(batch));
+            }
+
+            await write.InsertAsync(table, completed, _thread, Map, WriteAsync);
+        }
+
+        return new([], []) { Command = "COPY", RowCount = rows.Length };
+    }
+
+    private async Task<IEnumerable<ImportedRow>> CompleteAsync((int Index, RowWrite Item)[] batch)
+    {
+        ImmutableArray<RowWrite> given = [.. batch.Select(static row => row.Item)];
+        var (writes, key) = await OnNodeAsync(async () =>
+        {
+            // The counters of the sequences have moved to the successor.
+            var (completed, error) = await run.Core.Defaults.CompleteBatchAsync(run.Scope, write.CurrentOf(table), given);
+            StepErrors.Require(error);
+            return (completed, Convert.ToHexString(run.Core.RandomId().AsSpan()));
+        });
+        var generates = table.Spec.Columns.Any(static column => column.HasRandomUuid);
+        return writes.Select((row, i) => new ImportedRow(batch[i].Index, row, generates ? RequestIds.FromKey(table.Database, key, i) : []));
+    }
+
+    private StepWrite[] Map(IEnumerable<ImportedRow> rows)
+    {
+        var (target, region) = (write.CurrentOf(table), run.Prepared.Plan.CallerRegion);
+        return
+        [
+            .. rows.Select(row => StepWrite.TryMap(target, row.Write, row.Id.AsSpan(), region, out var mapped) is { } error
+                ? throw new StoreFailedException(SqlErrors.With(error, SqlCopyData.RowFact, $"{row.Position}"))
+                : mapped),
+        ];
+    }
+
+    private async ValueTask WriteAsync(SqlTransaction chunk, ImportedRow[] rows)
+    {
+        foreach (var step in Map(rows).Chunk(StoreSink.FarStepRows))
+        {
+            await OnNodeAsync(() => chunk.WriteAsync(step).AsTask());
+        }
+    }
+
+    private Task<T> OnNodeAsync<T>(Func<Task<T>> work) =>
+        _thread.OnNodeAsync(() => run.Scope.IsOver ? throw new StoreFailedException(SqlErrors.OutOfTime) : work());
+
+    /// <summary>An insert with its defaults.</summary>
+    /// <param name="Position">Its position in the piece of the COPY.</param>
+    /// <param name="Write">The insert.</param>
+    /// <param name="Id">The id from which its random UUIDs are derived.</param>
+    private sealed record ImportedRow(int Position, RowWrite Write, ImmutableArray<byte> Id);
+}
