@@ -60,6 +60,9 @@ internal sealed class RowFile
     /// <summary>The number of rows that have the key of an earlier row. Increments are not counted, because each takes effect.</summary>
     public long Repeated { get; private set; }
 
+    /// <summary>A sentence about these rows, which names the first; null if there are none.</summary>
+    public string? Repetition { get; private set; }
+
     /// <summary>Opens a file for a table. Throws <see cref="FileRefusedException"/> if the file is ambiguous or cannot be read.</summary>
     /// <param name="content">The bytes. The stream must be seekable, and stays open.</param>
     /// <param name="table">The table.</param>
@@ -140,8 +143,8 @@ internal sealed class RowFile
             "merge" => "The values of the last line with each key replace those of the others.",
             _ => "The last line with each key replaces the others, so the table gets fewer rows than the file has.",
         };
-        Repeated = repeated.Count;
-        _notes.AddRange(Repeated == 0 ? [] : [$"{repeated.Describe(Table)} {effect}"]);
+        (Repeated, Repetition) = (repeated.Count, repeated.Count == 0 ? null : repeated.Describe(Table));
+        _notes.AddRange(Repetition is null ? [] : [$"{Repetition} {effect}"]);
         return this;
     }
 

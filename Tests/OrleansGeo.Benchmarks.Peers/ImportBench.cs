@@ -57,7 +57,7 @@ internal sealed class ImportBench(int rows)
     public async Task MeasureAsync(PeerInterface one, PeerServers servers, CancellationToken cancellation)
     {
         var (address, cpu) = (servers.AddressesOf(one)[0], new ProcessTimes(servers.Processes));
-        foreach (var table in s_shapes.Where(table => table is { IsByRow: false, IsAtomic: false } || one.System == PeerInterface.OrleansGeo))
+        foreach (var table in s_shapes.Where(table => !(table.IsByRow || table.IsAtomic) || one.System == PeerInterface.OrleansGeo))
         {
             var isWarmup = table == s_shapes[0];
             var count = isWarmup ? Math.Min(rows, WarmupRowsMax) : Math.Max(1, rows / table.Share);

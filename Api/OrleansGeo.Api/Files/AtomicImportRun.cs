@@ -1,5 +1,6 @@
 using System.Globalization;
 using OrleansGeo.Api.Access;
+using OrleansGeo.Api.Postgres;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Resources;
 using OrleansGeo.Files;
@@ -27,6 +28,8 @@ internal sealed class AtomicImportRun(HttpContext http, IGeoStore store, TableIn
     private const int PieceRows = 50_000;
     private const int PieceChars = 8 << 20;
 
+    private static readonly TimeSpan s_progressInterval = TimeSpan.FromSeconds(5);
+
     private readonly RequestOptions _options =
         GeoRequest.Of(http).Options with { Timeout = TimeSpan.FromMilliseconds(GeoRequest.TimeoutMsMax) };
 
@@ -37,8 +40,10 @@ internal sealed class AtomicImportRun(HttpContext http, IGeoStore store, TableIn
         NeedsLocks = true,
     };
 
+    private Task<GeoError?> _sent = Task.FromResult<GeoError?>(null);
     private int _pieces;
     private long _rows;
+    private long _storedLine;
 
     /// <summary>Returns null, or the reason why a request cannot be atomic.</summary>
     /// <param name="request">The request.</param>
@@ -50,6 +55,10 @@ internal sealed class AtomicImportRun(HttpContext http, IGeoStore store, TableIn
         : table?.Spec.Expiry is not null ? Refusal.NotSupported(Option, "An atomic import cannot write a table whose rows expire.")
         : null;
 
+    /// <summary>Does the same for a file, before anything is created or copied for it.</summary>
+    public static GeoError? RefusalOf(RowFile file) =>
+        file.Repetition is { } repetition ? Unwritten(Refusal.Wrong("body", RefusedCode, repetition)) : null;
+
     /// <summary>Writes all rows, or none. Returns null, or the error.</summary>
     public async Task<GeoError?> WriteAsync(RowFile file)
     {
@@ -60,6 +69,8 @@ internal sealed class AtomicImportRun(HttpContext http, IGeoStore store, TableIn
         }
         finally
         {
+            // The rollback needs the session after the last piece.
+            await ((Task)_sent).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_session.Block is not null)
             {
                 await store.ExecuteSqlBatchAsync(table.Database, BatchOf(new("ROLLBACK", [], [])), RequestOptions.Default, default);
@@ -70,14 +81,19 @@ internal sealed class AtomicImportRun(HttpContext http, IGeoStore store, TableIn
     private static GeoError Conflicting(string field, string why) =>
         Refusal.Malformed(field, "bad-parameter", $"An atomic import {why}. Leave out '{field}' or '{Option}'.");
 
-    // The user has sent no SQL.
-    private static GeoError Unwritten(GeoError error) =>
-        (error.Field == "sql" ? error with { Code = RefusedCode, Field = "body" } : error) with
-        {
-            Detail = $"{error.Detail.TrimEnd('.')}. Nothing was written.",
-        };
+    // The user has sent no SQL. A piece with an unknown outcome is certainly not committed.
+    private static GeoError Unwritten(GeoError error)
+    {
+        error = error.Kind == GeoErrorKind.OutcomeUnknown ? new(GeoErrorKind.RegionUnavailable, "node-unreachable", "a node did not answer")
+            : error.Facts?.GetValueOrDefault(SqlFacts.State) == PostgresError.LockNotAvailable
+                ? new(GeoErrorKind.DeadlineExceeded, "deadline-exceeded", "other transactions have used the table for too long")
+            : error.Field == "sql" ? error with { Code = RefusedCode, Field = "body" }
+            : error;
+        return error with { Detail = $"{error.Detail.TrimEnd('.')}. Nothing was written." };
+    }
 
-    private static IEnumerable<Piece> PiecesOf(RowFile file)
+    // It returns no empty piece, which would copy the table in vain.
+    private async IAsyncEnumerable<Piece> PiecesOfAsync(RowFile file)
     {
         var (piece, chars) = (new Piece([], []), 0L);
         foreach (var row in file.Read())
@@ -89,9 +105,19 @@ internal sealed class AtomicImportRun(HttpContext http, IGeoStore store, TableIn
                 yield return piece;
                 (piece, chars) = (new([], []), 0);
             }
+
+            if (piece.Rows.Count % GeoLimits.BatchWritesMax == 0)
+            {
+                // The node's own work runs on the same threads.
+                await Task.Yield();
+                http.RequestAborted.ThrowIfCancellationRequested();
+            }
         }
 
-        yield return piece;
+        if (piece.Rows.Count > 0)
+        {
+            yield return piece;
+        }
     }
 
     private async Task<GeoError?> CopyAsync(RowFile file)
@@ -102,27 +128,36 @@ internal sealed class AtomicImportRun(HttpContext http, IGeoStore store, TableIn
             return Refusal.NotSupported(Option, "This server has no node of its own. Send an atomic import to a node");
         }
 
-        var sent = Task.FromResult<GeoError?>(null);
-        try
+        await foreach (var piece in PiecesOfAsync(file))
         {
-            foreach (var piece in PiecesOf(file).TakeWhile(_ => !http.RequestAborted.IsCancellationRequested))
+            if (await AwaitPieceAsync() is { } error)
             {
-                if (await sent is { } error)
-                {
-                    return error;
-                }
-
-                sent = SendPieceAsync(piece, hasMore: true);
+                return error;
             }
-        }
-        finally
-        {
-            // The rollback needs the session after it.
-            await ((Task)sent).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+            _sent = SendPieceAsync(piece, hasMore: true);
         }
 
-        http.RequestAborted.ThrowIfCancellationRequested();
-        return await sent ?? await SendPieceAsync(new([], []), hasMore: false);
+        return await AwaitPieceAsync() ?? (_pieces == 0 ? null : await EndCopyAsync());
+    }
+
+    private Task<GeoError?> EndCopyAsync()
+    {
+        _sent = SendPieceAsync(new([], []), hasMore: false);
+        return AwaitPieceAsync();
+    }
+
+    // A piece may wait for its table, copy it, or test all its rows. Meanwhile a proxy would close a silent connection.
+    private async Task<GeoError?> AwaitPieceAsync()
+    {
+        var time = http.RequestServices.GetRequiredService<TimeProvider>();
+        while (!_sent.IsCompleted)
+        {
+            await ((Task)_sent.WaitAsync(s_progressInterval, time)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await report.ShowProgressAsync(_storedLine);
+        }
+
+        return await _sent;
     }
 
     private async Task<GeoError?> SendPieceAsync(Piece piece, bool hasMore)
@@ -137,19 +172,13 @@ internal sealed class AtomicImportRun(HttpContext http, IGeoStore store, TableIn
         {
             CopyData = new([]) { Rows = [.. piece.Rows], Piece = _pieces++, HasMore = hasMore },
         });
-        if (error?.Facts?.GetValueOrDefault(SqlCopyData.RowFact) is { } position)
+        if (error is null)
         {
-            var line = piece.Lines[int.Parse(position, CultureInfo.InvariantCulture)];
-            return ImportRun.AtLine(error with { Facts = error.Facts.Remove(SqlCopyData.RowFact) }, line);
+            (_rows, _storedLine) = (_rows + piece.Rows.Count, piece.Lines.LastOrDefault(_storedLine));
         }
 
-        if (error is null && piece.Lines is [.., var last])
-        {
-            _rows += piece.Rows.Count;
-            await report.ShowProgressAsync(last);
-        }
-
-        return error;
+        return error?.Facts?.GetValueOrDefault(SqlCopyData.RowFact) is not { } position ? error : ImportRun.AtLine(
+            error with { Facts = error.Facts.Remove(SqlCopyData.RowFact) }, piece.Lines[int.Parse(position, CultureInfo.InvariantCulture)]);
     }
 
     private async Task<GeoError?> CommitAsync()
@@ -178,6 +207,7 @@ internal sealed class AtomicImportRun(HttpContext http, IGeoStore store, TableIn
         return new(_session, [command])
         {
             MayPause = true,
+            NeedsToken = true,
             Rights = Credential.Of(http)?.SqlRightsIn(table.Database) ?? SqlRights.All,
             Caller = quota.Caller,
             CallerOpenMax = quota.CallerOpenMax,

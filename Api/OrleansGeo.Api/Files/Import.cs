@@ -123,6 +123,11 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
             return new GeoProblem(error with { Detail = $"{error.Detail}. Nothing was written." });
         }
 
+        if (IsAtomic && AtomicImportRun.RefusalOf(file) is { } unfit)
+        {
+            return new GeoProblem(unfit);
+        }
+
         if (!table.IsOk && options.Creates && (table = await CreateAsync(file.Table)) is { IsOk: false })
         {
             return new GeoProblem(table.Error!, table.Meta);

@@ -21,6 +21,7 @@ internal static class PostgresError
     public const string TooManyConnections = "53300";
     public const string LimitExceeded = "54000";
     public const string WrongObjectState = "55000";
+    public const string LockNotAvailable = "55P03";
     public const string QueryCanceled = "57014";
     public const string AdminShutdown = "57P01";
     public const string CannotConnectNow = "57P03";

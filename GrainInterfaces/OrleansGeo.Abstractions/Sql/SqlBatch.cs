@@ -71,6 +71,10 @@ internal sealed record SqlBatch(SqlSession Session, ImmutableArray<SqlCommand> C
     /// <summary>True if the connection follows <see cref="SqlBatchAnswer.IsPaused"/>.</summary>
     [NotEncoded]
     public bool MayPause { get; init; }
+
+    /// <summary>True if the answer must have a session token. A connection has no use for one.</summary>
+    [NotEncoded]
+    public bool NeedsToken { get; init; }
 }
 
 /// <summary>The answer to a batch.</summary>

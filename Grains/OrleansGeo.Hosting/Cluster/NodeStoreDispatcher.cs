@@ -174,7 +174,7 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
 
         public Task<GeoResult<T>> Task => _source.Task;
 
-        /// <summary>True for the connections of the SQL port. Other callers may hold locks, or run in the turn of a grain.</summary>
+        /// <summary>True for the SQL port and atomic imports. Other callers may hold locks, or run in the turn of a grain.</summary>
         public bool MayUseCallersThread { get; init; }
 
         public override void Start() => _ = RunAsync();

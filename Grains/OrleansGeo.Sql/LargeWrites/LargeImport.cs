@@ -35,7 +35,7 @@ internal sealed class LargeImport(LargeWrite write, PartRun run, TableInfo table
     private async Task<IEnumerable<ImportedRow>> CompleteAsync((int Index, RowWrite Item)[] batch)
     {
         ImmutableArray<RowWrite> given = [.. batch.Select(static row => row.Item)];
-        var (writes, key) = await OnNodeAsync(async () =>
+        var (writes, seed) = await OnNodeAsync(async () =>
         {
             // The counters of the sequences have moved to the successor.
             var (completed, error) = await run.Core.Defaults.CompleteBatchAsync(run.Scope, write.CurrentOf(table), given);
@@ -43,7 +43,8 @@ internal sealed class LargeImport(LargeWrite write, PartRun run, TableInfo table
             return (completed, Convert.ToHexString(run.Core.RandomId().AsSpan()));
         });
         var generates = table.Spec.Columns.Any(static column => column.HasRandomUuid);
-        return writes.Select((row, i) => new ImportedRow(batch[i].Index, row, generates ? RequestIds.FromKey(table.Database, key, i) : []));
+        return writes.Select((row, i) =>
+            new ImportedRow(batch[i].Index, row, generates ? RequestIds.FromKey(table.Database, seed, i) : []));
     }
 
     private StepWrite[] Map(IEnumerable<ImportedRow> rows)

@@ -23,7 +23,9 @@ internal sealed class LargeWriteSteps(GatewayServices core, SessionTransaction t
     {
         if (!LargeWriteRules.MayApply(core, copy.Sql, copy.Part))
         {
-            return new([], SqlErrors.Of(LargeWriteRules.Refusal("not all nodes have the newest build"), ""));
+            var refusal = data.Rows is null ? LargeWriteRules.Refusal("not all nodes have the newest build")
+                : new(SqlStates.WrongObjectState, "an atomic import needs the newest build on all nodes");
+            return new([], SqlErrors.Of(refusal, ""));
         }
 
         var outcomes = await transaction.RunLargeAsync(copy, new(IsOptional: false, data.Piece, data.HasMore));

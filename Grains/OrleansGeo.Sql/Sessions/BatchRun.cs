@@ -20,7 +20,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<GeoResult<SqlBatchAnswer>> RunAsync()
     {
-        scope.OmitsToken = true;
+        scope.OmitsToken = !request.Batch.NeedsToken;
         if (request.Batch.IsStart && await RefusalOfStartAsync() is { } refusal)
         {
             return scope.Fail<SqlBatchAnswer>(SqlErrors.WithState(refusal));

@@ -17,7 +17,8 @@ public sealed class AtomicImportHostTests
     public async Task Row_without_a_region_is_placed_as_by_an_ordinary_import(string? header, string expected)
     {
         using var cluster = await VirtualCluster.StartAsync(WanTopology.Demo);
-        await using var api = await StartAsync(cluster.StoreOf(4), """["us-east1","us-west1","europe-west1"]""", "LOCALITY REGIONAL BY ROW");
+        await using var api =
+            await StartAsync(cluster.StoreOf(4), """["us-east1","us-west1","europe-west1"]""", "LOCALITY REGIONAL BY ROW");
         (string, string)[] headers = header is null ? [] : [("Geo-Region", header)];
         (await api.SendAsync("POST", $"{Path}/rows:import?atomic=true", "id,n\n1,1\n"u8.ToArray(), headers)).Is(200);
         (await api.SendAsync("POST", $"{Path}/rows:import", "id,n\n2,2\n"u8.ToArray(), headers)).Is(200);

@@ -21,7 +21,7 @@ public sealed class AtomicImportTests(FileCluster cluster) : IClassFixture<FileC
             {"id":1,"up":3,"kind":"given","t":null}
             {"id":2,"s":40}
             """;
-        var columns = $"id int PRIMARY KEY, up int{reference}, s serial, kind text DEFAULT 'usual', t time UNIQUE, n numeric(4,1), doc json";
+        var columns = $"id int PRIMARY KEY, up int{reference}, s serial, kind text DEFAULT 'x', t time UNIQUE, n numeric(4,1), doc json";
         var (atomic, ordinary) = (await cluster.CreateAsync(columns), await cluster.CreateAsync(columns));
         Assert.Equal((3, 3, 3, 0), (await ImportAsync(atomic, Text)).Counts());
         Assert.Equal((3, 3, 3, 0), (await ImportAsync(ordinary, Text, "mode=insert")).Counts());
@@ -55,7 +55,7 @@ public sealed class AtomicImportTests(FileCluster cluster) : IClassFixture<FileC
     [InlineData("x,1,1", "unreadable-row", "line 102")]
     [InlineData("200,200,-1", "check-violation", "line 102")]
     [InlineData("0,200,1", "import-refused", "(id)=(0)")]
-    [InlineData("1,200,1", "import-refused", "(id)=(1)")]
+    [InlineData("1,200,1", "import-refused", "line 102")]
     [InlineData("200,1,1", "import-refused", "(n)=(1)")]
     [InlineData("200,200,999", "import-refused", "foreign key")]
     public async Task Refused_last_row_leaves_the_table_unchanged_and_open(string row, string code, string detail)
@@ -72,6 +72,26 @@ public sealed class AtomicImportTests(FileCluster cluster) : IClassFixture<FileC
         Assert.Contains("Nothing was written", reply.Text, StringComparison.Ordinal);
         await cluster.RunAsync($"INSERT INTO {table} VALUES (1, 1)");
         Assert.Equal(["0", "1"], await cluster.QueryAsync($"SELECT id FROM {table}"));
+    }
+
+    [Fact]
+    public async Task Answer_has_a_session_for_later_reads()
+    {
+        var table = await cluster.CreateAsync("id int PRIMARY KEY");
+        var session = (await ImportAsync(table, "id\n1\n")).Is(200).Headers["Geo-Session"].ToString();
+        Assert.NotEmpty(session);
+        (string, string)[] headers = [("Geo-Session", session), ("Geo-Consistency", "bounded;max-ms=60000")];
+        (await cluster.Api.SendAsync("GET", $"{FileCluster.PathOf(table)}/rows/1", headers: headers)).Is(200);
+    }
+
+    [Fact]
+    public async Task File_without_rows_does_not_copy_the_table()
+    {
+        var table = await cluster.CreateAsync("id int PRIMARY KEY");
+        await cluster.RunAsync($"INSERT INTO {table} VALUES (1)");
+        var before = await cluster.QueryAsync($"SELECT xmin FROM {table}");
+        Assert.Equal((0, 0, 0, 0), (await ImportAsync(table, "id\n")).Counts());
+        Assert.Equal(before, await cluster.QueryAsync($"SELECT xmin FROM {table}"));
     }
 
     [Theory]
