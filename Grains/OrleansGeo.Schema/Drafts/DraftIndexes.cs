@@ -80,7 +80,7 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
         var (index, rows) = (RowLayout.Of(table).Indexes[position], services.Rows);
         var backfill = new IndexBackfill(core, rows.TransactionReads, rows.Resolver, rows.Removal, pending);
         var job = new IndexJobState(new IndexWork.Add(index.Spec), index.State.Id, IsWanted: true);
-        var advancedAt = core.Host.Time.GetTimestamp();
+        long? failingSince = null;
         for (var round = 0; !MustStop(); round++)
         {
             var part = core.Host.NewRequest(s_stepTimeout);
@@ -88,7 +88,7 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
             part.AddTable(table);
             if (await backfill.FillAsync(part, table, index, job, MustStop) is var (next, isAtEnd))
             {
-                (job, advancedAt) = (next, core.Host.Time.GetTimestamp());
+                (job, failingSince) = (next, null);
                 if (isAtEnd || job.Failure is not null)
                 {
                     draft.SettledAt = HlcTimestamp.Later(draft.SettledAt, HlcTimestamp.Later(job.At, core.Host.Clock));
@@ -96,7 +96,8 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
                         : DraftServices.Violation(job.Faults > 0 ? SqlStates.UniqueViolation : SqlStates.LimitExceeded, job.Failure);
                 }
             }
-            else if (part.LastError is { Kind: GeoErrorKind.StorageFull } || core.Host.Time.GetElapsedTime(advancedAt) > s_stallMax)
+            else if (part.LastError is { Kind: GeoErrorKind.StorageFull }
+                || core.Host.Time.GetElapsedTime(failingSince ??= core.Host.Time.GetTimestamp()) > s_stallMax)
             {
                 return DraftServices.Unfinished(part, $"the index {index.Spec.Name} could not be built");
             }

@@ -47,8 +47,9 @@ internal sealed class IndexBackfill(
 
     private readonly EntryTransactions _transactions = new(core, reads, resolver, removal, isOfDraft: pending is not null);
 
-    // It shrinks while steps fail, so that the build also advances between frequent faults, or where versions are kept only briefly.
-    private long _sortedBytes = SortedBytesMax;
+    // The memory of an index shrinks while its steps fail. So it also advances between frequent faults, or where versions are kept only
+    // briefly.
+    private readonly Dictionary<(long Table, long Index), long> _shrunkBytes = [];
 
     /// <summary>Fills a part of an index. Returns null when that is not possible now, or when it must stop.</summary>
     public async Task<IndexJobStep?> FillAsync(RequestState scope, TableInfo table, RowIndex index, IndexJobState job, Func<bool> mustStop)
@@ -59,13 +60,20 @@ internal sealed class IndexBackfill(
             return await ScanAsync(scope, rows, job, (job, page) => WriteEntriesAsync(fill, job, page.Rows, page.ReadAt));
         }
 
+        var bytesMax = _shrunkBytes.Remove((table.Id, index.State.Id), out var shrunk) ? shrunk : SortedBytesMax;
         var (sorted, began) = (new SortedEntries(), core.Host.Time.GetTimestamp());
         var step = await ScanAsync(
             scope, rows, job, (job, page) => CollectAsync(fill, job, page, sorted), RowsPerPageOfRuns,
-            () => sorted.Bytes >= _sortedBytes || core.Host.Time.GetElapsedTime(began) > s_collectTime || mustStop());
+            () => sorted.Bytes >= bytesMax || core.Host.Time.GetElapsedTime(began) > s_collectTime || mustStop());
         var next = step is { Task: var read } && !mustStop() ? await WriteRunsAsync(fill, read, sorted) : null;
-        _sortedBytes = next is null ? 1 + (sorted.Bytes / 4) : Math.Clamp(sorted.Bytes * 4, _sortedBytes, SortedBytesMax);
-        return next is null ? null : new(next, step is { IsAtEnd: true } && next.Failure is null);
+        IndexJobStep? result = next is null ? null : new(next, step is { IsAtEnd: true } && next.Failure is null);
+        bytesMax = next is null ? 1 + (sorted.Bytes / 4) : Math.Max(bytesMax, sorted.Bytes * 4);
+        if (bytesMax < SortedBytesMax && result is null or { IsAtEnd: false, Task.Failure: null } && !mustStop())
+        {
+            _shrunkBytes[(table.Id, index.State.Id)] = bytesMax;
+        }
+
+        return result;
     }
 
     /// <summary>Removes some entries of an index that no request maintains any more. Returns null when that is not possible now.</summary>

@@ -46,7 +46,8 @@ internal sealed class IndexJob(GatewayServices core, SchemaFences fences, IndexB
             _ => Step(Ended(operation, job, true)),
         };
 
-        bool IsOutdated() => core.View.Operations.GetValueOrDefault(operation.Id)?.Version != operation.Version;
+        bool IsOutdated() => core.View.Operations.GetValueOrDefault(operation.Id)?.Version != operation.Version
+            || core.Host.LocalReplica(SystemKeys.RangeId) is not { HasLease: true };
     }
 
     private static JobStep Step(params ImmutableArray<KeyWrite> writes) => new(Job: null) { Writes = writes };

@@ -111,8 +111,8 @@ internal sealed class BulkFiles(BulkBuffer buffer, BulkLimits limits, RunFolder 
         return due;
     }
 
-    // A load grows beside its newest pieces: runs overtake each other, and a restore reads its files from the last to the first. A file that
-    // spanned such a place would overlap the next one. So it gets the longest sequence of pieces without the newest eighth.
+    // A load grows beside its newest pieces: runs overtake each other, and a restore reads its files from the last to the first. A file
+    // that spanned such a place would overlap the next one. So it gets the longest sequence of pieces without the newest eighth.
     private static List<BulkPiece> Settled(List<BulkPiece> pieces)
     {
         var newestSettled = pieces.Select(static piece => piece.Number).OrderDescending().ElementAt(pieces.Count / 8);
