@@ -24,7 +24,7 @@ internal static class PeerBench
             {
                 var data = Path.Combine(folder.Path, $"{system.Key.System}{(system.Key.HasTls ? "-tls" : "")}-{round}");
                 Directory.CreateDirectory(data);
-                using (var servers = await PeerServers.StartAsync(system.First(), data, cancellation))
+                using (var servers = await PeerServers.StartAsync(system.First(), options.Silo, data, cancellation))
                 {
                     versions.Add($"{system.Key.System} {servers.Version}");
                     foreach (var one in system.Where(_ => !options.Loads.IsEmpty))

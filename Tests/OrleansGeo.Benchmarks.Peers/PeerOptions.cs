@@ -1,4 +1,5 @@
 using OrleansGeo.Benchmarks.Peers.Pgbench;
+using OrleansGeo.Benchmarks.Peers.Servers;
 using OrleansGeo.Benchmarks.Peers.Tpcc;
 
 namespace OrleansGeo.Benchmarks.Peers;
@@ -22,6 +23,7 @@ internal sealed record PeerOptions(BenchOptions Bench)
                                loads: put, get, mix, transfer, import, sql (alone, it has one round);
                                pgbench, which runs only if it is named: PostgreSQL's program with select-only and TPC-B;
                                tpcc, which runs only if it is named: five transactions that are derived from TPC-C
+          --silo DIR           a folder with a published geo-silo (the build of the benchmark, which is not precompiled)
           --pgbench-mode M     simple, extended or prepared (prepared)
           --pgbench-scale N    branches of pgbench, each with 100000 accounts (1)
           --tpcc-warehouses N  warehouses of tpcc (6)
@@ -50,6 +52,9 @@ internal sealed record PeerOptions(BenchOptions Bench)
 
     /// <summary>Whether pgbench runs after all other loads.</summary>
     public bool RunsPgbench { get; private init; }
+
+    /// <summary>The folder with a published <c>geo-silo</c>; null for the one that was built with this program.</summary>
+    public string? Silo { get; private init; }
 
     public PgbenchOptions Pgbench { get; private init; } = new();
 
@@ -110,6 +115,7 @@ internal sealed record PeerOptions(BenchOptions Bench)
         "--rounds" when int.TryParse(value, out var rounds) && rounds > 0 => this with { Rounds = rounds },
         "--import-rows" when int.TryParse(value, out var rows) && rows is > 0 and <= 10_000_000 => this with { ImportRows = rows },
         "--plot" when value.Length > 0 && Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(value))) => this with { Plot = value },
+        "--silo" when GeoServers.IsPublishedIn(value) => this with { Silo = Path.GetFullPath(value) },
         "--pgbench-mode" when value is "simple" or "extended" or "prepared" => this with { Pgbench = Pgbench with { Mode = value } },
         "--pgbench-scale" when int.TryParse(value, out var scale) && scale > 0 => this with { Pgbench = Pgbench with { Scale = scale } },
         "--only" => WithOnly(value.Split(',')),

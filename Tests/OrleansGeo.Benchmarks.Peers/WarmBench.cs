@@ -63,7 +63,7 @@ internal static class WarmBench
 
     private static async Task RunAsync(string?[] silos, PeerInterface through, BenchOptions options, CancellationToken cancellation)
     {
-        if (Array.Find(silos, static silo => silo is not null && !File.Exists(Path.Combine(silo, "OrleansGeo.Silo"))) is { } missing)
+        if (Array.Find(silos, static silo => silo is not null && !GeoServers.IsPublishedIn(silo)) is { } missing)
         {
             throw new BenchFailedException($"{missing} has no OrleansGeo.Silo: publish Silo/OrleansGeo.Silo into it");
         }
@@ -97,7 +97,8 @@ internal static class WarmBench
         using var folder = new BenchFolder(options.Folder);
         Directory.CreateDirectory(folder.Path);
         var starting = Stopwatch.StartNew();
-        using var servers = await PeerServers.StartAsync(new GeoServers(hasTls: false, silo), folder.Path, cancellation);
+        using var servers = await PeerServers.StartAsync(
+            new GeoServers(hasTls: false, silo) { HasSqlPort = false }, folder.Path, cancellation);
         var readyMs = starting.Elapsed.TotalMilliseconds;
         await using var client = await through.ConnectAsync(new(through.Word, servers.AddressesOf(through), [], [], options));
         var (puts, cpu, clock) = (new int[options.Seconds], new ProcessTimes(servers.Processes), Stopwatch.StartNew());

@@ -15,16 +15,14 @@ internal sealed class PgbenchComparison(BenchOptions bench, PgbenchOptions optio
 
     private static readonly string[] s_tables = ["pgbench_accounts", "pgbench_tellers", "pgbench_branches", "pgbench_history"];
 
-    private readonly List<(string System, double Seconds)> _initializations = [];
+    private readonly List<(string System, double FirstSeconds, double SecondSeconds)> _initializations = [];
     private readonly List<Result> _results = [];
 
     /// <summary>Creates and fills the tables, measures one round, and checks the sums.</summary>
     public async Task MeasureAsync(string system, PeerServers servers, CancellationToken cancellation)
     {
         var (program, cpu) = (new PgbenchProgram(servers.SqlConnection), new ProcessTimes(servers.Processes));
-        var clock = Stopwatch.StartNew();
-        await program.RunAsync(["-i", "-q", "-s", $"{options.Scale}"], cancellation);
-        _initializations.Add((system, clock.Elapsed.TotalSeconds));
+        _initializations.Add((system, await InitializeAsync(), await InitializeAsync()));
         foreach (var table in s_tables)
         {
             await servers.LeadOnFirstAsync(table, cancellation);
@@ -47,6 +45,13 @@ internal sealed class PgbenchComparison(BenchOptions bench, PgbenchOptions optio
         }
 
         (await PgbenchTotals.ReadAsync(servers.SqlConnection, cancellation)).Check(system, written);
+
+        async Task<double> InitializeAsync()
+        {
+            var clock = Stopwatch.StartNew();
+            await program.RunAsync(["-i", "-q", "-s", $"{options.Scale}"], cancellation);
+            return clock.Elapsed.TotalSeconds;
+        }
 
         // Without -n, each run would empty the history.
         async Task<PgbenchRun> RunAsync(string script, int clients, int seconds)
@@ -86,10 +91,12 @@ internal sealed class PgbenchComparison(BenchOptions bench, PgbenchOptions optio
         }
 
         output.WriteLine();
-        foreach (var rounds in _initializations.GroupBy(static one => one.System, static one => one.Seconds))
+        foreach (var rounds in _initializations.GroupBy(static one => one.System))
         {
             output.WriteLine(string.Create(
-                CultureInfo.InvariantCulture, $"pgbench -i took {Rounds.Middle(rounds, static seconds => seconds):F1} s on {rounds.Key}."));
+                CultureInfo.InvariantCulture,
+                $"pgbench -i took {Rounds.Middle(rounds, static one => one.FirstSeconds).FirstSeconds:F1} s on {rounds.Key}, and "
+                + $"{Rounds.Middle(rounds, static one => one.SecondSeconds).SecondSeconds:F1} s when it was repeated."));
         }
     }
 

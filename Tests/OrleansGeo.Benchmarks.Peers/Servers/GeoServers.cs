@@ -16,17 +16,22 @@ internal sealed class GeoServers(bool hasTls, string? programFolder = null) : Pe
 {
     public const string Region = "local";
 
+    private const string ProgramName = "OrleansGeo.Silo";
+
     private static readonly RequestOptions s_patient = new(TimeSpan.FromSeconds(60));
 
     private readonly string[] _program = programFolder is null
         ? [ServerProcess.Dotnet, "exec", Path.Combine(AppContext.BaseDirectory, "OrleansGeo.Silo.dll")]
-        : ["env", $"DOTNET_ROOT={Path.GetDirectoryName(ServerProcess.Dotnet)}", Path.Combine(programFolder, "OrleansGeo.Silo")];
+        : ["env", $"DOTNET_ROOT={Path.GetDirectoryName(ServerProcess.Dotnet)}", Path.Combine(programFolder, ProgramName)];
     private readonly List<Node> _nodes =
         [.. "abc".Select(static (zone, i) => new Node(
             $"n{i + 1}", $"{Region}-{zone}", FreePorts.Next(), FreePorts.Next(), FreePorts.Next(), FreePorts.Next()))];
     private readonly List<ServerProcess> _processes = [];
     private readonly TestAuthority? _authority = hasTls ? new() : null;
     private string _clusterId = "";
+
+    /// <summary>False for a program that may be of a release without one.</summary>
+    public bool HasSqlPort { get; init; } = true;
 
     public override ImmutableArray<int> Processes => [.. _processes.Select(static process => process.Id)];
 
@@ -36,6 +41,8 @@ internal sealed class GeoServers(bool hasTls, string? programFolder = null) : Pe
     public override ImmutableArray<string> Silos => ClientCertificate is null ? [.. _nodes.Select(static node => node.Url)] : [];
 
     public override string SqlConnection => $"Host=127.0.0.1;Port={_nodes[0].SqlPort};Username=bench;Database={BenchCluster.Database}";
+
+    public static bool IsPublishedIn(string folder) => File.Exists(Path.Combine(folder, ProgramName));
 
     public static async Task<bool> IsHealthyAsync(HttpClient http, string url, CancellationToken cancellation)
     {
@@ -85,8 +92,7 @@ internal sealed class GeoServers(bool hasTls, string? programFolder = null) : Pe
             : [];
         foreach (var node in _nodes)
         {
-            // A published program may be of a release without this option.
-            string[] sql = programFolder is null ? ["--sql-port", Text(node.SqlPort)] : [];
+            string[] sql = HasSqlPort ? ["--sql-port", Text(node.SqlPort)] : [];
             _processes.Add(new(node.Name, Path.Combine(folder, $"{node.Name}.log"),
             [
                 .. _program, "run", "--name", node.Name, "--region", Region, "--zone", node.Zone,
