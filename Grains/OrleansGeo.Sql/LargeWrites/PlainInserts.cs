@@ -84,11 +84,12 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, LargeWrite
     private static KeyWrite[]? SortedInserts(StepWrite[] rows)
     {
         var inserts = Array.ConvertAll(rows, static row => row.Write);
-        if (!Ascend(inserts))
+        if (Ascend(inserts))
         {
-            Array.Sort(inserts, static (a, b) => a.Key.CompareTo(b.Key));
+            return inserts;
         }
 
+        Array.Sort(inserts, static (a, b) => a.Key.CompareTo(b.Key));
         return Ascend(inserts) ? inserts : null;
 
         static bool Ascend(KeyWrite[] writes) => Enumerable.Range(1, writes.Length - 1).All(i => writes[i - 1].Key < writes[i].Key);
