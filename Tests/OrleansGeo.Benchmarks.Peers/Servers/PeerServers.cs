@@ -23,7 +23,8 @@ internal abstract class PeerServers : IDisposable
     /// <summary>
     /// Starts the servers for an interface with their data in a folder. Returns when they are ready for clients.
     /// </summary>
-    public static Task<PeerServers> StartAsync(PeerInterface one, string? silo, string folder, CancellationToken cancellation) => StartAsync(
+    public static Task<PeerServers> StartAsync(
+        PeerInterface one, string? silo, string folder, CancellationToken cancellation) => StartAsync(
         one.System switch
         {
             PeerInterface.OrleansGeo => new GeoServers(one.HasTls, silo),
