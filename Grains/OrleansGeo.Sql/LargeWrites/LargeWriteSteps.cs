@@ -1,17 +1,26 @@
 namespace OrleansGeo.Sql;
 
 /// <summary>Sends a statement of a connection as a <see cref="LargeStep"/>, and then the rest of its batch.</summary>
-internal sealed class LargeWriteSteps(GatewayServices core, SessionTransaction transaction)
+internal sealed class LargeWriteSteps(GatewayServices core, RequestState scope, SessionTransaction transaction)
 {
     /// <summary>True if a statement has ended because it should be a large write.</summary>
-    public static bool IsAsked(GatewayServices core, SessionQuery[] queries, QueryOutcomes outcomes) =>
-        outcomes.Error is not null && outcomes.Results.Length < queries.Length && LargeWriteRules.AskedBy(outcomes.Error) is not null
-        && queries[outcomes.Results.Length] is var query && LargeWriteRules.MayApply(core, query.Sql, query.Part);
+    public static bool IsAsked(SessionQuery[] queries, QueryOutcomes outcomes) =>
+        outcomes.Error is not null && outcomes.Results.Length < queries.Length && LargeWriteRules.AskedBy(outcomes.Error) is not null;
 
-    /// <summary>Executes that statement again, and then the later statements and the commit.</summary>
+    /// <summary>Executes that statement again if it can be one, and then the later statements and the commit.</summary>
     public async Task<QueryOutcomes> ContinueAsync(SessionAction.Run run, QueryOutcomes before)
     {
         var next = before.Results.Length;
+        if (await RefreshVersionAsync() is { } unknown)
+        {
+            return before with { Error = unknown };
+        }
+
+        if (!LargeWriteRules.MayApply(core, run.Queries[next].Sql, run.Queries[next].Part))
+        {
+            return before;
+        }
+
         var outcomes = After(before, await transaction.RunLargeAsync(run.Queries[next], LargeWriteRules.AskedBy(before.Error)!));
         var rest = run with { Queries = run.Queries[(next + 1)..] };
         return outcomes.Error is not null || rest is { Queries: [], Commit: CommitCause.None } ? outcomes
@@ -21,6 +30,11 @@ internal sealed class LargeWriteSteps(GatewayServices core, SessionTransaction t
     /// <summary>Executes a COPY with one piece of its data. The batch pauses unless that is the last.</summary>
     public async Task<QueryOutcomes> CopyAsync(SessionQuery copy, SqlCopyData data)
     {
+        if (await RefreshVersionAsync() is { } unknown)
+        {
+            return new([], unknown);
+        }
+
         if (!LargeWriteRules.MayApply(core, copy.Sql, copy.Part))
         {
             var refusal = data.Rows is null ? LargeWriteRules.Refusal("not all nodes have the newest build")
@@ -34,4 +48,7 @@ internal sealed class LargeWriteSteps(GatewayServices core, SessionTransaction t
 
     private static QueryOutcomes After(QueryOutcomes earlier, QueryOutcomes later) =>
         later with { Results = earlier.Results.AddRange(later.Results) };
+
+    private async Task<GeoError?> RefreshVersionAsync() =>
+        await core.RefreshOldVersionAsync(scope, ClusterVersion.Third) is { } error ? SqlErrors.WithState(error) : null;
 }

@@ -47,7 +47,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
         if (queries is [{ CopyPiece: { } piece } copy])
         {
-            return await new LargeWriteSteps(_core, this).CopyAsync(copy, piece);
+            return await new LargeWriteSteps(_core, scope, this).CopyAsync(copy, piece);
         }
 
         // A step of its own has the time of a change of the schema.
@@ -103,8 +103,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         }
 
         state.NoteQueries(hasQueried: queries.Length > 0 && !isLast, scope.RoundTrips);
-        return LargeWriteSteps.IsAsked(_core, queries, outcomes)
-            ? await new LargeWriteSteps(_core, this).ContinueAsync(run, outcomes)
+        return LargeWriteSteps.IsAsked(queries, outcomes)
+            ? await new LargeWriteSteps(_core, scope, this).ContinueAsync(run, outcomes)
             : outcomes;
     }
 
