@@ -1,0 +1,94 @@
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Planning.Optimizing;
+
+/// <summary>A way to read a table.</summary>
+/// <param name="Sorted">The number of the first wanted sort keys that the rows follow.</param>
+internal sealed record Access(AccessPath Path, int Sorted)
+{
+    /// <summary>Whether each span has at most one row.</summary>
+    public bool IsUniqueMatch { get; init; }
+
+    public bool IsOneRow => IsUniqueMatch && Path.Prefix.All(static condition => condition.IsSingleValue);
+}
+
+/// <summary>Finds the spans and the order that the primary key and each index offer for some conditions.</summary>
+internal sealed class AccessPaths
+{
+    private const int HintsMax = 8;
+
+    private readonly SqlTable _table;
+    private readonly List<Expression> _conjuncts;
+    private readonly KeyConditions _finder;
+    private readonly List<KeyCondition> _conditions;
+
+    public AccessPaths(ScanNode scan, List<Expression> conjuncts)
+    {
+        (_table, _conjuncts, _finder) = (scan.Table, conjuncts, new(scan));
+        _conditions = [.. conjuncts.SelectMany(_finder.Find)];
+    }
+
+    public IReadOnlyList<KeyCondition> Conditions => _conditions;
+
+    /// <summary>Returns each way that finds all rows which meet the conditions. The primary key comes first.</summary>
+    public IEnumerable<Access> Find(ImmutableArray<SortKey> order) => _table.Indexes.Prepend(null).Select(index => Try(index, order));
+
+    private bool IsUniqueMatch(AccessPath path) => path.Index?.IsUnique != false && !path.Prefix.IsEmpty
+        && path.Prefix.Length == _table.KeyOf(path.Index).Length && path.Prefix.All(condition => condition.Form != KeyForm.Null);
+
+    private Access Try(SqlIndex? index, ImmutableArray<SortKey> order)
+    {
+        var key = _table.KeyOf(index);
+        ImmutableArray<KeyCondition> prefix =
+            [.. key.Select(FindEquality).TakeWhile(equality => equality is not null).OfType<KeyCondition>()];
+        var bounds = _conditions.Where(item => prefix.Length < key.Length && item.Column == key[prefix.Length] && !item.Column.IsDerived);
+
+        // A subquery in a hint would run although no row may need it.
+        var hints = _conditions.Except([.. prefix, .. bounds])
+            .Where(item => !item.Column.IsDerived && item.Form != KeyForm.Null && !item.Values.Any(value => value.HasSubquery()));
+        var path = new AccessPath(index, prefix, [.. bounds], [.. hints.Take(HintsMax)], ReadOrder.Any);
+        var access = new Access(path, Sorted: 0) { IsUniqueMatch = IsUniqueMatch(path) };
+        return access.IsOneRow ? access with { Sorted = order.Length }
+            : prefix.All(condition => condition.IsSingleValue) && !key.Any(column => column.IsDerived) ? MatchOrder(access, key, order)
+            : access;
+    }
+
+    private KeyCondition? FindEquality(SqlIndexColumn column) =>
+        _conditions.Where(item => item.Column == column && item.Comparison == KeyComparison.Equal).MinBy(item => !item.IsSingleValue);
+
+    private Access MatchOrder(Access access, ImmutableArray<SqlIndexColumn> key, ImmutableArray<SortKey> order)
+    {
+        var (path, next, sorted) = (access.Path, access.Path.Prefix.Length, 0);
+        foreach (var wanted in order)
+        {
+            if (_finder.PositionOf(wanted.Value) is not { } position
+                || wanted.Value.Type is { IsJson: true } or { Kind: TypeKind.Array } or { Collation.Order: not null })
+            {
+                break;
+            }
+
+            if (!key.Take(next).Contains(new(position)))
+            {
+                var direction = wanted.Descending ? ReadOrder.Backward : ReadOrder.Forward;
+                var movesNulls = wanted.NullsFirst == wanted.Descending && CanBeNull((ColumnRef)wanted.Value, position);
+                if (next == key.Length || key[next].Column != position
+                    || (path.Order != ReadOrder.Any && (path.Order != direction || movesNulls)))
+                {
+                    break;
+                }
+
+                (path, next) = (path with { Order = direction, MovesNulls = path.MovesNulls || movesNulls }, next + 1);
+            }
+
+            sorted++;
+        }
+
+        var hasNoTies = next == key.Length && next > 0 && path.Index?.IsUnique != false
+            && !key.Any(item => _table.Columns[item.Column].IsNullable);
+        return access with { Path = path, Sorted = hasNoTies ? order.Length : sorted };
+    }
+
+    private bool CanBeNull(ColumnRef column, int position) =>
+        _table.Columns[position].IsNullable && !_conjuncts.Exists(conjunct => conjunct.RejectsNulls([column.Column]));
+}
