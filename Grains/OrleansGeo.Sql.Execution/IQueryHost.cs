@@ -1,4 +1,5 @@
 using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Explaining;
 
 namespace OrleansGeo.Sql.Execution;
 
@@ -8,6 +9,9 @@ internal interface IQueryHost
     /// <summary>Called after each bounded amount of work. It lets other work run, and throws to end the statement.</summary>
     /// <param name="heldBytes">The memory that the statement holds now.</param>
     ValueTask YieldAsync(long heldBytes);
+
+    /// <summary>Returns the work of the request so far, for EXPLAIN ANALYZE.</summary>
+    WorkReading ReadWork() => default;
 
     /// <summary>Returns a system table with its present rows. They are the same for all scans of a statement.</summary>
     Task<SystemTable> LoadAsync(ILiveTable table) => throw new NotSupportedException($"{GetType().Name} knows no nodes");

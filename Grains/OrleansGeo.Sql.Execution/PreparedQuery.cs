@@ -1,5 +1,6 @@
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Estimating;
 using OrleansGeo.Sql.Planning.Explaining;
 using OrleansGeo.Sql.Planning.Optimizing;
 using OrleansGeo.Sql.Planning.Plans;
@@ -20,6 +21,11 @@ internal sealed record QueryOptions
     /// <summary>Tells if the replicas of a scan can evaluate a fragment. It also learns if the statement writes or locks rows.</summary>
     public Func<ScanNode, bool, bool> TakesFragments { get; init; } = static (_, _) => true;
 
+    public IPlanFacts Facts { get; init; } = new NoPlanFacts();
+
+    /// <summary>The values for estimates. If it is null, they know neither parameters nor the time.</summary>
+    public KnownValues? Values { get; init; }
+
     /// <summary>Returns a line that EXPLAIN adds to the read of a table, such as its regions, or null.</summary>
     public Func<ScanNode, string?>? DescribeScan { get; init; }
 }
@@ -29,6 +35,7 @@ internal sealed class PreparedQuery
 {
     private readonly QueryOptions _options;
     private readonly ExplainStatement? _explain;
+    private readonly Explanation? _explanation;
     private readonly QuerySyntax _syntax;
     private readonly Dictionary<PlanNode, PushedWork>? _pushed;
     private readonly CompiledPlans _compiled;
@@ -49,15 +56,18 @@ internal sealed class PreparedQuery
         (_syntax, WrittenTables) = (query.Query, Executes ? [.. written] : []);
         (UsesSequences, LocksRows) = (Executes && !bound.SequenceTables.IsEmpty, Executes && bound.LocksRows);
         (SetsSequences, SequenceTables) = (Executes && bound.SetsSequences, bound.SequenceTables);
-        Columns = _explain is null ? bound.Columns : [new(0, _explain.IsJson ? SqlType.Json : SqlType.Text, "QUERY PLAN")];
+        Columns = _explain is null ? bound.Columns : [new(0, _explain.Options.IsJson ? SqlType.Json : SqlType.Text, "QUERY PLAN")];
         (Sources, ChangesSequences) = (_explain is null ? bound.Sources : [null], Executes && bound.ChangesSequences);
-        WritesOnce = (_syntax, nodes.OfType<WriteNode>().ToList()) is (InsertSyntax, [InsertNode { Arbiters.IsEmpty: true }])
-            or (UpdateSyntax { From: null } or DeleteSyntax { Using: null }, [_]);
         InsertsByMerge = Executes && MergeNode.Expand(nodes).Any(static node => node is InsertNode { IsOfMerge: true });
         CursorSettings = query.Cursor is null ? default : SettingsUsed.By(nodes);
         Copy = query.Copy is not { } copy ? null
             : copy.IsFrom ? nodes.OfType<CopyNode>().Single().Layout : CopyBinder.LayoutOf(copy, Columns);
-        Plan = options.Optimizes ? Optimizer.Optimize(bound, context.Times) : Optimizer.AddResultProjection(bound);
+        var values = options.Values ?? new(new() { Times = context.Times }, ParameterKnowledge.None);
+        Plan = options.Optimizes ? Optimizer.Optimize(bound, context.Times, options.Facts, values) : Optimizer.AddResultProjection(bound);
+        _explanation = _explain is null ? null : new(Plan, _explain.Options, new(Plan, options.Facts, values));
+        WritesOnce = (_syntax, nodes.OfType<WriteNode>().ToList()) is (InsertSyntax, [InsertNode { Arbiters.IsEmpty: true }])
+            || ((_syntax, nodes.OfType<WriteNode>().ToList()) is (UpdateSyntax { From: null } or DeleteSyntax { Using: null }, [_])
+                && !Plan.Descendants(entersSubqueries: false).Any(static node => node is SetOperationNode));
         ReadsDefinitions = bound.ReadsDefinitions || (nodes.Exists(node => node is SystemScanNode)
             && SystemTable.NeedDefinitions([.. Plan.Descendants().OfType<SystemScanNode>().Select(scan => scan.Table)]));
         _pushed = options is { Optimizes: true, PushesDown: true }
@@ -164,10 +174,10 @@ internal sealed class PreparedQuery
     public async IAsyncEnumerable<IReadOnlyList<SqlValue[]>> RunAsync(IRowSource source, IRowSink sink, IQueryHost host)
     {
         ChangedRows = null;
-        var rowCounts = _explain is { Analyze: true } ? new Dictionary<PlanNode, long>(ReferenceEqualityComparer.Instance) : null;
+        var meters = _explain is { Analyze: true } ? new Dictionary<PlanNode, StepMeter>(ReferenceEqualityComparer.Instance) : null;
         if (Executes)
         {
-            var (compiled, rows) = (_compiled.Take(rowCounts), 0L);
+            var (compiled, rows) = (_compiled.Take(meters), 0L);
             var (root, run) = compiled;
             run.Begin(_context, source, sink, host);
             run.WritesOnce = WritesOnce;
@@ -185,7 +195,7 @@ internal sealed class PreparedQuery
             }
 
             var changes = run.End();
-            if (rowCounts is null)
+            if (meters is null)
             {
                 _compiled.Return(compiled, _context);
             }
@@ -194,16 +204,19 @@ internal sealed class PreparedQuery
             ChangedRows = _explain is null && (Copy is not null || _syntax is WriteSyntax and not TruncateSyntax) ? rows : null;
         }
 
-        if (_explain is { IsJson: true })
+        var steps = _explanation is null ? null : Explain(meters);
+        if (_explain is { Options.IsJson: true })
         {
-            StepsForJson = PlanPrinter.Describe(Plan, Describe, rowCounts);
+            StepsForJson = steps;
         }
-        else if (_explain is not null)
+        else if (steps is not null)
         {
-            var lines = PlanStep.LinesOf(PlanPrinter.Describe(Plan, Describe, rowCounts));
-            yield return lines.ConvertAll(line => new[] { SqlValue.Text(line) });
+            yield return PlanStep.LinesOf(steps).ConvertAll(line => new[] { SqlValue.Text(line) });
         }
     }
+
+    private List<PlanStep> Explain(Dictionary<PlanNode, StepMeter>? meters) =>
+        _explanation!.Describe(Describe, node => meters?.GetValueOrDefault(node)?.Result);
 
     private IEnumerable<PlanDetail> Describe(ScanNode scan)
     {

@@ -25,6 +25,17 @@ internal sealed class RecentItems<TKey, TValue>(int generationSize)
         return isYoung || isOld;
     }
 
+    public void RemoveAll(Func<TValue, bool> matches)
+    {
+        foreach (var generation in (Dictionary<TKey, (TValue Value, int Weight)>[])[_young, _old])
+        {
+            foreach (var (key, _) in generation.Where(item => matches(item.Value.Value)))
+            {
+                generation.Remove(key);
+            }
+        }
+    }
+
     public void Set(TKey key, TValue value, int weight = 1)
     {
         if (_youngWeight >= generationSize)

@@ -20,8 +20,8 @@ internal sealed class SqlServices
     public SqlServices(GatewayServices core, RowServices rows, IGeoStore gateway, Func<IRequestLog?> log)
     {
         (Core, Rows, _gateway, _log) = (core, rows, gateway, log);
-        Scripts = new(core.Host);
-        Preparer = new(core, Scripts, rows.Catalog, rows.FixedReads);
+        (Scripts, Samples) = (new(core.Host), new(core));
+        Preparer = new(core, Scripts, Samples, rows.Catalog, rows.FixedReads);
         (_definitions, Discards, Streams) = (new(this), new(core), new(this));
         (Transactions, Blocks, TableLocks) = (new(this, core, rows, Preparer), new(this), new(core, rows.Catalog));
         _pids = new(core);
@@ -38,6 +38,8 @@ internal sealed class SqlServices
     public RowServices Rows { get; }
 
     public KeptScripts Scripts { get; }
+
+    public KeptSamples Samples { get; }
 
     public Preparer Preparer { get; }
 

@@ -17,8 +17,15 @@ function meter(share) {
 
 const mostRows = step => Math.max(step['Actual Rows'] ?? 0, ...step.Plans.map(mostRows));
 
+function planFigures(step) {
+  const work = 'Rows Read' in step && [
+    `${many(step['Rows Read'], 'row')} read`, many(step['Actual Round Trips'], 'round trip'),
+    'Actual Total Time' in step && `${step['Actual Total Time']} ms`].filter(Boolean).join(', ');
+  return [['Estimated', 'Plan Rows' in step && many(step['Plan Rows'], 'row')], ['Work', work]].filter(([, value]) => value);
+}
+
 function planStep(step, marks, rowsMax) {
-  const rows = step['Actual Rows'], details = Object.entries(step.Details);
+  const rows = step['Actual Rows'], details = [...Object.entries(step.Details), ...planFigures(step)];
   const places = step.Locality === 'global' ? ['global'] : (step.Regions ?? []).map(region => regionName(region, marks));
   return make('li', {},
     make('div', { className: 'step' },

@@ -84,6 +84,7 @@ internal static class NodeTraces
         RangeOperation.AwaitApplied => "await-applied",
         RangeOperation.Status => "status",
         RangeOperation.EstimateRows => "estimate-rows",
+        RangeOperation.SampleRows or RangeOperation.OutdateSamples => "sample-rows",
         RangeOperation.Digest => "digest",
         RangeOperation.WriteIntents => "lay",
         RangeOperation.TransactionalGet => "look",

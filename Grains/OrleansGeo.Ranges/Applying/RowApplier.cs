@@ -55,6 +55,7 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
             }
 
             replica.Data.BytesWritten += key.Length + value.Length + 24;
+            replica.Data.Changes++;
         }
 
         reader.ExpectEnd("a write command");
@@ -166,6 +167,7 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
             MvccValue.Encode(turn.Buffer, resolution.Id, intent.Value);
             turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
             replica.Data.BytesWritten += resolution.Key.Length + (intent.Value?.Length ?? 0) + 40;
+            replica.Data.Changes++;
             if (intent.Request.IsSome && !PlantedBug.Is(BugDropsCarried))
             {
                 PutRecord(RecordedRequests.StampOf(intent.Key, intent.Request, at, new RecordedOutcome.Made(at, [])), turn);

@@ -4,35 +4,41 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// Estimates the number of rows in a span. Storage knows only the approximate bytes of a span, which include old versions and deleted rows,
-/// and depend on compression. So a sample of limited size tells how many rows those bytes stand for. No value is decoded.
+/// Estimates the number of rows in a span, beside the node's thread. Storage knows only the approximate bytes of a span, which include old
+/// versions and deleted rows, and depend on compression. So it reads some parts, which tell how many rows those bytes stand for.
 /// </summary>
-internal static class RowEstimator
+/// <param name="storage">The store of the node.</param>
+/// <param name="runBeside">Runs a piece of work on another thread.</param>
+/// <param name="sample">Gets the rows that are read, or null.</param>
+internal sealed class RowEstimator(IStorageEngine storage, Func<Func<object>, Task> runBeside, RowSample? sample = null)
 {
-    // A sample holds the node's thread. But a much smaller one would be below the resolution of the estimates of storage.
-    private const int SampleVersionsMax = 4_096;
-    private const int SampleBytesMax = 1 << 20;
+    /// <summary>The work for a number of rows alone. A step to the next version is a unit of work.</summary>
+    public const int CountingWork = 4 * PieceWork;
 
-    // Each quarter of a span has its own sample, because parts differ: a queue begins with deleted rows.
-    private const int Halvings = 2;
-    private const int HalvedBytesMin = 64 << 10;
+    // A much smaller part would be below the resolution of the estimates of storage.
+    private const int PieceWork = 4_096;
+    private const int BytesPerWork = 256;
+    private const int EstimatedBytesMin = 64 << 10;
 
-    /// <summary>Returns the approximate number of keys whose newest version is a value. For a small span it is exact.</summary>
-    public static Task<long> EstimateAsync(IStorageEngine storage, KeySpan span) => EstimateAsync(storage, span, Halvings);
+    // Each part of a large span is read from its beginning, because parts differ: a queue begins with deleted rows.
+    private const int HalvingsMax = 4;
+
+    // After so many old versions of one row, a seek is cheaper than more steps.
+    private const int OldVersionsMax = 8;
 
     /// <summary>Returns the approximate bytes of a span. Storage cannot estimate a small one, so its pairs are added up.</summary>
     public static long EstimateBytes(IStorageEngine storage, KeySpan span)
     {
         var bounds = MvccKey.SpanBounds(span);
         var bytes = storage.EstimateBytes(bounds.Start, bounds.End);
-        if (bytes > HalvedBytesMin)
+        if (bytes > EstimatedBytesMin)
         {
             return bytes;
         }
 
         using var cursor = storage.OpenCursor(bounds.Start, bounds.End);
         var sum = 0L;
-        for (cursor.SeekAtOrAfter(bounds.Start); cursor.IsValid && sum < HalvedBytesMin; cursor.MoveNext())
+        for (cursor.SeekAtOrAfter(bounds.Start); cursor.IsValid && sum < EstimatedBytesMin; cursor.MoveNext())
         {
             sum += cursor.Key.Length + cursor.Value.Length;
         }
@@ -40,46 +46,93 @@ internal static class RowEstimator
         return sum;
     }
 
-    private static async Task<long> EstimateAsync(IStorageEngine storage, KeySpan span, int halvings)
+    /// <summary>Returns the approximate number of keys whose newest version is a value. It is exact if the work is enough.</summary>
+    public async Task<long> EstimateAsync(KeySpan span, int work)
     {
-        var bounds = MvccKey.SpanBounds(span);
-        var bytes = storage.EstimateBytes(bounds.Start, bounds.End);
-        if (halvings == 0 || bytes <= HalvedBytesMin || await MiddleKey.FindAsync(storage, span) is not { } middle)
-        {
-            return Sample(storage, bounds, bytes);
-        }
-
-        var rows = 0L;
-        foreach (var half in (KeySpan[])[span with { End = middle }, span with { Start = middle }])
-        {
-            await Task.Yield();
-            rows += await EstimateAsync(storage, half, halvings - 1);
-        }
-
-        return rows;
+        var first = await ReadAsync(span, PieceWork, sample: null);
+        var mayEnd = first.Scale * PieceWork <= work;
+        return await EstimateAsync(span, mayEnd ? 2 * work : work, mayEnd ? 0 : Math.Min(int.Log2(work / PieceWork), HalvingsMax));
     }
 
-    private static long Sample(IStorageEngine storage, StorageBounds bounds, long bytes)
+    private async Task<long> EstimateAsync(KeySpan span, int work, int halvings)
     {
-        using var cursor = storage.OpenCursor(bounds.Start, bounds.End);
-        var (rows, versions, sampled, row) = (0L, 0, 0L, new CodecWriter());
-        for (cursor.SeekAtOrAfter(bounds.Start); cursor.IsValid; cursor.MoveNext())
+        if (halvings > 0 && await MiddleKey.FindAsync(storage, span) is { } middle)
         {
-            if (++versions > SampleVersionsMax || sampled > SampleBytesMax)
-            {
-                var stored = storage.EstimateBytes(bounds.Start, cursor.Key);
-                return Math.Max(rows, (long)((double)rows * bytes / (stored > 0 ? stored : sampled)));
-            }
-
-            sampled += cursor.Key.Length + cursor.Value.Length;
-            if (!MvccKey.PrefixOf(cursor.Key).SequenceEqual(row.Written))
-            {
-                row.Clear();
-                row.WriteRaw(MvccKey.PrefixOf(cursor.Key));
-                rows += MvccValue.IsStoredTombstone(cursor.Value) ? 0 : 1;
-            }
+            return await EstimateAsync(span with { End = middle }, work / 2, halvings - 1)
+                + await EstimateAsync(span with { Start = middle }, work / 2, halvings - 1);
         }
 
-        return rows;
+        var (rows, scale) = await ReadAsync(span, work, sample);
+        return (long)(rows * scale);
+    }
+
+    // Returns the rows that were read, and how many times their bytes the span has.
+    private async Task<(long Rows, double Scale)> ReadAsync(KeySpan span, int work, RowSample? sample)
+    {
+        var (bounds, read) = (MvccKey.SpanBounds(span), new Progress(sample));
+        using var cursor = storage.OpenDetachedCursor(bounds.Start, bounds.End, isBulk: true);
+        for (read.Next = bounds.Start; read.Next is not null && work > 0; work -= PieceWork)
+        {
+            await runBeside(() => cursor.Use(read.Continue));
+        }
+
+        if (read.Next is not { } end)
+        {
+            return (read.Rows, 1);
+        }
+
+        var stored = storage.EstimateBytes(bounds.Start, end);
+        return (read.Rows, Math.Max(1, (double)storage.EstimateBytes(bounds.Start, bounds.End) / (stored > 0 ? stored : read.Bytes)));
+    }
+
+    private sealed class Progress(RowSample? sample)
+    {
+        private readonly CodecWriter _row = new();
+
+        /// <summary>The key at which it continues; null at the end.</summary>
+        public byte[]? Next { get; set; }
+
+        public long Rows { get; private set; }
+
+        public long Bytes { get; private set; }
+
+        public Progress Continue(IOrderedCursor cursor)
+        {
+            var (work, oldVersions) = (0, 0);
+            for (cursor.SeekAtOrAfter(Next); cursor.IsValid && work < PieceWork;)
+            {
+                var prefix = MvccKey.PrefixOf(cursor.Key);
+                var value = cursor.Value;
+                (Bytes, work) = (Bytes + prefix.Length + value.Length, work + 1 + (value.Length / BytesPerWork));
+                oldVersions = prefix.SequenceEqual(_row.Written) ? oldVersions + 1 : 0;
+                if (oldVersions == 0)
+                {
+                    Add(prefix, value);
+                }
+
+                if (oldVersions < OldVersionsMax)
+                {
+                    cursor.MoveNext();
+                }
+                else
+                {
+                    cursor.SeekAtOrAfter(MvccKey.VersionsOf(MvccKey.DecodeKey(prefix)).End);
+                }
+            }
+
+            Next = cursor.IsValid ? cursor.Key.ToArray() : null;
+            return this;
+        }
+
+        private void Add(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> newest)
+        {
+            _row.Clear();
+            _row.WriteRaw(prefix);
+            if (!MvccValue.IsStoredTombstone(newest))
+            {
+                Rows++;
+                sample?.Offer(prefix, newest);
+            }
+        }
     }
 }

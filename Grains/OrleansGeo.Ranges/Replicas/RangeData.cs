@@ -38,6 +38,9 @@ internal sealed class RangeData(RowStorage rows)
     /// <summary>The bytes that were written since that estimate.</summary>
     public long BytesWritten { get; set; }
 
+    /// <summary>The number of keys that were written since the start of the node. It tells when a sample of the rows is outdated.</summary>
+    public long Changes { get; set; }
+
     public bool IsTooOld(HlcTimestamp at) => at < Threshold && !PlantedBug.Is(BugReadsBelow);
 
     /// <summary>

@@ -113,31 +113,6 @@ internal sealed class ReadRequests(Node node, RangeReplica replica)
         }
     }
 
-    // An estimate takes no latch and ignores intents.
-    public void Estimate(Caller caller, RangeOperation.EstimateRows estimate)
-    {
-        if (replica.Requests.MustGoElsewhere(caller, estimate))
-        {
-            return;
-        }
-
-        if (replica.Descriptor!.Span.Intersect(estimate.Span) == estimate.Span)
-        {
-            _ = node.Supervisor.WatchAsync(replica, EstimateAsync(caller, estimate.Span));
-        }
-        else
-        {
-            node.Reply(caller, new RangeOutcome.Moved([replica.Descriptor]));
-        }
-    }
-
-    // If the node removes the replica meanwhile, it deletes the rows, and the estimate is too low.
-    private async Task EstimateAsync(Caller caller, KeySpan span)
-    {
-        var rows = await RowEstimator.EstimateAsync(node.Storage, span);
-        node.Reply(caller, replica.Stopped ? new RangeOutcome.NoReplica() : new RangeOutcome.RowsEstimated(rows));
-    }
-
     // It takes a latch only to wait for an intent.
     private void ReadOne(Caller caller, RangeOperation.Get get)
     {

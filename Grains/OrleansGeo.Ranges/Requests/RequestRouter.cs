@@ -91,7 +91,13 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
                 replica.AppliedWaiters.Await(caller, wait.Index, null);
                 break;
             case RangeOperation.EstimateRows estimate:
-                _reads.Estimate(caller, estimate);
+                new EstimateRequests(node, replica).Estimate(caller, estimate);
+                break;
+            case RangeOperation.SampleRows sample:
+                new EstimateRequests(node, replica).Sample(caller, sample);
+                break;
+            case RangeOperation.OutdateSamples:
+                new EstimateRequests(node, replica).OutdateSamples(caller);
                 break;
             case RangeOperation.Digest digest:
                 node.Reply(caller, DigestRead.Begin(replica, digest, node.Options.WorkLimits));

@@ -25,22 +25,22 @@ internal sealed class CompiledPlans(PlanNode plan, IReadOnlyDictionary<PlanNode,
     private int? _idleMax;
 
     /// <summary>Returns operators for one execution.</summary>
-    /// <param name="rowCounts">Receives the number of rows of each node that runs, if it is given.</param>
-    public CompiledPlan Take(Dictionary<PlanNode, long>? rowCounts)
+    /// <param name="meters">Receives a meter for each node, if it is given.</param>
+    public CompiledPlan Take(Dictionary<PlanNode, StepMeter>? meters)
     {
         lock (_lock)
         {
-            if (rowCounts is null && _idle.TryPop(out var idle))
+            if (meters is null && _idle.TryPop(out var idle))
             {
                 return idle;
             }
         }
 
         var run = new StatementRun(limits);
-        return new(new OperatorCompiler(run, plan, rowCounts) { Pushed = pushed }.Compile(plan, []), run);
+        return new(new OperatorCompiler(run, plan, meters) { Pushed = pushed }.Compile(plan, []), run);
     }
 
-    /// <summary>Takes back operators that count no rows, after an execution that has succeeded and ended.</summary>
+    /// <summary>Takes back operators without meters, after an execution that has succeeded and ended.</summary>
     public void Return(CompiledPlan compiled, EvaluationContext context)
     {
         var bytes = context.WorkBytes + (compiled.SetupBytes += context.SetupBytes);

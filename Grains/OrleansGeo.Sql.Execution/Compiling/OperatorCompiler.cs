@@ -10,14 +10,14 @@ internal sealed class OperatorCompiler
     private readonly StatementRun _run;
     private readonly Invariance _invariance;
     private readonly CalculationCompiler _calculations;
-    private readonly Dictionary<PlanNode, long>? _rowCounts;
+    private readonly Dictionary<PlanNode, StepMeter>? _meters;
     private readonly bool _hasSteps;
 
     /// <summary>Creates the compiler of a plan.</summary>
-    /// <param name="rowCounts">Receives the number of rows of each node that runs, if it is given.</param>
-    public OperatorCompiler(StatementRun run, PlanNode root, Dictionary<PlanNode, long>? rowCounts)
+    /// <param name="meters">Receives a meter for each node, if it is given.</param>
+    public OperatorCompiler(StatementRun run, PlanNode root, Dictionary<PlanNode, StepMeter>? meters)
     {
-        (_run, _invariance, _rowCounts) = (run, new(root), rowCounts);
+        (_run, _invariance, _meters) = (run, new(root), meters);
         _calculations = new(run, _invariance, this);
         _hasSteps = root.IsStepwise();
     }
@@ -33,7 +33,7 @@ internal sealed class OperatorCompiler
         PlanTraversal.CheckStack();
         var compiled = node switch
         {
-            _ when _rowCounts is null && FlatOperator.ScanOf(node) is { } scan => CompileFlat(node, scan, outer),
+            _ when _meters is null && FlatOperator.ScanOf(node) is { } scan => CompileFlat(node, scan, outer),
             ScanNode scan => CompileScan(scan, outer),
             SystemScanNode scan => new SystemScanOperator(scan, scan.Lookup is { } lookup ? Calculate([lookup.Value], [], outer) : null),
             ValuesNode values when values.Rows.All(row => row.All(value => value is Constant)) =>
@@ -53,12 +53,8 @@ internal sealed class OperatorCompiler
             LimitNode limit => CompileLimit(limit, outer),
             LockNode rows => new LockOperator(Compile(rows.Input, outer), rows, Calculate([rows.Row], rows.Columns, outer)),
             DistinctNode distinct => CompileDistinct(distinct, outer),
-            JoinNode join => CompileJoin(join, outer),
-            LookupJoinNode join => new LookupJoinOperator(
-                Compile(join.Left, outer),
-                CompileReads(join.Right, join.Left.Columns, outer),
-                CompileShape(join.Kind, join.Left, join.Right, join.Condition, outer),
-                join.KeepsOrder),
+            JoinNode join => CompileJoin(join, outer)(Compile(join.Left, outer)),
+            LookupJoinNode join => CompileLookupJoin(join, outer),
             ApplyNode apply => CompileApply(apply, outer),
             SetOperationNode set => CompileSetOperation(set, outer),
             WriteNode write => CompileWrite(write, Compile(write.Input, outer), outer),
@@ -75,8 +71,7 @@ internal sealed class OperatorCompiler
                 cache.Probes.IsEmpty ? null : _calculations.CompileKey(cache.Probes, new([], outer)))),
             _ => throw new InvalidOperationException($"{node.GetType().Name} has no operator."),
         };
-        compiled = _rowCounts is not { } counts ? compiled
-            : new CountingOperator(compiled, rows => counts[node] = counts.GetValueOrDefault(node) + rows);
+        compiled = MeterOf(node) is { } meter ? new MeteredOperator(compiled, meter) : compiled;
         compiled.IsStepwise = IsStepwise(node);
         return compiled;
     }
@@ -87,6 +82,8 @@ internal sealed class OperatorCompiler
     private static KeyComparer CompareRows(PlanNode node) => new(node.Columns.Select(column => column.Type));
 
     private static KeyComparer CompareKeys(IEnumerable<Expression> keys) => new(keys.Select(key => key.Type));
+
+    private StepMeter? MeterOf(PlanNode node) => _meters is null ? null : _meters.GetValueOrDefault(node) ?? (_meters[node] = new(_run));
 
     // A common table computes its rows when they are read.
     private bool IsStepwise(PlanNode node) => _hasSteps && (node.IsStepwise() || node.Descendants().Any(part => part is CteScanNode));
@@ -182,14 +179,17 @@ internal sealed class OperatorCompiler
         return slots;
     }
 
-    private AggregateOperator CompileAggregate(AggregateNode node, ImmutableArray<int> outer)
+    private Operator CompileAggregate(AggregateNode node, ImmutableArray<int> outer)
     {
         var input = CompileInput(node, outer);
         var filters = BuildFilters(input, node.Aggregates.Select(aggregate => aggregate.Filter));
         var keys = node.Keys.Select(key => key.Value).ToList();
         var slots = input.SlotsOf(keys);
         AggregateSlots[] aggregates = [.. node.Aggregates.Select((aggregate, index) => CompileAggregate(aggregate, input, filters[index]))];
-        return new(input.Build(), slots, CompareKeys(keys), aggregates);
+        var order = new RowOrder(input.SlotsOf(node.InputOrder));
+        return order.KeyCount == 0 ? Aggregate(input.Build()) : new StreamingAggregateOperator(input.Build(), order, Aggregate);
+
+        AggregateOperator Aggregate(Operator rows) => new(rows, slots, CompareKeys(keys), aggregates);
     }
 
     private static AggregateSlots CompileAggregate(AggregateColumn aggregate, SlottedInput input, int filter)
@@ -238,12 +238,29 @@ internal sealed class OperatorCompiler
             condition is null ? null : Calculate([condition], [.. leftColumns, .. rightColumns], outer));
     }
 
-    private HashJoinOperator CompileJoin(JoinNode join, ImmutableArray<int> outer) => new(
-        new(Compile(join.Left, outer), _calculations.CompileKey(join.Keys.Select(key => key.Left), new(join.Left.Columns, outer))),
-        new(Compile(join.Right, outer), _calculations.CompileKey(join.Keys.Select(key => key.Right), new(join.Right.Columns, outer))),
-        CompareKeys(join.Keys.Select(key => key.Left)),
+    // Returns the join for any operator with the columns of its left input.
+    private Func<Operator, Operator> CompileJoin(JoinNode join, ImmutableArray<int> outer)
+    {
+        var leftKeys = _calculations.CompileKey(join.Keys.Select(key => key.Left), new(join.Left.Columns, outer));
+        var right = new JoinInput(
+            Compile(join.Right, outer), _calculations.CompileKey(join.Keys.Select(key => key.Right), new(join.Right.Columns, outer)));
+        var shape = CompileShape(join.Kind, join.Left, join.Right, join.Condition, outer);
+        var isRightKeyed = join.Right is CacheNode { Keys.IsEmpty: false, Probes.IsEmpty: true };
+        var comparer = CompareKeys(join.Keys.Select(key => key.Left));
+        return left => new HashJoinOperator(new(left, leftKeys), right, comparer, shape, isRightKeyed);
+    }
+
+    // A hash join would read ahead in an input that has effects.
+    private LookupJoinOperator CompileLookupJoin(LookupJoinNode join, ImmutableArray<int> outer) => new(
+        Compile(join.Left, outer),
+        CompileReads(join.Right, join.Left.Columns, outer),
         CompileShape(join.Kind, join.Left, join.Right, join.Condition, outer),
-        isRightKeyed: join.Right is CacheNode { Keys.IsEmpty: false, Probes.IsEmpty: true });
+        join.KeepsOrder)
+    {
+        Meter = MeterOf(join.Right),
+        Fallback = join.Fallback is not var (afterRows, table, keys) || IsStepwise(join) ? null
+            : (afterRows, CompileJoin(new(join.Kind, join.Left, table, join.Condition) { Keys = keys }, outer)),
+    };
 
     private ApplyOperator CompileApply(ApplyNode apply, ImmutableArray<int> outer)
     {

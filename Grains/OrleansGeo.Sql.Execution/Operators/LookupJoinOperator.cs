@@ -6,40 +6,62 @@ namespace OrleansGeo.Sql.Execution;
 /// </param>
 internal sealed class LookupJoinOperator(Operator left, ReadBuilder reads, JoinShape shape, bool keepsOrder) : Operator
 {
+    /// <summary>The number of left rows after which the others go into a hash join, and the function that creates it; or null.</summary>
+    public (long AfterRows, Func<Operator, Operator> Create)? Fallback { get; init; }
+
+    /// <summary>Measures the reads of the table, or null.</summary>
+    public StepMeter? Meter { get; init; }
+
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
-        var output = new BatchBuilder();
-        await foreach (var rows in GatherAsync(left, frame, goal))
+        var lookups = Meter is null ? frame : frame with { Source = new MeteredSource(frame.Source, Meter) };
+        await using var gathered = GatherAsync(left, frame, goal).GetAsyncEnumerator();
+        for (var count = 0L; await gathered.MoveNextAsync(); count += gathered.Current.Count)
         {
-            using var memory = frame.Run.Memory.Reserve();
-            var (matched, held) = (new bool[rows.Count], new Batch?[rows.Count]);
-            await foreach (var (index, right) in MatchAsync(frame, rows, matched))
+            var rest = count >= Fallback?.AfterRows ? Fallback.Value.Create(new RemainingRows(gathered)) : null;
+            await foreach (var batch in rest?.RunAsync(frame, goal) ?? JoinAsync(lookups, gathered.Current))
             {
-                if (keepsOrder)
-                {
-                    memory.Add(right);
-                    (held[index] ??= []).Add(right);
-                }
-                else if (output.Add(shape.Combine(rows[index], right)))
+                yield return batch;
+            }
+
+            if (rest is not null)
+            {
+                yield break;
+            }
+        }
+    }
+
+    private async IAsyncEnumerable<Batch> JoinAsync(Frame frame, Batch rows)
+    {
+        using var memory = frame.Run.Memory.Reserve();
+        var output = new BatchBuilder();
+        var (matched, held) = (new bool[rows.Count], new Batch?[rows.Count]);
+        await foreach (var (index, right) in MatchAsync(frame, rows, matched))
+        {
+            if (keepsOrder)
+            {
+                memory.Add(right);
+                (held[index] ??= []).Add(right);
+            }
+            else if (output.Add(shape.Combine(rows[index], right)))
+            {
+                yield return output.Take();
+            }
+        }
+
+        for (var index = 0; index < rows.Count; index++)
+        {
+            foreach (var right in held[index] ?? Enumerable.Empty<SqlValue[]>())
+            {
+                if (output.Add(shape.Combine(rows[index], right)))
                 {
                     yield return output.Take();
                 }
             }
 
-            for (var index = 0; index < rows.Count; index++)
+            if (output.Add(shape.FinishLeft(rows[index], matched[index])) || (index == rows.Count - 1 && output.HasRows))
             {
-                foreach (var right in held[index] ?? Enumerable.Empty<SqlValue[]>())
-                {
-                    if (output.Add(shape.Combine(rows[index], right)))
-                    {
-                        yield return output.Take();
-                    }
-                }
-
-                if (output.Add(shape.FinishLeft(rows[index], matched[index])) || (index == rows.Count - 1 && output.HasRows))
-                {
-                    yield return output.Take();
-                }
+                yield return output.Take();
             }
         }
     }
@@ -79,6 +101,19 @@ internal sealed class LookupJoinOperator(Operator left, ReadBuilder reads, JoinS
                     }
                 }
             }
+        }
+    }
+
+    /// <summary>The current batch of an input, and all that follow.</summary>
+    private sealed class RemainingRows(IAsyncEnumerator<Batch> batches) : Operator
+    {
+        public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
+        {
+            do
+            {
+                yield return batches.Current;
+            }
+            while (await batches.MoveNextAsync());
         }
     }
 }

@@ -78,17 +78,3 @@ internal abstract class Operator
         }
     }
 }
-
-/// <summary>Counts rows for EXPLAIN ANALYZE. A partial group counts as one row.</summary>
-internal sealed class CountingOperator(Operator input, Action<int> count) : Operator
-{
-    public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
-    {
-        count(0);
-        await foreach (var batch in input.RunAsync(frame with { MergeGroup = frame.MergeGroup + (_ => count(1)) }, goal))
-        {
-            count(batch.Count);
-            yield return batch;
-        }
-    }
-}

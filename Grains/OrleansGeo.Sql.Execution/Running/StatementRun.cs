@@ -1,4 +1,5 @@
 using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Explaining;
 
 namespace OrleansGeo.Sql.Execution;
 
@@ -87,6 +88,8 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
     }
 
     public ValueTask<SqlValue> CallAsync(GatewayFunction function, SqlValue[] arguments) => _host.CallAsync(function, arguments);
+
+    public WorkReading ReadWork() => _host.ReadWork();
 
     public Task<SystemTable> LoadAsync(ILiveTable table) => _host.LoadAsync(table);
 

@@ -9,25 +9,23 @@ namespace OrleansGeo.Sql.Planning.Explaining;
 internal sealed class PlanPrinter
 {
     private readonly Func<ScanNode, IEnumerable<PlanDetail>> _describeScan;
-    private readonly IReadOnlyDictionary<PlanNode, long>? _rowCounts;
+    private readonly Func<PlanNode, StepFigures> _figures;
     private readonly ExpressionPrinter _text;
 
-    private PlanPrinter(
-        PlanNode root, Func<ScanNode, IEnumerable<PlanDetail>> describeScan, IReadOnlyDictionary<PlanNode, long>? rowCounts) =>
-        (_text, _describeScan, _rowCounts) = (new(root), describeScan, rowCounts);
+    private PlanPrinter(PlanNode root, Func<ScanNode, IEnumerable<PlanDetail>> describeScan, Func<PlanNode, StepFigures> figures) =>
+        (_text, _describeScan, _figures) = (new(root), describeScan, figures);
 
     /// <summary>Returns the first step of the plan, and then one for each of its subqueries.</summary>
-    /// <param name="rowCounts">The rows that each node has returned, for EXPLAIN ANALYZE.</param>
     public static List<PlanStep> Describe(
-        PlanNode root, Func<ScanNode, IEnumerable<PlanDetail>> describeScan, IReadOnlyDictionary<PlanNode, long>? rowCounts)
+        PlanNode root, Func<ScanNode, IEnumerable<PlanDetail>> describeScan, Func<PlanNode, StepFigures> figures)
     {
-        var printer = new PlanPrinter(root, describeScan, rowCounts);
+        var printer = new PlanPrinter(root, describeScan, figures);
         List<PlanStep> roots = [printer.StepOf(root)];
         for (var index = 0; index < printer._text.Subqueries.Count; index++)
         {
             var query = printer._text.Subqueries[index];
             var title = $"Subquery {index + 1}{(query.OuterColumns.IsEmpty ? "" : ", for batches of outer rows")}";
-            roots.Add(new(null, title, null, [], [printer.StepOf(query.Plan)]));
+            roots.Add(new(null, title, default, [], [printer.StepOf(query.Plan)]));
         }
 
         return roots;
@@ -46,9 +44,15 @@ internal sealed class PlanPrinter
         // A filter is a detail of the node whose rows it tests.
         var filter = node is FilterNode { Input: not (FilterNode or ProjectNode) } own ? own : null;
         var shown = filter?.Input ?? node;
-        return new(
-            shown, Title(shown), _rowCounts is not null && _rowCounts.TryGetValue(node, out var rows) ? rows : null,
-            [.. Details(shown), .. Optional("Filter", filter?.Condition)], [.. shown.Inputs.Select(StepOf)]);
+        ImmutableArray<PlanDetail> details = [.. Details(shown), .. Optional("Filter", filter?.Condition)];
+        ImmutableArray<PlanStep> inputs = [.. shown.Inputs.Select(StepOf)];
+        if (shown is LookupJoinNode { Fallback: { } fallback } && _figures(fallback.Right).Measured is not null)
+        {
+            details = details.Add(new("Became a hash join", $"after {fallback.AfterRows} rows"));
+            inputs = inputs.Add(StepOf(fallback.Right));
+        }
+
+        return new(shown, Title(shown), _figures(node), details, inputs);
     }
 
     private static string Title(PlanNode node) => node switch
@@ -96,6 +100,7 @@ internal sealed class PlanPrinter
             List("Values", project.Items.Where(item => item.Value is not ColumnRef).Select(item => _text.Print(item.Value))),
         AggregateNode aggregate => [
             .. List("Group by", aggregate.Keys.Select(key => _text.Print(key.Value))),
+            .. List("Already sorted by", aggregate.InputOrder.Select(_text.Print)),
             .. List("Functions", aggregate.Aggregates.Select(_text.Print))],
         WindowNode window => [
             .. List("Partition by", window.Partition.Select(_text.Print)),

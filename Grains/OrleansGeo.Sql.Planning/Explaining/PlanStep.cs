@@ -11,11 +11,11 @@ internal readonly record struct PlanDetail(string? Label, string Value)
 /// <summary>A node of a plan as EXPLAIN shows it.</summary>
 /// <param name="Node">The node; null for the heading of a subquery.</param>
 /// <param name="Title">Its name, for people.</param>
-/// <param name="Rows">The rows that it has returned; null if it was not executed.</param>
+/// <param name="Figures">Its estimated and its measured work.</param>
 /// <param name="Details">Its conditions, keys and places.</param>
 /// <param name="Inputs">The steps whose rows it takes.</param>
 internal sealed record PlanStep(
-    PlanNode? Node, string Title, long? Rows, ImmutableArray<PlanDetail> Details, ImmutableArray<PlanStep> Inputs)
+    PlanNode? Node, string Title, StepFigures Figures, ImmutableArray<PlanDetail> Details, ImmutableArray<PlanStep> Inputs)
 {
     /// <summary>Bounds the indentation, which would otherwise grow with the square of a plan's depth.</summary>
     private const int IndentMax = 200;
@@ -35,7 +35,7 @@ internal sealed record PlanStep(
     private void Write(List<string> lines, int indent, string arrow)
     {
         PlanTraversal.CheckStack();
-        lines.Add($"{new string(' ', indent)}{arrow}{Title}{(Rows is null ? "" : $" (rows: {Rows})")}");
+        lines.Add($"{new string(' ', indent)}{arrow}{Title}{Figures}");
         indent = Math.Min(indent + arrow.Length + 2, IndentMax);
         lines.AddRange(Details.Select(detail => $"{new string(' ', indent)}{detail}"));
         foreach (var input in Inputs)

@@ -2,38 +2,91 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Planning.Optimizing;
 
-/// <summary>A guess at the number of rows, from the fewest to the most.</summary>
-internal enum Reach
+/// <summary>Chooses the way to the rows of one table: its primary key, an index, or for an OR several of these.</summary>
+internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<Expression> conjuncts)
 {
-    One,
+    /// <summary>Each branch is a read of its own, and tests all earlier branches.</summary>
+    private const int BranchesMax = 8;
 
-    /// <summary>The rows of some keys, or a list in the statement.</summary>
-    Few,
-    Range,
+    private readonly AccessPaths _paths = new(scan, conjuncts);
 
-    /// <summary>The rows of a full scan that equal a value.</summary>
-    Matched,
-    Filtered,
-    All,
-}
-
-/// <summary>
-/// Chooses between the primary key and the indexes: a full unique match, else the longest prefix of equalities and a range, else an index
-/// in the requested order. It prefers the primary key in a tie.
-/// </summary>
-internal static class AccessChoice
-{
-    public static (AccessPath Path, Reach Reach, int Sorted) Choose(
-        ScanNode scan, List<Expression> conjuncts, ImmutableArray<SortKey> order)
+    public Planned Plan(Goal goal)
     {
-        var paths = new AccessPaths(scan, conjuncts);
-        var best = paths.Find(order).MaxBy(access =>
-            (access.IsOneRow, access.IsUniqueMatch, access.Path.Prefix.Length, !access.Path.Bounds.IsEmpty, access.Sorted))!;
-        var reach = best.IsOneRow ? Reach.One
-            : best.Path.Prefix.Any(condition => condition.Form != KeyForm.Null) ? Reach.Few
-            : !best.Path.IsFullScan ? Reach.Range
-            : paths.Conditions.Any(item => item.Comparison == KeyComparison.Equal && item.Form != KeyForm.Null) ? Reach.Matched
-            : conjuncts.Count > 0 ? Reach.Filtered : Reach.All;
-        return (best.Path, reach, best.Sorted);
+        var candidates = Candidates(goal.Order);
+        if (candidates[0].IsUniqueMatch)
+        {
+            return PlanWith(candidates[0], goal);
+        }
+
+        var unions = planner.IsHurried ? [] : conjuncts.OfType<Or>().Select(PlanUnion).OfType<Planned>().Take(2).ToList();
+
+        // Without a sample, a guess must not decide for a full scan.
+        if (candidates.Count + unions.Count > 1 && !planner.Estimates.Of(scan.Table).HasSample
+            && (unions.Count > 0 || !candidates[0].Path.IsFullScan))
+        {
+            candidates.RemoveAll(static access => access.Path.IsFullScan);
+        }
+
+        return planner.Cheapest(goal, [.. candidates.Select(access => PlanWith(access, goal)), .. unions]);
     }
+
+    /// <summary>Returns the cheapest way whose spans depend on the row of another input, or null.</summary>
+    /// <param name="left">The columns of that input.</param>
+    /// <param name="isOneRow">Whether it has at most one row. Then it may also give bounds, because no range is read twice.</param>
+    public Access? FindLookup(HashSet<int> left, bool isOneRow)
+    {
+        var lookups = Candidates([]).FindAll(access => access.Path.Prefix.Concat(isOneRow ? access.Path.Bounds : [])
+            .Any(condition => condition.Values.Any(value => value.Reads(left))));
+        if (lookups is [] or [_] or [{ IsUniqueMatch: true }, ..])
+        {
+            return lookups.FirstOrDefault();
+        }
+
+        return lookups.Select(access => (Access: access, Cost: planner.Costs.OfLookup(scan with { Access = access.Path }, conjuncts)))
+            .Aggregate(static (best, next) => 1.2 * next.Cost.Work < best.Cost.Work ? next : best).Access;
+    }
+
+    // The order of the list decides between ways of about the same cost: the more a way fixes, the better it will age.
+    private List<Access> Candidates(ImmutableArray<SortKey> order) =>
+    [
+        .. _paths.Find(order).Where(static access => access.Path.Index is null || !access.Path.IsFullScan || access.Sorted > 0)
+            .OrderByDescending(static access =>
+                (access.IsOneRow, access.IsUniqueMatch, access.Path.Prefix.Length, !access.Path.Bounds.IsEmpty, access.Sorted)),
+    ];
+
+    private Planned PlanWith(Access access, Goal goal)
+    {
+        var endsEarly = goal.EndsEarly(access.Sorted) && conjuncts.TrueForAll(item => item is Not { Operand: IsNull });
+        return new(Conjuncts.Attach(scan with { Access = access.Path with { EndsEarly = endsEarly } }, conjuncts), access.Sorted);
+    }
+
+    // Each branch leaves out the rows of the earlier ones, so no row comes twice, and nothing is held in memory.
+    private Planned? PlanUnion(Or or)
+    {
+        if (or.Operands.Length > BranchesMax || !or.IsMovable() || !or.IsRepeatable()
+            || !or.Operands.All(branch => new AccessPaths(scan, Conjuncts.Of(branch)).Find([]).Any(static one => !one.Path.IsFullScan)))
+        {
+            return null;
+        }
+
+        // Values of one column are spans of one index.
+        if (_paths.Find([]).Any(access => access.Path.Prefix.Any(condition => or.Operands.All(branch =>
+            new AccessPaths(scan, [branch]).Conditions is [var only] && only.Column == condition.Column))))
+        {
+            return null;
+        }
+
+        var isShared = conjuncts.Where(item => !ReferenceEquals(item, or)).ToLookup(item => item.IsMovable() && item.IsRepeatable());
+        var branches = or.Operands.Select((branch, index) =>
+        {
+            var excluded = or.Operands[..index].Select(static earlier => new IsDistinct(earlier, Constant.True));
+            var choice = new AccessChoice(planner, scan, [.. Conjuncts.Of(branch), .. excluded, .. isShared[true]]);
+            return choice.PlanWithSpans();
+        });
+        var union = branches.Aggregate((left, right) => new SetOperationNode(SetOperator.Union, All: true, scan.Output, left, right));
+        return new(Conjuncts.Attach(union, [.. isShared[false]]));
+    }
+
+    private PlanNode PlanWithSpans() => planner.Cheapest(
+        Goal.None, [.. Candidates([]).Where(static one => !one.Path.IsFullScan).Select(access => PlanWith(access, Goal.None))]).Node;
 }

@@ -15,6 +15,14 @@ internal static class Conjuncts
     public static Expression? Combine(IEnumerable<Expression> conjuncts) =>
         conjuncts.ToList() is { Count: > 0 } list ? And.Of(list) : null;
 
+    /// <summary>Returns the scan and the conjuncts of a table with at most a filter.</summary>
+    public static (ScanNode Scan, List<Expression> Conjuncts)? AsTable(this PlanNode node) => node switch
+    {
+        ScanNode scan => (scan, []),
+        FilterNode { Input: ScanNode scan } filter => (scan, Of(filter.Condition)),
+        _ => null,
+    };
+
     /// <summary>Returns the node with a filter. An existing filter is extended, and keeps testing its own conjuncts first.</summary>
     public static PlanNode Attach(PlanNode node, IReadOnlyCollection<Expression> conjuncts)
     {

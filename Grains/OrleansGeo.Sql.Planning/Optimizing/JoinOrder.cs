@@ -1,186 +1,209 @@
+using System.Numerics;
+using OrleansGeo.Sql.Planning.Estimating;
 using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Planning.Optimizing;
 
-/// <summary>Orders adjacent inner joins. It begins at the most restricted table, and then prefers tables that it can look up.</summary>
+/// <summary>
+/// Orders adjacent inner joins. It extends the cheapest ways to join some inputs by one more input, until all are joined. With few inputs
+/// it misses no order in which each join adds one input.
+/// </summary>
 internal sealed class JoinOrder
 {
-    /// <summary>With more inputs than this, only so many compete for each place.</summary>
-    private const int CandidatesMax = 8;
+    /// <summary>The number of ways that are extended in each round, times the square of the number of inputs.</summary>
+    private const int SearchSize = 2_000;
 
-    private readonly List<PlanNode> _inputs = [];
-    private readonly List<Expression> _conjuncts = [];
+    /// <summary>Only so many inputs compete for each place.</summary>
+    private const int CandidatesMax = 12;
+
+    private readonly PhysicalPlanner _planner;
+    private readonly JoinNode _join;
+    private readonly List<Input> _inputs = [];
+    private readonly List<Link> _links = [];
 
     /// <summary>The conjuncts that can fail, inner ones first. They stand above all joins.</summary>
     private readonly List<Expression> _last = [];
 
-    private readonly Dictionary<Expression, int[]> _columnsOf = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<int, Input> _inputOfColumn = [];
+    private readonly Dictionary<(BigInteger Input, BigInteger Neighbors, bool IsOneRow), JoinStep> _steps = [];
 
-    public static Planned Plan(JoinNode join, Goal goal)
+    public JoinOrder(PhysicalPlanner planner, JoinNode join)
     {
-        join = ReverseSemiJoin(join) ?? join;
-        if (join.Kind != JoinKind.Inner)
+        (_planner, _join) = (planner, join);
+        var conjuncts = new List<Expression>();
+        Collect(join, conjuncts);
+        foreach (var conjunct in conjuncts)
         {
-            var start = JoinStart.Plan(join.Left, join.Kind == JoinKind.Full ? Goal.None : goal);
-            return JoinMethod.Plan(join.Kind, start, join.Right, Conjuncts.Of(join.Condition));
-        }
+            var inputs = conjunct.FindColumns().Select(column => _inputOfColumn.GetValueOrDefault(column.Column)).OfType<Input>()
+                .DistinctBy(static input => input.Bit).ToList();
+            if (inputs.Count < 2)
+            {
+                _last.Insert(0, conjunct);
+                continue;
+            }
 
-        var order = new JoinOrder();
-        order.Collect(join);
-        return order.Build(goal);
+            _links.Add(new(conjunct, inputs.Aggregate(BigInteger.Zero, static (all, input) => all | input.Bit)));
+            inputs.ForEach(input => input.Links.Add(_links[^1]));
+        }
     }
 
-    /// <summary>Makes <c>x IN (few rows)</c> an inner join with the distinct values, so that the join can begin there.</summary>
-    private static JoinNode? ReverseSemiJoin(JoinNode join)
+    public Planned Plan(Goal goal)
     {
-        if (join.Kind != JoinKind.Semi)
-        {
-            return null;
-        }
-
-        var (left, right, conjuncts) = (new Candidate(join.Left), new Candidate(join.Right), Conjuncts.Of(join.Condition));
-        if (!(right.Reach.IsRestricted() && right.Reach < left.Reach) && !Narrows(right, left, conjuncts, conjuncts, left.Columns))
-        {
-            return null;
-        }
-
-        var keys = Conjuncts.FindKeys(conjuncts, join.Left.ColumnIds().Contains, join.Right.ColumnIds().Contains);
-        return keys.IsEmpty || keys.Length < conjuncts.Count || conjuncts.Exists(item => item is Prefilter || !item.IsMovable()) ? null
-            : new(JoinKind.Inner, join.Left, new DistinctNode(join.Right, [.. keys.Select(key => key.Right)]), join.Condition);
+        // Look-ups keep the order of the first input, and a limit ends them early.
+        var share = Math.Min(1, goal.Rows / _planner.Estimates.RowsOf(_join));
+        var lookups = goal == Goal.None || _planner.IsHurried ? null
+            : Search([.. _inputs.Select(input => Begin(input, goal, share)).OfType<Way>()], onlyLookups: true);
+        var any = Search([.. _inputs.Select(input => Begin(input, Goal.None, share: 1)!)], onlyLookups: false);
+        return _planner.Cheapest(goal, lookups is null ? null : Build(lookups), Build(any!));
     }
 
-    /// <summary>
-    /// Tells if a small input, which must be read in any case, completes the key of a table that has only the first columns of it. Without
-    /// that input, such a prefix may select many rows, such as all orders of a warehouse.
-    /// </summary>
-    /// <param name="input">The input.</param>
-    /// <param name="table">The table.</param>
-    /// <param name="between">The conjuncts that connect the two.</param>
-    /// <param name="all">The conjuncts that connect the input with any other.</param>
-    /// <param name="others">The columns of all other inputs.</param>
-    private static bool Narrows(Candidate input, Candidate table, List<Expression> between, List<Expression> all, HashSet<int> others) =>
-        table.Reach == Reach.Few
-        && (input.Reach == Reach.Few || !input.Node.Descendants(entersSubqueries: false).OfType<ScanNode>().Any())
-        && JoinMethod.FindLookup(table.Node, between, input.Columns) is not null && JoinMethod.FindLookup(input.Node, all, others) is null;
-
-    private void Collect(PlanNode node)
+    private void Collect(PlanNode node, List<Expression> conjuncts)
     {
         PlanTraversal.CheckStack();
         if (node is JoinNode { Kind: JoinKind.Inner } join)
         {
-            Collect(join.Left);
-            Collect(join.Right);
-            _conjuncts.AddRange(Conjuncts.Of(join.Condition));
+            Collect(join.Left, conjuncts);
+            Collect(join.Right, conjuncts);
+            conjuncts.AddRange(Conjuncts.Of(join.Condition));
         }
         else if (node is FilterNode { Input: JoinNode { Kind: JoinKind.Inner }, Condition.IsVolatile: false } filter)
         {
-            Collect(filter.Input);
+            Collect(filter.Input, conjuncts);
             _last.AddRange(Conjuncts.Of(filter.Condition));
         }
         else
         {
-            _inputs.Add(node);
+            _inputs.Add(new(node, BigInteger.One << _inputs.Count, node.ColumnIds(), JoinStep.HasOneRow(node)));
+            foreach (var column in node.Columns)
+            {
+                _inputOfColumn[column.Id] = _inputs[^1];
+            }
         }
     }
 
-    private Planned Build(Goal goal)
+    // Returns null if the input cannot give the order of the goal.
+    private Way? Begin(Input input, Goal goal, double share)
     {
-        var remaining = _inputs.ConvertAll(input => new Candidate(input));
-        var all = remaining.SelectMany(input => input.Columns).ToHashSet();
-        foreach (var conjunct in _conjuncts)
+        var (own, rows) = (goal.For(input.Columns), share * _planner.Estimates.RowsOf(input.Node));
+        if (own.Order.IsEmpty != goal.Order.IsEmpty)
         {
-            _columnsOf[conjunct] = [.. conjunct.FindColumns().Select(column => column.Column).Where(all.Contains).Distinct()];
+            return null;
         }
 
-        var first = remaining.MinBy(input => input.Reach)!;
-        first = remaining.Take(CandidatesMax).FirstOrDefault(input => input != first && Narrows(
-            input, first, FindReady(first, input.Columns), _conjuncts.FindAll(item => item.Reads(input.Columns)),
-            [.. all.Except(input.Columns)])) ?? first;
-        if (first.Reach > Reach.Few && goal is { IsLimited: true, Order.IsEmpty: false })
+        own = own with { Rows = goal.IsLimited ? rows : own.Rows };
+        var first = _planner.Plan(input.Node, own);
+        return goal.Order.IsEmpty || first.Sorted > 0
+            ? new(input.Bit, rows, _planner.Costs.Of(first.Node, own.Rows), input.IsOneRow) { First = first }
+            : null;
+    }
+
+    private Way? Search(List<Way> ways, bool onlyLookups)
+    {
+        var width = _planner.IsHurried ? 1 : Math.Max(1, SearchSize / (_inputs.Count * _inputs.Count));
+        for (var joined = 1; joined < _inputs.Count; joined++)
         {
-            first = remaining.Find(input => GivesOrder(input.Node, goal)) ?? first;
+            // The rows of a way are the least that it will cost later.
+            var extended = ways.OrderBy(static way => way.Cost.Total + (4 * PlanCosts.OutputWork(way.Rows))).Take(width)
+                .SelectMany(way => Competitors(way).Select(input => Extend(way, input, onlyLookups))).OfType<Way>();
+            ways = [.. extended.GroupBy(static way => way.Joined).Select(static same => same.MinBy(static way => way.Cost.Total)!)];
         }
 
-        var (start, joined) = (JoinStart.Plan(first.Node, goal), new HashSet<int>(first.Columns));
-        remaining.Remove(first);
-        while (remaining.Count > 0)
+        return ways.FirstOrDefault();
+    }
+
+    // Any other input than a connected one makes a cross product, which is harmless only with one row.
+    private IEnumerable<Input> Competitors(Way way)
+    {
+        var remaining = _inputs.FindAll(input => (way.Joined & input.Bit).IsZero);
+        var connected = remaining.FindAll(input => way.IsOneRow || input.IsOneRow || FindReady(way.Joined, input).Any());
+        return (connected.Count > 0 ? connected : remaining)
+            .OrderBy(input => (!FindReady(way.Joined, input).Any(), _planner.Estimates.RowsOf(input.Node))).Take(CandidatesMax);
+    }
+
+    private static IEnumerable<Link> FindReady(BigInteger joined, Input input) =>
+        input.Links.Where(link => (link.Inputs & ~joined) == input.Bit);
+
+    private Way? Extend(Way way, Input input, bool onlyLookups)
+    {
+        var ready = FindReady(way.Joined, input).ToList();
+        var conjuncts = ready.ConvertAll(static item => item.Condition);
+        var neighbors = ready.Aggregate(BigInteger.Zero, static (all, item) => all | item.Inputs) & way.Joined;
+        if (!_steps.TryGetValue((input.Bit, neighbors, way.IsOneRow), out var step))
         {
-            var next = remaining.Count == 1 ? remaining[0] : Competitors(remaining, joined).MinBy(input => Rank(input, joined, start))!;
-            remaining.Remove(next);
-            if (!start.IsOneRow && next.Reach != Reach.One && FindReady(next, joined).Count == 0)
+            var left = _inputs.Where(one => !(one.Bit & neighbors).IsZero).SelectMany(static one => one.Columns).ToHashSet();
+            _steps[(input.Bit, neighbors, way.IsOneRow)] = step = new(_planner, JoinKind.Inner, left, way.IsOneRow, input.Node, conjuncts);
+        }
+
+        if (onlyLookups && !step.HasLookup)
+        {
+            return null;
+        }
+
+        var looksUp = onlyLookups || step.MustLookUp
+            || (step.HasLookup && !step.CostOfHashJoin(way.Rows).IsClearlyBelow(step.CostOfLookups(way.Rows)));
+        var rows = Math.Max(Math.Min(1, way.Rows), _planner.Estimates.PairsOf(
+            way.Rows, id => _inputOfColumn.TryGetValue(id, out var owner) && !(owner.Bit & way.Joined).IsZero,
+            _planner.Estimates.RowsOf(input.Node), input.Columns.Contains, conjuncts));
+        var cost = way.Cost + (looksUp ? step.CostOfLookups(way.Rows) : step.CostOfHashJoin(way.Rows)) + PlanCosts.OutputWork(rows);
+        return way with
+        {
+            Joined = way.Joined | input.Bit,
+            Rows = rows,
+            Cost = cost,
+            IsOneRow = way.IsOneRow && input.IsOneRow,
+            Steps = way.Steps.Add((input, step, looksUp)),
+        };
+    }
+
+    private Planned Build(Way way)
+    {
+        var plan = way.First;
+        var joined = way.Steps.Aggregate(way.Joined, static (all, one) => all ^ one.Input.Bit);
+        foreach (var (index, (input, step, looksUp)) in way.Steps.Index())
+        {
+            if (!input.IsOneRow && !FindReady(joined, input).Any() && PlanApart(plan, joined, way.Steps.Length - index) is { } product)
             {
-                next = JoinConnected(next, remaining);
+                plan = product;
+                break;
             }
 
-            var conjuncts = FindReady(next, joined);
-            start = start with
-            {
-                Planned = JoinMethod.Plan(JoinKind.Inner, start, next.Node, conjuncts),
-                IsOneRow = start.IsOneRow && next.Reach == Reach.One,
-            };
-            Remove(conjuncts);
-            joined.UnionWith(next.Columns);
+            (plan, joined) = (looksUp ? step.LookUp(plan) : step.Hash(plan), joined | input.Bit);
         }
 
-        return start.Planned with { Node = Conjuncts.Attach(start.Planned.Node, _last) };
-    }
-
-    private static bool GivesOrder(PlanNode node, Goal goal) =>
-        goal.Order[0].Value is ColumnRef column && node.Descendants(entersSubqueries: false).Any(table =>
-            table.AsTable() is var (scan, conjuncts) && scan.ColumnIds().Contains(column.Column)
-            && AccessChoice.Choose(scan, conjuncts, goal.Order[..1]).Sorted > 0);
-
-    /// <summary>Prefers the inputs that a conjunct connects with the joined ones, because any other makes a cross product.</summary>
-    private List<Candidate> Competitors(List<Candidate> remaining, HashSet<int> joined)
-    {
-        if (remaining.Count <= CandidatesMax)
-        {
-            return remaining;
-        }
-
-        var connected = _conjuncts.Select(item => _columnsOf[item]).Where(ids => Array.Exists(ids, joined.Contains))
-            .SelectMany(ids => ids).ToHashSet();
-        return [.. remaining.OrderBy(input => !connected.Overlaps(input.Columns)).Take(CandidatesMax)];
+        return plan with { Node = Conjuncts.Attach(plan.Node, _last) };
     }
 
     /// <summary>
-    /// Joins an input with the remaining ones that conjuncts connect to it, and removes them. After a cross product with the input alone,
-    /// these joins would be repeated for each row of the other side.
+    /// Joins the remaining inputs with each other first, if no conjunct connects them with the joined ones. After a cross product with one
+    /// of them, these joins would be repeated for each row of the other side.
     /// </summary>
-    private Candidate JoinConnected(Candidate input, List<Candidate> remaining)
+    private Planned? PlanApart(Planned left, BigInteger joined, int remaining)
     {
-        while (remaining.Find(other => FindReady(other, input.Columns).Count > 0) is { } connected)
+        var open = _links.FindAll(link => !(link.Inputs & ~joined).IsZero);
+        if (remaining < 2 || open.Count == 0 || open.Exists(link => !(link.Inputs & joined).IsZero))
         {
-            var conjuncts = FindReady(connected, input.Columns);
-            input = new(new JoinNode(JoinKind.Inner, input.Node, connected.Node, Conjuncts.Combine(conjuncts)));
-            Remove(conjuncts);
-            remaining.Remove(connected);
+            return null;
         }
 
-        return input;
+        var rest = (JoinNode)_inputs.Where(input => (input.Bit & joined).IsZero).Select(static input => input.Node)
+            .Aggregate(static (all, next) => new JoinNode(JoinKind.Inner, all, next, null));
+        var right = _planner.Plan(rest with { Condition = And.Of(open.Select(static item => item.Condition)) }, Goal.None);
+        return new(new JoinNode(JoinKind.Inner, left.Node, right.Node, null));
     }
 
-    private void Remove(List<Expression> conjuncts) =>
-        _conjuncts.RemoveAll(new HashSet<Expression>(conjuncts, ReferenceEqualityComparer.Instance).Contains);
-
-    private List<Expression> FindReady(Candidate input, HashSet<int> joined) =>
-        _conjuncts.FindAll(item => Array.TrueForAll(_columnsOf[item], id => joined.Contains(id) || input.Columns.Contains(id)));
-
-    private (int Method, Reach Lookup, Reach Own) Rank(Candidate input, HashSet<int> joined, JoinStart start)
+    private sealed record Input(PlanNode Node, BigInteger Bit, HashSet<int> Columns, bool IsOneRow)
     {
-        var conjuncts = FindReady(input, joined);
-        return start.IsRestricted && JoinMethod.FindLookup(input.Node, conjuncts, joined, start) is { } lookup
-            ? (1, lookup, input.Reach)
-            : (input.Reach == Reach.One ? 0
-                : !Conjuncts.FindKeys(conjuncts, joined.Contains, input.Columns.Contains).IsEmpty ? 2
-                : conjuncts.Count > 0 ? 3 : 4, input.Reach, input.Reach);
+        public List<Link> Links { get; } = [];
     }
 
-    private sealed record Candidate(PlanNode Node, HashSet<int> Columns, Reach Reach)
+    /// <summary>A conjunct that connects several inputs.</summary>
+    private sealed record Link(Expression Condition, BigInteger Inputs);
+
+    /// <summary>A way to join some inputs.</summary>
+    private sealed record Way(BigInteger Joined, double Rows, Cost Cost, bool IsOneRow)
     {
-        public Candidate(PlanNode node)
-            : this(node, node.ColumnIds(), RowEstimate.Of(node))
-        {
-        }
+        public required Planned First { get; init; }
+
+        public ImmutableArray<(Input Input, JoinStep Step, bool LooksUp)> Steps { get; init; } = [];
     }
 }

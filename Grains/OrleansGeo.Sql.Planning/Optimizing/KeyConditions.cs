@@ -93,7 +93,7 @@ internal sealed class KeyConditions(ScanNode scan)
             cases, column.Type.Collation, operand.Type.Collation, comparison != KeyComparison.Equal && form != KeyForm.Pattern);
         return PositionOf(column) is { } position && column.Type.Kind is not (TypeKind.Jsonb or TypeKind.Json or TypeKind.Array)
             && !values.Any(item => item.IsVolatile || item.Reads(_own) || item.Contains(node => node is Subquery { Test: not null }))
-            ? [.. cases.Select(textCase => new KeyCondition(new(position, textCase), comparison, form, values))] : [];
+            ? [.. cases.Select(textCase => new KeyCondition(new(position, textCase), operand, comparison, form, values))] : [];
     }
 
     /// <summary>Joins equalities to a list, and <c>a &lt; x OR a = x AND …</c> to a bound.</summary>
@@ -115,7 +115,7 @@ internal sealed class KeyConditions(ScanNode scan)
             if ((!isBelow && !isAbove) || (isBelow != isAbove && values.Length == 1))
             {
                 var comparison = isBelow ? KeyComparison.LessOrEqual : isAbove ? KeyComparison.GreaterOrEqual : KeyComparison.Equal;
-                common.Add(new(column, comparison, KeyForm.Values, values));
+                common.Add(new(column, found[0]!.Operand, comparison, KeyForm.Values, values));
             }
         }
 

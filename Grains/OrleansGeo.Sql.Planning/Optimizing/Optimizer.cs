@@ -1,10 +1,11 @@
+using OrleansGeo.Sql.Planning.Estimating;
 using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Planning.Optimizing;
 
 /// <summary>
-/// Rewrites a bound query by rules. It uses no statistics, so a plan does not change with the data. A rule may reorder or add the
-/// columns of a join, because a projection stands between each join and a node that takes columns by position.
+/// Rewrites a bound query by rules that never make it slower, and then chooses a plan by costs. A rule may reorder or add the columns of
+/// a join, because a projection stands between each join and a node that takes columns by position.
 /// </summary>
 internal static class Optimizer
 {
@@ -16,7 +17,7 @@ internal static class Optimizer
         query.Root,
         [.. query.Columns.Select((column, index) => new Projection(column with { Id = query.ColumnCount + index }, column.Reference))]);
 
-    public static PlanNode Optimize(BoundQuery query, TimeSettings times)
+    public static PlanNode Optimize(BoundQuery query, TimeSettings times, IPlanFacts facts, KnownValues values)
     {
         var plan = CteInlining.Apply(AddResultProjection(query));
         if (Measure(plan, depth: 1).Work > WorkMax)
@@ -26,9 +27,10 @@ internal static class Optimizer
 
         plan = new ConstantFolding(times).Apply(plan);
         plan = RewriteBottomUp(plan, node => LateProjection.Apply(SemiJoins.Apply(JoinForms.Apply(CompositeTypeJoins.Apply(node)))));
+        plan = RewriteBottomUp(plan, OrFactors.Apply);
         plan = RewriteBottomUp(plan, FilterPushdown.Apply);
         plan = new ColumnPruning().Apply(plan);
-        return PhysicalPlanner.PlanStatement(plan);
+        return new PhysicalPlanner(plan, facts, values).PlanStatement();
     }
 
     private static PlanNode RewriteBottomUp(PlanNode node, Func<PlanNode, PlanNode> rule) =>

@@ -64,11 +64,12 @@ internal sealed class Pushdown
     {
         // Parents come first, so a scan gets the work of the highest node that fits.
         var found = new Dictionary<PlanNode, PushedWork>(ReferenceEqualityComparer.Instance);
-        foreach (var node in plan.Descendants())
+        foreach (var node in plan.Descendants().SelectMany(WithFallback))
         {
             var (table, work) = node switch
             {
-                AggregateNode aggregate when Below(aggregate.Input) is { } rows => (rows, rows.Aggregate(aggregate)),
+                AggregateNode { InputOrder.IsEmpty: true } aggregate when Below(aggregate.Input) is { } rows =>
+                    (rows, rows.Aggregate(aggregate)),
                 LimitNode { Count: not null } limit when Unprojected(limit.Input) is SortNode sort && Below(sort.Input) is { } rows =>
                     (rows, rows.Top(limit, sort)),
                 LimitNode { Count: not null } limit when Below(limit.Input) is { _filtered.HasWholeFilter: true } rows =>
@@ -93,6 +94,9 @@ internal sealed class Pushdown
                 : null;
         }
     }
+
+    private static IEnumerable<PlanNode> WithFallback(PlanNode node) =>
+        node is LookupJoinNode { Fallback.Right: var table } ? table.Descendants().Prepend(node) : [node];
 
     private static PlanNode Unprojected(PlanNode node) => node is ProjectNode project ? project.Input : node;
 

@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Estimating;
 using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Planning.Optimizing;
@@ -5,6 +6,8 @@ namespace OrleansGeo.Sql.Planning.Optimizing;
 /// <summary>Finds the equality on a key that spares a system table the computation of its other rows.</summary>
 internal static class SystemLookups
 {
+    private const double OuterRowsMax = 200;
+
     /// <summary>Returns the look-up for a filter on a system table, or null. It prefers a value that is the same in each run.</summary>
     public static SystemLookup? Find(FilterNode filter) => filter.Input is not SystemScanNode scan ? null
         : Conjuncts.Of(filter.Condition).SelectMany(Equalities).Select(pair => Create(scan, pair.Operand, pair.Value))
@@ -14,9 +17,11 @@ internal static class SystemLookups
     /// Returns the physical plan of a subquery of a node. If it runs for many rows, it loses the look-ups of outer values, because one
     /// hash table of all rows is then cheaper.
     /// </summary>
-    public static PlanNode ForSubqueryOf(PlanNode owner, PlanNode plan) =>
+    public static PlanNode ForSubqueryOf(PlanNode owner, PlanNode plan, PlanEstimates estimates) =>
         plan.Descendants(entersSubqueries: false).Any(node => node is SystemScanNode { Lookup: { } lookup } && IsCorrelated(lookup))
-        && RowEstimate.Of(owner is AggregateNode aggregate ? aggregate.Input : owner) > Reach.Few ? WithoutCorrelated(plan) : plan;
+        && estimates.RowsOf(owner is AggregateNode aggregate ? aggregate.Input : owner) > OuterRowsMax
+            ? WithoutCorrelated(plan)
+            : plan;
 
     private static PlanNode WithoutCorrelated(PlanNode node)
     {

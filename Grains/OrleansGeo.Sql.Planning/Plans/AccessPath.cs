@@ -35,11 +35,37 @@ internal enum KeyForm
 }
 
 /// <summary>Compares a column with values that are known before the table is read. Their type may be wider than the column's.</summary>
-internal sealed record KeyCondition(SqlIndexColumn Column, KeyComparison Comparison, KeyForm Form, ImmutableArray<Expression> Values)
+/// <param name="Operand">The column as the statement compares it, for estimates.</param>
+internal sealed record KeyCondition(
+    SqlIndexColumn Column, Expression Operand, KeyComparison Comparison, KeyForm Form, ImmutableArray<Expression> Values)
 {
     public bool IsSingleValue => Comparison == KeyComparison.Equal && Form is KeyForm.Values or KeyForm.Null && Values.Length <= 1;
 
     public KeyCondition Map(Func<Expression, Expression> map) => this with { Values = [.. Values.Select(map)] };
+
+    /// <summary>Returns a condition that about the same rows pass.</summary>
+    public Expression ToExpression() => (Form, Comparison) switch
+    {
+        (KeyForm.Null, _) => new IsNull(Operand),
+        (KeyForm.Array, _) => new Quantified(ComparisonOperator.Equal, Operand, Values[0], IsAll: false),
+        (KeyForm.Pattern, _) when Values[0] is Constant { Value.Reference: string pattern } => StartsLike(pattern),
+        (KeyForm.Pattern, _) => Compare(ComparisonOperator.Equal),
+        (_, KeyComparison.Equal) => Values.Length == 1 ? Compare(ComparisonOperator.Equal) : new InList(Operand, Values),
+        (_, KeyComparison.Less) => Compare(ComparisonOperator.Less),
+        (_, KeyComparison.LessOrEqual) => Compare(ComparisonOperator.LessOrEqual),
+        (_, KeyComparison.Greater) => Compare(ComparisonOperator.Greater),
+        _ => Compare(ComparisonOperator.GreaterOrEqual),
+    };
+
+    private Comparison Compare(ComparisonOperator comparison) => new(comparison, Operand, Values[0]);
+
+    private Expression StartsLike(string pattern)
+    {
+        var start = pattern.Split('%', '_', '\\')[0];
+        return And.Of(
+            new Comparison(ComparisonOperator.GreaterOrEqual, Operand, new Constant(SqlValue.Text(start), Operand.Type)),
+            new Comparison(ComparisonOperator.Less, Operand, new Constant(SqlValue.Text(start + '\uFFFF'), Operand.Type)));
+    }
 }
 
 /// <summary>The way to the rows of a scan. Spans are computed at execution, because lists and patterns can be parameters.</summary>
@@ -63,6 +89,21 @@ internal sealed record AccessPath(
     public bool EndsEarly { get; init; }
 
     public bool IsFullScan => Prefix.IsEmpty && Bounds.IsEmpty;
+
+    /// <summary>Returns the conditions that the rows of the spans meet, for estimates.</summary>
+    public List<Expression> SpanConditions() => [.. Prefix.Concat(Bounds).Select(static condition => condition.ToExpression())];
+
+    /// <summary>Returns the first key of its order, whose column id is a position in the table; null if it has none.</summary>
+    public SortKey? FirstSortKey(SqlTable table)
+    {
+        if (Order == ReadOrder.Any)
+        {
+            return null;
+        }
+
+        var (position, descends) = (table.KeyOf(Index)[Prefix.Length].Column, Order == ReadOrder.Backward);
+        return new(new ColumnRef(position, table.Columns[position].Type), descends, NullsFirst: descends == MovesNulls);
+    }
 
     public AccessPath Map(Func<Expression, Expression> map) => this with
     {

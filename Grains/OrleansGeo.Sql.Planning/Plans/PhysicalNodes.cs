@@ -4,6 +4,9 @@ namespace OrleansGeo.Sql.Planning.Plans;
 /// <param name="KeepsOrder">Whether the result must have the order of the left rows.</param>
 internal sealed record LookupJoinNode(JoinKind Kind, PlanNode Left, ScanNode Right, Expression Condition, bool KeepsOrder) : PlanNode
 {
+    /// <summary>Null if it looks up all left rows, however many they are.</summary>
+    public HashFallback? Fallback { get; init; }
+
     public override ImmutableArray<PlanColumn> Columns =>
         Kind is JoinKind.Semi or JoinKind.Anti ? Left.Columns : [.. Left.Columns, .. Right.Columns];
 
@@ -12,6 +15,12 @@ internal sealed record LookupJoinNode(JoinKind Kind, PlanNode Left, ScanNode Rig
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
         this with { Left = input(Left), Right = (ScanNode)input(Right), Condition = expression(Condition) };
 }
+
+/// <summary>The hash join to which a look-up join changes if its left side has more rows than expected.</summary>
+/// <param name="AfterRows">The number of left rows that are looked up first.</param>
+/// <param name="Right">The plan that reads the table. It is no input of the join, so it must have no subqueries.</param>
+/// <param name="Keys">The keys of the hash table.</param>
+internal sealed record HashFallback(long AfterRows, PlanNode Right, ImmutableArray<EquiJoin> Keys);
 
 /// <summary>
 /// Stores an input that is the same in each run of a repeated plan. It returns at least the rows whose keys equal the probes, which are

@@ -32,6 +32,9 @@ internal sealed record ProjectNode(PlanNode Input, ImmutableArray<Projection> It
 internal sealed record AggregateNode(PlanNode Input, ImmutableArray<Projection> Keys, ImmutableArray<AggregateColumn> Aggregates)
     : UnaryNode(Input)
 {
+    /// <summary>Keys by which the input is sorted. A group is then returned as soon as these change.</summary>
+    public ImmutableArray<SortKey> InputOrder { get; init; } = [];
+
     public override ImmutableArray<PlanColumn> Columns => [.. Keys.Select(key => key.Column), .. Aggregates.Select(call => call.Column)];
 
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
@@ -42,7 +45,10 @@ internal sealed record AggregateNode(PlanNode Input, ImmutableArray<Projection> 
                 Filter = MapOptional(call.Filter, expression),
                 Order = MapKeys(call.Order, expression),
             }),
-        ]);
+        ])
+        {
+            InputOrder = MapKeys(InputOrder, expression),
+        };
 }
 
 internal sealed record AggregateColumn(

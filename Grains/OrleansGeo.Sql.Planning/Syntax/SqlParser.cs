@@ -109,23 +109,21 @@ internal static class SqlParser
     private static ExplainStatement ParseExplain(TokenCursor tokens)
     {
         var start = tokens.Take().Offset;
-        var (analyze, isJson) = (false, false);
+        var options = new ExplainOptions();
         if (tokens.At("(") && !tokens.AtQueryInParentheses)
         {
-            foreach (var option in tokens.TakeListInParentheses(ParseExplainOption))
-                (analyze, isJson) = (option.Analyze ?? analyze, option.IsJson ?? isJson);
+            tokens.TakeListInParentheses(list => options = ParseExplainOption(list, options));
         }
         else
         {
-            analyze = tokens.Accept("analyze") || tokens.Accept("analyse");
+            options = new() { Analyze = tokens.Accept("analyze") || tokens.Accept("analyse") };
             tokens.Accept("verbose");
         }
         var statement = ParseQuery(tokens);
-        return new(statement, analyze, start, tokens.TakenEnd - start) { IsJson = isJson };
+        return new(statement, options, start, tokens.TakenEnd - start);
     }
 
-    // A value is null if the option does not set it.
-    private static (bool? Analyze, bool? IsJson) ParseExplainOption(TokenCursor tokens)
+    private static ExplainOptions ParseExplainOption(TokenCursor tokens, ExplainOptions options)
     {
         var name = tokens.TakeLabel();
         var value = tokens.At(",") || tokens.At(")") ? "true" : tokens.Take().Text.ToLowerInvariant();
@@ -138,15 +136,19 @@ internal static class SqlParser
         switch (name.Text)
         {
             case "analyze" or "analyse":
-                return (IsOn(), null);
-            case "verbose" or "costs" or "timing" or "summary":
+                return options with { Analyze = IsOn() };
+            case "costs":
+                return options with { ShowsEstimates = IsOn() };
+            case "timing":
+                return options with { ShowsTimes = IsOn() };
+            case "verbose" or "summary":
                 _ = IsOn();
-                return default;
+                return options;
             case "buffers" or "wal" or "settings":
-                return !IsOn() ? default
+                return !IsOn() ? options
                     : throw SqlException.Unsupported($"the option {name.Text.ToUpperInvariant()} of EXPLAIN", name.Offset);
             case "format":
-                return value is "text" or "json" ? (null, value == "json")
+                return value is "text" or "json" ? options with { IsJson = value == "json" }
                     : throw SqlException.Unsupported("a format of EXPLAIN other than TEXT and JSON", name.Offset);
             default:
                 throw new SqlException(SqlStates.SyntaxError, $"unrecognized EXPLAIN option \"{name.Text}\"", name.Offset);

@@ -62,8 +62,23 @@ internal sealed record QueryStatement(QuerySyntax Query, int Offset, int Length)
     private static QuerySyntax FirstOperand(QuerySyntax query) => query is SetOperationSyntax set ? FirstOperand(set.Operands[0]) : query;
 }
 
-internal sealed record ExplainStatement(QueryStatement Statement, bool Analyze, int Offset, int Length) : SqlStatement(Offset, Length)
+internal sealed record ExplainStatement(QueryStatement Statement, ExplainOptions Options, int Offset, int Length)
+    : SqlStatement(Offset, Length)
 {
-    /// <summary>True for <c>FORMAT JSON</c>.</summary>
+    public bool Analyze => Options.Analyze;
+}
+
+/// <summary>The options of EXPLAIN.</summary>
+internal sealed record ExplainOptions
+{
+    /// <summary>Whether the statement is executed.</summary>
+    public bool Analyze { get; init; }
+
     public bool IsJson { get; init; }
+
+    /// <summary>COSTS.</summary>
+    public bool ShowsEstimates { get; init; } = true;
+
+    /// <summary>TIMING.</summary>
+    public bool ShowsTimes { get; init; } = true;
 }

@@ -63,7 +63,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
         var core = sql.Core;
         if (!statement.Changes)
         {
-            return await new CatalogQueries(core, request).RunAsync(statement) with { Command = statement.Command };
+            return await new CatalogQueries(core, sql.Samples, request).RunAsync(statement) with { Command = statement.Command };
         }
 
         StepErrors.Require(RefusalOf(request, statement));

@@ -49,11 +49,7 @@ internal static class PlanJson
         PlanTraversal.CheckStack();
         json.WriteStartObject();
         json.WriteString("Node Type", step.Title);
-        if (step.Rows is { } rows)
-        {
-            json.WriteNumber("Actual Rows", rows);
-        }
-
+        WriteFigures(json, step.Figures);
         if (step.Node is ScanNode scan)
         {
             WritePlace(json, StoreCatalog.InfoOf(scan.Table), ScanRegions.Of(scan, context));
@@ -74,6 +70,24 @@ internal static class PlanJson
         json.WriteEndObject();
         WriteSteps(json, "Plans", step.Inputs, context);
         json.WriteEndObject();
+    }
+
+    private static void WriteFigures(Utf8JsonWriter json, StepFigures figures)
+    {
+        if (figures.EstimatedRows is { } estimated)
+        {
+            json.WriteNumber("Plan Rows", Math.Round(estimated));
+        }
+
+        if (figures.Measured is { } measured)
+        {
+            json.WriteNumber("Actual Rows", measured.Rows);
+            json.WriteNumber("Runs", measured.Runs);
+            json.WriteNumber("Rows Read", measured.Work.RowsRead);
+            json.WriteNumber("Actual Round Trips", measured.Work.RoundTrips);
+            json.WriteNumber("Spilled Bytes", measured.Work.SpilledBytes);
+            WriteMs(json, "Actual Total Time", figures.ShowsTime ? measured.Work.Ms : null);
+        }
     }
 
     private static void WritePlace(Utf8JsonWriter json, TableInfo table, TablePartition[] partitions)

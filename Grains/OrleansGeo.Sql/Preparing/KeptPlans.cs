@@ -7,15 +7,22 @@ internal readonly record struct PlanKey(
     ImmutableArray<SqlStatement> Statements, string Database, string CallerRegion, SqlType[] Types, bool IsOfConnection, string Path,
     TimeSettings Times)
 {
+    /// <summary>The class of the parameters for which the plans are best; zero for those that know no values.</summary>
+    public long ParameterClass { get; init; }
+
     public bool Equals(PlanKey other) =>
         (Statements, Database, CallerRegion, IsOfConnection) == (other.Statements, other.Database, other.CallerRegion, other.IsOfConnection)
-        && Path == other.Path && Times == other.Times && Types.AsSpan().SequenceEqual(other.Types);
+        && ParameterClass == other.ParameterClass && Path == other.Path && Times == other.Times
+        && Types.AsSpan().SequenceEqual(other.Types);
 
-    public override int GetHashCode() => HashCode.Combine(Statements, Database, CallerRegion, Path, Times.Zone);
+    public override int GetHashCode() => HashCode.Combine(Statements, Database, CallerRegion, Path, Times.Zone, ParameterClass);
 }
 
-/// <summary>The recent plans of a node. A plan holds while the tables that it names are unchanged. Used on the node's thread.</summary>
-internal sealed class KeptPlans
+/// <summary>
+/// The recent plans of a node. A plan holds while the tables that it names, and the samples by which it was chosen, are unchanged. Used on
+/// the node's thread.
+/// </summary>
+internal sealed class KeptPlans(KeptSamples samples)
 {
     /// <summary>Test builds only: a plan is used although one of its tables has changed.</summary>
     public const string BugKeepsOldPlan = "sql.keeps-old-plan";
@@ -25,7 +32,7 @@ internal sealed class KeptPlans
     /// <summary>Finds the plan that holds in a view. It is null for statements that must be planned for each request.</summary>
     public bool TryGet(PlanKey key, SystemView view, out PartPlan? plan)
     {
-        var holds = _entries.TryGet(key, out var entry) && entry.HoldsIn(view, key.Database);
+        var holds = _entries.TryGet(key, out var entry) && entry.HoldsIn(view, key.Database) && !IsOutdated(entry);
         plan = holds ? entry.Plan : null;
         return holds;
     }
@@ -33,6 +40,11 @@ internal sealed class KeptPlans
     /// <summary>Keeps the result of planning in a view.</summary>
     public void Set(PlanKey key, SystemView view, PartPlan? plan, int textLength) =>
         _entries.Set(key, new(plan, view), KeptScripts.WeightOf(textLength) + (plan?.Parts ?? 0));
+
+    /// <summary>Drops the plans whose samples are gone, because they hold values of those.</summary>
+    public void DropOutdated() => _entries.RemoveAll(IsOutdated);
+
+    private bool IsOutdated(Entry entry) => entry.Plan is { } plan && !samples.AreCurrent(plan.Samples);
 
     private sealed class Entry(PartPlan? plan, SystemView planned)
     {

@@ -2,6 +2,7 @@ using System.Buffers;
 using OrleansGeo.Requests;
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Estimating;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -19,6 +20,12 @@ internal readonly record struct NodeFacts(
 {
     /// <summary>The source of clock_timestamp().</summary>
     public required TimeProvider Clock { get; init; }
+
+    /// <summary>The region of this node.</summary>
+    public required string Region { get; init; }
+
+    /// <inheritdoc cref="KeptSamples.Current"/>
+    public required ImmutableDictionary<long, TableSample> Samples { get; init; }
 
     /// <inheritdoc cref="PartRequest.Block"/>
     public BlockKind Block { get; init; }
@@ -109,7 +116,8 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         var bound = SystemTimeClause.BoundOf(part.Statements, request.Bound, ParameterTypes, context);
         bound = past?.Bound ?? bound;
         past ??= OldestOf(bound) is { } oldest ? new(bound, oldest) : null;
-        var plan = new PartPlan(part, CatalogAt(bound, past), ParameterTypes, context, node.View.Version, node.Block);
+        var facts = FactsOf(CatalogAt(bound, past), context.Parameters, ParameterKnowledge.Exact);
+        var plan = new PartPlan(part, facts, ParameterTypes, context, node.View.Version, node.Block);
         var prepared = Prepared(plan, context, bound);
         past?.Check(plan, node.View, request.Database);
         return prepared;
@@ -119,7 +127,8 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     /// Makes plans that hold for all values of the parameters and at any time. Returns null if there are none, or if the values of texts
     /// could give better ones: a pattern, or a condition that holds only if a parameter is null, decides whether an index serves.
     /// </summary>
-    public PartPlan? TryBindForAll()
+    /// <param name="typical">The parameters, with their casts, for which the plans should be best; null if none are known.</param>
+    public PartPlan? TryBindForAll(IReadOnlyList<SqlValue>? typical = null)
     {
         var context = new EvaluationContext
         {
@@ -130,8 +139,11 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         PartPlan plan;
         try
         {
+            var knowledge = typical is null ? ParameterKnowledge.None : ParameterKnowledge.Typical;
+            var facts = FactsOf(CatalogAt(ReadBound.Strong), typical ?? [], knowledge);
+
             // The plan serves in and outside of blocks. A block that cannot send its fragments ignores them.
-            plan = new(part, CatalogAt(ReadBound.Strong), ParameterTypes, context, node.View.Version, BlockKind.None);
+            plan = new(part, facts, ParameterTypes, context, node.View.Version, BlockKind.None);
         }
         catch (SqlException)
         {
@@ -142,7 +154,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         var needsValues = part.Template is null
             ? ParameterTypes.Contains(SqlType.Unknown) && nodes.Exists(MayGainFromValues)
             : nodes.Exists(MayGainFromValues) || MayMatchVolatileExpressions(nodes);
-        return context.HasReadTime || plan.Parts > PlanWeight.KeptPartsMax || needsValues ? null : plan;
+        return context.HasReadTime || plan.Parts > PlanWeight.KeptPartsMax || (needsValues && typical is null) ? null : plan;
     }
 
     /// <summary>Uses a result of <see cref="TryBindForAll"/>. Returns null after a mistake, which <see cref="Bind()"/> reports.</summary>
@@ -262,6 +274,14 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         context.Parameters =
             part.Template?.ToArray(static one => one.Value) ?? StatementParameters.ValuesOf(request.Sql, ParameterTypes, context);
         return context;
+    }
+
+    // Estimates have a context of their own, so that they neither tie the plan to its time nor count as work of the statement.
+    private StoreFacts FactsOf(StoreCatalog catalog, IReadOnlyList<SqlValue> parameters, ParameterKnowledge knowledge)
+    {
+        var now = node.Now.WallMillis * 1_000;
+        var context = new EvaluationContext { NowUnixMicroseconds = now, Times = Times, Parameters = parameters, Session = this };
+        return new(catalog, node.Samples, node.Region, new(context, knowledge));
     }
 
     // The other bounds move up to the first timestamp of the indexes and of the names.

@@ -1,5 +1,6 @@
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Estimating;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -10,11 +11,13 @@ internal sealed class PartPlan
     /// <summary>Binds and plans.</summary>
     /// <exception cref="SqlException">A statement is wrong.</exception>
     public PartPlan(
-        ScriptPart part, StoreCatalog catalog, SqlType[] parameterTypes, EvaluationContext context, ClusterVersion version, BlockKind block)
+        ScriptPart part, StoreFacts facts, SqlType[] parameterTypes, EvaluationContext context, ClusterVersion version, BlockKind block)
     {
-        var isTransaction = block != BlockKind.None || part.FirstWritten is not null;
+        var (catalog, isTransaction) = (facts.Catalog, block != BlockKind.None || part.FirstWritten is not null);
         var options = new QueryOptions
         {
+            Facts = facts,
+            Values = facts.Values,
             DescribeScan = scan => ScanRegions.Describe(scan, context),
             PushesDown = version >= ClusterVersion.TaggedFields && block != BlockKind.Optimistic,
             TakesFragments = (scan, writesOrLocks) => PastDefinitions.DroppedIn(scan) is null && StoreFragments.AreTakenBy(scan)
@@ -46,6 +49,8 @@ internal sealed class PartPlan
         NamedTables = ReadsDefinitions || !Truncated.IsEmpty || catalog.MissesSequence ? null : catalog.Named;
         NamedCollations = catalog.NamedCollations;
         HasRegionalTable = Tables.Any(static table => table.Spec.Locality is TableLocality.Regional);
+        Samples = facts.Used;
+        Probes = Samples.IsEmpty || facts.Values.Probes.IsEmpty ? null : facts.Values.Probes;
         Parts = Casts is null ? 0 : PlanWeight.PartsOf(Queries);
     }
 
@@ -56,6 +61,12 @@ internal sealed class PartPlan
 
     /// <summary>Null if the plans hold only for the parameters with which they were bound.</summary>
     public ParameterCasts? Casts { get; }
+
+    /// <summary>The statistics by which they were chosen. It is empty if there was no choice.</summary>
+    public ImmutableArray<SampleUse> Samples { get; }
+
+    /// <summary>Null unless other plans may be better for some values of the parameters.</summary>
+    public ParameterProbes? Probes { get; }
 
     /// <summary>The region of new rows that name none.</summary>
     public string CallerRegion { get; }

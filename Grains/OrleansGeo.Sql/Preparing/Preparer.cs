@@ -4,7 +4,8 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>Binds and plans for the requests of a node, beside its thread, unless it has a plan that holds.</summary>
-internal sealed class Preparer(GatewayServices core, KeptScripts scripts, CatalogReader catalog, FixedTimestampReads fixedReads)
+internal sealed class Preparer(
+    GatewayServices core, KeptScripts scripts, KeptSamples samples, CatalogReader catalog, FixedTimestampReads fixedReads)
 {
     /// <summary>Planted bug: the system tables show the node's view as it is.</summary>
     public const string BugTrustsOldView = "sql.system-tables-trust-old-view";
@@ -12,10 +13,13 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
     /// <summary>Planted bug: a table is missing although the rows of the transaction that creates it have committed.</summary>
     public const string BugIgnoresAnnouncement = "drafts.names-ignore-announcement";
 
+    /// <summary>Planted bug: one kept plan serves all values of its parameters.</summary>
+    public const string BugIgnoresParameters = "statistics.ignores-parameters";
+
     private const int KeptParametersMax = 4 << 10;
     private const int RandomBytes = 16;
 
-    private readonly KeptPlans _plans = new();
+    private readonly KeptPlans _plans = new(samples);
 
     /// <summary>Returns the plans of a transaction, with its parameters.</summary>
     /// <exception cref="SqlException">A statement or a parameter is wrong.</exception>
@@ -103,6 +107,7 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
     {
         var known = core.View;
         var prepared = await BindAsync(request);
+        prepared = prepared.Plan.Samples.IsEmpty || RunsElsewhere(request, prepared) ? prepared : await ImproveAsync(request, prepared);
         if (!prepared.Plan.ReadsDefinitions || FixedTimestampReads.IsLocalOnly(prepared.Bound) || PlantedBug.Is(BugTrustsOldView))
         {
             return prepared;
@@ -111,6 +116,39 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
         await RefreshAsync(request);
         return ReferenceEquals(known.Tables, core.View.Tables) && ReferenceEquals(known.Databases, core.View.Databases) ? prepared
             : await BindAsync(request);
+    }
+
+    private bool RunsElsewhere(PartRequest request, PreparedPart prepared) => request is { Scope.ForwardedAs: null, Block: BlockKind.None }
+        && prepared is { Bound: ReadBound.StrongRead, Plan.ReadsRows: true } && core.Homes.OfTables(prepared.Plan.Tables) is not null;
+
+    // Only planning shows which statistics are needed, so the first statement on a table is planned twice.
+    private async ValueTask<PreparedPart> ImproveAsync(PartRequest request, PreparedPart prepared)
+    {
+        await samples.RefreshAsync(request.Scope, prepared.Plan.Samples);
+        prepared = samples.AreCurrent(prepared.Plan.Samples) ? prepared : await BindAsync(request);
+        if (prepared.Plan is not { Casts: not null, Probes: { } probes } || PlantedBug.Is(BugIgnoresParameters))
+        {
+            return prepared;
+        }
+
+        var binding = BindingOf(request);
+        var key = binding.Key with { ParameterClass = probes.ClassOf(prepared.Context) };
+        if (!_plans.TryGet(key, binding.View, out var plan))
+        {
+            plan = await core.Host.ScanBesideAsync(() => binding.TryBindForAll(prepared.Context.Parameters));
+            Keep(request, key, binding, plan);
+        }
+
+        // After a change of a table, the parameters may have other casts.
+        return plan is not null && plan.Tables.AsSpan().SequenceEqual(prepared.Plan.Tables.AsSpan(), ReferenceEqualityComparer.Instance)
+            ? new(plan, prepared.Context, prepared.Bound)
+            : prepared;
+    }
+
+    private void Keep(PartRequest request, PlanKey key, PartBinding binding, PartPlan? plan)
+    {
+        samples.Swept ??= _plans.DropOutdated;
+        _plans.Set(key, binding.View, plan, request.Part.Statements.Sum(static one => one.Length));
     }
 
     private async Task RefreshAsync(PartRequest request)
@@ -129,6 +167,8 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
         var node = new NodeFacts(scope.View, core.Host.WallTime, core.Host.Prng.Fork(0), DrawUuidSecret(), called, scope.Region ?? called)
         {
             Clock = core.Host.Time,
+            Region = core.Host.Self.Region,
+            Samples = samples.Current,
             Block = request.Block,
             BlockBegan = request.Now,
             StatementBegan = request.StatementBegan,
@@ -182,7 +222,7 @@ internal sealed class Preparer(GatewayServices core, KeptScripts scripts, Catalo
         });
         if (!isKnown)
         {
-            _plans.Set(binding.Key, binding.View, plan, request.Part.Statements.Sum(static one => one.Length));
+            Keep(request, binding.Key, binding, plan);
         }
 
         return prepared;

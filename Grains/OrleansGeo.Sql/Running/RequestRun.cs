@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Explaining;
 
 namespace OrleansGeo.Sql;
 
@@ -68,6 +69,10 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         var value = await (_calls ??= new(run)).CallAsync(function, arguments);
         return Obstacle() is { } error ? throw new StoreFailedException(error) : value;
     });
+
+    // The node and the query take turns, so the state of the request is at rest.
+    WorkReading IQueryHost.ReadWork() => new(
+        run.Core.Host.Time.GetElapsedTime(0).TotalMilliseconds, run.Scope.RowsRead, run.Scope.RoundTrips);
 
     Task<SystemTable> IQueryHost.LoadAsync(ILiveTable table) =>
         _thread.OnNodeAsync(() => ((LiveTable)table).LoadAsync((_calls ??= new(run)).Live));

@@ -46,6 +46,7 @@ public sealed class GeneratedQueryTests(PostgresTranscriptTests.Server server) :
                 var sql = queries.Next();
                 Vary(engine.Tables, random);
                 engine.Tables.AppliesFragments = i % 4 > 0;
+                VaryStatistics(engine.Tables, i);
                 var (expected, actual) = (await reference(sql), await TranscriptTests.RunAsync(engine, sql));
                 withRows += expected.Count > 1 ? 1 : 0;
                 if (!QueryResults.Agree(expected, actual))
@@ -58,6 +59,10 @@ public sealed class GeneratedQueryTests(PostgresTranscriptTests.Server server) :
         Assert.True(differences.Count == 0, string.Join('\n', differences.OrderBy(text => text.Length).Take(5)));
         Assert.True(withRows > total / 3, $"Only {withRows} of {total} queries returned rows.");
     }
+
+    // Wrong statistics lead to the plans that large tables get.
+    private static void VaryStatistics(MemoryTables tables, int query) => (tables.SampledRowsMax, tables.Exaggeration) =
+        (query % 3 == 0 ? 0 : 8, table => Math.Pow(10, (query + table.Sum(static letter => letter)) % 7));
 
     private static void Vary(MemoryTables tables, Prng random) =>
         (tables.HasIndexes, tables.ReturnsSupersets, tables.IsAsynchronous, tables.BatchRowsMax) =

@@ -1,4 +1,6 @@
 using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Estimating;
+using OrleansGeo.Sql.Planning.Explaining;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Tests.Sql.Execution;
@@ -37,7 +39,9 @@ internal sealed class MemoryEngine(MemoryTables tables) : IQueryHost
         var statement = SqlParser.Parse(sql).Single();
         if (statement is not (QueryStatement or ExplainStatement))
             throw SqlException.Unsupported("a statement that is not a query or a write, on tables in memory,", statement.Offset);
-        return new(statement, tables, [.. parameters.Select(parameter => parameter.Type)], context, Options);
+        var values = new KnownValues(new() { Parameters = context.Parameters, Times = context.Times }, ParameterKnowledge.Exact);
+        var options = Options with { Facts = tables, Values = values };
+        return new(statement, tables, [.. parameters.Select(parameter => parameter.Type)], context, options);
     }
 
     /// <summary>Runs one statement. The counts of the tables begin at zero.</summary>
@@ -73,6 +77,8 @@ internal sealed class MemoryEngine(MemoryTables tables) : IQueryHost
         Calls.Add(arguments);
         return new(GatewayFunction.Void);
     }
+
+    public WorkReading ReadWork() => new(Ms: 0, tables.RowsRead, RoundTrips: 0);
 
     public ValueTask YieldAsync(long heldBytes) =>
         ++Yields <= YieldsMax ? default : throw new SqlException(SqlStates.QueryCanceled, "the statement yielded too often");

@@ -1,5 +1,7 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Estimating;
 using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Tests.Sql.Execution;
@@ -8,7 +10,7 @@ namespace OrleansGeo.Tests.Sql.Execution;
 /// Tables in memory. They count reads and rows, check the contract of <see cref="TableRead"/>, and use its freedoms: they apply each hint,
 /// so that a wrong hint loses rows, they add rows that were not asked for, and they scramble an order that was not asked for.
 /// </summary>
-internal sealed class MemoryTables : ISqlCatalog, IRowSource
+internal sealed class MemoryTables : NoPlanFacts, ISqlCatalog, IRowSource
 {
     private readonly Dictionary<string, (SqlTable Table, List<SqlValue[]> Rows)> _tables = [];
 
@@ -27,10 +29,19 @@ internal sealed class MemoryTables : ISqlCatalog, IRowSource
     /// <summary>Whether each call of a cursor completes later, as a call over the network does.</summary>
     public bool IsAsynchronous { get; set; }
 
+    /// <summary>False to return, and so to count, all rows of the spans.</summary>
+    public bool AppliesHints { get; set; } = true;
+
     /// <summary>Whether reads evaluate their fragments.</summary>
     public bool AppliesFragments { get; set; }
 
     public int BatchRowsMax { get; set; } = 1024;
+
+    /// <summary>The most rows in the sample of a table; zero for no statistics.</summary>
+    public int SampledRowsMax { get; set; }
+
+    /// <summary>The statistics claim so many times the true number of rows.</summary>
+    public Func<string, double> Exaggeration { get; set; } = static _ => 1;
 
     /// <summary>Adds or replaces a table. Each row gets a null as its version, and its handle.</summary>
     public void Add(SqlTable table, IEnumerable<SqlValue[]> rows) => _tables[table.Name] =
@@ -40,6 +51,13 @@ internal sealed class MemoryTables : ISqlCatalog, IRowSource
 
     public SqlTable? FindTable(string name) =>
         !_tables.TryGetValue(name, out var entry) ? null : HasIndexes ? entry.Table : entry.Table with { Indexes = [] };
+
+    public override TableStatistics? StatisticsOf(SqlTable table)
+    {
+        var (rows, random) = (RowsOf(table), new Prng(1));
+        return SampledRowsMax == 0 ? null
+            : new(rows.Count * Exaggeration(table.Name), [.. rows.OrderBy(_ => random.NextUInt64()).Take(SampledRowsMax)]);
+    }
 
     public void ResetCounts()
     {
@@ -83,7 +101,7 @@ internal sealed class MemoryTables : ISqlCatalog, IRowSource
             if (spans.TryGetValue(values, out var index)
                 && (length == key.Length || (IsWithin(types[length], values[length], read.Spans[index].Lower, 1)
                     && IsWithin(types[length], values[length], read.Spans[index].Upper, -1)))
-                && read.Hints.All(hint => Holds(table.Columns[hint.Column].Type, row[hint.Column], hint)))
+                && (!AppliesHints || read.Hints.All(hint => Holds(table.Columns[hint.Column].Type, row[hint.Column], hint))))
             {
                 found[index].Add((values, row));
             }

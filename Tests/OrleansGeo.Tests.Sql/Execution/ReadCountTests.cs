@@ -93,7 +93,7 @@ public sealed class ReadCountTests
     [Theory]
     [InlineData("SELECT count(*) FROM posts WHERE author = 1", true)]
     [InlineData("SELECT 1", true)]
-    [InlineData("SELECT * FROM users ORDER BY age", false)]
+    [InlineData("SELECT * FROM users ORDER BY age LIMIT 5", false)]
     [InlineData("SELECT * FROM generate_series(1, 900) n JOIN posts ON id = n", false)]
     [InlineData("SELECT * FROM users UNION ALL SELECT * FROM users", false)]
     public void A_plan_knows_whether_it_reads_only_once(string sql, bool expected) =>
@@ -103,37 +103,38 @@ public sealed class ReadCountTests
     public async Task Explain_shows_indexes_spans_filters_and_full_scans()
     {
         _engine.Options = new() { DescribeScan = scan => $"Regions of {scan.Table.Name}" };
+        _engine.Tables.SampledRowsMax = 3_000;
 
         var result = await _engine.RunAsync("""
-            EXPLAIN ANALYZE SELECT u.name, (SELECT count(*) FROM comments c WHERE c.author = u.id)
+            EXPLAIN (ANALYZE, TIMING OFF) SELECT u.name, (SELECT count(*) FROM comments c WHERE c.author = u.id)
             FROM posts p JOIN users u ON u.id = p.author WHERE p.day > 990 AND p.topic <> 1 ORDER BY p.day DESC LIMIT 2
             """);
 
         Assert.Equal([("QUERY PLAN", "text")], result.Columns);
         var text = string.Join('\n', result.Rows.Select(row => row[0]));
         Assert.Equal("""
-            Compute (rows: 2)
+            Compute (estimated: 2) (rows: 2) (read: 1004, round trips: 0)
               Values: (subquery 1)
-              -> Limit (rows: 2)
+              -> Limit (estimated: 2) (rows: 2) (read: 4, round trips: 0)
                    Count: 2
-                   -> Look-up join (inner) (rows: 2)
+                   -> Look-up join (inner) (estimated: 23) (rows: 2) (read: 4, round trips: 0)
                         On: u.id = p.author
-                        -> Scan posts p by index posts_day (rows: 2)
+                        -> Scan posts p by index posts_day (estimated: 23) (rows: 2) (read: 2, round trips: 0)
                              Spans: day > 990
                              Order: descending
                              Regions of posts
                              At replicas: filter
                              Filter: p.day > 990 AND p.topic <> 1
-                        -> Scan users u by primary key
+                        -> Scan users u by primary key (estimated: 1) (rows: 2) (runs: 2, read: 2, round trips: 0)
                              Spans: id = p.author
                              Regions of users
             Subquery 1, for batches of outer rows
-              -> Aggregate (rows: 2)
+              -> Aggregate (estimated: 1) (rows: 2) (runs: 2, read: 1000, round trips: 0)
                    Functions: count(*)
-                   -> Cache (rows: 6)
+                   -> Cache (estimated: 3) (rows: 6) (runs: 2, read: 1000, round trips: 0)
                         Keys: c.author
                         Filter: c.author = u.id
-                        -> Scan comments c by primary key (rows: 1000)
+                        -> Scan comments c by primary key (estimated: 1000) (rows: 1000) (read: 1000, round trips: 0)
                              Regions of comments
                              Warning: full scan of comments
             """, text);

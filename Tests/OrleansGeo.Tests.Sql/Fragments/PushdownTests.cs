@@ -51,8 +51,8 @@ public sealed class PushdownTests
     {
         var engine = Blog.Create();
         engine.Tables.AppliesFragments = true;
-        var plan = await engine.QueryAsync($"EXPLAIN ANALYZE {sql}", (SqlType.Integer, SqlValue.Int64(1)));
-        Assert.Matches($@"by primary key \(rows: {rows}\) +At replicas: {work}( |$)", plan);
+        var plan = await engine.QueryAsync($"EXPLAIN (ANALYZE, COSTS OFF) {sql}", (SqlType.Integer, SqlValue.Int64(1)));
+        Assert.Matches($@"by primary key \(rows: {rows}\) \(.*?\) +At replicas: {work}( |$)", plan);
 
         engine.Options = new() { PushesDown = false };
         Assert.DoesNotContain("At replicas", await engine.QueryAsync($"EXPLAIN {sql}", (SqlType.Integer, SqlValue.Int64(1))));

@@ -75,13 +75,13 @@ public sealed class MergeTests
     public async Task Explain_shows_the_actions()
     {
         var result = await _engine.RunAsync("""
-            EXPLAIN ANALYZE MERGE INTO p USING (VALUES (1, 'a')) v (k, u) ON id = k
+            EXPLAIN (ANALYZE, TIMING OFF) MERGE INTO p USING (VALUES (1, 'a')) v (k, u) ON id = k
             WHEN MATCHED AND t = u THEN DELETE WHEN MATCHED THEN UPDATE SET t = u WHEN NOT MATCHED THEN INSERT (id, t) VALUES (k, u)
             """);
 
         Assert.IsType<RowChange.Insert>(Assert.Single(_engine.Sink.Changes!));
         Assert.Equal("""
-            Merge into p (rows: 1)
+            Merge into p (estimated: 1) (rows: 1) (read: 0, round trips: 0)
               Action 1: delete
               Action 2: update t
               Action 3: insert

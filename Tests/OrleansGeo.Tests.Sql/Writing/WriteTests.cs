@@ -181,25 +181,25 @@ public sealed class WriteTests
         await _engine.RunAsync($"EXPLAIN {Upsert}");
         Assert.Equal((null, 0), (_engine.Sink.Changes, _engine.Sink.SequenceCalls));
 
-        var result = await _engine.RunAsync($"EXPLAIN ANALYZE {Upsert}");
+        var result = await _engine.RunAsync($"EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF) {Upsert}");
 
         Assert.Equal(2, _engine.Sink.Changes!.Count);
         Assert.Equal("""
-            Insert into items (rows: 2)
+            Insert into items (rows: 2) (read: 0, round trips: 0)
               Update conflicts on: items_pkey
               Set: t
               Regions of items
-              -> Compute (rows: 2)
+              -> Compute (rows: 2) (read: 0, round trips: 0)
                    Values: CASE WHEN updates THEN items.t || 1 ELSE NULL END
-                   -> Compute (rows: 2)
+                   -> Compute (rows: 2) (read: 0, round trips: 0)
                         Values: items.row IS NOT NULL
-                        -> Lateral join (left) (rows: 2)
-                             -> Compute (rows: 2)
+                        -> Lateral join (left) (rows: 2) (read: 0, round trips: 0)
+                             -> Compute (rows: 2) (read: 0, round trips: 0)
                                   Values: NULL
-                                  -> Compute (rows: 2)
+                                  -> Compute (rows: 2) (read: 0, round trips: 0)
                                        Values: nextval('items_id_seq')::integer
-                                       -> Values: 2 rows (rows: 2)
-                             -> Scan items by primary key (rows: 0)
+                                       -> Values: 2 rows (rows: 2) (read: 0, round trips: 0)
+                             -> Scan items by primary key (rows: 0) (runs: 2, read: 0, round trips: 0)
                                   Spans: id = id
                                   Regions of items
                                   Filter: items.id = id

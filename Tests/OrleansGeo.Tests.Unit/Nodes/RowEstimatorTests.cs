@@ -25,7 +25,7 @@ public sealed class RowEstimatorTests : IDisposable
         using var storage = new MemoryDisk().Open(TimeProvider.System);
         Fill(storage, rows, versions, deleted);
         var (live, error) = (rows - deleted, (rows - deleted) * errorPercent / 100);
-        Assert.InRange(await RowEstimator.EstimateAsync(storage, TableKeys.Span(Table)), live - error, live + error);
+        Assert.InRange(await EstimateAsync(storage), live - error, live + error);
     }
 
     [Theory]
@@ -40,8 +40,11 @@ public sealed class RowEstimatorTests : IDisposable
             storage.Checkpoint(Path.Combine(_folder.FullName, "copy"));
         }
 
-        Assert.InRange(await RowEstimator.EstimateAsync(storage, TableKeys.Span(Table)), 45_000, 75_000);
+        Assert.InRange(await EstimateAsync(storage), 45_000, 75_000);
     }
+
+    private static Task<long> EstimateAsync(IStorageEngine storage) =>
+        new RowEstimator(storage, static work => Task.FromResult(work())).EstimateAsync(TableKeys.Span(Table), RowEstimator.CountingWork);
 
     private static void Fill(IStorageEngine storage, int rows, int versions, int deleted)
     {

@@ -107,7 +107,10 @@ internal static class DefinitionParser
                 tokens.Accept(word);
             analyzes = analyzes || tokens.Accept("analyze") || tokens.Accept("analyse");
         }
-        return new(isVacuum ? "VACUUM" : "ANALYZE", Keywords.IsName(tokens.Current) ? tokens.TakeList(ParseTable) : []);
+        return new(isVacuum ? "VACUUM" : "ANALYZE", Keywords.IsName(tokens.Current) ? tokens.TakeList(ParseTable) : [])
+        {
+            Analyzes = analyzes,
+        };
 
         (TableSyntax, ImmutableArray<Identifier>) ParseTable(TokenCursor t)
         {

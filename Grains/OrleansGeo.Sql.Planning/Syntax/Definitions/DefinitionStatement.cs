@@ -103,10 +103,12 @@ internal enum CommentSubject
 internal sealed record CommentStatement(CommentSubject Subject, TableSyntax Name, Identifier? Part, string? Comment)
     : DefinitionStatement("COMMENT");
 
-/// <summary>VACUUM or ANALYZE. Neither has an effect, but the tables and columns must exist.</summary>
+/// <summary>VACUUM or ANALYZE. The tables and columns must exist. Only ANALYZE has an effect, on statistics.</summary>
 internal sealed record MaintenanceStatement(string Command, ImmutableArray<(TableSyntax Table, ImmutableArray<Identifier> Columns)> Tables)
     : DefinitionStatement(Command)
 {
+    public bool Analyzes { get; init; }
+
     public override bool Changes => false;
 }
 

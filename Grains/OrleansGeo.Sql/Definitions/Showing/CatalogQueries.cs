@@ -4,7 +4,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>Executes the statements that only read the catalog. The columns of SHOW have the names that CockroachDB gives them.</summary>
-internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest request)
+internal sealed class CatalogQueries(GatewayServices core, KeptSamples samples, DefinitionRequest request)
 {
     private readonly StoreCalls _calls = new(core, request);
 
@@ -15,7 +15,7 @@ internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest req
             CheckAsync(catalog => ObjectChecks.Check(catalog, schema), new([], []) { Notices = extension.Remarks }),
         ExtensionStatement extension => Task.FromResult(new SqlResult([], []) { Notices = extension.Remarks }),
         AccessStatement access => CheckAsync(access),
-        _ => CheckAsync(catalog => ObjectChecks.Check(catalog, (MaintenanceStatement)statement), new([], [])),
+        _ => MaintainAsync((MaintenanceStatement)statement),
     };
 
     private static SqlResultColumn Text(string name) => new(name, SqlType.Text.Name);
@@ -125,6 +125,27 @@ internal sealed class CatalogQueries(GatewayServices core, DefinitionRequest req
         StepErrors.Require(request.Scope.Draft is null ? await core.RefreshSystemAsync(request.Scope) : null);
         StepErrors.Require(await TableWait.AwaitPublicationAsync(core, request.Scope, database));
         return request.Scope.View;
+    }
+
+    private async Task<SqlResult> MaintainAsync(MaintenanceStatement statement)
+    {
+        var named = new List<TableInfo>();
+        var done = await CheckAsync(FindTables, new([], []));
+        var tables = statement.Tables.IsEmpty ? StoredSizes.TablesOf(core.View, request.Database) : named;
+        foreach (var table in statement.Analyzes ? tables : [])
+        {
+            samples.Outdate(table);
+            await Task.Yield();
+        }
+
+        return done;
+
+        string? FindTables(DefinitionCatalog catalog)
+        {
+            var notice = ObjectChecks.Check(catalog, statement);
+            named.AddRange(statement.Tables.Select(one => catalog.InfoOf(catalog.FindTable(one.Table)!.Name)));
+            return notice;
+        }
     }
 
     private async Task<SqlResult> CheckAsync(AccessStatement statement)

@@ -86,6 +86,7 @@ public sealed class SqlPageTests(BrowserFixture browser)
         await box.FillAsync("explain analyze SELECT * FROM generate_series(1, 7)");
         await box.PressAsync("Control+Enter");
         await Assertions.Expect(page.Locator(".count")).ToHaveTextAsync(["7 rows"]);
+        await Assertions.Expect(page.Locator(".flow dl")).ToContainTextAsync("Estimated7 rowsWork0 rows read, 0 round trips");
 
         await box.FillAsync("SELECT 1;\nSELECT missing");
         await Button(window, "Analyze").ClickAsync();

@@ -1,0 +1,38 @@
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Planning.Optimizing;
+
+/// <summary>The requirements that parent nodes pass to a plan.</summary>
+/// <param name="Order">An order that would save a sort.</param>
+/// <param name="Rows">The number of the first rows in that order that are needed; infinity for all.</param>
+internal readonly record struct Goal(ImmutableArray<SortKey> Order, double Rows)
+{
+    public static Goal None => new([], double.PositiveInfinity);
+
+    public bool IsLimited => double.IsFinite(Rows);
+
+    /// <summary>
+    /// Returns the goal for an input. It keeps the first keys, as far as <paramref name="map"/> finds them in that input.
+    /// </summary>
+    public Goal For(Func<ColumnRef, Expression?> map)
+    {
+        var keys = Order.Select(key => key.Value is ColumnRef column && map(column) is ColumnRef found ? key with { Value = found } : null);
+        ImmutableArray<SortKey> order = [.. keys.TakeWhile(key => key is not null).OfType<SortKey>()];
+        return order.IsEmpty == Order.IsEmpty ? new(order, Rows) : None;
+    }
+
+    public Goal For(HashSet<int> columns) => For(column => columns.Contains(column.Column) ? column : null);
+
+    public Goal For(ImmutableArray<Projection> items) => For(column => items.FirstOrDefault(one => one.Column.Id == column.Column)?.Value);
+
+    /// <summary>Tells if a limit can end an input that follows this many keys.</summary>
+    public bool EndsEarly(int sorted) => IsLimited && (Order.IsEmpty || sorted > 0);
+
+    public bool Equals(Goal other) => Rows == other.Rows && Order.SequenceEqual(other.Order);
+
+    public override int GetHashCode() => HashCode.Combine(Rows, Order.Length);
+}
+
+/// <summary>A physical plan, and how far it meets its goal.</summary>
+/// <param name="Sorted">The number of the first keys of the goal that the rows follow.</param>
+internal readonly record struct Planned(PlanNode Node, int Sorted = 0);

@@ -1,0 +1,75 @@
+namespace OrleansGeo.Tests.Sql.Execution;
+
+/// <summary>Tests that plans which are chosen by statistics read few rows, and that a wrong estimate does limited harm.</summary>
+public sealed class PlanChoiceTests
+{
+    private readonly MemoryEngine _engine = Shop.Create();
+
+    [Theory]
+    [InlineData("SELECT sum(total) FROM orders WHERE shop = 1 AND open = 0 AND customer = 7", "2811", 5)]
+    [InlineData("SELECT count(total) FROM orders WHERE shop = 1 AND placed >= 5000 AND placed < 5100", "10", 11)]
+    [InlineData("SELECT count(total) FROM orders WHERE shop = 2 AND placed >= 5000", "20", 20)]
+    [InlineData("SELECT count(*) FROM orders o JOIN customers c ON c.id = customer WHERE shop = 1 AND c.id BETWEEN 10 AND 12", "15", 18)]
+    public Task The_most_selective_condition_is_used(string sql, string expected, int rowsMax) => CheckAsync(sql, expected, rowsMax);
+
+    [Theory]
+    [InlineData("SELECT id FROM orders WHERE shop = 1 ORDER BY placed DESC LIMIT 2", "19979 19978", 50)]
+    [InlineData("SELECT id FROM orders WHERE shop = 2 ORDER BY placed LIMIT 2", "19980 19981", 20)]
+    [InlineData("SELECT id FROM orders WHERE open = 1 ORDER BY placed DESC LIMIT 2", "19999 19998", 2)]
+    [InlineData("SELECT id FROM orders WHERE open = 1 ORDER BY placed LIMIT 2", "18000 18001", 2_000)]
+    [InlineData("SELECT c.id, count(*) FROM customers c JOIN orders ON customer = c.id GROUP BY 1 ORDER BY 1 LIMIT 2", "0,5 1,5", 200)]
+    [InlineData("SELECT customer, count(*) FROM orders GROUP BY 1 ORDER BY 1 DESC LIMIT 2", "3999,5 3998,5", 50)]
+    public Task A_limit_counts_in_the_choice(string sql, string expected, int rowsMax) => CheckAsync(sql, expected, rowsMax);
+
+    [Theory]
+    [InlineData("SELECT count(*) FROM orders WHERE id = 18 OR customer = 18 OR placed < 20", "7", 9)]
+    [InlineData("SELECT min(id), max(id), max(customer) FROM orders", "0,19999,3999", 3)]
+    [InlineData(
+        "SELECT count(*) FROM customers a, customers b WHERE b.id = a.id + 1 AND a.code = 7 AND b.country = 2 "
+        + "OR b.id = a.id + 1 AND a.code = 14 AND b.country = 3", "2", 4)]
+    public Task Several_indexes_serve_one_statement(string sql, string expected, int rowsMax) => CheckAsync(sql, expected, rowsMax);
+
+    [Fact]
+    public async Task A_condition_that_most_rows_meet_uses_no_index()
+    {
+        await _engine.RunAsync("SELECT sum(total) FROM orders WHERE shop = 1");
+
+        Assert.Null(Assert.Single(_engine.Tables.Reads).Index);
+    }
+
+    [Fact]
+    public async Task A_common_factor_that_can_fail_stays_behind_its_guard() => Assert.Equal("2", await _engine.QueryAsync(
+        "SELECT count(*) FROM customers WHERE id = 1 AND 10 / id > 1 OR id = 2 AND 10 / id > 1"));
+
+    [Theory]
+    [InlineData("JOIN orders o ON o.id = g", "20000")]
+    [InlineData("LEFT JOIN orders o ON o.id = g AND o.open = 1", "50000")]
+    [InlineData("WHERE NOT EXISTS (SELECT FROM orders o WHERE o.id = g)", "30000")]
+    public async Task A_look_up_join_that_grows_becomes_a_hash_join(string join, string expected)
+    {
+        // The planner does not know the length of this series.
+        var sql = $"SELECT count(*) FROM generate_series(0, (SELECT 49999)) g {join}";
+
+        Assert.Equal(expected, await _engine.QueryAsync(sql));
+
+        Assert.InRange(_engine.Tables.Reads.Sum(static read => read.Spans.Count), 2_048, 10_000);
+        Assert.Contains("Became a hash join", await _engine.QueryAsync($"EXPLAIN ANALYZE {sql}"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Groups_that_span_batches_are_whole_when_they_stream()
+    {
+        _engine.Tables.BatchRowsMax = 3;
+
+        await CheckAsync(
+            "SELECT customer, open, count(*) FROM orders WHERE customer > 1998 GROUP BY 1, 2 ORDER BY 1, 2 LIMIT 4",
+            "1999,0,5 2000,0,4 2000,1,1 2001,0,4", rowsMax: 50);
+    }
+
+    private async Task CheckAsync(string sql, string expected, int rowsMax)
+    {
+        var (actual, rows) = (await _engine.QueryAsync(sql), _engine.Tables.RowsRead);
+        var plan = string.Join('\n', (await _engine.RunAsync($"EXPLAIN {sql}")).Rows.Select(row => row[0]));
+        Assert.True(actual == expected && rows <= rowsMax, $"'{actual}' from {rows} rows:\n{plan}");
+    }
+}
