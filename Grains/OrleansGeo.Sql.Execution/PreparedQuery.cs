@@ -33,7 +33,7 @@ internal sealed record QueryOptions
 /// <summary>A query, write or EXPLAIN that is bound and planned. See <see cref="ParameterCasts"/> for its parameters.</summary>
 internal sealed class PreparedQuery
 {
-    private readonly QueryOptions _options;
+    private readonly Func<ScanNode, string?>? _describeScan;
     private readonly ExplainStatement? _explain;
     private readonly Explanation? _explanation;
     private readonly QuerySyntax _syntax;
@@ -46,7 +46,9 @@ internal sealed class PreparedQuery
     public PreparedQuery(
         SqlStatement statement, ISqlCatalog catalog, IReadOnlyList<SqlType> parameterTypes, EvaluationContext context, QueryOptions options)
     {
-        (_context, _options, _explain) = (context, options, statement as ExplainStatement);
+        // A kept plan must not hold the options, because they lead to all samples of its node.
+        (_context, _explain) = (context, statement as ExplainStatement);
+        _describeScan = _explain is null ? null : options.DescribeScan;
         var query = _explain?.Statement ?? (QueryStatement)statement;
         var bound = Binder.Bind(query, catalog, parameterTypes, context);
         var nodes = bound.Root.Descendants().ToList();
@@ -66,8 +68,7 @@ internal sealed class PreparedQuery
         Plan = options.Optimizes ? Optimizer.Optimize(bound, context.Times, options.Facts, values) : Optimizer.AddResultProjection(bound);
         _explanation = _explain is null ? null : new(Plan, _explain.Options, new(Plan, options.Facts, values));
         WritesOnce = (_syntax, nodes.OfType<WriteNode>().ToList()) is (InsertSyntax, [InsertNode { Arbiters.IsEmpty: true }])
-            || ((_syntax, nodes.OfType<WriteNode>().ToList()) is (UpdateSyntax { From: null } or DeleteSyntax { Using: null }, [_])
-                && !Plan.Descendants(entersSubqueries: false).Any(static node => node is SetOperationNode));
+            or (UpdateSyntax { From: null } or DeleteSyntax { Using: null }, [_]);
         ReadsDefinitions = bound.ReadsDefinitions || (nodes.Exists(node => node is SystemScanNode)
             && SystemTable.NeedDefinitions([.. Plan.Descendants().OfType<SystemScanNode>().Select(scan => scan.Table)]));
         _pushed = options is { Optimizes: true, PushesDown: true }
@@ -220,7 +221,7 @@ internal sealed class PreparedQuery
 
     private IEnumerable<PlanDetail> Describe(ScanNode scan)
     {
-        if (_options.DescribeScan?.Invoke(scan) is { } line)
+        if (_describeScan?.Invoke(scan) is { } line)
         {
             yield return new(null, line);
         }

@@ -27,19 +27,31 @@ internal sealed class RowSample(RangeOperation.SampleRows request)
     public void Offer(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> stored)
     {
         var hash = HashOf(prefix);
-        if (hash >= _hashMax)
+        if (hash >= _hashMax || TryRead(prefix, stored) is not { } values)
         {
             return;
         }
 
-        _columns.Load(prefix[1..], MvccValue.StoredBytes(stored), isEscaped: true);
-        ImmutableArray<Datum> values = [.. request.Columns.Select((_, slot) => Shorten(_columns.Read(slot)))];
         var bytes = values.Sum(BytesOf);
         _rows.Enqueue((new(values), bytes), hash);
         _bytes += bytes;
         while ((_rows.Count > request.RowsMax || _bytes > request.BytesMax) && _rows.TryDequeue(out var last, out _hashMax))
         {
             _bytes -= last.Bytes;
+        }
+    }
+
+    // No request may stop a replica, even if its columns do not fit the rows.
+    private ImmutableArray<Datum>? TryRead(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> stored)
+    {
+        try
+        {
+            _columns.Load(prefix[1..], MvccValue.StoredBytes(stored), isEscaped: true);
+            return [.. request.Columns.Select((_, slot) => Shorten(_columns.Read(slot)))];
+        }
+        catch (CodecException)
+        {
+            return null;
         }
     }
 

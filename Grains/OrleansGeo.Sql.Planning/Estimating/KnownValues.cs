@@ -33,10 +33,14 @@ internal sealed class KnownValues(EvaluationContext context, ParameterKnowledge 
     public bool NeedsNoProbe(Expression expression) =>
         parameters == ParameterKnowledge.Exact || !expression.Contains(static node => node is Parameter);
 
-    /// <summary>True if an expression can be evaluated, for the columns with ids that are not negative.</summary>
+    /// <summary>
+    /// True if an expression can be evaluated, for the columns with ids that are not negative. Sessions share plans, so of all that a
+    /// function can read besides its arguments, only the time counts.
+    /// </summary>
     public static bool IsComputable(Expression expression) => !expression.Contains(static node =>
         node is ColumnRef { Column: < 0 } or Subquery or WaitingCall or { OwnVolatility: Volatility.Volatile }
-        || (node is Call call && call.Function.Traits.HasFlag(FunctionTraits.ReadsDefinitions)));
+        or Call { Arguments.IsEmpty: true, OwnVolatility: Volatility.Stable, Type.IsString: true }
+        || (node is Call call && (call.Function.Traits & (FunctionTraits.ReadsDefinitions | FunctionTraits.ReadsSession)) != 0));
 
     /// <summary>Returns the value of a computable expression for each row, or null.</summary>
     public SqlValue[]? Evaluate(Expression expression, ImmutableArray<SqlValue[]> rows)

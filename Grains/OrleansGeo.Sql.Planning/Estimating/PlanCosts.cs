@@ -21,6 +21,9 @@ internal readonly record struct Cost(double Waits, double Work)
 /// <summary>Estimates the costs of physical plans. A round trip between regions costs as much as reading 50,000 rows.</summary>
 internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
 {
+    /// <summary>A hash join reads needless rows, and a transaction conflicts with their writers. So it must save this much.</summary>
+    public const double HashJoinRisk = 500;
+
     private const double FarCall = 50_000;
     private const double NearCall = 200;
     private const double ReadRow = 1;
@@ -34,6 +37,10 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
     // A transaction that reads a whole table conflicts with all its writers, and the table may have grown. So it must save this much.
     private const double FullScanRisk = 10_000;
 
+    // About so many rows fit into the memory of a statement. Others are written to disk, and read again.
+    private const double RowsInMemory = 300_000;
+    private const double SpillRow = 2;
+
     private const double OuterRowsPerCall = 256;
     private const double LookUpsPerCall = 1_024;
     private const double RowsPerCall = 8_192;
@@ -44,7 +51,8 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
 
     /// <summary>Returns the work of a hash join, or without keys of nested loops.</summary>
     public static double JoinWork(double leftRows, double rightRows, bool hasKeys) =>
-        hasKeys ? (leftRows + rightRows) * HashRow : leftRows * rightRows * 2 * CompareRows;
+        hasKeys ? (leftRows + rightRows) * (HashRow + SpillWork(Math.Min(leftRows, rightRows)))
+            : leftRows * rightRows * 2 * CompareRows;
 
     /// <summary>Returns the cost of handling some rows that a join has made.</summary>
     public static double OutputWork(double rows) => rows * HashRow;
@@ -68,7 +76,7 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
             SortNode sort => OfSort(sort, rows, share),
             AggregateNode { InputOrder.IsEmpty: true } or WindowNode => OfShare(node.Inputs[0], 1) + (RowsOfInput(node) * HashRow),
             UnaryNode unary => OfShare(unary.Input, share) + (share * RowsOfInput(node) * CompareRows),
-            JoinNode join => OfHashJoin(join, share) + OutputWork(share * rows),
+            JoinNode join => OfHashJoin(join, share) + OutputWork(share * rows) + HashJoinRisk,
             LookupJoinNode join => OfShare(join.Left, share) + OutputWork(share * rows)
                 + Repeat(OfLookup(join.Right, Conjuncts.Of(join.Condition)), share * estimates.RowsOf(join.Left)),
             ApplyNode apply => OfShare(apply.Left, share) + OutputWork(share * rows)
@@ -80,6 +88,8 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
     /// <summary>Returns the cost of the spans of one outer row.</summary>
     public Cost OfLookup(ScanNode scan, List<Expression> conjuncts) =>
         OfTable(scan, conjuncts, estimates.Of(scan.Table).RowsWhere(scan, conjuncts), share: 1);
+
+    private static double SpillWork(double heldRows) => heldRows > RowsInMemory ? SpillRow : 0;
 
     private double RowsOfInput(PlanNode node) => estimates.RowsOf(node.Inputs[0]);
 
@@ -103,8 +113,8 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
     private Cost OfSort(SortNode sort, double rows, double share)
     {
         var group = rows / (sort.Presorted == 0 ? 1 : estimates.GroupsOf(sort.Input, sort.Keys[..sort.Presorted].Select(key => key.Value)));
-        var taken = Math.Min(rows, (share * rows) + group);
-        return OfShare(sort.Input, taken / rows) + (taken * Math.Log2(2 + Math.Min(group, share * rows)) * CompareRows);
+        var (taken, held) = (Math.Min(rows, (share * rows) + group), Math.Min(group, share * rows));
+        return OfShare(sort.Input, taken / rows) + (taken * ((Math.Log2(2 + held) * CompareRows) + SpillWork(held)));
     }
 
     // The operator reads both inputs in turn until the smaller has ended.

@@ -11,10 +11,8 @@ namespace OrleansGeo.Sql.Planning.Estimating;
 /// </summary>
 internal sealed class TableEstimates(SqlTable table, TableStatistics? statistics, KnownValues values)
 {
+    // It also counts for a table that seems empty, because the transaction of the statement may have filled it.
     private const double UnknownRows = 10_000;
-
-    // The transaction of the statement may have filled a table that seems empty.
-    private const double EmptyRows = 100;
 
     private const double EqualFraction = 0.005;
     private const double OtherFraction = 1.0 / 3;
@@ -24,7 +22,7 @@ internal sealed class TableEstimates(SqlTable table, TableStatistics? statistics
     private readonly Dictionary<Expression, BitArray?> _matches = [];
     private readonly Dictionary<Expression, double?> _measured = [];
 
-    public double Rows { get; } = statistics is null ? UnknownRows : statistics.Rows == 0 ? EmptyRows : statistics.Rows;
+    public double Rows { get; } = statistics is { Rows: > 0 } ? statistics.Rows : UnknownRows;
 
     public bool IsSizeKnown => statistics is { Rows: > 0 };
 
@@ -175,7 +173,8 @@ internal sealed class TableEstimates(SqlTable table, TableStatistics? statistics
         var (subject, operand) = (And.Of(conditions), tests[0].Operand);
         if (!_measured.TryGetValue(subject, out var fraction))
         {
-            var distribution = HasSample && KnownValues.IsComputable(operand) && values.NeedsNoProbe(operand)
+            var distribution = HasSample && tests[0].IsCheap && KnownValues.IsComputable(operand)
+                && values.NeedsNoProbe(operand)
                 ? statistics!.DistributionOf(operand, one => values.Evaluate(one, _sample))
                 : null;
             var rows = Rows;

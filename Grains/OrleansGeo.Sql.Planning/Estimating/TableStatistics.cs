@@ -32,7 +32,7 @@ internal sealed class TableStatistics(double rows, ImmutableArray<SqlValue[]> sa
             return null;
         }
 
-        var distribution = new ValueDistribution(values, operand.Type, Rows);
+        var distribution = new ValueDistribution(values, operand.Type.WithCollation(null), Rows);
         var isLasting = !operand.Contains(static node => node.OwnVolatility != Volatility.Immutable);
         return isLasting && _distributions.Count < KeptResultsMax
             ? ImmutableInterlocked.GetOrAdd(ref _distributions, operand, distribution)

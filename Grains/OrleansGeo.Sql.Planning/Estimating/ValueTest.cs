@@ -19,6 +19,10 @@ internal sealed record ValueTest(Expression Operand, ComparisonOperator Operator
 
     public bool IsLowerBound => Operator is ComparisonOperator.Greater or ComparisonOperator.GreaterOrEqual;
 
+    /// <summary>True if its values can be compared quickly, and without their collation.</summary>
+    public bool IsCheap => Operand.Type is { IsJson: false, Element: null, Collation: var collation }
+        && (IsEquality ? collation?.IsDeterministic != false : collation?.Order is null);
+
     public int ValueCount => IsArray ? ArrayLength : Values.Length;
 
     /// <summary>The values on which an estimate depends.</summary>

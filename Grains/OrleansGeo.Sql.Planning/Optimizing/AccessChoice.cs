@@ -13,18 +13,25 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
     public Planned Plan(Goal goal)
     {
         var candidates = Candidates(goal.Order);
-        if (candidates[0].IsUniqueMatch)
+
+        // The plan decides for which rows a condition has its effects, so it must not change with the data.
+        if (candidates[0].IsUniqueMatch || conjuncts.Exists(Effects.HasEffects))
         {
             return PlanWith(candidates[0], goal);
         }
 
         var unions = planner.IsHurried ? [] : conjuncts.OfType<Or>().Select(PlanUnion).OfType<Planned>().Take(2).ToList();
 
-        // Without a sample, a guess must not decide for a full scan.
-        if (candidates.Count + unions.Count > 1 && !planner.Estimates.Of(scan.Table).HasSample
-            && (unions.Count > 0 || !candidates[0].Path.IsFullScan))
+        // A guess must not decide against the way that fixes most.
+        if (candidates.Count + unions.Count > 1 && !planner.Estimates.Of(scan.Table).HasSample)
         {
-            candidates.RemoveAll(static access => access.Path.IsFullScan);
+            return candidates[0].Path.IsFullScan && unions.Count > 0 ? unions[0] : PlanWith(candidates[0], goal);
+        }
+
+        // A scan that is the same for all outer rows is read whole, to be cached.
+        if (candidates.Exists(IsCorrelated))
+        {
+            candidates.RemoveAll(access => !IsCorrelated(access) && (goal.IsLimited || access.Path.IsFullScan));
         }
 
         return planner.Cheapest(goal, [.. candidates.Select(access => PlanWith(access, goal)), .. unions]);
@@ -37,7 +44,7 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
     {
         var lookups = Candidates([]).FindAll(access => access.Path.Prefix.Concat(isOneRow ? access.Path.Bounds : [])
             .Any(condition => condition.Values.Any(value => value.Reads(left))));
-        if (lookups is [] or [_] or [{ IsUniqueMatch: true }, ..])
+        if (lookups is [] or [_] or [{ IsUniqueMatch: true }, ..] || !planner.Estimates.Of(scan.Table).HasSample)
         {
             return lookups.FirstOrDefault();
         }
@@ -45,6 +52,9 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
         return lookups.Select(access => (Access: access, Cost: planner.Costs.OfLookup(scan with { Access = access.Path }, conjuncts)))
             .Aggregate(static (best, next) => 1.2 * next.Cost.Work < best.Cost.Work ? next : best).Access;
     }
+
+    private static bool IsCorrelated(Access access) =>
+        access.Path.Prefix.Any(static condition => condition.Values.Any(static value => value.FindColumns().Count > 0));
 
     // The order of the list decides between ways of about the same cost: the more a way fixes, the better it will age.
     private List<Access> Candidates(ImmutableArray<SortKey> order) =>

@@ -78,7 +78,7 @@ internal sealed class JoinStep
             : _planner.Costs.OfLookup((ScanNode)_correlated!, Conjuncts.Of(_lookupCondition)),
         leftRows);
 
-    public Cost CostOfHashJoin(double leftRows) => (_costOfWhole ??= _planner.Costs.Of(Whole))
+    public Cost CostOfHashJoin(double leftRows) => (_costOfWhole ??= _planner.Costs.Of(Whole)) + PlanCosts.HashJoinRisk
         + PlanCosts.JoinWork(leftRows, _planner.Estimates.RowsOf(_right), hasKeys: !_keys.IsEmpty);
 
     /// <summary>Returns the join that reads all of the input. Without keys it is a nested loop.</summary>

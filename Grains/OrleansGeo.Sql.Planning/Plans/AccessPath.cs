@@ -93,10 +93,10 @@ internal sealed record AccessPath(
     /// <summary>Returns the conditions that the rows of the spans meet, for estimates.</summary>
     public List<Expression> SpanConditions() => [.. Prefix.Concat(Bounds).Select(static condition => condition.ToExpression())];
 
-    /// <summary>Returns the first key of its order, whose column id is a position in the table; null if it has none.</summary>
+    /// <summary>Returns the key by which the rows of a span come, or null. Its column id is a position in the table.</summary>
     public SortKey? FirstSortKey(SqlTable table)
     {
-        if (Order == ReadOrder.Any)
+        if (Prefix.Length == table.KeyOf(Index).Length)
         {
             return null;
         }

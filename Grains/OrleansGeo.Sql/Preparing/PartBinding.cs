@@ -280,7 +280,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     private StoreFacts FactsOf(StoreCatalog catalog, IReadOnlyList<SqlValue> parameters, ParameterKnowledge knowledge)
     {
         var now = node.Now.WallMillis * 1_000;
-        var context = new EvaluationContext { NowUnixMicroseconds = now, Times = Times, Parameters = parameters, Session = this };
+        var context = new EvaluationContext { NowUnixMicroseconds = now, Times = Times, Parameters = parameters };
         return new(catalog, node.Samples, node.Region, new(context, knowledge));
     }
 

@@ -131,7 +131,13 @@ internal sealed class Preparer(
             return prepared;
         }
 
+        // After a change of a table, the parameters may have other casts.
         var binding = BindingOf(request);
+        if (!_plans.TryGet(binding.Key, binding.View, out var general) || !ReferenceEquals(general, prepared.Plan))
+        {
+            return prepared;
+        }
+
         var key = binding.Key with { ParameterClass = probes.ClassOf(prepared.Context) };
         if (!_plans.TryGet(key, binding.View, out var plan))
         {
@@ -139,10 +145,7 @@ internal sealed class Preparer(
             Keep(request, key, binding, plan);
         }
 
-        // After a change of a table, the parameters may have other casts.
-        return plan is not null && plan.Tables.AsSpan().SequenceEqual(prepared.Plan.Tables.AsSpan(), ReferenceEqualityComparer.Instance)
-            ? new(plan, prepared.Context, prepared.Bound)
-            : prepared;
+        return plan is null ? prepared : new(plan, prepared.Context, prepared.Bound);
     }
 
     private void Keep(PartRequest request, PlanKey key, PartBinding binding, PartPlan? plan)

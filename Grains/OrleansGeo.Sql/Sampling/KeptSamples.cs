@@ -13,6 +13,7 @@ internal sealed class KeptSamples(GatewayServices core)
     public const string BugIgnoresChanges = "statistics.ignores-changes";
 
     private const long BytesMax = 64 << 20;
+    private const double SmallRowsMax = 10_000;
 
     // A check begins after half this time, so statements that come often never wait for one.
     private static readonly TimeSpan s_trustedTime = TimeSpan.FromSeconds(1);
@@ -20,6 +21,7 @@ internal sealed class KeptSamples(GatewayServices core)
 
     // The number of changes says nothing about a replica that has restarted or got a snapshot.
     private static readonly TimeSpan s_ageMax = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan s_ageMin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_sweepPeriod = TimeSpan.FromMinutes(1);
 
     private readonly TableSampler _sampler = new(core);
@@ -64,13 +66,12 @@ internal sealed class KeptSamples(GatewayServices core)
                 ? core.Host.Time.GetElapsedTime(at)
                 : TimeSpan.MaxValue;
             watch.UsedAt = core.Host.Time.GetTimestamp();
-            if (age > s_trustedTime / 2 && watch.Running is null)
+            if (age > s_trustedTime / 2 * (1 << Math.Min(watch.Failures, 6)) && !watch.IsRunning)
             {
                 BeginRefresh(watch, table);
             }
 
-            if (age > s_trustedTime && watch is { Running.Task: var running, IsNear: true }
-                && core.Host.Time.GetElapsedTime(watch.BeganAt) < s_waitMax)
+            if (age > s_trustedTime && watch.Awaited?.Task is { } running && core.Host.Time.GetElapsedTime(watch.BeganAt) < s_waitMax)
             {
                 (awaited ??= []).Add(running);
             }
@@ -88,6 +89,9 @@ internal sealed class KeptSamples(GatewayServices core)
             _watches.GetValueOrDefault(table.Id)?.CheckedAt = null;
         }
     }
+
+    // So the replicas of a large table read at most five rows for each one that is written.
+    private static bool IsMuch(double changes, double rows) => changes > 50 + (rows / 5);
 
     private async Task AwaitAsync(RequestState scope, Task refreshed)
     {
@@ -116,13 +120,14 @@ internal sealed class KeptSamples(GatewayServices core)
     // The rows of a table that a transaction has created or changed are not visible yet.
     private void BeginRefresh(Watch watch, TableInfo table)
     {
-        if (!IsPublished(table) || _sampler.ChooseParts(table) is not { } parts)
+        if (!IsPublished(table) || _sampler.ChooseParts(table, watch.Failures) is not { } parts)
         {
             (watch.Table, watch.CheckedAt) = (table, watch.UsedAt);
             return;
         }
 
-        (watch.Running, watch.BeganAt, watch.IsNear) = (new(), watch.UsedAt, parts.All(static part => part.IsNear));
+        (watch.IsRunning, watch.BeganAt) = (true, watch.UsedAt);
+        watch.Awaited = watch.Failures == 0 && parts.All(static part => part.IsNear) ? new() : null;
         core.Host.StartShared(watch, watch => RefreshAsync(watch, table, parts));
     }
 
@@ -130,37 +135,69 @@ internal sealed class KeptSamples(GatewayServices core)
 
     private async Task RefreshAsync(Watch watch, TableInfo table, ImmutableArray<SampledPart> parts)
     {
+        var succeeded = false;
         try
         {
-            var isOutdated = Find(Current, table) is not { } known || !known.Parts.SequenceEqual(parts)
-                || core.Host.Time.GetElapsedTime(watch.SampledAt) > s_ageMax
-                || (await _sampler.HasChangedAsync(known) && !PlantedBug.Is(BugIgnoresChanges));
-            if (isOutdated && await _sampler.TakeAsync(table, parts) is { } sample)
-            {
-                watch.SampledAt = core.Host.Time.GetTimestamp();
-                Keep(sample);
-            }
+            succeeded = await TryRefreshAsync(watch, table, parts);
         }
         finally
         {
-            var running = watch.Running!;
-            (watch.Table, watch.CheckedAt, watch.Running) = (table, core.Host.Time.GetTimestamp(), null);
-            running.SetResult();
+            (watch.Table, watch.CheckedAt, watch.IsRunning) = (table, core.Host.Time.GetTimestamp(), false);
+            watch.Failures = succeeded ? 0 : watch.Failures + 1;
+            watch.EndWaiting();
         }
+    }
+
+    private async Task<bool> TryRefreshAsync(Watch watch, TableInfo table, ImmutableArray<SampledPart> parts)
+    {
+        var (known, age) = (Find(Current, table), core.Host.Time.GetElapsedTime(watch.SampledAt));
+        if ((known is null ? double.PositiveInfinity : await _sampler.CountChangesAsync(known, parts)) is not { } changes)
+        {
+            return false;
+        }
+
+        var rows = known?.Statistics.Rows ?? 0;
+        if (known is not null && ((!IsMuch(changes, rows) && known.Parts.SequenceEqual(parts) && age < s_ageMax)
+            || PlantedBug.Is(BugIgnoresChanges)))
+        {
+            return true;
+        }
+
+        // The old sample serves until the new one has come, unless it may have nothing in common with the table.
+        if (changes <= rows)
+        {
+            watch.EndWaiting();
+        }
+
+        if (await _sampler.TakeAsync(table, parts) is not { } sample)
+        {
+            return false;
+        }
+
+        // A small table may be rewritten many times a second, and each new sample drops its plans.
+        if (changes > SmallRowsMax || rows > SmallRowsMax || age > s_ageMin || IsMuch(Math.Abs(sample.Statistics.Rows - rows), rows))
+        {
+            watch.SampledAt = core.Host.Time.GetTimestamp();
+            Keep(sample);
+        }
+
+        return true;
     }
 
     private void Keep(TableSample sample)
     {
+        Replace(sample);
+        while (_bytes > BytesMax
+            && Current.Values.MaxBy(static one => (one.Bytes, one.Number)) is { Statistics.Sample.IsEmpty: false } largest)
+        {
+            Replace(_sampler.Thin(largest));
+        }
+    }
+
+    private void Replace(TableSample sample)
+    {
         Drop(sample.Table.Id);
         (Current, _bytes) = (Current.Add(sample.Table.Id, sample), _bytes + sample.Bytes);
-        if (_bytes > BytesMax)
-        {
-            foreach (var (id, watch) in _watches.OrderBy(static one => one.Value.UsedAt).TakeWhile(_ => _bytes > BytesMax * 3 / 4))
-            {
-                watch.CheckedAt = null;
-                Drop(id);
-            }
-        }
     }
 
     private void Drop(long table) => (_bytes, Current) = (_bytes - (Current.GetValueOrDefault(table)?.Bytes ?? 0), Current.Remove(table));
@@ -171,7 +208,7 @@ internal sealed class KeptSamples(GatewayServices core)
         do
         {
             await Task.Delay(s_sweepPeriod, core.Host.Time);
-            foreach (var (id, watch) in _watches.Where(static one => one.Value.Running is null).ToList())
+            foreach (var (id, watch) in _watches.Where(static one => !one.Value.IsRunning).ToList())
             {
                 var sample = Current.GetValueOrDefault(id);
                 if (sample is null || core.Host.Time.GetElapsedTime(watch.UsedAt) > s_ageMax || !IsPublished(watch.Table)
@@ -198,11 +235,20 @@ internal sealed class KeptSamples(GatewayServices core)
 
         public long UsedAt { get; set; }
 
-        public TaskCompletionSource? Running { get; set; }
+        public bool IsRunning { get; set; }
+
+        /// <summary>The number of the last checks that have failed.</summary>
+        public int Failures { get; set; }
 
         public long BeganAt { get; set; }
 
-        /// <summary>Whether the running check asks only this region.</summary>
-        public bool IsNear { get; set; }
+        /// <summary>Completes when statements need not wait for the running check any longer; null if they do not wait.</summary>
+        public TaskCompletionSource? Awaited { get; set; }
+
+        public void EndWaiting()
+        {
+            (var awaited, Awaited) = (Awaited, null);
+            awaited?.SetResult();
+        }
     }
 }

@@ -2,32 +2,6 @@ using OrleansGeo.Sql.Planning.Estimating;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>A part of a table in one range, and the replica that is asked about it.</summary>
-/// <param name="Range">The range.</param>
-/// <param name="Span">The rows of the table in it.</param>
-/// <param name="Node">The node of the replica.</param>
-/// <param name="IsNear">Whether that is in this region. Only then is it asked for values.</param>
-/// <param name="Ranges">The number of ranges for which it stands.</param>
-internal sealed record SampledPart(RangeId Range, KeySpan Span, NodeId Node, bool IsNear, double Ranges);
-
-/// <summary>The statistics of a table, and what tells when they are outdated.</summary>
-/// <param name="Table">The definition, whose columns the rows of the sample have.</param>
-/// <param name="Statistics">The statistics.</param>
-/// <param name="Parts">The sources.</param>
-/// <param name="Changes">The <see cref="RangeOutcome.RowsSampled.Changes"/> of each.</param>
-/// <param name="Number">No other sample of this node has it.</param>
-internal sealed record TableSample(
-    TableInfo Table, TableStatistics Statistics, ImmutableArray<SampledPart> Parts, ImmutableArray<long> Changes, long Number)
-{
-    public long Bytes { get; } = 1_024 + (2 * Statistics.Sample.Sum(static row => row.Sum(static value => value.Bytes)));
-
-    /// <summary>True if a definition has the same columns in the same places.</summary>
-    public bool Fits(TableInfo table) =>
-        ReferenceEquals(table, Table) || (table.ColumnIds.SequenceEqual(Table.ColumnIds) && TypesOf(table).SequenceEqual(TypesOf(Table)));
-
-    public static IEnumerable<SqlType> TypesOf(TableInfo table) => RowLayout.Of(table).Types.Select(static type => type.Sql);
-}
-
 /// <summary>
 /// Takes samples of tables from their replicas. Values come only from replicas in this region, so none reaches a region that does not store
 /// its row. Other ranges only tell their number of rows. Runs on the node's thread.
@@ -42,17 +16,15 @@ internal sealed class TableSampler(GatewayServices core)
     private const int Work = 256 << 10;
     private const int PartsMax = 16;
 
-    // So the replicas read at most five rows for each one that is written.
-    private const double ChangedFractionMax = 0.2;
-    private const double ChangedRowsMin = 50;
-
     private static readonly TimeSpan s_checkTimeout = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_sampleTimeout = TimeSpan.FromSeconds(30);
 
     private long _taken;
 
     /// <summary>Returns parts at even distances, with both ends of each partition; null if a range has no live replica.</summary>
-    public ImmutableArray<SampledPart>? ChooseParts(TableInfo table)
+    /// <param name="table">The table.</param>
+    /// <param name="failures">The attempts that have failed. Each lets another replica of this region answer.</param>
+    public ImmutableArray<SampledPart>? ChooseParts(TableInfo table, int failures = 0)
     {
         var parts = ImmutableArray.CreateBuilder<SampledPart>();
         var partitions = table.Partitions.Where(static one => one.Region.Length > 0).ToList();
@@ -66,12 +38,13 @@ internal sealed class TableSampler(GatewayServices core)
             var count = Math.Min(ranges.Count, Math.Max(2, PartsMax / partitions.Count));
             foreach (var range in Enumerable.Range(0, count).Select(i => ranges[i * (ranges.Count - 1) / Math.Max(1, count - 1)]))
             {
-                var node = ReplicasOf(range).OrderBy(one => (one != core.Host.Self.Id, !IsNear(one))).FirstOrDefault();
-                if (!node.IsSome)
+                var replicas = ReplicasOf(range).OrderBy(one => (one != core.Host.Self.Id, !IsNear(one))).ToList();
+                if (replicas.Count == 0)
                 {
                     return null;
                 }
 
+                var node = replicas[failures % (IsNear(replicas[0]) ? replicas.Count(IsNear) : replicas.Count)];
                 parts.Add(new(range.Id, range.Span.Intersect(span), node, IsNear(node), (double)ranges.Count / count));
             }
         }
@@ -79,12 +52,11 @@ internal sealed class TableSampler(GatewayServices core)
         return parts.DrainToImmutable();
     }
 
-    /// <summary>True if so many rows were written since a sample that it needs a successor. False also if that is not known.</summary>
-    public async Task<bool> HasChangedAsync(TableSample sample)
+    /// <summary>Returns about the number of keys that were written since a sample; null if a replica does not answer.</summary>
+    public async Task<double?> CountChangesAsync(TableSample sample, ImmutableArray<SampledPart> parts)
     {
-        var answers = await AskAsync(sample.Parts, static part => new(part.Span, Work: 0, [], 0, 0), s_checkTimeout);
-        return answers?.Select((answer, i) => Math.Abs(answer.Changes - sample.Changes[i]) * sample.Parts[i].Ranges).Sum()
-            > ChangedRowsMin + (ChangedFractionMax * sample.Statistics.Rows);
+        var answers = await AskAsync(parts, static part => new(part.Span, Work: 0, [], 0, 0), s_checkTimeout);
+        return answers?.Zip(parts, (answer, part) => Math.Abs(answer.Changes - sample.ChangesOf(part)) * part.Ranges).Sum();
     }
 
     /// <summary>Returns null if a replica does not answer.</summary>
@@ -107,6 +79,11 @@ internal sealed class TableSampler(GatewayServices core)
         return await core.Host.ScanBesideAsync(() =>
             new TableSample(table, Combine(layout, parts, answers), parts, [.. answers.Select(static one => one.Changes)], number));
     }
+
+    /// <summary>Returns a sample with half of the rows.</summary>
+    public TableSample Thin(TableSample sample) => new(
+        sample.Table, new(sample.Statistics.Rows, [.. sample.Statistics.Sample.Where(static (_, i) => i % 2 == 1)]), sample.Parts,
+        sample.Changes, ++_taken);
 
     /// <summary>Makes all nodes take a new sample when they next check theirs. It does not wait for the replicas.</summary>
     public void Outdate(TableInfo table)

@@ -18,6 +18,10 @@ public sealed class PlanChoiceTests
     [InlineData("SELECT id FROM orders WHERE open = 1 ORDER BY placed DESC LIMIT 2", "19999 19998", 2)]
     [InlineData("SELECT id FROM orders WHERE open = 1 ORDER BY placed LIMIT 2", "18000 18001", 2_000)]
     [InlineData("SELECT c.id, count(*) FROM customers c JOIN orders ON customer = c.id GROUP BY 1 ORDER BY 1 LIMIT 2", "0,5 1,5", 200)]
+    [InlineData("SELECT total FROM orders WHERE open = 1 LIMIT 1", "677", 1)]
+    [InlineData(
+        "SELECT o.id FROM customers c, LATERAL (SELECT id FROM orders WHERE shop = c.id ORDER BY placed DESC LIMIT 1) o WHERE c.id = 3",
+        "", 1)]
     [InlineData("SELECT customer, count(*) FROM orders GROUP BY 1 ORDER BY 1 DESC LIMIT 2", "3999,5 3998,5", 50)]
     public Task A_limit_counts_in_the_choice(string sql, string expected, int rowsMax) => CheckAsync(sql, expected, rowsMax);
 

@@ -74,7 +74,7 @@ public sealed class ApplicationTests
     private List<string> PlanOf(TranscriptEntry entry) =>
     [
         .. from statement in entry.Statements.Except(["BEGIN", "COMMIT"])
-        from row in Ok(_host.Query(1, $"EXPLAIN {statement}", null, [.. entry.Parameters()])).Items[0].Rows
+        from row in Ok(_host.Query(1, $"EXPLAIN (COSTS OFF) {statement}", null, [.. entry.Parameters()])).Items[0].Rows
         select row[0].AsString().TrimStart(' ', '-', '>'),
     ];
 
