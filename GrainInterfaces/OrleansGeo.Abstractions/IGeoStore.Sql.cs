@@ -23,9 +23,9 @@ public partial interface IGeoStore
     /// <summary>Does the same with the properties of the step that are not encoded.</summary>
     internal sealed Task<GeoResult<SqlStepAnswer>> StepSqlBlockWithReadsAsync(
         string database, ImmutableArray<SqlText> statements, SqlStep step, SqlReadSet? globalReads, bool mayStream, bool mayPause,
-        bool mayOutlastCall, SqlLargeWrite? large, RequestOptions options, CancellationToken cancellation) => AskAsync(
-        new StepSqlBlockWithReads(database, statements, step, globalReads, mayStream, mayPause, mayOutlastCall, large), options,
-        cancellation);
+        bool mayOutlastCall, SqlLargeWrite? large, bool mayRunLong, RequestOptions options, CancellationToken cancellation) => AskAsync(
+        new StepSqlBlockWithReads(database, statements, step, globalReads, mayStream, mayPause, mayOutlastCall, large, mayRunLong),
+        options, cancellation);
 
     /// <summary>Cancels the running batch of the connection with a cancel key, on the node with an id.</summary>
     internal sealed Task<GeoResult<SqlCancelAnswer>> CancelSqlAsync(

@@ -92,8 +92,8 @@ public sealed class HttpGeoStore : IForwardingStore, IReservingStore, IDisposabl
         }
     }
 
-    private static TimeSpan TimeoutOf(RequestOptions options) =>
-        options.Timeout < TimeSpan.Zero ? TimeSpan.Zero : options.Timeout > s_timeoutMax ? s_timeoutMax : options.Timeout;
+    private static TimeSpan TimeoutOf(object request, RequestOptions options) => TimeSpan.FromTicks(Math.Clamp(
+        options.Timeout.Ticks, 0, request is ExecuteSql ? ExecuteSql.TimeoutMsMax * TimeSpan.TicksPerMillisecond : s_timeoutMax.Ticks));
 
     private async Task<GeoResult<T>> AskAsync<T>(
         StoreRequest<T> request, RequestOptions options, UrgentWork? work, CancellationToken cancellation)
@@ -103,7 +103,7 @@ public sealed class HttpGeoStore : IForwardingStore, IReservingStore, IDisposabl
         var hasWaited = slot is null;
         if (hasWaited)
         {
-            var (began, timeout) = (_time.GetTimestamp(), TimeoutOf(options));
+            var (began, timeout) = (_time.GetTimestamp(), TimeoutOf(request, options));
             using var patience = new CancellationTokenSource(timeout - (timeout / 2 < s_runningMin ? timeout / 2 : s_runningMin), _time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, patience.Token);
             slot = await _slots.TakeAsync(request, work, either.Token);
@@ -127,7 +127,7 @@ public sealed class HttpGeoStore : IForwardingStore, IReservingStore, IDisposabl
         where T : class
     {
         var began = _time.GetTimestamp();
-        using var deadline = new CancellationTokenSource(TimeoutOf(options) + s_grace, _time);
+        using var deadline = new CancellationTokenSource(TimeoutOf(request, options) + s_grace, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
         var (token, noToken) = await GetTokenAsync(either.Token);
         if (noToken is not null)

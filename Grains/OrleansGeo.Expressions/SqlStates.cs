@@ -93,6 +93,7 @@ internal static class SqlStates
     public const string InsufficientResources = "53000";
     public const string DiskFull = "53100";
     public const string OutOfMemory = "53200";
+    public const string ConfiguredLimitExceeded = "53400";
     public const string LimitExceeded = "54000";
     public const string TooComplex = "54001";
     public const string TooManyColumns = "54011";

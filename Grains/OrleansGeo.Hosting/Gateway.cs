@@ -120,9 +120,16 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         RowRequestUse? use, CancellationToken cancellation)
         where T : class
     {
-        if (Begin(operation, options, cancellation, out var scope) is { } invalid)
+        var isLong = options.Timeout > s_timeoutMax && request is ExecuteSql
+            && options.Timeout.TotalMilliseconds <= ExecuteSql.TimeoutMsMax;
+        if (Begin(operation, isLong ? options with { Timeout = s_timeoutMax } : options, cancellation, out var scope) is { } invalid)
         {
             return Answered(operation, scope, scope.Fail<T>(invalid));
+        }
+
+        if (isLong)
+        {
+            scope.AllowProlonging(options.Timeout);
         }
 
         using var listed = _core.Requests.Add(scope, request);
@@ -171,7 +178,9 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         GeoError? error = null;
         if (options.Timeout <= TimeSpan.Zero || options.Timeout > s_timeoutMax)
         {
-            error = new(GeoErrorKind.Invalid, "bad-timeout", "the timeout must be above 0 and at most 60,000 ms", "Geo-Timeout-Ms");
+            error = new(
+                GeoErrorKind.Invalid, "bad-timeout", "the timeout must be above 0 and at most 60,000 ms, or 12 hours for SQL",
+                "Geo-Timeout-Ms");
         }
         else if (options.IdempotencyKey is { Length: 0 or > GeoLimits.IdempotencyKeyCharsMax })
         {

@@ -6,12 +6,18 @@ namespace OrleansGeo.Sql.Execution;
 /// <summary>Shares the processor between statements, and makes their calls of the gateway.</summary>
 internal interface IQueryHost
 {
+    /// <summary>The memory above which the statement should spill now, if that is less than its own limit.</summary>
+    long WorkBytesMax => long.MaxValue;
+
     /// <summary>Called after each bounded amount of work. It lets other work run, and throws to end the statement.</summary>
     /// <param name="heldBytes">The memory that the statement holds now.</param>
     ValueTask YieldAsync(long heldBytes);
 
     /// <summary>Returns the work of the request so far, for EXPLAIN ANALYZE.</summary>
     WorkReading ReadWork() => default;
+
+    /// <summary>Returns the file of the statement. From then on, the statement runs on threads that may wait for the disk.</summary>
+    ValueTask<ISpillFile> CreateFileAsync() => throw new NotSupportedException($"{GetType().Name} has no disk");
 
     /// <summary>Returns a system table with its present rows. They are the same for all scans of a statement.</summary>
     Task<SystemTable> LoadAsync(ILiveTable table) => throw new NotSupportedException($"{GetType().Name} knows no nodes");
@@ -22,7 +28,7 @@ internal interface IQueryHost
 
 internal sealed record QueryLimits
 {
-    /// <summary>The bytes that sorts, hash tables and stored rows of one statement may hold together.</summary>
+    /// <summary>The memory of a statement above which it spills rows. Values that cannot be spilled must fit into it.</summary>
     public long MemoryBytesMax { get; init; } = 64L << 20;
 
     /// <summary>The bytes of the rows that one statement changes. Text takes two bytes for each character here.</summary>

@@ -81,6 +81,11 @@ internal static class RunCommand
             defaults.MinFreeDiskMb)
             .Sets(static (settings, mb) => settings with { MinFreeDiskMb = mb!.Value }),
         Number(
+            "--spill-disk-mb",
+            "disk space in MiB for the rows that statements of SQL cannot hold in memory; one statement may have half of it",
+            defaults.SpillDiskMb)
+            .Sets(static (settings, mb) => settings with { SpillDiskMb = mb!.Value }),
+        Number(
             "--memory-mb",
             "memory in MiB that the process may use, such as the limit of its container; the cache for data grows with it",
             null)

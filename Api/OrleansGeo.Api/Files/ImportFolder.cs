@@ -1,3 +1,5 @@
+using OrleansGeo.Sql;
+
 namespace OrleansGeo.Api.Files;
 
 /// <summary>
@@ -16,27 +18,9 @@ public sealed record ImportFolder(string Path)
     /// <summary>Returns whether the disk has room for further bytes.</summary>
     internal bool HasRoomFor(long bytes) => bytes <= FindRoom();
 
-    /// <summary>Returns the bytes that further files may have; negative if the disk is too full already.</summary>
-    internal long FindRoom()
-    {
-        var disk = new DriveInfo(Path);
-        return disk.AvailableFreeSpace - Math.Min(FreeBytesMin, disk.TotalSize / 4);
-    }
+    /// <inheritdoc cref="ITemporaryDisk.FindRoom"/>
+    internal long FindRoom() => new TemporaryFolder(Path, FreeBytesMin).FindRoom();
 
-    /// <summary>Creates a file that only this process can read, and that the system removes even if the process is killed.</summary>
-    internal FileStream CreateFile()
-    {
-        var path = System.IO.Path.Combine(Path, $"import-{System.IO.Path.GetRandomFileName()}");
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, BufferSize = 0 };
-        if (OperatingSystem.IsWindows())
-        {
-            options.Options = FileOptions.DeleteOnClose;
-            return new(path, options);
-        }
-
-        options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        var file = new FileStream(path, options);
-        File.Delete(path);
-        return file;
-    }
+    /// <inheritdoc cref="ITemporaryDisk.CreateFile"/>
+    internal Stream CreateFile() => new TemporaryFolder(Path, FreeBytesMin).CreateFile();
 }

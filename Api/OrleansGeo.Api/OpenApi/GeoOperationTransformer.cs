@@ -154,7 +154,7 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
 
         foreach (var header in RequestHeaders.All.Where(header => shape.Headers.HasFlag(header.Kind)))
         {
-            operation.Parameters.Add(Parameter(header.Name, ParameterLocation.Header, header.Description, header.Schema()));
+            operation.Parameters.Add(Parameter(header.Name, ParameterLocation.Header, header.Description, header.Schema(shape)));
         }
 
         if (shape.Headers.HasFlag(TakenHeaders.Preconditions) && shape.Query.IsEmpty)

@@ -192,6 +192,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     {
         EndsImplicitBlock = endsImplicitBlock,
         MayPause = true,
+        MayRunLong = true,
         Rights = caller.Rights,
         Caller = caller.QuotaName,
         CallerOpenMax = caller.OpenTransactionsMax,

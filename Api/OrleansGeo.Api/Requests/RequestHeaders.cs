@@ -12,7 +12,8 @@ internal record struct HeaderValues(RequestOptions Options, ReadBound Bound);
 internal delegate GeoError? HeaderReader(string value, RequestShape shape, ref HeaderValues values);
 
 /// <summary>A header of requests. The OpenAPI description shows it for the endpoints that take <paramref name="Kind"/>.</summary>
-internal sealed record RequestHeader(string Name, TakenHeaders Kind, string Description, Func<OpenApiSchema> Schema, HeaderReader Read);
+internal sealed record RequestHeader(
+    string Name, TakenHeaders Kind, string Description, Func<RequestShape, OpenApiSchema> Schema, HeaderReader Read);
 
 /// <summary>The headers that requests may have, apart from their preconditions.</summary>
 internal static class RequestHeaders
@@ -27,32 +28,32 @@ internal static class RequestHeaders
     [
         new(
             Timeout, TakenHeaders.None, "The timeout of the request in milliseconds.",
-            static () => ParameterSchemas.Number(GeoRequest.TimeoutMsMax, (int)RequestOptions.Default.Timeout.TotalMilliseconds),
+            static shape => ParameterSchemas.Number(shape.TimeoutMsMax, (int)RequestOptions.Default.Timeout.TotalMilliseconds),
             ReadTimeout),
         new(
             Session, TakenHeaders.None,
             "The session token of an earlier response. This request sees everything that the earlier one read and wrote.",
-            static () => ParameterSchemas.Text(SessionCharsMax), ReadSession),
+            static _ => ParameterSchemas.Text(SessionCharsMax), ReadSession),
         new(
             Region, TakenHeaders.None,
             "The caller's home region; it must be the same for every retry. In tables that are regional by row it is the home of the "
             + "caller's new rows. It also stores the outcomes of requests with an Idempotency-Key, without a round trip between regions.",
-            static () => ParameterSchemas.Text(GeoLimits.NameCharsMax), ReadRegion),
+            static _ => ParameterSchemas.Text(GeoLimits.NameCharsMax), ReadRegion),
         new(
             Int64Header.Name, TakenHeaders.None,
             "How responses represent the int64 values of rows and keys. Use string for clients that round numbers above 2^53, as "
             + "JavaScript does. Requests may use both.",
-            static () => ParameterSchemas.Words("number", "string"),
+            static _ => ParameterSchemas.Words("number", "string"),
             static (value, _, ref _) => Int64Header.IsKnown(value) ? null
                 : MustBe(Int64Header.Name, $"string or number, not {DatumText.Quote(value)}")),
         new(
             ConsistencyHeader.Name, TakenHeaders.Consistency,
             $"{ConsistencyHeader.Expected}. T is a version or an RFC 3339 time. Default strong.",
-            ParameterSchemas.AnyText, ReadConsistency),
+            static _ => ParameterSchemas.AnyText(), ReadConsistency),
         new(
             IdempotencyKey, TakenHeaders.Idempotency,
             "Visible ASCII characters. Requests with the same key are executed once. A database keeps keys for 24 hours.",
-            static () => ParameterSchemas.Text(GeoLimits.IdempotencyKeyCharsMax), ReadIdempotencyKey),
+            static _ => ParameterSchemas.Text(GeoLimits.IdempotencyKeyCharsMax), ReadIdempotencyKey),
     ];
 
     private static readonly Dictionary<string, RequestHeader> s_byName =
@@ -83,9 +84,9 @@ internal static class RequestHeaders
 
     private static GeoError? ReadTimeout(string value, RequestShape shape, ref HeaderValues values)
     {
-        if (!int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var ms) || ms is < 1 or > GeoRequest.TimeoutMsMax)
+        if (!int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var ms) || ms < 1 || ms > shape.TimeoutMsMax)
         {
-            return MustBe(Timeout, $"a whole number between 1 and {GeoRequest.TimeoutMsMax}, not {DatumText.Quote(value)}");
+            return MustBe(Timeout, $"a whole number between 1 and {shape.TimeoutMsMax}, not {DatumText.Quote(value)}");
         }
 
         values.Options = values.Options with { Timeout = TimeSpan.FromMilliseconds(ms) };

@@ -1,3 +1,5 @@
+using OrleansGeo.Requests;
+
 namespace OrleansGeo.Api.Requests;
 
 /// <summary>The optional request headers that an endpoint accepts.</summary>
@@ -38,8 +40,12 @@ internal sealed record RequestShape(TakenHeaders Headers, ImmutableArray<string>
     /// <summary>A write of one row with preconditions.</summary>
     public static RequestShape RowWrite { get; } = new(TakenHeaders.Idempotency | TakenHeaders.Preconditions, []);
 
-    /// <summary>A request whose body decides whether it reads or writes.</summary>
-    public static RequestShape ReadOrWrite { get; } = new(TakenHeaders.Consistency | TakenHeaders.Idempotency, []);
+    /// <summary>A request of SQL, whose body decides whether it reads or writes.</summary>
+    public static RequestShape ReadOrWrite { get; } =
+        new(TakenHeaders.Consistency | TakenHeaders.Idempotency, []) { TimeoutMsMax = ExecuteSql.TimeoutMsMax };
+
+    /// <summary>The largest value of <c>Geo-Timeout-Ms</c>.</summary>
+    public int TimeoutMsMax { get; init; } = GeoRequest.TimeoutMsMax;
 
     /// <summary>The media types of responses other than JSON, which <c>Accept</c> may ask for.</summary>
     public ImmutableArray<string> MediaTypes { get; init; } = [];

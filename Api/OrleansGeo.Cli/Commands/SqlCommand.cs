@@ -1,12 +1,14 @@
 using System.CommandLine;
 using OrleansGeo.Cli.Sql;
+using OrleansGeo.Requests;
 
 namespace OrleansGeo.Cli.Commands;
 
 /// <summary>The command for SQL.</summary>
 internal static class SqlCommand
 {
-    private const int TimeoutMsMax = 60_000;
+    private const int DefaultTimeoutMs = 60_000;
+    private const int TimeoutMsMax = ExecuteSql.TimeoutMsMax;
 
     /// <summary>Creates <c>geo sql</c>.</summary>
     public static Command Make(CommandFactory cli)
@@ -18,7 +20,7 @@ internal static class SqlCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var parameters = new Option<string[]>("--parameter") { Description = "the value of $1; repeat it for $2", HelpName = "VALUE" };
-        var timeout = CommandFactory.Number("--timeout-ms", $"the time for each request; {TimeoutMsMax} by default, and at most");
+        var timeout = CommandFactory.Number("--timeout-ms", $"the time for each request; {DefaultTimeoutMs} by default, at most 12 hours");
         var key = new Option<string?>("--idempotency-key")
         {
             Description = "execute the argument SQL once, however often the command is repeated with this key",
@@ -33,7 +35,7 @@ internal static class SqlCommand
             }
 
             var time = session.Get(timeout) is null or (>= 1 and <= TimeoutMsMax)
-                ? TimeSpan.FromMilliseconds(session.Get(timeout) ?? TimeoutMsMax)
+                ? TimeSpan.FromMilliseconds(session.Get(timeout) ?? DefaultTimeoutMs)
                 : throw CommandFailedException.Usage($"--timeout-ms must be between 1 and {TimeoutMsMax}");
             var settings = new SqlSettings(session.Get(parameters) ?? [], read.Of(session), session.Get(key), time);
             var client = new SqlClient(session, session.Get(database), settings);

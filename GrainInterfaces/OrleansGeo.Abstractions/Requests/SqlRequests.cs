@@ -7,6 +7,9 @@ namespace OrleansGeo.Requests;
 [StoreOperation(100, StoreArea.Read, RightLevel.Read)]
 internal sealed partial record ExecuteSql(string Database, SqlText Sql, ReadBound Bound) : DatabaseRequest<SqlResults>(Database)
 {
+    /// <summary>Its longest timeout. Other requests have at most a minute, and so has each of its waits.</summary>
+    public const int TimeoutMsMax = 12 * 3_600_000;
+
     public override bool Changes => Sql.MayWrite;
 
     public override bool IsBulk => true;
@@ -41,7 +44,7 @@ internal sealed partial record StepSqlBlock(string Database, ImmutableArray<SqlT
 [StoreOperation(105, StoreArea.Read, RightLevel.Read)]
 internal sealed partial record StepSqlBlockWithReads(
     string Database, ImmutableArray<SqlText> Statements, SqlStep Step, SqlReadSet? GlobalReads, bool MayStream, bool MayPause,
-    bool MayOutlastCall, SqlLargeWrite? Large)
+    bool MayOutlastCall, SqlLargeWrite? Large, bool MayRunLong)
     : DatabaseRequest<SqlStepAnswer>(Database)
 {
     public override bool Changes => Step.End == SqlStepEnd.Commit;

@@ -72,6 +72,10 @@ internal sealed record SqlBatch(SqlSession Session, ImmutableArray<SqlCommand> C
     [NotEncoded]
     public bool MayPause { get; init; }
 
+    /// <summary>True if the connection waits beyond the timeout of the request while a statement makes progress.</summary>
+    [NotEncoded]
+    public bool MayRunLong { get; init; }
+
     /// <summary>True if the answer must have a session token. A connection has no use for one.</summary>
     [NotEncoded]
     public bool NeedsToken { get; init; }

@@ -20,17 +20,8 @@ internal interface ISqlCursors : IDisposable
 }
 
 /// <summary>The services of the SQL port for the cursors of one connection. The node calls them during a batch, on any thread.</summary>
-internal interface ISqlCursorPort
+internal interface ISqlCursorPort : ITemporarySpace
 {
     /// <summary>True if the client has made a portal with Bind. Portals and cursors share their names.</summary>
     bool HasPortal(string name);
-
-    /// <summary>Creates a file that is removed when it is closed.</summary>
-    Stream CreateFile();
-
-    /// <summary>Counts further bytes of these files. Returns false if the disk, or the share of the caller, has no room for them.</summary>
-    bool TryReserve(long bytes);
-
-    /// <summary>Subtracts reserved bytes, when their file is closed.</summary>
-    void Release(long bytes);
 }

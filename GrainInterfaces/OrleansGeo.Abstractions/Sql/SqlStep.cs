@@ -106,6 +106,10 @@ internal sealed record SqlStep(ImmutableArray<byte> Id, int Number, int From, Sq
     [NotEncoded]
     public bool MayOutlastCall { get; init; }
 
+    /// <summary>True for queries that may take longer than the call. They then get <see cref="MayOutlastCall"/>.</summary>
+    [NotEncoded]
+    public bool MayRunLong { get; init; }
+
     /// <summary>Null for an ordinary step.</summary>
     [NotEncoded]
     public SqlLargeWrite? Large { get; init; }

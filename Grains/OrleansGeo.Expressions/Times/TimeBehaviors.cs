@@ -18,6 +18,8 @@ internal abstract class CountingBehavior : TypeBehavior
 
     public sealed override int Compare(SqlValue left, SqlValue right) => left.AsInt64.CompareTo(right.AsInt64);
 
+    public sealed override ulong OrderPrefix(SqlValue value) => PrefixOf(value.AsInt64);
+
     public sealed override int Hash(SqlValue value) => value.AsInt64.GetHashCode();
 }
 

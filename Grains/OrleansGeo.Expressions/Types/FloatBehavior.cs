@@ -27,6 +27,9 @@ internal sealed class FloatBehavior(SqlType type) : TypeBehavior
 
     public override int Compare(SqlValue left, SqlValue right) => (-right.AsDouble).CompareTo(-left.AsDouble);
 
+    public override ulong OrderPrefix(SqlValue value) => double.IsNaN(value.AsDouble) ? ulong.MaxValue
+        : PrefixOf(value.AsInt64 < 0 ? -(value.AsInt64 & long.MaxValue) : value.AsInt64);
+
     public override int Hash(SqlValue value) => HashCode.Combine(value.AsDouble);
 
     public override SqlValue Parse(string text, EvaluationContext context)

@@ -24,6 +24,8 @@ internal sealed class IntegerBehavior(SqlType type) : TypeBehavior
 
     public override int Compare(SqlValue left, SqlValue right) => left.AsInt64.CompareTo(right.AsInt64);
 
+    public override ulong OrderPrefix(SqlValue value) => PrefixOf(value.AsInt64);
+
     public override int Hash(SqlValue value) => HashCode.Combine((int)value.AsInt64, (int)(value.AsInt64 >> 32));
 
     public override SqlValue Parse(string text, EvaluationContext context)

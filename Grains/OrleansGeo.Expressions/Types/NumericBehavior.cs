@@ -5,6 +5,8 @@ namespace OrleansGeo.Expressions;
 
 internal sealed class NumericBehavior : TypeBehavior
 {
+    private const int PrefixScale = 6;
+
     public override TypeCategory Category => TypeCategory.Number;
 
     public override char StorageStrategy => 'm';
@@ -12,6 +14,16 @@ internal sealed class NumericBehavior : TypeBehavior
     public override DatumType Storage => DatumType.Decimal;
 
     public override int Compare(SqlValue left, SqlValue right) => NumericArithmetic.Compare(left, right);
+
+    // The number of millionths. Larger numbers share the highest or the lowest prefix.
+    public override ulong OrderPrefix(SqlValue value)
+    {
+        var number = value.AsNumeric;
+        return !number.IsFinite ? (number.Sign < 0 ? 0 : ulong.MaxValue)
+            : PrefixOf(long.CreateSaturating(number.Scale <= PrefixScale
+                ? number.Unscaled * Numeric.PowerOfTen(PrefixScale - number.Scale)
+                : number.Unscaled / Numeric.PowerOfTen(number.Scale - PrefixScale)));
+    }
 
     public override int Hash(SqlValue value)
     {

@@ -21,6 +21,20 @@ internal abstract class StringBehavior : TypeBehavior
         ? CodePoints.Compare(Significant(left), Significant(right))
         : _order.Compare(left.AsText.AsMemory(0, Significant(left).Length), right.AsText.AsMemory(0, Significant(right).Length));
 
+    // One byte for each of the first characters. A larger character ends them, because the bytes after it could give a wrong order.
+    public override ulong OrderPrefix(SqlValue value)
+    {
+        var text = _order is null ? Significant(value) : [];
+        var (prefix, isCut) = (0UL, false);
+        for (var i = 0; i < sizeof(ulong); i++)
+        {
+            isCut |= i < text.Length && text[i] >= byte.MaxValue;
+            prefix = (prefix << 8) | (isCut ? byte.MaxValue : i < text.Length ? text[i] : 0UL);
+        }
+
+        return prefix;
+    }
+
     public override int Hash(SqlValue value) =>
         _order?.Hash(Significant(value)) ?? string.GetHashCode(Significant(value), StringComparison.Ordinal);
 

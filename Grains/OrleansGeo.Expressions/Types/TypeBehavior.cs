@@ -35,6 +35,9 @@ internal abstract class TypeBehavior
 
     public abstract int Compare(SqlValue left, SqlValue right);
 
+    /// <summary>Returns a number by which a sort saves most comparisons. A value with a lower number is before one with a higher.</summary>
+    public virtual ulong OrderPrefix(SqlValue value) => 0;
+
     /// <summary>Returns the same number for values that compare as equal.</summary>
     public abstract int Hash(SqlValue value);
 
@@ -101,6 +104,9 @@ internal abstract class TypeBehavior
     /// <summary>Whether every stored value of <paramref name="other"/> is a value of <paramref name="type"/>, as it is.</summary>
     public virtual bool Holds(SqlType type, SqlType other) =>
         type.Kind == other.Kind && (type.Precision ?? SqlType.SecondDigitsMax) >= (other.Precision ?? SqlType.SecondDigitsMax);
+
+    /// <summary>Returns the <see cref="OrderPrefix"/> of a signed number.</summary>
+    protected static ulong PrefixOf(long number) => (ulong)(number ^ long.MinValue);
 
     protected static SqlException InvalidText(string typeName, string text) =>
         new(SqlStates.InvalidTextRepresentation, $"invalid input syntax for type {typeName}: \"{ValueLimits.Excerpt(text)}\"");

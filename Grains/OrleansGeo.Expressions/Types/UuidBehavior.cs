@@ -14,6 +14,8 @@ internal sealed class UuidBehavior : TypeBehavior
 
     public override int Compare(SqlValue left, SqlValue right) => left.AsUuid.CompareTo(right.AsUuid);
 
+    public override ulong OrderPrefix(SqlValue value) => (ulong)(value.AsUuid >> 64);
+
     public override int Hash(SqlValue value) => value.AsUuid.GetHashCode();
 
     /// <summary>PostgreSQL allows braces, and a hyphen between any two groups of four digits.</summary>

@@ -8,6 +8,8 @@ internal sealed class KeyComparer(IEnumerable<SqlType> types) : IEqualityCompare
 
     private readonly TypeBehavior[] _behaviors = [.. types.Select(type => type.Behavior)];
 
+    public TypeBehavior[] Behaviors => _behaviors;
+
     public static SqlValue[] Pick(SqlValue[] row, int[] slots) => Pick(row, slots, new SqlValue[slots.Length]);
 
     public static SqlValue[] Pick(SqlValue[] row, int[] slots, SqlValue[] key)

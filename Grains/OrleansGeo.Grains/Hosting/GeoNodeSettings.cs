@@ -79,6 +79,9 @@ public record GeoNodeSettings
     /// <summary>Free disk space in MiB below which the node accepts no new data; at most 1/8 of the disk, 0 for no limit.</summary>
     public int MinFreeDiskMb { get; set; } = 1_024;
 
+    /// <summary>Disk space in MiB for the rows that statements of SQL cannot hold in memory. One statement may have half of it.</summary>
+    public int SpillDiskMb { get; set; } = 32_768;
+
     /// <summary>The duration in milliseconds from which a request is logged as slow; 0 to log none.</summary>
     public int SlowRequestMs { get; set; } = 1_000;
 
@@ -119,6 +122,11 @@ public record GeoNodeSettings
         if (MinFreeDiskMb < 0)
         {
             yield return $"{NameOf(nameof(MinFreeDiskMb))} is {MinFreeDiskMb}; it must be 0 or more.";
+        }
+
+        if (SpillDiskMb < 0)
+        {
+            yield return $"{NameOf(nameof(SpillDiskMb))} is {SpillDiskMb}; it must be 0 or more.";
         }
 
         if (MemoryMb <= 0)

@@ -16,6 +16,7 @@ using OrleansGeo.Ranges;
 using OrleansGeo.Reports;
 using OrleansGeo.Requests;
 using OrleansGeo.Rights;
+using OrleansGeo.Sql;
 
 namespace OrleansGeo.Grains;
 
@@ -186,7 +187,16 @@ public static class GeoSiloBuilderExtensions
         var process = new NodeProcess(
             ShownSettings.Of(options.Settings, options.Node), (long?)options.Settings?.MemoryMb << 20, warnings,
             services.GetService<MetricsPageSource>());
-        return options with { Log = services.GetRequiredService<IRequestLog>(), Node = options.Node with { Process = process } };
+
+        // Files of statements stop well before the node would refuse writes, also if it has no such limit.
+        var settings = options.Settings ?? new();
+        var spilling = options.Node.Spilling with
+        {
+            Disk = new TemporaryFolder(settings.Data ?? Path.GetTempPath(), Math.Max(2 * options.Node.FreeDiskBytesMin, 1L << 30)),
+            NodeBytesMax = (long)settings.SpillDiskMb << 20,
+        };
+        var node = options.Node with { Process = process, Spilling = spilling };
+        return options with { Log = services.GetRequiredService<IRequestLog>(), Node = node };
     }
 
     // The supervisor restarts the process. Nothing is lost, because the node's votes and acknowledged writes are on disk.

@@ -18,6 +18,7 @@ internal sealed class GatewayServices
         Host = host;
         Availability = new(host);
         TableUsage = new(host.Time);
+        SpillQuota = new(host.Spilling);
         (ReadReplicas, Advisory) = (new(this), new(this));
         (Distances, Locks) = (new(this), new(this));
         (Homes, Forwarder) = (new(this), new(this));
@@ -54,6 +55,9 @@ internal sealed class GatewayServices
 
     /// <summary>Returns the temporary schemas that the open connections of this node have, or can return to. SQL sets it.</summary>
     public Func<IReadOnlySet<string>>? TemporarySchemasInUse { get; set; }
+
+    /// <summary>The disk space of the statements of SQL that spill.</summary>
+    public SpillQuota SpillQuota { get; }
 
     public RequestHomes Homes { get; }
 

@@ -172,15 +172,49 @@ internal sealed class RequestState
     /// <summary>The deadline has passed, or the client has cancelled the request.</summary>
     public bool IsOver => Cancellation.IsCancellationRequested || Remaining <= TimeSpan.Zero;
 
+    /// <summary>True between <see cref="AllowProlonging"/> and <see cref="EndProlonging"/>. All parts share it.</summary>
+    public bool MayProlong => _whole.AgeMax != TimeSpan.Zero;
+
     private IGatewayHost Host => _whole.Host;
 
-    private TimeSpan Elapsed => Host.Time.GetElapsedTime(_whole.Started);
+    private TimeSpan Age => Host.Time.GetElapsedTime(_whole.Started);
+
+    // The time that counts for deadlines.
+    private TimeSpan Elapsed => Age - _whole.Postponed;
 
     /// <summary>Makes a part of this request that runs in parallel with others.</summary>
     public RequestState Fork() => new(this, _timeout);
 
     /// <summary>Moves the deadline. The records of writes are kept for a limited time, so no write may use a longer one.</summary>
     public void SetRemaining(TimeSpan remaining) => _timeout = Elapsed + remaining;
+
+    /// <summary>Allows <see cref="Prolong"/> for some time from now; null for any time.</summary>
+    public void AllowProlonging(TimeSpan? within) => _whole.AgeMax = within is { } time ? Age + time : TimeSpan.MaxValue;
+
+    /// <summary>Forbids <see cref="Prolong"/>. After work that has used it, the rest of the request has the whole timeout.</summary>
+    public void EndProlonging(TimeSpan postponedBefore)
+    {
+        _whole.AgeMax = TimeSpan.Zero;
+        if (_whole.Postponed != postponedBefore)
+        {
+            SetRemaining(Options.Timeout);
+        }
+    }
+
+    /// <summary>
+    /// Gives a request that makes progress its timeout again. So it can take long, but no call and no wait takes longer than that
+    /// timeout. The attempts of one write must stay within a minute, so it does nothing while one is open.
+    /// </summary>
+    public void Prolong(bool evenIfOver = false)
+    {
+        if (MayProlong && !HasOpenWrite && Remaining is var remaining && (evenIfOver || remaining > TimeSpan.Zero))
+        {
+            Postpone(TimeSpan.FromTicks(Math.Max(0, Math.Min(Options.Timeout.Ticks, (_whole.AgeMax - Age).Ticks) - remaining.Ticks)));
+        }
+    }
+
+    /// <summary>Moves the deadlines of all parts.</summary>
+    public void Postpone(TimeSpan time) => _whole.Postponed += time;
 
     /// <summary>Makes a part that another token cancels.</summary>
     public RequestState Fork(CancellationToken cancellation) => new(this, _timeout) { Cancellation = cancellation };
@@ -398,7 +432,7 @@ internal sealed class RequestState
             server?.Region,
             Leaseholder.IsSome && view.Nodes.TryGetValue(Leaseholder, out var leader) ? leader.Name : null,
             RoundTrips,
-            Elapsed.TotalMilliseconds,
+            Age.TotalMilliseconds,
             CausalPath.OutboundLegs(Path, view),
             Seen == HlcTimestamp.Zero || OmitsToken ? null : _whole.TokenOf(Seen))
         {

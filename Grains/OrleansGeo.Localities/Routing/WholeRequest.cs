@@ -45,6 +45,12 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
     /// <summary>Ends a long wait at <see cref="Cancel"/>. A wait that begins later has no time anyway.</summary>
     public CancellationToken Cancelled => (_cancelled ??= new()).Token;
 
+    /// <summary>The time by which the deadlines of all parts have moved.</summary>
+    public TimeSpan Postponed { get; set; }
+
+    /// <summary>The age of the request up to which <see cref="RequestState.Prolong"/> moves them; zero if it does not.</summary>
+    public TimeSpan AgeMax { get; set; }
+
     public TimeSpan Pauses { get; set; }
 
     public long RowsRead { get; set; }

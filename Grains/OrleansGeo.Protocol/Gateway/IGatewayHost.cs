@@ -76,6 +76,9 @@ internal interface IGatewayHost
     /// <summary>The maximum size of all reads and writes of open transactions on this node, in bytes.</summary>
     long OpenTransactionBytesMax { get; }
 
+    /// <summary>The disk for the rows that statements cannot hold in memory.</summary>
+    SpillSettings Spilling => SpillSettings.Default;
+
     /// <summary>A large transaction is written and resolved in log entries of this size, so that none holds a node for long.</summary>
     long TransactionPartBytes => GeoLimits.TransactionBytesMax;
 

@@ -40,6 +40,7 @@ internal sealed partial class NodeMetrics : IDisposable
     private readonly Counter<long> _sent;
     private readonly Counter<long> _dropped;
     private readonly Counter<long> _unread;
+    private readonly Counter<long> _spilled;
 
     /// <summary>Creates the instruments of a node.</summary>
     /// <param name="node">The node's name.</param>
@@ -73,6 +74,8 @@ internal sealed partial class NodeMetrics : IDisposable
             "orleansgeo.peer.dropped", "{message}", "Messages to other nodes dropped before they were sent.");
         _unread = _meter.CreateCounter<long>(
             "orleansgeo.peer.unread", "{message}", "Messages from other nodes that this node could not decode.");
+        _spilled = _meter.CreateCounter<long>(
+            "orleansgeo.sql.spilled", "By", "Bytes that statements of SQL wrote to disk, because their rows did not fit into memory.");
         Observe();
     }
 
@@ -115,6 +118,8 @@ internal sealed partial class NodeMetrics : IDisposable
     internal void Dropped(Lane lane, string why) => _dropped.Add(1, Tags(new("lane", NameOf(lane)), new("why", why)));
 
     internal void Unread(Lane lane) => _unread.Add(1, Tags(new Tag("lane", NameOf(lane))));
+
+    internal void Spilled(long bytes) => _spilled.Add(bytes, _self);
 
     // Does not allocate: a list stores up to eight tags in itself.
     private TagList Tags(params ReadOnlySpan<Tag> own)

@@ -101,6 +101,8 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
 
     public long OpenTransactionBytesMax => Options.OpenTransactionBytesMax;
 
+    public SpillSettings Spilling => Options.Spilling;
+
     public long TransactionPartBytes => Options.WorkLimits.TransactionPartBytes;
 
     public int ListedKeysMax => Options.WorkLimits.ListedKeysMax;

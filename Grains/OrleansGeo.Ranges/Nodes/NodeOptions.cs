@@ -141,6 +141,9 @@ public sealed record NodeOptions
     public ImmutableSortedDictionary<string, IBackupLocation> BackupLocations { get; init; } =
         ImmutableSortedDictionary<string, IBackupLocation>.Empty;
 
+    /// <summary>The disk for the rows that statements of SQL cannot hold in memory.</summary>
+    internal SpillSettings Spilling { get; init; } = SpillSettings.Default;
+
     /// <summary>The process of the node, for its reports; null if the host describes none.</summary>
     internal INodeProcess? Process { get; init; }
 

@@ -189,7 +189,7 @@ internal sealed class OperatorCompiler
         var order = new RowOrder(input.SlotsOf(node.InputOrder));
         return order.KeyCount == 0 ? Aggregate(input.Build()) : new StreamingAggregateOperator(input.Build(), order, Aggregate);
 
-        AggregateOperator Aggregate(Operator rows) => new(rows, slots, CompareKeys(keys), aggregates);
+        AggregateOperator Aggregate(Operator rows) => new(rows, slots, CompareKeys(keys), aggregates, order);
     }
 
     private static AggregateSlots CompileAggregate(AggregateColumn aggregate, SlottedInput input, int filter)

@@ -40,25 +40,26 @@ internal sealed class ApplyOperator(
 
     private async IAsyncEnumerable<Batch> RunTogetherAsync(Frame frame, int goal)
     {
-        var output = new BatchBuilder();
+        var output = new BatchBuilder { CountsBytes = true };
         await foreach (var rows in GatherAsync(left, frame, goal))
         {
-            using var memory = frame.Run.Memory.Reserve();
+            using var memory = new OperatorMemory(frame);
             var (distinct, indexes) = SubqueryRunner.Share(rows.Select(row => arguments.Evaluate(frame, row)), repetition);
-            var results = new (Batch Matches, SqlException? Error)[distinct.Count];
+            var results = new (RowBuffer Matches, SqlException? Error)[distinct.Count];
             await ReadBatcher.RunAsync(frame, distinct, async (index, own) => results[index] = await CollectAsync(own, memory));
             for (var i = 0; i < rows.Count; i++)
             {
                 var (matches, error) = results[indexes[i]];
-                foreach (var match in shape.ReturnsPairs ? matches : [])
+                for (var match = 0; shape.ReturnsPairs && match < matches.Count; match++)
                 {
                     await frame.Run.SpendAsync();
-                    if (output.Add(shape.Combine(rows[i], match)))
+                    if (output.Add(shape.Combine(rows[i], matches[match])))
                     {
                         yield return output.Take();
                     }
                 }
 
+                matches.Unload();
                 var isFull = error is null && output.Add(shape.FinishLeft(rows[i], matches.Count > 0));
                 if (output.HasRows && (isFull || error is not null || i == rows.Count - 1))
                 {
@@ -73,16 +74,16 @@ internal sealed class ApplyOperator(
         }
     }
 
-    private async ValueTask<(Batch Matches, SqlException? Error)> CollectAsync(Frame frame, MemoryBudget.Reservation memory)
+    private async ValueTask<(RowBuffer Matches, SqlException? Error)> CollectAsync(Frame frame, OperatorMemory memory)
     {
-        var matches = new Batch();
+        var matches = new RowBuffer(memory);
         try
         {
             await frame.Run.SpendAsync(8 * StatementRun.RowWorkBytes);
             await foreach (var batch in right.RunAsync(frame, RightGoal))
             {
-                memory.Add(batch.Sum(MemoryBudget.BytesOf));
                 matches.AddRange(batch);
+                await frame.Run.SpendAsync(0);
                 if (!shape.ReturnsPairs)
                 {
                     break;

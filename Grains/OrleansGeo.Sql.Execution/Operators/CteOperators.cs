@@ -37,8 +37,11 @@ internal sealed class WorkTableOperator(int id) : Operator
 {
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
-        foreach (var batch in Split(frame.WorkTables[id]))
+        var rows = frame.WorkTables[id];
+        for (var next = 0; next < rows.Count;)
         {
+            var batch = rows.Read(next);
+            next += batch.Count;
             await frame.Run.SpendAsync(batch.Count * StatementRun.RowWorkBytes);
             yield return batch;
         }
@@ -51,21 +54,17 @@ internal sealed class RecursiveUnionOperator(int id, Operator anchor, Operator s
 {
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
-        using var memory = frame.Run.Memory.Reserve();
-        var seen = distinct is null ? null : new HashSet<SqlValue[]>(distinct);
-        var (input, olderBytes) = (anchor.RunAsync(frame, AllRows), 0L);
+        using var memory = new OperatorMemory(frame);
+        using var firsts = distinct is null ? null : new FirstRows([.. Enumerable.Range(0, distinct.Behaviors.Length)], distinct, memory);
+        var (input, older) = (anchor.RunAsync(frame, AllRows), default(RowBuffer));
         while (true)
         {
-            var newest = new Batch();
-            await foreach (var batch in input)
+            var newest = new RowBuffer(memory);
+            await foreach (var batch in firsts is null ? input : RemoveRepeatedAsync(input, firsts))
             {
-                var added = seen is null ? batch : batch.FindAll(seen.Add);
-                if (added.Count > 0)
-                {
-                    memory.Add(added.Sum(MemoryBudget.BytesOf) + (seen is null ? 0 : added.Count * KeyComparer.EntryBytes));
-                    newest.AddRange(added);
-                    yield return added;
-                }
+                newest.AddRange(batch);
+                await frame.Run.SpendAsync(0);
+                yield return batch;
             }
 
             if (newest.Count == 0)
@@ -73,10 +72,26 @@ internal sealed class RecursiveUnionOperator(int id, Operator anchor, Operator s
                 yield break;
             }
 
-            memory.Add(seen is null ? -olderBytes : 0);
-            olderBytes = memory.Bytes;
+            older?.Dispose();
+            older = newest;
             await frame.Run.SpendAsync(8 * StatementRun.RowWorkBytes);
             input = step.RunAsync(frame with { WorkTables = frame.WorkTables.SetItem(id, newest) }, AllRows);
+        }
+    }
+
+    private static async IAsyncEnumerable<Batch> RemoveRepeatedAsync(IAsyncEnumerable<Batch> input, FirstRows firsts)
+    {
+        await foreach (var batch in input)
+        {
+            if (batch.FindAll(firsts.Add) is [_, ..] added)
+            {
+                yield return added;
+            }
+        }
+
+        await foreach (var batch in firsts.FlushAsync(isLast: false))
+        {
+            yield return batch;
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections;
 using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Execution;
@@ -5,18 +6,22 @@ namespace OrleansGeo.Sql.Execution;
 internal sealed record JoinInput(Operator Rows, KeyReader Keys);
 
 /// <summary>
-/// A hash join; without keys it is a nested loop. There are no statistics, so it reads both inputs in turn, and builds its table from the
-/// one that ends first.
+/// A hash join; without keys it is a nested loop. It builds its table from the right input, unless the left one turns out to be much
+/// smaller, or to be the only one that fits into memory. If neither fits, it sorts both by their keys, which no skew can defeat.
 /// </summary>
 /// <param name="isRightKeyed">Whether the right input is a cache with the keys of this join. Its table then serves all runs.</param>
 internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyComparer comparer, JoinShape shape, bool isRightKeyed) : Operator
 {
+    /// <summary>The right rows that it reads for each left row, until one input ends.</summary>
+    private const int RightLead = 4;
+
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
-        await using var leftSide = new Side(left, frame, isLeft: true);
+        using var memory = new OperatorMemory(frame);
+        await using var leftSide = new Side(left, frame, memory, isLeft: true);
         if (isRightKeyed && right.Rows is CacheOperator cache && await cache.LoadAsync(frame) is { } stored)
         {
-            await foreach (var batch in ProbeAsync(frame, leftSide, stored, matched: null))
+            await foreach (var batch in ProbeAsync(frame, leftSide, leftSide.ReadAllAsync(), stored, matched: null))
             {
                 yield return batch;
             }
@@ -24,61 +29,98 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
             yield break;
         }
 
-        await using var rightSide = new Side(right, frame, isLeft: false);
-
-        // The right side has a head start, so that a small join returns its rows in the order of the left side.
-        Side build;
-        do
-        {
-            build = rightSide.Buffered.Count <= leftSide.Buffered.Count + BatchRowsMax ? rightSide : leftSide;
-        }
-        while (await build.BufferAsync());
-
+        await using var rightSide = new Side(right, frame, memory, isLeft: false);
+        var build = await ChooseBuildAsync(leftSide, rightSide, memory.Space.BytesMax);
         var probe = build.IsLeft ? rightSide : leftSide;
-        var needsProbe = shape.Kind == JoinKind.Full
-            || (probe.IsLeft ? shape.Kind is JoinKind.Left or JoinKind.Anti : shape.Kind == JoinKind.Right);
-        if (build.Buffered.Count == 0 && !needsProbe)
+        if (build.Buffered.Count == 0 && !ReturnsUnmatched(probe))
         {
             yield break;
         }
 
-        var table = new KeyedRows(comparer, build.Memory);
-        foreach (var row in build.Buffered)
+        var table = new KeyedRows(comparer, build.Keys, memory);
+        await foreach (var batch in build.ReadAllAsync())
         {
-            table.Add(row, build.Keys.Read(frame, row));
-            await frame.Run.SpendAsync();
+            await table.AddAsync(frame, batch);
         }
 
-        var matched = new bool[table.Rows.Count];
-        await foreach (var batch in ProbeAsync(frame, probe, table, matched))
+        await table.FinishAsync();
+        var matched = ReturnsUnmatched(build) || (build.IsLeft && !shape.ReturnsPairs) ? new BitArray(table.Count) : null;
+        memory.Add(matched is null ? 0 : table.Count / 8);
+        var rows = table.IsSorted && probe.Keys.Length > 0 ? SortAsync(frame, probe, memory) : probe.ReadAllAsync();
+        await foreach (var batch in ProbeAsync(frame, probe, rows, table, matched))
         {
             yield return batch;
         }
 
-        var output = new BatchBuilder();
-        for (var index = 0; index < matched.Length; index++)
+        var output = new BatchBuilder { CountsBytes = table.IsSorted };
+        for (var index = 0; index < matched?.Length; index++)
         {
-            if (output.Add(Finish(build, table.Rows[index], matched[index])) || (index == matched.Length - 1 && output.HasRows))
+            await frame.Run.SpendAsync();
+            var isReturned = matched[index] == (shape.Kind == JoinKind.Semi);
+            if (output.Add(isReturned ? Finish(build, table[index], matched[index]) : null) || (index == table.Count - 1 && output.HasRows))
             {
-                await frame.Run.SpendAsync(BatchRowsMax * StatementRun.RowWorkBytes);
                 yield return output.Take();
             }
         }
     }
 
-    private async IAsyncEnumerable<Batch> ProbeAsync(Frame frame, Side probe, KeyedRows table, bool[]? matched)
+    // The right side has a head start, so that a small join returns its rows in the order of the left side.
+    private static async ValueTask<Side> ChooseBuildAsync(Side left, Side right, long bytesMax)
     {
-        var output = new BatchBuilder();
-        await foreach (var batch in probe.ReadAllAsync())
+        while (true)
+        {
+            var (leftFits, rightFits) = (left.Buffered.TotalBytes <= bytesMax, right.Buffered.TotalBytes <= bytesMax);
+            var next = !leftFits || (rightFits && right.Buffered.Count <= (RightLead * (long)left.Buffered.Count) + BatchRowsMax)
+                ? right : left;
+            if (!(leftFits || rightFits) || !await next.BufferAsync())
+            {
+                return next;
+            }
+        }
+    }
+
+    private bool ReturnsUnmatched(Side side) =>
+        shape.Kind == JoinKind.Full || (side.IsLeft ? shape.Kind is JoinKind.Left or JoinKind.Anti : shape.Kind == JoinKind.Right);
+
+    // The place of a row with an unknown key does not matter.
+    private async IAsyncEnumerable<Batch> SortAsync(Frame frame, Side side, OperatorMemory memory)
+    {
+        using var sorter = new RowSorter(RowOrder.Of(comparer), memory);
+        var key = new SqlValue[side.Keys.Length];
+        await foreach (var batch in side.ReadAllAsync())
         {
             foreach (var row in batch)
             {
-                var isMatched = false;
-                foreach (var index in table.Find(probe.Keys.Read(frame, row)))
+                sorter.Add([.. side.Keys.Read(frame, row, key) ?? new SqlValue[key.Length], .. row]);
+                await frame.Run.SpendAsync();
+            }
+        }
+
+        await foreach (var batch in sorter.DrainAsync())
+        {
+            yield return batch.ConvertAll(row => row[key.Length..]);
+        }
+    }
+
+    private async IAsyncEnumerable<Batch> ProbeAsync(
+        Frame frame, Side probe, IAsyncEnumerable<Batch> rows, KeyedRows table, BitArray? matched)
+    {
+        var (output, buffer) = (new BatchBuilder { CountsBytes = table.IsSorted }, new SqlValue[probe.Keys.Length]);
+        await foreach (var batch in rows)
+        {
+            foreach (var row in batch)
+            {
+                var (key, isMatched) = (probe.Keys.Read(frame, row, buffer), false);
+                for (var index = table.First(key); index != KeyedRows.End; index = table.Next(index, key))
                 {
-                    var (leftRow, rightRow) = probe.IsLeft ? (row, table.Rows[index]) : (table.Rows[index], row);
-                    frame.Run.Spend(8);
-                    if ((!shape.ReturnsPairs && !probe.IsLeft && matched![index]) || !await shape.MatchesAsync(frame, leftRow, rightRow))
+                    if (!shape.ReturnsPairs && !probe.IsLeft && matched![index])
+                    {
+                        await frame.Run.SpendAsync(StatementRun.LightWorkBytes);
+                        continue;
+                    }
+
+                    var (leftRow, rightRow) = probe.IsLeft ? (row, table[index]) : (table[index], row);
+                    if (!await shape.MatchesAsync(frame, leftRow, rightRow))
                     {
                         continue;
                     }
@@ -113,7 +155,7 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
     private SqlValue[]? Finish(Side side, SqlValue[] row, bool isMatched) =>
         side.IsLeft ? shape.FinishLeft(row, isMatched) : shape.FinishRight(row, isMatched);
 
-    private sealed class Side(JoinInput input, Frame frame, bool isLeft) : IAsyncDisposable
+    private sealed class Side(JoinInput input, Frame frame, OperatorMemory memory, bool isLeft) : IAsyncDisposable
     {
         private readonly IAsyncEnumerator<Batch> _batches = input.Rows.RunAsync(frame, AllRows).GetAsyncEnumerator();
 
@@ -121,9 +163,7 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
 
         public KeyReader Keys => input.Keys;
 
-        public Batch Buffered { get; private set; } = [];
-
-        public MemoryBudget.Reservation Memory { get; } = frame.Run.Memory.Reserve();
+        public RowBuffer Buffered { get; } = new(memory);
 
         public async ValueTask<bool> BufferAsync()
         {
@@ -132,20 +172,18 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
                 return false;
             }
 
-            Memory.Add(_batches.Current.Sum(MemoryBudget.BytesOf));
             Buffered.AddRange(_batches.Current);
+            await frame.Run.SpendAsync(0);
             return true;
         }
 
         public async IAsyncEnumerable<Batch> ReadAllAsync()
         {
-            foreach (var batch in Split(Buffered))
+            while (Buffered.Take() is { } batch)
             {
                 yield return batch;
             }
 
-            Buffered = [];
-            Memory.Clear();
             while (await _batches.MoveNextAsync())
             {
                 yield return _batches.Current;
@@ -154,7 +192,7 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
 
         public ValueTask DisposeAsync()
         {
-            Memory.Dispose();
+            Buffered.Dispose();
             return _batches.DisposeAsync();
         }
     }

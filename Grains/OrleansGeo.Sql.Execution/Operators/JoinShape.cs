@@ -52,7 +52,13 @@ internal sealed class JoinShape(JoinKind kind, int leftWidth, int rightWidth, Ca
 /// <summary>Collects rows into batches.</summary>
 internal sealed class BatchBuilder
 {
+    private const long BytesMax = 1 << 20;
+
     private Batch _rows = [];
+    private long _bytes;
+
+    /// <summary>True if its rows may come from disk, so that nothing else bounds their memory.</summary>
+    public bool CountsBytes { get; init; }
 
     public bool HasRows => _rows.Count > 0;
 
@@ -62,14 +68,15 @@ internal sealed class BatchBuilder
         if (row is not null)
         {
             _rows.Add(row);
+            _bytes += CountsBytes ? MemoryBudget.BytesOf(row) : 0;
         }
 
-        return _rows.Count >= Operator.BatchRowsMax;
+        return _rows.Count >= Operator.BatchRowsMax || _bytes > BytesMax;
     }
 
     public Batch Take()
     {
-        (var rows, _rows) = (_rows, []);
+        (var rows, _rows, _bytes) = (_rows, [], 0);
         return rows;
     }
 }

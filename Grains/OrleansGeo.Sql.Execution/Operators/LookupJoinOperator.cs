@@ -33,35 +33,45 @@ internal sealed class LookupJoinOperator(Operator left, ReadBuilder reads, JoinS
 
     private async IAsyncEnumerable<Batch> JoinAsync(Frame frame, Batch rows)
     {
-        using var memory = frame.Run.Memory.Reserve();
-        var output = new BatchBuilder();
-        var (matched, held) = (new bool[rows.Count], new Batch?[rows.Count]);
-        await foreach (var (index, right) in MatchAsync(frame, rows, matched))
+        var (output, matched, finished) = (new BatchBuilder { CountsBytes = keepsOrder }, new bool[rows.Count], 0);
+        var matches = MatchAsync(frame, rows, matched);
+        await foreach (var (index, right) in keepsOrder ? SortAsync(frame, matches) : matches)
         {
-            if (keepsOrder)
+            for (; keepsOrder && finished < index; finished++)
             {
-                memory.Add(right);
-                (held[index] ??= []).Add(right);
+                output.Add(shape.FinishLeft(rows[finished], matched[finished]));
             }
-            else if (output.Add(shape.Combine(rows[index], right)))
+
+            if (output.Add(shape.Combine(rows[index], right)))
             {
                 yield return output.Take();
             }
         }
 
-        for (var index = 0; index < rows.Count; index++)
+        for (; finished < rows.Count; finished++)
         {
-            foreach (var right in held[index] ?? Enumerable.Empty<SqlValue[]>())
-            {
-                if (output.Add(shape.Combine(rows[index], right)))
-                {
-                    yield return output.Take();
-                }
-            }
-
-            if (output.Add(shape.FinishLeft(rows[index], matched[index])) || (index == rows.Count - 1 && output.HasRows))
+            if (output.Add(shape.FinishLeft(rows[finished], matched[finished])) || (finished == rows.Count - 1 && output.HasRows))
             {
                 yield return output.Take();
+            }
+        }
+    }
+
+    private static async IAsyncEnumerable<(int Left, SqlValue[] Right)> SortAsync(
+        Frame frame, IAsyncEnumerable<(int Left, SqlValue[] Right)> matches)
+    {
+        using var memory = new OperatorMemory(frame);
+        using var sorter = new RowSorter(RowOrder.ByNumber, memory);
+        await foreach (var (index, right) in matches)
+        {
+            sorter.Add([SqlValue.Int64(index), .. right]);
+        }
+
+        await foreach (var batch in sorter.DrainAsync())
+        {
+            foreach (var row in batch)
+            {
+                yield return ((int)row[0].AsInt64, row[1..]);
             }
         }
     }

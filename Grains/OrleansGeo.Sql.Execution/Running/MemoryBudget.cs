@@ -1,6 +1,6 @@
 namespace OrleansGeo.Sql.Execution;
 
-/// <summary>Counts the bytes that the operators of a statement hold. Nothing spills to disk.</summary>
+/// <summary>Counts the bytes of a statement that cannot be spilled. The <see cref="SpillSpace"/> counts the others.</summary>
 internal sealed class MemoryBudget(long bytesMax)
 {
     private const int RowOverheadBytes = 32;
@@ -25,14 +25,17 @@ internal sealed class MemoryBudget(long bytesMax)
 
     public Reservation Reserve() => new(this);
 
+    /// <summary>Forgets the reservations that have lasted until the end of an execution.</summary>
+    public void Reset() => _usedBytes = 0;
+
     /// <summary>Fails unless this many more bytes fit.</summary>
     public void Check(long bytes)
     {
         if (_usedBytes + bytes > bytesMax)
         {
             throw new SqlException(SqlStates.OutOfMemory,
-                $"the statement needs more than its {bytesMax >> 20} MiB of memory; "
-                    + "let it sort, group or join fewer rows, or add an index");
+                $"the statement needs more than its {bytesMax >> 20} MiB of memory for values that cannot be written to disk, "
+                    + "such as one row, one array or the aggregates of one group; let it use smaller values");
         }
     }
 

@@ -53,34 +53,35 @@ internal static class Reductions
     }
 }
 
-/// <summary>The values of an uncorrelated subquery of IN or NOT IN.</summary>
-internal sealed class ValueSet(SqlType type) : ISizedValue
+/// <summary>The values of an uncorrelated subquery of IN or NOT IN. They are kept until the statement ends.</summary>
+internal sealed class ValueSet(FirstRows values, bool isEmpty)
 {
-    private static readonly SqlValue[] s_null = [default];
-
-    private readonly HashSet<SqlValue[]> _values = new(new KeyComparer([type]));
-
-    public long Bytes { get; private set; }
+    private readonly bool _hasNull = values.Contains([SqlValue.Null]);
 
     public static Reduction Collect(SqlType type) => async (plan, frame) =>
     {
-        using var memory = frame.Run.Memory.Reserve();
-        var set = new ValueSet(type);
+        var (values, isEmpty) = (new FirstRows([0], new([type]), new(frame)) { KeepsOrder = false }, true);
         await foreach (var batch in plan.RunAsync(frame, Operator.AllRows))
         {
+            isEmpty = false;
             foreach (var row in batch)
             {
-                memory.Add(set._values.Add(row) ? (KeyComparer.EntryBytes / 2) + MemoryBudget.BytesOf(row) : 0);
+                values.Add(row);
+                await frame.Run.SpendAsync(0);
             }
         }
 
-        set.Bytes = memory.Bytes;
-        return SqlValue.Object(set);
+        await foreach (var _ in values.FlushAsync(isLast: false))
+        {
+            // Only the keys are needed.
+        }
+
+        return SqlValue.Object(new ValueSet(values, isEmpty));
     };
 
-    public bool IsEmpty => _values.Count == 0;
+    public bool IsEmpty => isEmpty;
 
     /// <summary>Returns <c>value IN (set)</c>. It is null if there is no match and either side has a null.</summary>
     public SqlValue Contains(SqlValue value) =>
-        value.IsNull ? default : _values.Contains([value]) ? SqlValue.True : _values.Contains(s_null) ? default : SqlValue.False;
+        value.IsNull ? default : values.Contains([value]) ? SqlValue.True : _hasNull ? default : SqlValue.False;
 }

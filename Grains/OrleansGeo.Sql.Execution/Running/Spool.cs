@@ -8,18 +8,21 @@ namespace OrleansGeo.Sql.Execution;
 /// <param name="isLazy">Whether the definition gets the goal of the first reader, and so computes no rows ahead.</param>
 internal sealed class Spool(Operator definition, Frame frame, bool isLazy) : IAsyncDisposable
 {
-    private readonly MemoryBudget.Reservation _memory = frame.Run.Memory.Reserve();
-    private readonly List<Batch> _batches = [];
+    private readonly OperatorMemory _memory = new(frame);
+    private RowBuffer? _rows;
     private IAsyncEnumerator<Batch>? _input;
     private SqlException? _error;
 
     public async IAsyncEnumerable<Batch> ReadAsync(int goal)
     {
         var input = Open(isLazy ? goal : Operator.AllRows);
-        for (var next = 0; next < _batches.Count || await ExtendAsync(input); next++)
+        _rows ??= new(_memory);
+        for (var next = 0; next < _rows.Count || await ExtendAsync(input);)
         {
-            await frame.Run.SpendAsync(_batches[next].Count * StatementRun.RowWorkBytes);
-            yield return _batches[next];
+            var batch = _rows.Read(next);
+            next += batch.Count;
+            await frame.Run.SpendAsync(batch.Count * StatementRun.RowWorkBytes);
+            yield return batch;
         }
     }
 
@@ -34,6 +37,7 @@ internal sealed class Spool(Operator definition, Frame frame, bool isLazy) : IAs
 
     public ValueTask DisposeAsync()
     {
+        _rows?.Dispose();
         _memory.Dispose();
         return _input?.DisposeAsync() ?? default;
     }
@@ -57,8 +61,7 @@ internal sealed class Spool(Operator definition, Frame frame, bool isLazy) : IAs
             throw;
         }
 
-        _memory.Add(KeyComparer.EntryBytes + input.Current.Sum(MemoryBudget.BytesOf));
-        _batches.Add(input.Current);
+        _rows!.AddRange(input.Current);
         return true;
     }
 }

@@ -19,6 +19,9 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
     /// <summary>Work is counted in bytes, because functions count theirs so. Handling a row costs as much as this many.</summary>
     public const int RowWorkBytes = 128;
 
+    /// <summary>The work to move a row without looking at its values.</summary>
+    public const int LightWorkBytes = 16;
+
     private const long SliceWorkBytes = 1 << 20;
 
     private readonly List<IAsyncDisposable> _kept = [];
@@ -26,7 +29,9 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
     private IRowSource _source = null!;
     private IQueryHost _host = null!;
     private PendingChanges? _changes;
+    private SpillSpace? _space;
     private long _sliceEnd;
+    private long _pauseAt;
 
     public EvaluationContext Context { get; private set; } = null!;
 
@@ -40,7 +45,12 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
     /// <inheritdoc cref="PreparedQuery.WritesOnce"/>
     public bool WritesOnce { get; set; }
 
-    public MemoryBudget Memory { get; private set; } = null!;
+    public MemoryBudget Memory { get; } = new(limits.MemoryBytesMax);
+
+    public SpillSpace Space => _space ??= new(this, _host, limits.MemoryBytesMax);
+
+    /// <summary>The bytes that the latest execution has written to its file.</summary>
+    public long SpilledBytes { get; set; }
 
     /// <summary>The outer values of the expression that is being evaluated.</summary>
     public SqlValue[] Outer { get; set; } = [];
@@ -52,7 +62,9 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
     public void Begin(EvaluationContext context, IRowSource source, IRowSink sink, IQueryHost host)
     {
         (Context, _source, Sink, _host) = (context, source, sink, host);
-        (Memory, _sliceEnd) = (new(limits.MemoryBytesMax), context.WorkBytes + SliceWorkBytes);
+        _pauseAt = _sliceEnd = context.WorkBytes + SliceWorkBytes;
+        SpilledBytes = 0;
+        Memory.Reset();
     }
 
     /// <summary>Forgets an execution that is disposed, and returns its changes; null if it has none.</summary>
@@ -60,7 +72,7 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
     {
         var changes = _changes;
         (Context, _source, Sink, _host) = (null!, null!, null!, null!);
-        (_changes, Outer, Progress) = (null, [], null);
+        (_changes, _space, Outer, Progress) = (null, null, [], null);
         _kept.Clear();
         _states.ForEach(static state => state.Reset());
         return changes;
@@ -77,15 +89,15 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
     IRowCursor IRowSource.Open(TableRead read) => _source.Open(read);
 
     /// <summary>Counts work, and tells if the caller must now await <see cref="YieldAsync"/>.</summary>
-    public bool Spend(long workBytes = RowWorkBytes) => (Context.WorkBytes += workBytes) >= _sliceEnd;
+    public bool Spend(long workBytes = RowWorkBytes) => (Context.WorkBytes += workBytes) >= _pauseAt;
 
     public ValueTask SpendAsync(long workBytes = RowWorkBytes) => Spend(workBytes) ? YieldAsync() : default;
 
-    public ValueTask YieldAsync()
-    {
-        _sliceEnd = Context.WorkBytes + SliceWorkBytes;
-        return _host.YieldAsync(Memory.UsedBytes + (_changes?.Bytes ?? 0));
-    }
+    /// <summary>Lets other work run, and spills rows if memory is short.</summary>
+    public ValueTask YieldAsync() => _space is null ? YieldToHostAsync() : SpillAndYieldAsync(_space);
+
+    /// <summary>Makes the next <see cref="Spend"/> ask for a yield.</summary>
+    public void PauseSoon() => _pauseAt = 0;
 
     public ValueTask<SqlValue> CallAsync(GatewayFunction function, SqlValue[] arguments) => _host.CallAsync(function, arguments);
 
@@ -103,10 +115,29 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
 
     public async ValueTask DisposeAsync()
     {
+        using var space = _space;
         foreach (var resource in _kept)
         {
             await resource.DisposeAsync();
         }
+    }
+
+    private ValueTask YieldToHostAsync()
+    {
+        _pauseAt = _sliceEnd = Context.WorkBytes + SliceWorkBytes;
+        return _host.YieldAsync(Memory.UsedBytes + (_space?.HeldBytes ?? 0) + (_changes?.Bytes ?? 0));
+    }
+
+    private async ValueTask SpillAndYieldAsync(SpillSpace space)
+    {
+        _pauseAt = _sliceEnd;
+        if (Context.WorkBytes >= _sliceEnd)
+        {
+            await YieldToHostAsync();
+            space.Refresh();
+        }
+
+        await space.SpillAsync();
     }
 }
 
@@ -118,10 +149,13 @@ internal sealed record Frame(
     IRowSource Source,
     SqlValue[] Outer,
     ImmutableDictionary<int, Spool> Tables,
-    ImmutableDictionary<int, Batch> WorkTables)
+    ImmutableDictionary<int, RowBuffer> WorkTables)
 {
     /// <summary>Takes the partial groups of a scan, for the aggregate above it.</summary>
     public Action<PartialGroup>? MergeGroup { get; init; }
+
+    /// <summary>Takes the bytes that the operators which run in this frame write to disk. An input may replace it with its own.</summary>
+    public Action<long>? CountSpilled { get; init; }
 
     /// <summary>Returns the frame for a result that all outer rows share. Its reads must not wait for those of other outer rows.</summary>
     public Frame Detach() => this with { Source = Run };

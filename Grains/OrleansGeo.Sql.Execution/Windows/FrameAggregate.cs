@@ -10,7 +10,14 @@ internal sealed class FrameAggregate(AggregateSlots slots, WindowPartition parti
     /// <summary>The rows of the shortest run. Each level has runs of twice the length.</summary>
     private const int RunRows = 8;
 
-    private readonly Dictionary<RowSpan, AggregateState> _runs = [];
+    /// <summary>
+    /// The states of runs that are longer than this part of the partition are kept. The others are dropped when there are more than
+    /// this: the edges of frames only move forward, and so need them for a short time.
+    /// </summary>
+    private const int KeptRuns = 4_096;
+
+    private readonly Dictionary<RowSpan, AggregateState> _longRuns = [];
+    private readonly Dictionary<RowSpan, AggregateState> _shortRuns = [];
     private AggregateState? _state;
     private bool _hasResult;
     private FrameRows _rows;
@@ -76,10 +83,11 @@ internal sealed class FrameAggregate(AggregateSlots slots, WindowPartition parti
 
     private async ValueTask AbsorbAsync(AggregateState state, RowSpan run)
     {
-        if (!_runs.TryGetValue(run, out var part))
+        var runs = run.Count >= partition.Rows.Count / KeptRuns ? _longRuns : _shortRuns;
+        if (!runs.TryGetValue(run, out var part))
         {
             partition.Memory.Add(KeyComparer.EntryBytes);
-            _runs[run] = part = CreateState();
+            part = CreateState();
             if (run.Count == RunRows)
             {
                 await AddRowsAsync(part, run);
@@ -89,6 +97,14 @@ internal sealed class FrameAggregate(AggregateSlots slots, WindowPartition parti
                 await AbsorbAsync(part, run with { End = run.Start + (run.Count / 2) });
                 await AbsorbAsync(part, run with { Start = run.Start + (run.Count / 2) });
             }
+
+            if (_shortRuns.Count >= Math.Max(KeptRuns, partition.Rows.Count / KeptRuns))
+            {
+                partition.Memory.Add(-_shortRuns.Values.Sum(static one => KeyComparer.EntryBytes + one.Bytes));
+                _shortRuns.Clear();
+            }
+
+            runs[run] = part;
         }
 
         var before = state.Bytes;
@@ -104,7 +120,7 @@ internal sealed class FrameAggregate(AggregateSlots slots, WindowPartition parti
             var row = partition.Rows[i];
             if (slots.Accepts(row))
             {
-                slots.Add(state, row, partition.Memory);
+                partition.Memory.Add(slots.Add(state, row));
             }
 
             await partition.Run.SpendAsync(StatementRun.RowWorkBytes + (slots.Arguments is [var first, ..] ? row[first].WorkBytes : 0));

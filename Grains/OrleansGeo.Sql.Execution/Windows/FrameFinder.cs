@@ -29,6 +29,9 @@ internal sealed class FrameFinder(CompiledFrame compiled, SqlValue[] offsets, Wi
     private int _start;
     private int _end;
 
+    /// <summary>Begins a partition.</summary>
+    public void Reset() => (_start, _end) = (0, 0);
+
     public async ValueTask<FrameRows> FindAsync(int row, int group)
     {
         var (frame, count) = (compiled.Frame, partition.Rows.Count);

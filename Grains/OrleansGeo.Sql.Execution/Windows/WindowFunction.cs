@@ -2,15 +2,22 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Execution;
 
-/// <summary>Computes one window function for the rows of one partition. The caller asks for the rows in their order.</summary>
+/// <summary>Computes one window function for the rows of a partition. The caller asks for the rows in their order.</summary>
 /// <param name="offsets">The offsets of the frame.</param>
 internal sealed class WindowFunction(WindowSlots slots, WindowPartition partition, SqlValue[] offsets)
 {
     private readonly FrameFinder _frames = new(slots.Frame, offsets, partition);
-    private readonly FrameAggregate? _aggregate = slots.Aggregate is null ? null : new(slots.Aggregate, partition);
+    private FrameAggregate? _aggregate;
     private (int FirstRow, long Count)? _buckets;
 
     private int RowCount => partition.Rows.Count;
+
+    /// <summary>Begins a partition.</summary>
+    public void Reset()
+    {
+        (_aggregate, _buckets) = (slots.Aggregate is null ? null : new(slots.Aggregate, partition), null);
+        _frames.Reset();
+    }
 
     public async ValueTask<SqlValue> ComputeAsync(int row, int group) => slots.Kind switch
     {

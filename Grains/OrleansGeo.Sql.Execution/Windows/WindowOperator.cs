@@ -48,11 +48,12 @@ internal sealed class WindowOperator(Operator input, int width, RowOrder partiti
     {
         var offsets = await EvaluateOffsetsAsync(frame);
         var output = new Batch();
-        await foreach (var rows in ReadPartitionsAsync(frame))
+        using var memory = new OperatorMemory(frame);
+        using var partition = new WindowPartition(peers, memory, readers: 4 * (functions.Length + 1));
+        var running = Array.ConvertAll(functions, function => new WindowFunction(function, partition, offsets[function.Frame]));
+        await foreach (var rows in ReadPartitionsAsync(frame, partition))
         {
-            using var memory = frame.Run.Memory.Reserve();
-            var partition = await WindowPartition.CreateAsync(rows, peers, frame.Run, memory);
-            var running = Array.ConvertAll(functions, function => new WindowFunction(function, partition, offsets[function.Frame]));
+            Array.ForEach(running, static function => function.Reset());
             for (var (index, group) = (0, 0); index < rows.Count; index++)
             {
                 group += index == partition.StartOf(group + 1) ? 1 : 0;
@@ -90,27 +91,24 @@ internal sealed class WindowOperator(Operator input, int width, RowOrder partiti
         return offsets;
     }
 
-    private async IAsyncEnumerable<Batch> ReadPartitionsAsync(Frame frame)
+    // Fills the partition, and returns its rows each time that it is complete.
+    private async IAsyncEnumerable<RowBuffer> ReadPartitionsAsync(Frame frame, WindowPartition partition)
     {
-        using var memory = frame.Run.Memory.Reserve();
-        var partition = new Batch();
         await foreach (var batch in input.RunAsync(frame, AllRows))
         {
             foreach (var row in batch)
             {
-                if (partition.Count > 0 && partitions.Compare(partition[0], row) != 0)
+                if (partition.Last is { } last && partitions.Compare(last, row) != 0)
                 {
-                    yield return partition;
-                    partition = [];
-                    memory.Clear();
+                    yield return partition.Rows;
+                    partition.Dispose();
                 }
 
-                // A sort below holds the rows already.
-                memory.Add(input is SortOperator ? 8 : MemoryBudget.BytesOf(row));
                 partition.Add(row);
+                await frame.Run.SpendAsync();
             }
         }
 
-        yield return partition;
+        yield return partition.Rows;
     }
 }

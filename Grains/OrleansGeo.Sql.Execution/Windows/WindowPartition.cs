@@ -1,37 +1,58 @@
+using System.Runtime.InteropServices;
+
 namespace OrleansGeo.Sql.Execution;
 
-/// <summary>The sorted rows of one partition, and their groups of peers. Rows and groups count from 0.</summary>
-internal sealed class WindowPartition
+/// <summary>The sorted rows of one partition after the other, and their groups of peers. Rows and groups count from 0.</summary>
+/// <param name="readers">The number of places at which the functions read rows at the same time.</param>
+internal sealed class WindowPartition(RowOrder peers, OperatorMemory memory, int readers) : IDisposable
 {
-    private readonly List<int> _groupStarts = [];
+    private const int BlockGroups = 1024;
 
-    private WindowPartition(Batch rows, StatementRun run, MemoryBudget.Reservation memory) => (Rows, Run, Memory) = (rows, run, memory);
+    // The first rows of the groups. A full block of them becomes one value of the buffer, so that they can be spilled too.
+    private readonly RowBuffer _blocks = new(memory) { ChunkRowsMax = 1, LoadedChunksMax = readers };
+    private readonly List<int> _lastBlock = [];
 
-    public Batch Rows { get; }
+    public RowBuffer Rows { get; } = new(memory) { LoadedChunksMax = readers };
 
-    public StatementRun Run { get; }
+    /// <summary>The row that was added last; null if there is none.</summary>
+    public SqlValue[]? Last { get; private set; }
+
+    public StatementRun Run => memory.Run;
 
     /// <summary>The memory of the functions, which is released after the partition.</summary>
-    public MemoryBudget.Reservation Memory { get; }
+    public MemoryBudget.Reservation Memory { get; } = memory.Run.Memory.Reserve();
 
-    public static async ValueTask<WindowPartition> CreateAsync(
-        Batch rows, RowOrder peers, StatementRun run, MemoryBudget.Reservation memory)
+    public void Add(SqlValue[] row)
     {
-        var partition = new WindowPartition(rows, run, memory);
-        for (var i = 0; i < rows.Count; i++)
+        if (Last is null || peers.Compare(Last, row) != 0)
         {
-            if (i == 0 || peers.Compare(rows[i - 1], rows[i]) != 0)
+            _lastBlock.Add(Rows.Count);
+            if (_lastBlock.Count == BlockGroups)
             {
-                memory.Add(sizeof(int));
-                partition._groupStarts.Add(i);
+                _blocks.Add([SqlValue.Bytea(MemoryMarshal.AsBytes(CollectionsMarshal.AsSpan(_lastBlock)).ToArray())]);
+                _lastBlock.Clear();
             }
-
-            await run.SpendAsync();
         }
 
-        return partition;
+        Rows.Add(Last = row);
     }
 
     /// <summary>Returns the first row of a group. A number beyond the groups gives the start or the end of the partition.</summary>
-    public int StartOf(long group) => group < 0 ? 0 : group < _groupStarts.Count ? _groupStarts[(int)group] : Rows.Count;
+    public int StartOf(long group)
+    {
+        var inLast = group - ((long)_blocks.Count * BlockGroups);
+        return group < 0 ? 0
+            : inLast < 0 ? BitConverter.ToInt32(_blocks[(int)(group / BlockGroups)][0].AsBytes, sizeof(int) * (int)(group % BlockGroups))
+            : inLast < _lastBlock.Count ? _lastBlock[(int)inLast] : Rows.Count;
+    }
+
+    /// <summary>Removes all rows. It can then take those of the next partition.</summary>
+    public void Dispose()
+    {
+        Rows.Dispose();
+        _blocks.Dispose();
+        _lastBlock.Clear();
+        Memory.Dispose();
+        Last = null;
+    }
 }

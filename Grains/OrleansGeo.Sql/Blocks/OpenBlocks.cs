@@ -26,7 +26,9 @@ internal sealed class OpenBlocks(SqlServices sql)
 
     /// <summary>Executes a step that another node has sent.</summary>
     public async Task<GeoResult<SqlStepAnswer>> AnswerAsync(RequestState scope, StepSqlBlock request) =>
-        scope.Ok(await (request.Step.MayOutlastCall ? StepBeyondCallAsync(scope, request) : StepAsync(scope, new(request, null, false))));
+        scope.Ok(await (request.Step.MayOutlastCall ? StepBeyondCallAsync(scope, request)
+            : request.Step.MayRunLong ? StepProlongedAsync(scope, request)
+            : StepAsync(scope, new(request, null, false))));
 
     /// <inheritdoc cref="AnswerAsync"/>
     public Task<GeoResult<SqlStepAnswer>> AnswerWithReadsAsync(RequestState scope, StepSqlBlockWithReads request) => AnswerAsync(
@@ -40,6 +42,7 @@ internal sealed class OpenBlocks(SqlServices sql)
                 MayStream = request.MayStream,
                 MayPause = request.MayPause,
                 MayOutlastCall = request.MayOutlastCall,
+                MayRunLong = request.MayRunLong,
                 Large = request.Large,
             }));
 
@@ -148,6 +151,29 @@ internal sealed class OpenBlocks(SqlServices sql)
         catch (Exception late) when (late is TimeoutException or OperationCanceledException)
         {
             _ = InterruptUnlessAskedAsync(entry, call, running);
+            return new([], null, IsOpen: true) { IsRunning = true };
+        }
+    }
+
+    // A step that has not ended after half of its call continues like one that may outlast it, while it makes progress.
+    private async ValueTask<SqlStepAnswer> StepProlongedAsync(RequestState scope, StepSqlBlock request)
+    {
+        var settings = request.Statements.FirstOrDefault()?.Connection?.Settings ?? SqlSession.NoSettings;
+        scope.AllowProlonging(SessionSettings.DurationOf(settings, SessionSettings.StatementTimeout));
+        var running = StepAsync(scope, new(request, Parts: null, MayLeave: false)).AsTask();
+        try
+        {
+            return await running.WaitAsync(scope.Remaining.Duration() / 2, sql.Core.Host.Time);
+        }
+        catch (TimeoutException)
+        {
+            if (Find(request.Database, request.Step.Id) is not { } entry || entry.NextNumber != request.Step.Number + 1)
+            {
+                return s_lost;
+            }
+
+            entry.LongStep = (request.Step.Number, scope, running);
+            _ = InterruptUnlessAskedAsync(entry, ++entry.LongCalls, running);
             return new([], null, IsOpen: true) { IsRunning = true };
         }
     }

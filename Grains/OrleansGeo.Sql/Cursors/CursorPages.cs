@@ -1,3 +1,5 @@
+using OrleansGeo.Sql.Execution;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>
@@ -9,12 +11,12 @@ internal sealed class CursorPages(ISqlCursorPort? port) : IDisposable
 {
     private const int PageBytes = 64 << 10;
     private const int KeptBytesMax = 256 << 10;
-    private const int PageOverheadBytes = 32;
+    private const int PageOverheadBytes = 40;
 
     private static readonly Comparer<Page> s_order = Comparer<Page>.Create(static (a, b) => a.FirstRow.CompareTo(b.FirstRow));
 
     private readonly List<Page> _pages = [];
-    private CursorFile? _file;
+    private TemporaryFile? _file;
     private long _keptBytes;
 
     public long Count { get; private set; }
@@ -26,7 +28,7 @@ internal sealed class CursorPages(ISqlCursorPort? port) : IDisposable
     /// <exception cref="SqlException">The disk has no room for them.</exception>
     public long Add(ImmutableArray<ImmutableArray<byte>> rows)
     {
-        var (page, first, neededBytes) = (new CodecWriter(), Count, rows.Sum(static row => row.Length + 1L));
+        var (page, first) = (new CodecWriter(), Count);
         for (var i = 0; i < rows.Length; i++)
         {
             page.WriteBytes(rows[i].AsSpan());
@@ -38,16 +40,13 @@ internal sealed class CursorPages(ISqlCursorPort? port) : IDisposable
 
             if (_keptBytes + page.Length <= KeptBytesMax)
             {
-                _pages.Add(new(first, Offset: 0, page.Length, page.ToArray()));
+                _pages.Add(new(first, Stored: default, page.ToArray()));
                 _keptBytes += page.Length;
             }
             else
             {
-                _file ??= new(port ?? throw CursorFile.NoRoom());
-                _pages.Add(new(first, _file.Write(page.Written, neededBytes), page.Length, Kept: null));
-
-                // One look at the disk serves all these rows.
-                neededBytes = 0;
+                _file ??= new(port ?? throw NoRoom(), NoRoom);
+                _pages.Add(new(first, _file.Write(page.Written), Kept: null));
             }
 
             page.Clear();
@@ -61,9 +60,9 @@ internal sealed class CursorPages(ISqlCursorPort? port) : IDisposable
     /// <exception cref="SqlException">The file could not be read.</exception>
     public List<ReadOnlyMemory<byte>> Read(CursorRange range)
     {
-        var found = _pages.BinarySearch(new(range.First, 0, 0, null), s_order);
+        var found = _pages.BinarySearch(new(range.First, default, null), s_order);
         var page = _pages[found < 0 ? ~found - 1 : found];
-        var bytes = page.Kept ?? _file!.Read(page.Offset, page.Length);
+        var bytes = page.Kept ?? ReadStored(page.Stored);
         var reader = new CodecReader(bytes);
         var rows = new List<ReadOnlyMemory<byte>>();
         var last = range.First + (range.Step * (range.Count - 1));
@@ -83,5 +82,24 @@ internal sealed class CursorPages(ISqlCursorPort? port) : IDisposable
     /// <summary>Removes the file. Any thread may call it.</summary>
     public void Dispose() => _file?.Dispose();
 
-    private readonly record struct Page(long FirstRow, long Offset, int Length, byte[]? Kept);
+    private static SqlException NoRoom() => new(
+        SqlStates.DiskFull,
+        "the disk of this node, or the part of it that one caller may use, has no room for the rows of the cursor; "
+        + "close other cursors, or select fewer rows");
+
+    private byte[] ReadStored(FilePage page)
+    {
+        try
+        {
+            var bytes = new byte[page.Length];
+            _file!.Read(page, bytes);
+            return bytes;
+        }
+        catch (ObjectDisposedException)
+        {
+            throw new SqlException(SqlStates.UndefinedCursor, "the cursor was closed before the client had read all rows of its FETCH");
+        }
+    }
+
+    private readonly record struct Page(long FirstRow, FilePage Stored, byte[]? Kept);
 }

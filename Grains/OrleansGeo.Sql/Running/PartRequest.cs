@@ -18,11 +18,23 @@ internal enum BlockKind
 /// <param name="Name">The name under which its outcome is recorded; none if only this node executes it, once.</param>
 internal sealed record PartRequest(RequestState Scope, ExecuteSql Whole, ScriptPart Part, RequestName Name)
 {
+    // A statement that conflicts again and again makes no progress.
+    private const int ProlongedRetriesMax = 2;
+
     /// <summary>The region that holds its record if its first table is regional by row; null for the first partition.</summary>
     public string? RecordRegion { get; init; } = Scope.ForwardedAs is null ? Scope.Region : Whole.Sql.RecordRegion;
 
     /// <summary>The retries of its request before it began.</summary>
     public int RetriesBefore { get; } = Scope.Retries;
+
+    /// <summary>
+    /// Its state, if this attempt may move the deadline; else null. The record of a write that another node may also execute is kept
+    /// for minutes only, unless the client has named it.
+    /// </summary>
+    public RequestState? ProlongedScope =>
+        Scope.MayProlong && Scope.Retries - RetriesBefore <= ProlongedRetriesMax && (!Name.IsSome || Scope.IdempotencyKey is not null)
+            ? Scope
+            : null;
 
     /// <summary>The block of the statement, whose transaction may have begun long before.</summary>
     public BlockKind Block { get; init; }

@@ -21,6 +21,9 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
         ValueTask RunAsync();
     }
 
+    /// <summary>The request whose deadline follows the progress of the query beside the node's thread; null for none.</summary>
+    public RequestState? Prolonged { get; init; }
+
     /// <summary>Runs a query to its end. Call it on the node's thread.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<T> RunAsync<TState, T>(TState state, Func<TState, ValueTask<T>> query)
@@ -29,6 +32,7 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
         for (var call = _call; call is not null; call = _staysOnNode ? RunPiece() : await host.ScanBesideAsync(RunPiece))
         {
             await call.RunAsync();
+            (_staysOnNode ? null : Prolonged)?.Prolong();
         }
 
         Invariant.Holds(running.IsCompleted);

@@ -17,11 +17,15 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
     private const long PieceBytes = 1L << 20;
 
-    private readonly QueryThread _thread = new(run.Core.Host, run.Prepared.IsLight);
+    // While the node is short of memory, statements spill at this part of theirs, so that fewer must be refused.
+    private const int ScarceShare = 8;
+
+    private readonly QueryThread _thread = new(run.Core.Host, run.Prepared.IsLight) { Prolonged = run.Request.ProlongedScope };
     private readonly EvaluationContext _context = run.Prepared.Context;
     private readonly SqlTransaction? _transaction = reads as SqlTransaction;
     private GatewayCalls? _calls;
     private long _heldBytes;
+    private bool _isMemoryScarce;
 
     /// <summary>True to let the only read of the statements choose the timestamp.</summary>
     public bool IsOnlyRead { get; init; }
@@ -31,6 +35,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
     /// <summary>The memory of the results so far.</summary>
     public long ResultBytes { get; private set; }
+
+    long IQueryHost.WorkBytesMax => run.Core.SpillQuota.Settings.WorkBytesMax / (_isMemoryScarce ? ScarceShare : 1);
 
     public static SqlException ResultTooLarge() =>
         new(SqlStates.LimitExceeded, $"the result is larger than {ResultBytesMax >> 20} MiB; read it in parts, with LIMIT");
@@ -58,10 +64,16 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     {
         _heldBytes = heldBytes;
         await _thread.LeaveNodeAsync();
-        if (await _thread.OnNodeAsync(() => Task.FromResult(Obstacle())) is { } error)
+        if (await _thread.OnNodeAsync(() => Task.FromResult(ReportMemory())) is { } error)
         {
             throw new StoreFailedException(error);
         }
+    }
+
+    async ValueTask<ISpillFile> IQueryHost.CreateFileAsync()
+    {
+        await _thread.LeaveNodeAsync();
+        return new StatementFile(run.Core.SpillQuota, run.Core.Host.Metrics);
     }
 
     async ValueTask<SqlValue> IQueryHost.CallAsync(GatewayFunction function, SqlValue[] arguments) => await _thread.OnNodeAsync(async () =>
@@ -76,6 +88,13 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
     Task<SystemTable> IQueryHost.LoadAsync(ILiveTable table) =>
         _thread.OnNodeAsync(() => ((LiveTable)table).LoadAsync((_calls ??= new(run)).Live));
+
+    private GeoError? ReportMemory()
+    {
+        var obstacle = Obstacle();
+        _isMemoryScarce = run.Memory.IsScarce;
+        return obstacle;
+    }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResults> CollectAllAsync()

@@ -42,6 +42,8 @@ internal sealed class SharedLimit(long max, long callerMax, Func<long, string> d
             : null;
     }
 
+    private bool IsHalfUsed(object? caller) => _all > max / 2 || _byCaller.GetValueOrDefault(caller ?? this) > callerMax / 2;
+
     private GeoError Refusal(string code, string callers, long limit) =>
         new(GeoErrorKind.Overloaded, code, $"this node allows {callers} {describe(limit)} at once; wait until some end", RetryAfterMs: 200);
 
@@ -49,6 +51,9 @@ internal sealed class SharedLimit(long max, long callerMax, Func<long, string> d
     internal sealed class Share(SharedLimit limit, object? caller) : IDisposable
     {
         private long _amount;
+
+        /// <summary>True if the node, or the caller of the request, has used more than half of its limit.</summary>
+        public bool IsScarce => limit.IsHalfUsed(caller);
 
         /// <summary>Records how much the request holds now. Returns an error if it has grown beyond a limit.</summary>
         public GeoError? Set(long amount)

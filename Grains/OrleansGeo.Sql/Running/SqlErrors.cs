@@ -122,7 +122,8 @@ internal static class SqlErrors
 
     private static GeoError Make(string state, string message)
     {
-        var kind = state is SqlStates.OutOfMemory or SqlStates.LimitExceeded ? GeoErrorKind.TooLarge : GeoErrorKind.Unprocessable;
+        var kind = state is SqlStates.OutOfMemory or SqlStates.LimitExceeded or SqlStates.ConfiguredLimitExceeded ? GeoErrorKind.TooLarge
+            : GeoErrorKind.Unprocessable;
         return With(new(kind, Code, message, "sql"), SqlFacts.State, state);
     }
 

@@ -91,7 +91,9 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
             return request.Scope.Fail<SqlResults>(refusal);
         }
 
+        // No call of another node may last as long as a request of REST that has asked for more than a minute.
         var mayLeave = request is { Scope.ForwardedAs: null, Part.CallsAdvisoryFunctions: false }
+            and not { Scope.MayProlong: true, Whole.Sql.Connection: null }
             && part is { Bound: ReadBound.StrongRead, Plan.ReadsRows: true } && !request.Part.NeedsThisBuild(core.View.Version);
         if (mayLeave && core.Homes.OfTables(part.Plan.Tables) is { } home)
         {
@@ -123,8 +125,27 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
             : await wait.AwaitOpenAsync(request.Scope, tables) ?? GatewayServices.Outdated;
     }
 
+    private Task<GeoResult<SqlResults>> ForwardAsync(PartRequest request, PreparedPart part, RequestHome home) =>
+        request.Scope.MayProlong && !part.IsLight && !part.Plan.NeedsPresent
+            ? ForwardLongAsync(request, part, home)
+            : ForwardOnceAsync(request, part, home);
+
+    // Only this node can prolong the query. So it begins again here if the other node has run out of time.
+    private async Task<GeoResult<SqlResults>> ForwardLongAsync(PartRequest request, PreparedPart part, RequestHome home)
+    {
+        var (scope, postponed) = (request.Scope, request.Scope.Whole.Postponed);
+        var there = await ForwardOnceAsync(request, part, home);
+        if (there.Error is not { Kind: GeoErrorKind.DeadlineExceeded } || scope.Whole.Postponed != postponed)
+        {
+            return there;
+        }
+
+        scope.Prolong(evenIfOver: true);
+        return scope.IsOver ? there : await RunHereAsync(request, part, mayLeave: false);
+    }
+
     // Both nodes may execute a write, so it needs a name even without an idempotency key. Its record is then kept where its rows are.
-    private Task<GeoResult<SqlResults>> ForwardAsync(PartRequest request, PreparedPart part, RequestHome home)
+    private Task<GeoResult<SqlResults>> ForwardOnceAsync(PartRequest request, PreparedPart part, RequestHome home)
     {
         var named = request.Name.IsSome || !request.Part.Changes ? request
             : request with { Name = RequestForwarder.NameOf(core.RandomId()), RecordRegion = home.Region };

@@ -18,6 +18,9 @@ internal sealed class ResultStreams(SqlServices sql)
 {
     private static readonly TimeSpan s_idleMax = TimeSpan.FromMinutes(1);
 
+    // The longest value of statement_timeout.
+    private static readonly TimeSpan s_waitMax = TimeSpan.FromMilliseconds(int.MaxValue);
+
     private readonly Dictionary<Key, Stream> _byId = [];
     private readonly SharedLimit _limit = SharedLimit.OfStreams();
 
@@ -54,7 +57,8 @@ internal sealed class ResultStreams(SqlServices sql)
 
         stream.Piece = new();
         stream.Asked.SetResult(!request.Ends);
-        return request.Ends ? scope.Ok(new SqlResult([], [])) : await TakeAsync(scope, stream);
+        return request.Ends ? scope.Ok(new SqlResult([], []))
+            : await TakeAsync(scope, stream, waitsLong: stream.RunsLong && scope.Options.Link is not null);
     }
 
     private async Task<GeoResult<SqlResult>> StartAsync(
@@ -72,25 +76,34 @@ internal sealed class ResultStreams(SqlServices sql)
         var stream = new Stream([.. node, .. sql.Core.RandomId()], database, share)
         {
             Block = block,
-            TimeLeft = timeout ?? GeoLimits.KeepVersionsMin,
+            RunsLong = scope.MayProlong,
+            TimeLeft = timeout ?? (scope.MayProlong ? TimeSpan.MaxValue : GeoLimits.KeepVersionsMin),
         };
 
         // Tables keep their old versions for at least this time.
         var options = scope.Options with { Timeout = GeoLimits.KeepVersionsMin, Origin = scope.Origin };
         _byId.Add(new([.. stream.Id]), stream);
-        _ = run(stream, new(sql.Core.Host, options, scope.Session, stream.Ending.Token));
-        return await TakeAsync(scope, stream);
+        var own = new RequestState(sql.Core.Host, options, scope.Session, stream.Ending.Token);
+        if (stream.RunsLong)
+        {
+            own.AllowProlonging(within: null);
+        }
+
+        _ = run(stream, own);
+        return await TakeAsync(scope, stream, stream.RunsLong);
     }
 
-    private async Task<GeoResult<SqlResult>> TakeAsync(RequestState scope, Stream stream)
+    // A long wait does not count for the request. The query has a deadline of its own, which passes if it makes no progress.
+    private async Task<GeoResult<SqlResult>> TakeAsync(RequestState scope, Stream stream, bool waitsLong)
     {
-        var (time, remaining) = (sql.Core.Host.Time, scope.Remaining.Duration());
+        var (time, remaining) = (sql.Core.Host.Time, waitsLong ? s_waitMax : scope.Remaining.Duration());
         var began = time.GetTimestamp();
         try
         {
             var limit = TimeSpan.FromTicks(Math.Clamp(stream.TimeLeft.Ticks, 0, remaining.Ticks));
             var (piece, error) = await stream.Piece.Task.WaitAsync(limit, time, scope.Cancellation);
             stream.TimeLeft -= time.GetElapsedTime(began);
+            scope.Postpone(waitsLong ? time.GetElapsedTime(began) : TimeSpan.Zero);
             if (error is null && !LargeResult.HasRest(piece!))
             {
                 stream.OnLastPiece?.Invoke();
@@ -202,6 +215,9 @@ internal sealed class ResultStreams(SqlServices sql)
 
         /// <summary>Called if the connection gets the last piece. It may have stopped waiting for it.</summary>
         public Action? OnLastPiece { get; set; }
+
+        /// <summary>True if only <c>statement_timeout</c> limits its time, while it makes progress.</summary>
+        public bool RunsLong { get; init; }
 
         /// <summary>The rest of <c>statement_timeout</c>.</summary>
         public TimeSpan TimeLeft { get; set; }

@@ -72,6 +72,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         var (wasOptimistic, hadDraft, commitsWrites) = (state.Block.IsOptimistic, state.Block.HasDraft, commits && Writes(queries));
         var isAlone = (commits || state.SystemTime is not null) && state.Block.Transaction is null && queries is [var only]
             && !LocksTables(only) && !(commitsWrites && sql.Temporary.MayEmptyTables(state, request.Database));
+        using var prolonging = new Prolonging(scope, request.Batch.MayRunLong, StatementTimeout);
         var part = isLast && StatementTimeout is null ? scope : BeginPart();
         QueryOutcomes outcomes;
         if (isAlone && await TryAloneAsync(part, queries[0]) is { } alone)
@@ -331,6 +332,11 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         var there = new SqlBlockHandle(home.Node.Value, _core.RandomId());
         _core.Advisory.NoteRunsOn(queries[0].Sql.Connection?.Advisory, home.Node);
         var sent = await AskAsync(part, home.Node, StepOf(there, queries, end));
+        if (sent.Value is { IsRunning: true })
+        {
+            return (await SendToOtherAsync(part, home.Node, Prolong(part, StepOf(there, queries, end))), there);
+        }
+
         if (sent.IsOk || part.IsOver || sent.Error.Kind == GeoErrorKind.OutcomeUnknown)
         {
             return (AnswerOf(part, home.Node, sent), there);
@@ -355,6 +361,13 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     // A repetition keeps the advisory locks of the session, so it would meet a deadlock again. And stale rows would defeat the locks.
     private static bool HasClaim(SessionQuery[] queries) => queries is [{ Sql.Connection.Advisory: not null }, ..];
 
+    // The other node ends the step if it makes no progress. Returns the request that asks for its answer again.
+    private static StepSqlBlock Prolong(RequestState part, StepSqlBlock step)
+    {
+        part.Prolong();
+        return step with { Step = step.Step with { MayOutlastCall = true } };
+    }
+
     private static ScriptPart[] PartsOf(SessionQuery[] queries) => Array.ConvertAll(queries, static query => query.Part);
 
     private StepSqlBlock StepOf(SqlBlockHandle handle, SessionQuery[] queries, SqlStepEnd end) => new(
@@ -373,6 +386,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             MayStream = _mayStream && end != SqlStepEnd.Commit,
             MayPause = MayPause,
             MayOutlastCall = _large is not null || queries is [{ IsDefinition: true }] || (queries is [] && end == SqlStepEnd.None),
+            MayRunLong = scope.MayProlong && end == SqlStepEnd.None && !Array.Exists(queries, static query => query.Writes),
             Large = _large,
             Caller = request.Batch.Caller,
             CallerOpenMax = request.Batch.CallerOpenMax,
@@ -389,6 +403,11 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             var call = step.Step.MayOutlastCall ? part.Fork(s_longStepCall) : part;
             var sent = await AskAsync(call, node, step);
             part.Join(call == part ? [] : [call]);
+
+            if (sent.Value is { IsRunning: true } && step.Step.MayRunLong)
+            {
+                step = Prolong(part, step);
+            }
 
             // The step continues there, also if only its answer is late.
             var isRunning = sent.Value?.IsRunning ?? (call != part && call.IsOver && _core.Host.IsLive(node));
@@ -410,7 +429,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         StoreRequest<SqlStepAnswer> sent = _core.View.Version < ClusterVersion.Third ? step
             : new StepSqlBlockWithReads(
                 step.Database, step.Statements, step.Step, step.Step.GlobalReads, step.Step.MayStream, step.Step.MayPause,
-                step.Step.MayOutlastCall, step.Step.Large);
+                step.Step.MayOutlastCall, step.Step.Large, step.Step.MayRunLong);
         var timeout = _core.Forwarder.TimeoutFor(part, node);
         return timeout <= TimeSpan.Zero || part.IsOver
             ? Task.FromResult(new GeoResult<SqlStepAnswer>(null, SqlErrors.OutOfTime, ResponseMeta.Local()))

@@ -135,3 +135,9 @@ internal sealed class JoiningNodes : SwarmFeature
 
     public override SimRunOptions Configure(SimRunOptions options) => options with { Joins = (int)Prng.Between(1, 2) };
 }
+
+/// <summary>Statements of SQL have so little memory that their sorts, groups and joins spill.</summary>
+internal sealed class SpillingStatements : SwarmFeature
+{
+    public override NodeOptions Tune(NodeOptions options) => options with { Spilling = options.Spilling with { WorkBytesMax = 2_048 } };
+}

@@ -53,6 +53,9 @@ internal sealed class SimNodeScheduler : NodeScheduler
     /// <summary>The number of calls of <see cref="RunBesideAsync"/>.</summary>
     public int RunsBeside { get; private set; }
 
+    /// <summary>True during work that a real node does on another thread.</summary>
+    public bool IsBeside { get; private set; }
+
     /// <summary>Pauses the process, like SIGSTOP. New work waits until the end of the pause.</summary>
     public void Pause(long micros) => PausedUntilMicros = Math.Max(PausedUntilMicros, _world.NowMicros + micros);
 
@@ -108,10 +111,13 @@ internal sealed class SimNodeScheduler : NodeScheduler
         T result;
         try
         {
+            IsBeside = true;
             result = work();
+            IsBeside = false;
         }
         catch (Exception failure)
         {
+            IsBeside = false;
             done.SetException(failure);
             return;
         }

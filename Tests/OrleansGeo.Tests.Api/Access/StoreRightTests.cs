@@ -108,7 +108,7 @@ public sealed class StoreRightTests : IDisposable
         Of(new ExecuteSql(Database, new("SELECT 1", []), ReadBound.Strong), "executeSql"),
         Of(new ExecuteSqlBatch(Database, new(new("", ImmutableSortedDictionary<string, string>.Empty), [])), "executeSql"),
         Of(new StepSqlBlock(Database, [new("SELECT 1", [])], new([], 0, 1, SqlStepEnd.None)), "executeSql"),
-        Of(new StepSqlBlockWithReads(Database, [], new([], 0, 1, SqlStepEnd.None), null, false, false, false, null), "executeSql"),
+        Of(new StepSqlBlockWithReads(Database, [], new([], 0, 1, SqlStepEnd.None), null, false, false, false, null, false), "executeSql"),
         Of(new FetchSqlRows(Database, [], Ends: false), "executeSql"),
         Of(new DescribeSql(Database, new("", ImmutableSortedDictionary<string, string>.Empty), "SELECT 1", []), "executeSql"),
         Of(new CancelSql(1, 2), "getCluster"),

@@ -133,7 +133,7 @@ public sealed class SqlStoryTests
     public void Queries_above_the_limits_are_refused_and_other_callers_are_served()
     {
         Assert.Equal("54000", StateOf(_host.Query(1, "SELECT repeat('x', 100000) FROM generate_series(1, 1000)")));
-        Assert.Equal("53200", StateOf(_host.Query(1, "SELECT count(DISTINCT repeat(n::text, 100000)) FROM generate_series(1, 1000) n")));
+        Assert.Equal("53200", StateOf(_host.Query(1, "SELECT array_agg(repeat(n::text, 100000)) FROM generate_series(1, 1000) n")));
 
         _host.World.BesideMicrosMax = 20_000;
         var states = new List<string?>();

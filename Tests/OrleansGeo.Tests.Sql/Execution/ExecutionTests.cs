@@ -39,27 +39,27 @@ public sealed class ExecutionTests
         Assert.Equal(expected, await _engine.QueryAsync(sql));
 
     [Theory]
-    [InlineData("SELECT n FROM numbers ORDER BY -n")]
-    [InlineData("SELECT DISTINCT n FROM numbers")]
-    [InlineData("SELECT n FROM numbers GROUP BY n")]
     [InlineData("SELECT array_agg(n) FROM numbers")]
     [InlineData("SELECT json_agg(numbers) FROM numbers")]
     [InlineData("SELECT json_object_agg(n, n) FROM numbers")]
+    [InlineData("SELECT ARRAY(SELECT n FROM numbers)")]
+    [InlineData("SELECT string_agg(repeat('a', 9000), '') OVER (ROWS 9 PRECEDING) FROM generate_series(1, 10)")]
+    public Task Values_count_against_the_memory_limit(string query) => ExpectWithinLimitsAsync(query, SqlStates.OutOfMemory);
+
+    [Theory]
+    [Long]
+    [InlineData("SELECT n FROM numbers ORDER BY -n")]
+    [InlineData("SELECT DISTINCT n FROM numbers")]
+    [InlineData("SELECT n FROM numbers GROUP BY n")]
     [InlineData("SELECT count(DISTINCT n) FROM numbers")]
     [InlineData("SELECT count(*) OVER () FROM numbers")]
     [InlineData("SELECT 1 EXCEPT SELECT n FROM numbers")]
     [InlineData("SELECT 0 IN (SELECT n FROM numbers)")]
-    [InlineData("SELECT ARRAY(SELECT n FROM numbers)")]
-    [InlineData("SELECT DISTINCT ROW(repeat('a', 10000), n) FROM generate_series(1, 20) n")]
-    [InlineData("SELECT string_agg(repeat('a', 9000), '') OVER (ROWS 9 PRECEDING) FROM generate_series(1, 10)")]
+    [InlineData("SELECT DISTINCT ROW(repeat('a', 10000), n) FROM generate_series(1, 2000) n")]
     [InlineData("SELECT FROM numbers JOIN generate_series(1, 1000000000) m ON m = n")]
     [InlineData("SELECT FROM (WITH m AS MATERIALIZED (TABLE numbers) SELECT max(n) FROM m) s")]
     [InlineData("SELECT FROM (WITH RECURSIVE r (i) AS (SELECT 1 UNION SELECT i + 1 FROM r) SELECT max(i) FROM r) s")]
-    public Task Held_rows_count_against_the_memory_limit(string query)
-    {
-        _engine.Options = new() { Limits = new() { MemoryBytesMax = 100_000 } };
-        return ExpectAsync($"WITH numbers AS (SELECT n FROM generate_series(1, 1000000000) n) {query}", SqlStates.OutOfMemory);
-    }
+    public Task Held_rows_count_against_the_quota(string query) => ExpectWithinLimitsAsync(query, SqlStates.ConfiguredLimitExceeded);
 
     [Theory]
     [InlineData("SELECT n FROM generate_series(1, 20000) n ORDER BY -n LIMIT 2", "20000 19999")]
@@ -71,6 +71,7 @@ public sealed class ExecutionTests
     {
         _engine.Options = new() { Limits = new() { MemoryBytesMax = 300_000 } };
         Assert.Equal(expected, await _engine.QueryAsync(sql));
+        Assert.Equal(0, _engine.Disk.FilesCreated);
     }
 
     [Theory]
@@ -119,6 +120,12 @@ public sealed class ExecutionTests
         $"SELECT FROM ({string.Join(" UNION ALL ", Enumerable.Repeat("TABLE users", 500))}) u "
             + $"WHERE id IN ({string.Join(", ", Enumerable.Range(0, 3000))})",
         SqlStates.TooComplex);
+
+    private Task ExpectWithinLimitsAsync(string query, string state)
+    {
+        (_engine.Options, _engine.FileBytesMax) = (new() { Limits = new() { MemoryBytesMax = 100_000 } }, 200_000);
+        return ExpectAsync($"WITH numbers AS (SELECT n FROM generate_series(1, 1000000000) n) {query}", state);
+    }
 
     private async Task ExpectAsync(string sql, string state) =>
         Assert.Equal(state, (await Assert.ThrowsAsync<SqlException>(() => _engine.RunAsync(sql))).State);

@@ -16,25 +16,31 @@ public sealed class GeneratedQueryTests(PostgresTranscriptTests.Server server) :
 
     [Fact]
     [Long]
-    public async Task Results_equal_those_of_PostgreSQL()
+    public Task Spilling_does_not_change_results() => CompareWithPlainExecutionAsync(seeds: 200, spills: true);
+
+    [Theory]
+    [Long]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Results_equal_those_of_PostgreSQL(bool spills)
     {
         await using var database = await ReferenceDatabase.CreateAsync(server.Connect(), "SET statement_timeout = '5s'");
-        await CompareAsync(seeds: 100, async schema =>
+        await CompareAsync(seeds: 100, spills, async schema =>
         {
             await database.RunAsync(schema.Script);
             return database.RunAsync;
         });
     }
 
-    private static Task CompareWithPlainExecutionAsync(int seeds) => CompareAsync(seeds, schema =>
+    private static Task CompareWithPlainExecutionAsync(int seeds, bool spills = false) => CompareAsync(seeds, spills, schema =>
     {
         var plain = new MemoryEngine(schema.CreateTables()) { Options = new() { Optimizes = false }, YieldsMax = 200 };
         return Task.FromResult<Func<string, Task<List<string>>>>(sql => TranscriptTests.RunAsync(plain, sql));
     });
 
-    private static async Task CompareAsync(int seeds, Func<RandomSchema, Task<Func<string, Task<List<string>>>>> connect)
+    private static async Task CompareAsync(int seeds, bool spills, Func<RandomSchema, Task<Func<string, Task<List<string>>>>> connect)
     {
-        var (differences, total, withRows) = (new List<string>(), 0, 0);
+        var (differences, total, withRows, spilled) = (new List<string>(), 0, 0, 0);
         foreach (var seed in TestSeeds.Take(seeds).TakeWhile(_ => differences.Count < 20))
         {
             var random = new Prng(seed);
@@ -47,6 +53,7 @@ public sealed class GeneratedQueryTests(PostgresTranscriptTests.Server server) :
                 Vary(engine.Tables, random);
                 engine.Tables.AppliesFragments = i % 4 > 0;
                 VaryStatistics(engine.Tables, i);
+                engine.WorkBytesMax = spills ? 200 * (i % 5) * (i % 5) : long.MaxValue;
                 var (expected, actual) = (await reference(sql), await TranscriptTests.RunAsync(engine, sql));
                 withRows += expected.Count > 1 ? 1 : 0;
                 if (!QueryResults.Agree(expected, actual))
@@ -54,10 +61,13 @@ public sealed class GeneratedQueryTests(PostgresTranscriptTests.Server server) :
                     differences.Add($"GEO_SEED={seed}: {ResultText.Difference(sql, expected, actual)}");
                 }
             }
+
+            spilled += engine.Disk.FilesCreated;
         }
 
         Assert.True(differences.Count == 0, string.Join('\n', differences.OrderBy(text => text.Length).Take(5)));
         Assert.True(withRows > total / 3, $"Only {withRows} of {total} queries returned rows.");
+        Assert.True(!spills || spilled > total / 4, $"Only {spilled} of {total} queries spilled.");
     }
 
     // Wrong statistics lead to the plans that large tables get.

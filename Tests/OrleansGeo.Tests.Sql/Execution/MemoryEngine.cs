@@ -1,3 +1,6 @@
+using OrleansGeo.Protocol;
+using OrleansGeo.Simulation;
+using OrleansGeo.Sql;
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Estimating;
 using OrleansGeo.Sql.Planning.Explaining;
@@ -32,6 +35,17 @@ internal sealed class MemoryEngine(MemoryTables tables) : IQueryHost
     /// <summary>A statement is cancelled after this many yields, as by a deadline.</summary>
     public int YieldsMax { get; set; } = 20_000;
 
+    public SimTemporaryDisk Disk { get; } = new();
+
+    /// <summary>The quota of each statement.</summary>
+    public long FileBytesMax { get; set; } = 1L << 30;
+
+    /// <summary>The memory above which statements spill.</summary>
+    public long WorkBytesMax { get; set; } = long.MaxValue;
+
+    /// <summary>The most memory that the last statement has reported.</summary>
+    public long PeakBytes { get; private set; }
+
     public PreparedQuery Prepare(string sql, params (SqlType Type, SqlValue Value)[] parameters)
     {
         var context = CreateContext();
@@ -52,7 +66,7 @@ internal sealed class MemoryEngine(MemoryTables tables) : IQueryHost
     {
         tables.ResetCounts();
         Sink.ResetCounts();
-        Yields = 0;
+        (Yields, PeakBytes) = (0, 0);
         var result = new TextResult([.. query.Columns.Select(column => (column.Name, column.Type.Name))], []);
         var output = new EvaluationContext { Times = CreateContext().Times };
         try
@@ -66,6 +80,7 @@ internal sealed class MemoryEngine(MemoryTables tables) : IQueryHost
         finally
         {
             Assert.Equal(0, tables.OpenCursors);
+            Assert.Empty(Disk.Open);
         }
 
         Assert.True(!query.ReadsAtMostOnce || tables.Reads.Count <= 1, "The plan promised one read.");
@@ -80,6 +95,12 @@ internal sealed class MemoryEngine(MemoryTables tables) : IQueryHost
 
     public WorkReading ReadWork() => new(Ms: 0, tables.RowsRead, RoundTrips: 0);
 
-    public ValueTask YieldAsync(long heldBytes) =>
-        ++Yields <= YieldsMax ? default : throw new SqlException(SqlStates.QueryCanceled, "the statement yielded too often");
+    public ValueTask<ISpillFile> CreateFileAsync() =>
+        new(new StatementFile(new(new SpillSettings { Disk = Disk, NodeBytesMax = 2 * FileBytesMax }), metrics: null));
+
+    public ValueTask YieldAsync(long heldBytes)
+    {
+        PeakBytes = Math.Max(PeakBytes, heldBytes);
+        return ++Yields <= YieldsMax ? default : throw new SqlException(SqlStates.QueryCanceled, "the statement yielded too often");
+    }
 }

@@ -13,10 +13,17 @@ public sealed class TranscriptTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public async Task Statements_give_the_results_of_PostgreSQL(string name)
+    public Task Statements_give_the_results_of_PostgreSQL(string name) => CheckAsync(name, workBytesMax: long.MaxValue);
+
+    [Theory]
+    [Long]
+    [MemberData(nameof(Names))]
+    public Task Statements_that_spill_give_the_results_of_PostgreSQL(string name) => CheckAsync(name, workBytesMax: 0);
+
+    private static async Task CheckAsync(string name, long workBytesMax)
     {
         var transcript = TranscriptFiles.Read(name);
-        var engine = new MemoryEngine(new()) { CreateContext = CreateContext };
+        var engine = new MemoryEngine(new()) { CreateContext = CreateContext, WorkBytesMax = workBytesMax };
         foreach (var table in RecordedTable.Parse(transcript.TablesPath is { } path ? File.ReadLines(path) : []))
         {
             table.AddTo(engine, CreateContext());

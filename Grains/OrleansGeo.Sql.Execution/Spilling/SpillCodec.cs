@@ -1,0 +1,139 @@
+using System.Diagnostics;
+using System.Text;
+using OrleansGeo.Primitives;
+
+namespace OrleansGeo.Sql.Execution;
+
+/// <summary>
+/// Encodes the rows of one statement for its file. Operators do not know the types of their rows, so each value names its representation.
+/// Only the same object can read them again.
+/// </summary>
+internal sealed class SpillCodec
+{
+    private const int StackCharsMax = 512;
+
+    private static readonly object s_inline = SqlValue.True.Reference!;
+
+    // Their number depends on the plan, and not on the rows.
+    private readonly OrderedDictionary<RecordShape, bool> _shapes = [];
+
+    private enum Form : byte
+    {
+        Null,
+        Inline,
+        Ascii,
+        Text,
+        Array,
+        Record,
+        Bytea,
+        Uuid,
+        Interval,
+        Jsonb,
+        LargeNumeric,
+
+        /// <summary>Its scale is added to this number.</summary>
+        SmallNumeric,
+    }
+
+    public void Write(CodecWriter writer, SqlValue[] row)
+    {
+        writer.WriteUInt64((ulong)row.Length);
+        foreach (var value in row)
+        {
+            Write(writer, value);
+        }
+    }
+
+    public SqlValue[] Read(ref CodecReader reader)
+    {
+        var row = new SqlValue[reader.ReadCount()];
+        for (var i = 0; i < row.Length; i++)
+        {
+            row[i] = ReadValue(ref reader);
+        }
+
+        return row;
+    }
+
+    private static Form FormOf(SqlValue value) => value.Reference switch
+    {
+        null => Form.Null,
+        var reference when reference == s_inline => Form.Inline,
+        string text => value.AsInt64 == 0 && Ascii.IsValid(text) ? Form.Ascii : Form.Text,
+        _ when Numeric.ScaleIfSmall(value) is >= 0 and var scale => (Form)((int)Form.SmallNumeric + scale),
+        SqlValue[] => Form.Array,
+        RecordValue => Form.Record,
+        byte[] => Form.Bytea,
+        UInt128 => Form.Uuid,
+        Interval => Form.Interval,
+        Jsonb => Form.Jsonb,
+        _ => Form.LargeNumeric,
+    };
+
+    private static TypeBehavior BehaviorOf(Form form) => form switch
+    {
+        Form.Bytea => SqlType.Bytea.Behavior,
+        Form.Uuid => SqlType.Uuid.Behavior,
+        Form.Interval => SqlType.Interval.Behavior,
+        Form.Jsonb => SqlType.Jsonb.Behavior,
+        Form.LargeNumeric => SqlType.Numeric.Behavior,
+        _ => throw new UnreachableException(),
+    };
+
+    private static void WriteAscii(CodecWriter writer, ReadOnlySpan<char> text)
+    {
+        writer.WriteUInt64((ulong)text.Length);
+        Span<byte> bytes = stackalloc byte[Math.Min(text.Length, StackCharsMax)];
+        while (!text.IsEmpty)
+        {
+            Ascii.FromUtf16(text, bytes, out var count);
+            writer.WriteRaw(bytes[..count]);
+            text = text[count..];
+        }
+    }
+
+    private void Write(CodecWriter writer, SqlValue value)
+    {
+        var form = FormOf(value);
+        writer.WriteByte((byte)form);
+        switch (form)
+        {
+            case Form.Null:
+                break;
+            case Form.Inline or >= Form.SmallNumeric:
+                writer.WriteInt64(value.AsInt64);
+                break;
+            case Form.Ascii:
+                WriteAscii(writer, value.AsText);
+                break;
+            case Form.Text:
+                // A regclass has a number beside its name.
+                writer.WriteUtf16(value.AsText);
+                writer.WriteInt64(value.AsInt64);
+                break;
+            case Form.Array:
+                Write(writer, value.AsArray);
+                break;
+            case Form.Record:
+                _shapes.TryAdd(RecordValue.Of(value).Shape, true, out var index);
+                writer.WriteInt32(index);
+                Write(writer, RecordValue.Of(value).Values);
+                break;
+            default:
+                BehaviorOf(form).Encode(writer, value);
+                break;
+        }
+    }
+
+    private SqlValue ReadValue(ref CodecReader reader) => (Form)reader.ReadByte() switch
+    {
+        Form.Null => default,
+        Form.Inline => SqlValue.Int64(reader.ReadInt64()),
+        Form.Ascii => SqlValue.Text(Encoding.Latin1.GetString(reader.ReadBytes())),
+        Form.Text => SqlValue.Object(reader.ReadUtf16(), reader.ReadInt64()),
+        Form.Array => SqlValue.Array(Read(ref reader)),
+        Form.Record => RecordValue.Create(_shapes.GetAt(reader.ReadInt32()).Key, Read(ref reader)),
+        >= Form.SmallNumeric and var form => Numeric.Small(reader.ReadInt64(), form - Form.SmallNumeric),
+        var form => BehaviorOf(form).Decode(ref reader),
+    };
+}
