@@ -3,19 +3,6 @@ namespace OrleansGeo.Protocol;
 // The operations and outcomes of merges.
 internal abstract partial record RangeOperation
 {
-    /// <summary>The operation without the schema version, the lock owner and the generation that its caller has added.</summary>
-    internal RangeOperation Unwrapped => this switch
-    {
-        Versioned versioned => versioned.Operation.Unwrapped,
-        Holding holding => holding.Operation.Unwrapped,
-        Routed routed => routed.Operation.Unwrapped,
-        _ => this,
-    };
-
-    /// <summary>Returns the operation with the generation of its range, if the range requires it.</summary>
-    internal RangeOperation RoutedTo(RangeDescriptor range) =>
-        range.MergeGeneration > 0 && this is Write or WriteIntents or Split or LatestTimestamp ? new Routed(range.Generation, this) : this;
-
     /// <summary>
     /// An operation of a caller that knows a certain generation of the range. The range rejects it if it has merged since. Callers rely on
     /// this: after a <see cref="RangeOutcome.Moved"/>, no late copy of the request is executed, even if its keys are in one range again.

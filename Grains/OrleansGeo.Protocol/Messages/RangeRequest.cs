@@ -52,12 +52,6 @@ internal abstract partial record RangeOperation
     {
     }
 
-    /// <summary>True for reads, which replicas with a lease for global reads may answer too.</summary>
-    internal bool IsRead => this is Get or Scan or LatestTimestamp or TransactionalGet or TransactionalScan or Refresh;
-
-    /// <summary>True if it looks for the intents of a transaction, in order to decide it.</summary>
-    internal bool IsSearchForIntents => this is FindIntents or CountIntents;
-
     /// <summary>
     /// Reads the newest versions of keys. If <paramref name="At"/> is null, the read is strong: the leaseholder serves it at a timestamp of
     /// its choice. Otherwise, any replica serves it for which that timestamp is resolved, else the leaseholder.
