@@ -6,7 +6,23 @@ internal readonly struct EstimateRequests(Node node, RangeReplica replica)
     // More keys than any range has.
     private const long OutdatingChanges = 1L << 32;
 
-    public void Estimate(Caller caller, RangeOperation.EstimateRows request)
+    public void Handle(Caller caller, RangeOperation operation)
+    {
+        switch (operation)
+        {
+            case RangeOperation.EstimateRows estimate:
+                Estimate(caller, estimate);
+                break;
+            case RangeOperation.SampleRows sample:
+                Sample(caller, sample);
+                break;
+            default:
+                node.Reply(caller, new RangeOutcome.RowsSampled(replica.Data.Changes += OutdatingChanges, 0, []));
+                break;
+        }
+    }
+
+    private void Estimate(Caller caller, RangeOperation.EstimateRows request)
     {
         if (!replica.Requests.MustGoElsewhere(caller, request) && Holds(caller, request.Span))
         {
@@ -14,7 +30,7 @@ internal readonly struct EstimateRequests(Node node, RangeReplica replica)
         }
     }
 
-    public void Sample(Caller caller, RangeOperation.SampleRows request)
+    private void Sample(Caller caller, RangeOperation.SampleRows request)
     {
         if (!Holds(caller, request.Span))
         {
@@ -32,9 +48,6 @@ internal readonly struct EstimateRequests(Node node, RangeReplica replica)
         _ = AnswerAsync(
             caller, request.Span, request.Work, sample, rows => new RangeOutcome.RowsSampled(changes, rows, sample?.Rows ?? []));
     }
-
-    public void OutdateSamples(Caller caller) =>
-        node.Reply(caller, new RangeOutcome.RowsSampled(replica.Data.Changes += OutdatingChanges, 0, []));
 
     // Answers the caller unless the replica has the rows.
     private bool Holds(Caller caller, KeySpan span)

@@ -90,14 +90,8 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
             case RangeOperation.AwaitApplied wait:
                 replica.AppliedWaiters.Await(caller, wait.Index, null);
                 break;
-            case RangeOperation.EstimateRows estimate:
-                new EstimateRequests(node, replica).Estimate(caller, estimate);
-                break;
-            case RangeOperation.SampleRows sample:
-                new EstimateRequests(node, replica).Sample(caller, sample);
-                break;
-            case RangeOperation.OutdateSamples:
-                new EstimateRequests(node, replica).OutdateSamples(caller);
+            case RangeOperation.EstimateRows or RangeOperation.SampleRows or RangeOperation.OutdateSamples:
+                new EstimateRequests(node, replica).Handle(caller, operation);
                 break;
             case RangeOperation.Digest digest:
                 node.Reply(caller, DigestRead.Begin(replica, digest, node.Options.WorkLimits));
