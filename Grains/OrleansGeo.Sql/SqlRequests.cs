@@ -157,6 +157,7 @@ internal sealed class SqlRequests(SqlServices sql)
             scope.HasOpenWrite = false;
             scope.ForgetTables();
             scope.RestartAge();
+            scope.Prolong();
         }
 
         // Clients order their session tokens by the timestamp of the answer, and a change of the schema has none.

@@ -188,6 +188,9 @@ internal sealed class RequestState
     /// <summary>Moves the deadline. The records of writes are kept for a limited time, so no write may use a longer one.</summary>
     public void SetRemaining(TimeSpan remaining) => _timeout = Elapsed + remaining;
 
+    /// <summary>While it may be prolonged, the time until it must end.</summary>
+    public TimeSpan ProlongingLeft => _whole.AgeMax - Age;
+
     /// <summary>Allows <see cref="Prolong"/> for some time from now; null for any time.</summary>
     public void AllowProlonging(TimeSpan? within) => _whole.AgeMax = within is { } time ? Age + time : TimeSpan.MaxValue;
 

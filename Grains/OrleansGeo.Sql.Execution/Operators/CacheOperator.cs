@@ -89,7 +89,7 @@ internal sealed class CacheOperator(Operator input, KeyComparer comparer, KeyRea
             await stored.FinishAsync();
             return stored;
         }
-        catch (SqlException error) when (error.IsCausedByRow())
+        catch (SqlException error) when (error.IsCausedByRow() || error.State is SqlStates.ConfiguredLimitExceeded or SqlStates.DiskFull)
         {
             return null;
         }

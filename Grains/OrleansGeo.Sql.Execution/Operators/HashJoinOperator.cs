@@ -46,7 +46,11 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
         await table.FinishAsync();
         var matched = ReturnsUnmatched(build) || (build.IsLeft && !shape.ReturnsPairs) ? new BitArray(table.Count) : null;
         memory.Add(matched is null ? 0 : table.Count / 8);
-        var rows = table.IsSorted && probe.Keys.Length > 0 ? SortAsync(frame, probe, memory) : probe.ReadAllAsync();
+
+        // A small limit ends the join before a sort of the other side would pay, and that side may be endless.
+        var rows = table.IsSorted && probe.Keys.Length > 0 && goal > BatchRowsMax
+            ? SortAsync(frame, probe, memory)
+            : probe.ReadAllAsync();
         await foreach (var batch in ProbeAsync(frame, probe, rows, table, matched))
         {
             yield return batch;

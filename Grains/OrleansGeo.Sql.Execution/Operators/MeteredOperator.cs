@@ -16,8 +16,10 @@ internal sealed class StepMeter(StatementRun run)
 
     public long Runs { get; set; }
 
+    public long SpilledBytes { get; set; }
+
     /// <summary>Null if the step has not run.</summary>
-    public MeasuredStep? Result => Runs == 0 ? null : new(Rows, Runs, _work);
+    public MeasuredStep? Result => Runs == 0 ? null : new(Rows, Runs, _work, SpilledBytes);
 
     /// <summary>Adds the work of a call.</summary>
     public async ValueTask<T> MeasureAsync<T>(Func<ValueTask<T>> call)
@@ -40,8 +42,12 @@ internal sealed class MeteredOperator(Operator input, StepMeter meter) : Operato
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
         meter.Runs++;
-        await using var batches = input.RunAsync(frame with { MergeGroup = frame.MergeGroup + (_ => meter.Rows++) }, goal)
-            .GetAsyncEnumerator();
+        var metered = frame with
+        {
+            MergeGroup = frame.MergeGroup + (_ => meter.Rows++),
+            CountSpilled = frame.CountSpilled + (bytes => meter.SpilledBytes += bytes),
+        };
+        await using var batches = input.RunAsync(metered, goal).GetAsyncEnumerator();
         while (await meter.MeasureAsync(batches.MoveNextAsync))
         {
             meter.Rows += batches.Current.Count;

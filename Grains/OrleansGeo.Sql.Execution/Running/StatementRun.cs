@@ -49,9 +49,6 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
 
     public SpillSpace Space => _space ??= new(this, _host, limits.MemoryBytesMax);
 
-    /// <summary>The bytes that the latest execution has written to its file.</summary>
-    public long SpilledBytes { get; set; }
-
     /// <summary>The outer values of the expression that is being evaluated.</summary>
     public SqlValue[] Outer { get; set; } = [];
 
@@ -63,7 +60,6 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
     {
         (Context, _source, Sink, _host) = (context, source, sink, host);
         _pauseAt = _sliceEnd = context.WorkBytes + SliceWorkBytes;
-        SpilledBytes = 0;
         Memory.Reset();
     }
 

@@ -37,7 +37,6 @@ internal sealed class OperatorMemory : IDisposable
     public FilePage Write(Batch rows)
     {
         var page = Space.Write(rows);
-        Run.SpilledBytes += page.Length;
         _countSpilled?.Invoke(page.Length);
         return page;
     }

@@ -29,6 +29,7 @@ internal sealed class SpillCodec
         Uuid,
         Interval,
         Jsonb,
+        SentJson,
         LargeNumeric,
 
         /// <summary>Its scale is added to this number.</summary>
@@ -66,7 +67,7 @@ internal sealed class SpillCodec
         byte[] => Form.Bytea,
         UInt128 => Form.Uuid,
         Interval => Form.Interval,
-        Jsonb => Form.Jsonb,
+        Jsonb json => json.SentText is null ? Form.Jsonb : Form.SentJson,
         _ => Form.LargeNumeric,
     };
 
@@ -111,6 +112,9 @@ internal sealed class SpillCodec
                 writer.WriteUtf16(value.AsText);
                 writer.WriteInt64(value.AsInt64);
                 break;
+            case Form.SentJson:
+                writer.WriteUtf16(Jsonb.Of(value).SentText!);
+                break;
             case Form.Array:
                 Write(writer, value.AsArray);
                 break;
@@ -131,6 +135,7 @@ internal sealed class SpillCodec
         Form.Inline => SqlValue.Int64(reader.ReadInt64()),
         Form.Ascii => SqlValue.Text(Encoding.Latin1.GetString(reader.ReadBytes())),
         Form.Text => SqlValue.Object(reader.ReadUtf16(), reader.ReadInt64()),
+        Form.SentJson when reader.ReadUtf16() is var text => JsonParser.ParseStored(text).WithSentText(text).ToValue(),
         Form.Array => SqlValue.Array(Read(ref reader)),
         Form.Record => RecordValue.Create(_shapes.GetAt(reader.ReadInt32()).Key, Read(ref reader)),
         >= Form.SmallNumeric and var form => Numeric.Small(reader.ReadInt64(), form - Form.SmallNumeric),

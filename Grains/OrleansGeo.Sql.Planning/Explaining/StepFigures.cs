@@ -6,21 +6,21 @@ namespace OrleansGeo.Sql.Planning.Explaining;
 /// <param name="Ms">The time.</param>
 /// <param name="RowsRead">The rows and index entries that replicas have read.</param>
 /// <param name="RoundTrips">The round trips between regions.</param>
-/// <param name="SpilledBytes">The bytes that were written to disk.</param>
-internal readonly record struct WorkReading(double Ms, long RowsRead, int RoundTrips, long SpilledBytes = 0)
+internal readonly record struct WorkReading(double Ms, long RowsRead, int RoundTrips)
 {
-    public static WorkReading operator +(WorkReading left, WorkReading right) => new(
-        left.Ms + right.Ms, left.RowsRead + right.RowsRead, left.RoundTrips + right.RoundTrips, left.SpilledBytes + right.SpilledBytes);
+    public static WorkReading operator +(WorkReading left, WorkReading right) =>
+        new(left.Ms + right.Ms, left.RowsRead + right.RowsRead, left.RoundTrips + right.RoundTrips);
 
-    public static WorkReading operator -(WorkReading left, WorkReading right) => new(
-        left.Ms - right.Ms, left.RowsRead - right.RowsRead, left.RoundTrips - right.RoundTrips, left.SpilledBytes - right.SpilledBytes);
+    public static WorkReading operator -(WorkReading left, WorkReading right) =>
+        new(left.Ms - right.Ms, left.RowsRead - right.RowsRead, left.RoundTrips - right.RoundTrips);
 }
 
 /// <summary>What a step has done in all its runs.</summary>
 /// <param name="Rows">The rows that it has returned.</param>
 /// <param name="Runs">The number of runs. A correlated step has one for each outer row.</param>
 /// <param name="Work">Its work, with that of its inputs.</param>
-internal sealed record MeasuredStep(long Rows, long Runs, WorkReading Work);
+/// <param name="SpilledBytes">The bytes that it and its inputs have written to disk.</param>
+internal sealed record MeasuredStep(long Rows, long Runs, WorkReading Work, long SpilledBytes);
 
 /// <summary>The numbers that EXPLAIN shows for a step.</summary>
 /// <param name="EstimatedRows">The rows of one run that is read to its end; null if estimates are not shown.</param>
@@ -42,7 +42,7 @@ internal readonly record struct StepFigures(double? EstimatedRows, MeasuredStep?
             measured.Runs == 1 ? null : Text($"runs: {measured.Runs}"),
             Text($"read: {work.RowsRead}"),
             Text($"round trips: {work.RoundTrips}"),
-            work.SpilledBytes == 0 ? null : Text($"to disk: {Math.Ceiling(work.SpilledBytes / 1024.0)} KiB"),
+            measured.SpilledBytes == 0 ? null : Text($"to disk: {Math.Ceiling(measured.SpilledBytes / 1024.0)} KiB"),
             ShowsTime ? Text($"time: {work.Ms:0.0} ms") : null,
         ];
         return Text($"{estimate} (rows: {measured.Rows}) ({string.Join(", ", parts.OfType<string>())})");

@@ -85,7 +85,7 @@ internal static class PlanJson
             json.WriteNumber("Runs", measured.Runs);
             json.WriteNumber("Rows Read", measured.Work.RowsRead);
             json.WriteNumber("Actual Round Trips", measured.Work.RoundTrips);
-            json.WriteNumber("Spilled Bytes", measured.Work.SpilledBytes);
+            json.WriteNumber("Spilled Bytes", measured.SpilledBytes);
             WriteMs(json, "Actual Total Time", figures.ShowsTime ? measured.Work.Ms : null);
         }
     }

@@ -18,8 +18,8 @@ internal enum BlockKind
 /// <param name="Name">The name under which its outcome is recorded; none if only this node executes it, once.</param>
 internal sealed record PartRequest(RequestState Scope, ExecuteSql Whole, ScriptPart Part, RequestName Name)
 {
-    // A statement that conflicts again and again makes no progress.
-    private const int ProlongedRetriesMax = 2;
+    /// <summary>Work that conflicts more often than this makes no progress, so it does not move its deadline.</summary>
+    public const int ProlongedRetriesMax = 2;
 
     /// <summary>The region that holds its record if its first table is regional by row; null for the first partition.</summary>
     public string? RecordRegion { get; init; } = Scope.ForwardedAs is null ? Scope.Region : Whole.Sql.RecordRegion;

@@ -36,7 +36,10 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     /// <summary>The memory of the results so far.</summary>
     public long ResultBytes { get; private set; }
 
-    long IQueryHost.WorkBytesMax => run.Core.SpillQuota.Settings.WorkBytesMax / (_isMemoryScarce ? ScarceShare : 1);
+    // Without a disk, an early spill would only fail a statement that fits into memory.
+    long IQueryHost.WorkBytesMax => Spilling.WorkBytesMax / (_isMemoryScarce && Spilling.NodeBytesMax > 0 ? ScarceShare : 1);
+
+    private SpillSettings Spilling => run.Core.SpillQuota.Settings;
 
     public static SqlException ResultTooLarge() =>
         new(SqlStates.LimitExceeded, $"the result is larger than {ResultBytesMax >> 20} MiB; read it in parts, with LIMIT");

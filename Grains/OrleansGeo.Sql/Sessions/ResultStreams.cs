@@ -16,6 +16,7 @@ internal sealed record StreamedBlock(OpenTransaction Copy, Action? OnPiece, Hash
 /// </summary>
 internal sealed class ResultStreams(SqlServices sql)
 {
+    private static readonly TimeSpan s_markPeriod = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_idleMax = TimeSpan.FromMinutes(1);
 
     // The longest value of statement_timeout.
@@ -77,7 +78,7 @@ internal sealed class ResultStreams(SqlServices sql)
         {
             Block = block,
             RunsLong = scope.MayProlong,
-            TimeLeft = timeout ?? (scope.MayProlong ? TimeSpan.MaxValue : GeoLimits.KeepVersionsMin),
+            TimeLeft = scope.MayProlong ? scope.ProlongingLeft : timeout ?? GeoLimits.KeepVersionsMin,
         };
 
         // Tables keep their old versions for at least this time.
@@ -101,7 +102,7 @@ internal sealed class ResultStreams(SqlServices sql)
         try
         {
             var limit = TimeSpan.FromTicks(Math.Clamp(stream.TimeLeft.Ticks, 0, remaining.Ticks));
-            var (piece, error) = await stream.Piece.Task.WaitAsync(limit, time, scope.Cancellation);
+            var (piece, error) = await AwaitPieceAsync(scope, stream, limit);
             stream.TimeLeft -= time.GetElapsedTime(began);
             scope.Postpone(waitsLong ? time.GetElapsedTime(began) : TimeSpan.Zero);
             if (error is null && !LargeResult.HasRest(piece!))
@@ -115,6 +116,23 @@ internal sealed class ResultStreams(SqlServices sql)
         {
             stream.Ending.Cancel();
             return scope.Fail<SqlResult>(SqlErrors.WithState(SqlErrors.OutOfTime));
+        }
+    }
+
+    // A transaction is not idle while its client waits for rows.
+    private async Task<(SqlResult?, GeoError?)> AwaitPieceAsync(RequestState scope, Stream stream, TimeSpan left)
+    {
+        while (true)
+        {
+            var slice = stream.Block?.OnPiece is null || left < s_markPeriod ? left : s_markPeriod;
+            try
+            {
+                return await stream.Piece.Task.WaitAsync(slice, sql.Core.Host.Time, scope.Cancellation);
+            }
+            catch (TimeoutException) when ((left -= slice) > TimeSpan.Zero)
+            {
+                stream.Block!.OnPiece!();
+            }
         }
     }
 

@@ -261,8 +261,13 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             || (LargeResult.HasRest(last) && run is not { MayStream: true, Commit: CommitCause.None }));
 
     // The client has seen nothing of this transaction, so it need not see its conflicts.
-    private async ValueTask<SqlStepAnswer?> TryWholeAsync(RequestState part, SessionQuery[] queries)
+    private async ValueTask<SqlStepAnswer?> TryWholeAsync(RequestState part, SessionQuery[] queries, int round)
     {
+        if (round > PartRequest.ProlongedRetriesMax)
+        {
+            part.EndProlonging(part.Whole.Postponed);
+        }
+
         var answer = await StepAsync(part, queries, commits: true);
         if (answer.Error is not { } error || !SqlErrors.IsRollback(error) || part.IsOver
             || (HasClaim(queries) && (LockErrors.IsDeadlock(error) || queries[0].Part.CallsAdvisoryFunctions)))
@@ -276,7 +281,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     }
 
     private ValueTask<SqlStepAnswer> RepeatWholeAsync(RequestState part, SessionQuery[] queries) =>
-        sql.Transactions.RepeatAsync(part, this, (self, _) => self.TryWholeAsync(part, queries));
+        sql.Transactions.RepeatAsync(part, this, (self, round) => self.TryWholeAsync(part, queries, round));
 
     // Null unless this node can answer the queries of a block that another node has.
     private async ValueTask<QueryOutcomes?> TryReadGlobalAsync(RequestState part, SessionQuery[] queries, bool commits)

@@ -70,6 +70,16 @@ public sealed class PlanChoiceTests
             "1999,0,5 2000,0,4 2000,1,1 2001,0,4", rowsMax: 50);
     }
 
+    [Fact]
+    public async Task Explain_analyze_shows_which_steps_have_spilled()
+    {
+        _engine.Options = new() { Limits = new() { MemoryBytesMax = 256 << 10 } };
+
+        var plan = (await _engine.RunAsync("EXPLAIN ANALYZE SELECT * FROM orders ORDER BY total")).Rows.ConvertAll(static row => row[0]!);
+
+        Assert.StartsWith("Sort", Assert.Single(plan, static line => line.Contains("to disk: ", StringComparison.Ordinal)));
+    }
+
     private async Task CheckAsync(string sql, string expected, int rowsMax)
     {
         var (actual, rows) = (await _engine.QueryAsync(sql), _engine.Tables.RowsRead);

@@ -28,6 +28,7 @@ public sealed class SpillTests
     [InlineData("SELECT DISTINCT ON (s) n FROM t")]
     [InlineData("SELECT d FROM t UNION SELECT k FROM t")]
     [InlineData("SELECT DISTINCT n / 2 FROM generate_series(1, 1000000000) n LIMIT 50000")]
+    [InlineData("SELECT 1 FROM generate_series(1, 1000000000) g JOIN t ON k = g AND m <> '' LIMIT 10")]
     [InlineData("SELECT DISTINCT n + 0 / (60000 - n) FROM t LIMIT 59999")]
     [InlineData("SELECT sum(n / 7.0::float8 ORDER BY m), count(DISTINCT m), sum(DISTINCT k / 7.0::float8), sum(DISTINCT d) FROM t")]
     [InlineData("SELECT n % 2, md5(string_agg(DISTINCT left(m, 4), '')), md5(array_agg(k ORDER BY s)::text) FROM t GROUP BY 1 ORDER BY 1")]
