@@ -121,7 +121,7 @@ internal static class MessageCodec
         writer.WriteInt64(message.AskerIncarnation.Value);
         writer.WriteInt64(message.Epoch.Value);
         writer.WriteBool(message.IsReply ? message.Granted : message.IsLowOnSpace);
-        writer.WriteInt64(message.IsReply ? message.RemainingMicros : message.RequestsPerSecond);
+        writer.WriteInt64(message.IsReply ? message.RemainingMicros : message.ReadsPerSecond);
         writer.WriteTimestamp(message.Bound);
         writer.WriteTimestamp(message.Clock);
         writer.WriteInt64(message.LatestWallMillis);
@@ -145,7 +145,7 @@ internal static class MessageCodec
             Granted = isReply && reader.ReadBool(),
             RemainingMicros = isReply ? reader.ReadInt64() : 0,
             IsLowOnSpace = !isReply && reader.ReadBool(),
-            RequestsPerSecond = isReply ? 0 : reader.ReadInt64(),
+            ReadsPerSecond = isReply ? 0 : reader.ReadInt64(),
             Bound = reader.ReadTimestamp(),
             Clock = reader.ReadTimestamp(),
             LatestWallMillis = reader.ReadInt64(),

@@ -292,8 +292,8 @@ internal sealed record LivenessMessage
     /// <summary>In a heartbeat: the sender's disk is nearly full.</summary>
     internal bool IsLowOnSpace { get; init; }
 
-    /// <summary>In a heartbeat: the load of the ranges that the sender leads.</summary>
-    internal long RequestsPerSecond { get; init; }
+    /// <summary>In a heartbeat: the load of the sender's ranges, as the reads a second that would cost as much.</summary>
+    internal long ReadsPerSecond { get; init; }
 
     /// <summary>In a heartbeat: the bound that the sender requests. In a reply: the bound that is durably reserved.</summary>
     public HlcTimestamp Bound { get; init; }

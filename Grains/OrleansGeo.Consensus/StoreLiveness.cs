@@ -126,11 +126,11 @@ internal sealed partial class StoreLiveness : ISupportView
     public bool IsLowOnSpace(NodeId node) =>
         node == _self ? _isLowOnSpace : _received.TryGetValue(node, out var known) && known.IsLowOnSpace;
 
-    /// <summary>The requests a second that this node receives as a leader. Heartbeats tell every peer.</summary>
-    public long RequestsPerSecond { get; set; }
+    /// <summary>The load of this node's ranges, as the reads a second that would cost as much. Heartbeats tell every peer.</summary>
+    public long ReadsPerSecond { get; set; }
 
-    /// <summary>The requests a second that a peer received as a leader, according to its last heartbeat.</summary>
-    public long RequestsPerSecondOf(NodeId peer) => _received.TryGetValue(peer, out var known) ? known.RequestsPerSecond : 0;
+    /// <summary>The same load of a peer, according to its last heartbeat.</summary>
+    public long ReadsPerSecondOf(NodeId peer) => _received.TryGetValue(peer, out var known) ? known.ReadsPerSecond : 0;
 
     /// <summary>Sets whether this node's disk is nearly full, and sends a heartbeat now to tell every peer.</summary>
     public void SetLowOnSpace(bool isLow, MonoTime now)
@@ -222,7 +222,7 @@ internal sealed partial class StoreLiveness : ISupportView
             {
                 sender.IsDraining = message.IsDraining;
                 sender.IsLowOnSpace = message.IsLowOnSpace;
-                sender.RequestsPerSecond = message.RequestsPerSecond;
+                sender.ReadsPerSecond = message.ReadsPerSecond;
             }
 
             OnHeartbeat(message, now, clock);
@@ -292,7 +292,7 @@ internal sealed partial class StoreLiveness : ISupportView
                 LatestWallMillis = _latestWallMillis,
                 IsDraining = IsDraining,
                 IsLowOnSpace = _isLowOnSpace,
-                RequestsPerSecond = RequestsPerSecond,
+                ReadsPerSecond = ReadsPerSecond,
             });
         }
     }
@@ -377,6 +377,6 @@ internal sealed partial class StoreLiveness : ISupportView
 
         public bool IsLowOnSpace { get; set; }
 
-        public long RequestsPerSecond { get; set; }
+        public long ReadsPerSecond { get; set; }
     }
 }

@@ -2,7 +2,7 @@ namespace OrleansGeo.Placement;
 
 /// <summary>A range as one of its voters knows it.</summary>
 /// <param name="Range">The range.</param>
-/// <param name="Weight">The cost of leading the range: 1, and more for more writes and requests.</param>
+/// <param name="Weight">The cost of leading the range: 1, and more for the processor time of its writes and requests.</param>
 /// <param name="Leader">The leader of the range.</param>
 /// <param name="Heirs">The nodes that could lead it equally well: the other voters in the leader's region.</param>
 internal readonly record struct WeighedRange(RangeId Range, double Weight, NodeId Leader, ImmutableArray<NodeId> Heirs);

@@ -14,6 +14,9 @@ internal sealed class RangeUsers
 
     private readonly SortedDictionary<NodeId, long> _calls = [];
 
+    /// <summary>The main user of the last period; none if there was none.</summary>
+    public NodeId Main { get; private set; }
+
     /// <summary>Counts a call of a transaction that takes row locks.</summary>
     public void Count(NodeId from) => _calls[from] = _calls.GetValueOrDefault(from) + 1;
 
@@ -22,8 +25,8 @@ internal sealed class RangeUsers
     public NodeId EndPeriod(long requests)
     {
         var least = Math.Max(CallsMin, Math.Max(_calls.Values.Sum() * ShareOfCallsMin, requests * ShareOfRequestsMin));
-        var main = _calls.FirstOrDefault(one => one.Value >= least).Key;
+        Main = _calls.FirstOrDefault(one => one.Value >= least).Key;
         _calls.Clear();
-        return main;
+        return Main;
     }
 }

@@ -37,12 +37,13 @@ internal static class ReplicaBalance
         .OrderBy(static to => to.Replicas).ThenBy(static to => to.Id)
         .Select(to => new ReplicaMove(from.Id, to.Id)).FirstOrDefault();
 
+    /// <summary>True if no other voter of a range is in the zone to which one of them moves.</summary>
+    public static bool KeepsZonesApart(PlacementNode from, PlacementNode to, ReplicaSet replicas, ImmutableArray<PlacementNode> nodes) =>
+        !nodes.Any(node => node.Id != from.Id && replicas.Voters.Contains(node.Id) && node.SharesZoneWith(to));
+
     private static bool IsClearlyFuller(PlacementNode from, PlacementNode to) =>
         from.Keeps && to.TakesNew && from.Replicas - to.Replicas >= Math.Max(DifferenceMin, from.Replicas / 5)
         && string.Equals(from.Region, to.Region, StringComparison.Ordinal);
-
-    private static bool KeepsZonesApart(PlacementNode from, PlacementNode to, ReplicaSet replicas, ImmutableArray<PlacementNode> nodes) =>
-        !nodes.Any(node => node.Id != from.Id && replicas.Voters.Contains(node.Id) && node.SharesZoneWith(to));
 
     // Returns a value from 0 up to 1. A range that was not drawn gets another draw when the counts have changed.
     private static double Draw(RangeId range, PlacementNode from, PlacementNode to)

@@ -12,9 +12,6 @@ internal sealed class NodeCounters
     /// <summary>Those writes that were applied here in the term in which they were proposed.</summary>
     public long Commits;
 
-    /// <summary>Requests that replicas here received as leaders.</summary>
-    public long LeaderRequests;
-
     /// <summary>Entries applied by replicas here.</summary>
     public long Applied;
 

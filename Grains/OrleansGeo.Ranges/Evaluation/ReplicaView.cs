@@ -73,11 +73,5 @@ internal sealed class ReplicaView(Node node, RangeReplica replica) : IRangeView
 
     public RangeOutcome.Scanned ReadChanges(RangeOperation.Scan scan, HlcTimestamp upTo) => replica.Changes.Read(scan, upTo);
 
-    public void NoteScanned(KeySpan span)
-    {
-        if (replica.Load.AwaitsScan)
-        {
-            replica.Load.Sample(span);
-        }
-    }
+    public void NoteScanned(KeySpan span) => replica.Load.LastScanned = span;
 }

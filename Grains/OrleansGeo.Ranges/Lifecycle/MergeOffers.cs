@@ -30,7 +30,7 @@ internal sealed class MergeOffers(Node node, RangeReplica replica)
         var (options, now) = (node.Options, node.Clock.Mono());
         if (options.MergeAfterMicros == 0 || replica.Id == SystemKeys.RangeId
             || descriptor.Span.Start == TableKeys.Span(descriptor.PartitionId).Start
-            || !replica.Load.IsLow(options.MergeRequestsPerSecond, options.MergeAfterMicros, now)
+            || !replica.Load.IsLow(options.MergeRequestsPerSecond, node.Load.MergeMax, options.MergeAfterMicros, now)
             || !MergeRules.IsSettled(descriptor) || !node.Housekeeping.TryBeginMergeOffer())
         {
             return;

@@ -181,12 +181,12 @@ internal sealed class RangeSplits(Node node, RangeReplica replica)
         }
     }
 
-    // A range is split when it is large, near its middle, or when it has had many requests for a while, where they are divided. Dividing
-    // the requests helps only if another node can take half of them.
+    // A range is split when it is large, near its middle, or when it has cost much for a while, where that cost is divided. Dividing
+    // it helps only if another node can take a half.
     public void RequestIfDue(RangeDescriptor descriptor)
     {
         var now = node.Clock.Mono();
-        var isBusy = replica.Load.IsHigh(node.Options.SplitReadsPerSecond, replica.Applied.Value, now);
+        var isBusy = replica.Load.IsHigh(node.Load.LimitsOf(replica), replica.Applied.Value, now);
         if (replica.Id == SystemKeys.RangeId || _splitAsked)
         {
             return;
@@ -198,7 +198,9 @@ internal sealed class RangeSplits(Node node, RangeReplica replica)
         }
         else if (isBusy)
         {
-            var divider = node.Rebalancer.CanShareLoad(replica) ? replica.Load.ChooseKey(descriptor.Span) : null;
+            var divider = node.Rebalancer.CanShareLoad(replica)
+                ? replica.Load.ChooseKey(descriptor.Span, avoidsCrossing: !node.Rebalancer.HasSpareNodes(replica))
+                : null;
             replica.Load.Restart(replica.Applied.Value, now);
             if (divider is not null && SplitKeys.ByLoad(node.System, descriptor.Span, divider.Value) is { } key)
             {
@@ -212,26 +214,6 @@ internal sealed class RangeSplits(Node node, RangeReplica replica)
     {
         _splitAsked = true;
         _ = node.Supervisor.WatchAsync(replica, SplitAsync(at));
-    }
-
-    // Several writes in one request may belong to several transactions, so each of them stands for itself.
-    public void SampleLoad(RangeOperation operation)
-    {
-        var pick = (int)(replica.Load.Requests % int.MaxValue);
-        replica.Load.Sample(
-            operation switch
-            {
-                RangeOperation.Get get => Around(get.Keys),
-                RangeOperation.TransactionalGet get => Around(get.Keys),
-                RangeOperation.LockRows rows => Around(rows.Keys),
-                RangeOperation.Write write => Around(
-                    [.. write.Writes.Select(static one => one.Key), .. write.Checks.Select(static one => one.Key)]),
-                RangeOperation.WriteIntents { Writes: { Length: > 0 } writes } => KeySpan.Of(writes[pick % writes.Length].Key),
-                _ => null,
-            },
-            operation is RangeOperation.Scan or RangeOperation.TransactionalScan);
-
-        static KeySpan? Around(ImmutableArray<Key> keys) => keys.IsEmpty ? null : new(keys.Min(), keys.Max().Successor);
     }
 
     // Both halves, so that the caller knows them before the directory does.

@@ -53,7 +53,7 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
         SnapshotIntake = new(this);
         Recovery = parts.Recovery(this);
         GarbageCollector = new(this);
-        Rebalancer = new(this);
+        (Load, Rebalancer) = (new(this), new(this));
         Space = new(this);
         RangeIds = new(this);
         Upgrade = new(this);
@@ -189,6 +189,8 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
     internal ITransactionRecovery Recovery { get; }
 
     internal GarbageCollectionPacer GarbageCollector { get; }
+
+    internal NodeLoad Load { get; }
 
     internal RangeRebalancer Rebalancer { get; }
 

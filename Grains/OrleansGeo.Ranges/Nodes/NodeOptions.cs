@@ -43,9 +43,9 @@ public sealed record NodeOptions
     internal long OversizedBytes { get => field > 0 ? field : Math.Max(512L << 20, SplitBytes + SplitBytes); init; }
 
     /// <summary>
-    /// The number of reads a second above which a range is split, if it has them for 10 s and another node of its region can take half of
-    /// them. A write counts as four reads. A node processes requests on one core, which about 150,000 reads keep busy. Below that, more
-    /// leaders only cost more messages.
+    /// A range is split if it costs more processor time than this many reads of one key a second, for 10 s, and another node of its region
+    /// can take half of that. About 150,000 reads fill the thread of a node. While that thread is busy for more than half of the time, an
+    /// eighth of this limit holds for the work that another node could take. <see cref="long.MaxValue"/> turns off splits by load.
     /// </summary>
     public long SplitReadsPerSecond { get; init; } = 100_000;
 

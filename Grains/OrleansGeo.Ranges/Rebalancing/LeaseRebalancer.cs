@@ -4,51 +4,92 @@ namespace OrleansGeo.Ranges;
 
 /// <summary>
 /// Hands leases from time to time to nodes of the same region that carry clearly less load; see <see cref="LeaseBalance"/>. A range with a
-/// main user goes to that node instead; see <see cref="RangeUsers"/>. Does nothing if no leadership has changed here, nothing was written,
-/// and there were few requests since the last run.
+/// main user goes to that node instead; see <see cref="RangeUsers"/>. If a node is still overloaded, busy ranges get replicas on other
+/// nodes; see <see cref="LoadBalance"/>. Does nothing if no leadership has changed here, nothing was written, and there were few requests
+/// since the last run.
 /// </summary>
 internal sealed class LeaseRebalancer(Node node)
 {
-    private const long IntervalMicros = 10_000_000;
-    private const long MeasureMicros = 2_000_000;
+    /// <summary>Test builds only: no replica moves because of its load.</summary>
+    public const string BugKeepsReplicas = "placing.ignores-load";
 
-    // This many log entries a second weigh as much as the lease itself, and so does this many requests. Followers apply the entries too, so
-    // they know them. They learn of the requests from heartbeats, all ranges of a leader together.
-    private const double EntriesAsLease = 10;
-    private const double RequestsAsLease = 30;
+    private const long IntervalMicros = 10_000_000;
+
+    // This much processor time a second weighs as much as the lease itself. Followers apply the entries too, so they know their cost. They
+    // learn of the requests from heartbeats, all ranges of a leader together.
+    private const double MicrosAsLease = 30 * RangeCosts.ReadMicros;
 
     private MonoTime _lastRun = node.Clock.Mono();
-    private MonoTime _measuredAt = node.Clock.Mono();
-    private long _measured;
     private (long Gained, long Lost, long Applied) _seen;
+    private LoadBalance? _balance;
 
-    public void Run()
+    /// <summary>The moves of replicas that the last run has chosen, and that have not begun.</summary>
+    public Dictionary<RangeId, ReplicaMove> Moves { get; } = [];
+
+    public void Run(ImmutableArray<PlacementNode> nodes)
     {
         var now = node.Clock.Mono();
-        Measure(now);
+        node.Load.Measure(now);
         var counts = (node.Counters.LeadershipsGained, node.Counters.LeadershipsLost, node.Counters.Applied);
         var micros = now.MicrosSince(_lastRun);
-        if (micros < IntervalMicros || (counts == _seen && node.Liveness.RequestsPerSecond < RequestsAsLease))
+        if (micros < IntervalMicros)
         {
             return;
         }
 
-        (_seen, _lastRun) = (counts, now);
-        var (ranges, wanted) = (new List<WeighedRange>(), new List<(RangeId Range, NodeId To)>());
+        Moves.Clear();
+        _balance = CreateBalance(nodes);
+        if (counts != _seen || node.Load.Of(node.Id) >= MicrosAsLease)
+        {
+            (_seen, _lastRun) = (counts, now);
+            Balance(_balance, micros / 1e6);
+        }
+    }
+
+    /// <summary>True if a node of this region has so much load that busy ranges leave it.</summary>
+    public bool IsOverloaded(NodeId other) => _balance?.IsOverloaded(other) == true;
+
+    private LoadBalance CreateBalance(ImmutableArray<PlacementNode> nodes)
+    {
+        ImmutableArray<PlacementNode> region = [.. nodes.Where(one => IsHere(one.Id))];
+        var loads = region.Where(one => one.TakesNew && !node.Space.WasLow(one.Id)).ToDictionary(static one => one.Id, LoadOf);
+        return new(node.Id, region, loads, node.Load.MoveMin, node.Prng);
+
+        double LoadOf(PlacementNode one) => node.Load.Of(one.Id);
+    }
+
+    private void Balance(LoadBalance balance, double seconds)
+    {
+        var (ranges, led, wanted) = (new List<WeighedRange>(), new List<LoadedRange>(), new List<(RangeId Range, NodeId To)>());
         foreach (var replica in node.Replicas.Values)
         {
-            if (replica.Descriptor is { Configuration: { IsJoint: false } members } && members.Voters.Contains(node.Id)
+            if (replica.Descriptor is { Configuration: { IsJoint: false } members } descriptor && members.Voters.Contains(node.Id)
                 && !replica.Stopped && IsHere(replica.Core.Leader))
             {
-                var ((weight, user), heirs) = (Weigh(replica, micros), RunsJobs(replica) ? [] : HeirsOf(replica));
+                var ((load, user), heirs) = (Weigh(replica), RunsJobs(replica) ? [] : HeirsOf(replica));
                 var isWanted = heirs.Contains(user);
-                ranges.Add(new(replica.Id, weight, replica.Core.Leader, isWanted || user == node.Id ? [] : heirs));
+                heirs = isWanted || user == node.Id ? [] : heirs;
+                ranges.Add(new(replica.Id, 1 + ((load.Micros + load.EntryMicros) / seconds / MicrosAsLease), replica.Core.Leader, heirs));
                 wanted.AddRange(isWanted ? [(replica.Id, user)] : []);
+                if (!heirs.IsEmpty && replica.Id != SystemKeys.RangeId && balance.IsNotable((load.Micros + load.EntryMicros) / seconds))
+                {
+                    var replicas = descriptor.ToSituation(node.Id).Replicas;
+                    led.Add(new(replica.Id, load.Micros / seconds, load.EntryMicros / seconds, replicas, heirs, load.LeaseMicros > 0));
+                }
             }
         }
 
-        var requests = node.Peers.ToDictionary(static peer => peer, peer => node.Liveness.RequestsPerSecondOf(peer) / RequestsAsLease);
-        foreach (var (range, to) in wanted.Concat(LeaseBalance.Moves(node.Id, ranges, requests)))
+        // The weights have the entries that both nodes apply.
+        var others = node.Peers.ToDictionary(
+            static peer => peer, peer => Math.Max(0, node.Load.Of(peer) - node.Load.EntryMicros) / MicrosAsLease);
+        wanted.AddRange(LeaseBalance.Moves(node.Id, ranges, others));
+        var (leases, moves) = balance.Plan(led, wanted);
+        foreach (var (range, move) in PlantedBug.Is(BugKeepsReplicas) ? [] : moves)
+        {
+            Moves[range] = move;
+        }
+
+        foreach (var (range, to) in wanted.Concat(leases))
         {
             node.Enter(node.Replicas[range], to, static (replica, to) =>
             {
@@ -60,24 +101,12 @@ internal sealed class LeaseRebalancer(Node node)
         }
     }
 
-    private void Measure(MonoTime now)
+    private static (LoadSums Load, NodeId MainUser) Weigh(RangeReplica replica)
     {
-        var micros = now.MicrosSince(_measuredAt);
-        if (micros >= MeasureMicros)
-        {
-            var requests = node.Counters.LeaderRequests;
-            node.Liveness.RequestsPerSecond = (long)((requests - _measured) * 1e6 / micros);
-            (_measured, _measuredAt) = (requests, now);
-        }
-    }
-
-    private static (double Weight, NodeId MainUser) Weigh(RangeReplica replica, long micros)
-    {
-        var (applied, requests) = (replica.Applied, replica.Load.Requests);
-        var (entriesBefore, requestsBefore) = replica.Placement.WeighedAt ?? (applied, requests);
-        replica.Placement.WeighedAt = (applied, requests);
-        var load = ((applied.Value - entriesBefore.Value) / EntriesAsLease) + ((requests - requestsBefore) / RequestsAsLease);
-        return (1 + (load * 1e6 / micros), replica.Placement.Users?.EndPeriod(requests - requestsBefore) ?? NodeId.None);
+        var sums = replica.Load.SumsAt(replica.Applied.Value);
+        var load = sums.Since(replica.Placement.WeighedAt ?? sums);
+        replica.Placement.WeighedAt = sums;
+        return (load, replica.Placement.Users?.EndPeriod(load.Requests) ?? NodeId.None);
     }
 
     /// <summary>The nodes that could lead a range as well as this node, which leads it now.</summary>

@@ -15,8 +15,8 @@ internal sealed class PlacementSteps(Node node, RangeReplica replica)
     /// <summary>The result when this leader last compared its range with the required placement; null before the first time.</summary>
     public PlacementCheckResult? LastCheck { get; set; }
 
-    /// <summary>The applied index and the number of requests when the load was last measured; null before the first time.</summary>
-    public (LogIndex Applied, long Requests)? WeighedAt { get; set; }
+    /// <summary>The sums of the load when it was last weighed; null before the first time.</summary>
+    public LoadSums? WeighedAt { get; set; }
 
     /// <summary>The nodes whose transactions have called this leader; null before the first call.</summary>
     public RangeUsers? Users { get; private set; }

@@ -31,7 +31,7 @@ internal sealed class RangeRebalancer(Node node)
     private readonly ReplacedNodes _replacedNodes = new(node);
     private readonly LeaseRebalancer _leases = new(node);
 
-    // Moves for balance or space that were started. No other node knows of them: a later leader would undo half a move.
+    // Moves for balance, load or space that were started. No other node knows of them: a later leader would undo half a move.
     private readonly Dictionary<RangeId, ReplicaMove> _moves = [];
     private readonly SortedDictionary<RangeId, MonoTime> _inProgress = [];
     private readonly SortedDictionary<(int Urgency, long Turn), RangeId> _waiting = [];
@@ -58,7 +58,7 @@ internal sealed class RangeRebalancer(Node node)
         NodeStatuses.Run();
         _replacedNodes.Run();
         _nodeCleanup.Run();
-        _leases.Run();
+        _leases.Run(_nodes);
         _distances.From(node.Self.Region);
         if (HasClusterChanged())
         {
@@ -93,8 +93,15 @@ internal sealed class RangeRebalancer(Node node)
         return true;
     }
 
-    /// <summary>True if another node could lead a range as well as this one, so that the load of its halves can be divided.</summary>
-    public bool CanShareLoad(RangeReplica replica) => !_leases.HeirsOf(replica).IsEmpty;
+    /// <summary>
+    /// True if another node could lead a range as well as this one, so that the load of its halves can be divided. Its main user would keep
+    /// both.
+    /// </summary>
+    public bool CanShareLoad(RangeReplica replica) => replica.Placement.Users?.Main != node.Id && !_leases.HeirsOf(replica).IsEmpty;
+
+    /// <summary>True if a node of this region has no replica of a range, and could get one.</summary>
+    public bool HasSpareNodes(RangeReplica replica) =>
+        _nodes.Any(one => one.TakesNew && one.Region == node.Self.Region && !replica.Descriptor!.Configuration.IsMember(one.Id));
 
     /// <summary>The next step of a range that is led here; null if there is none.</summary>
     private RangeStep? Plan(RangeReplica replica)
@@ -183,14 +190,14 @@ internal sealed class RangeRebalancer(Node node)
 
     private bool StartsMove(RangeReplica replica)
     {
-        if (!(_isUneven || node.Space.IsAnyLow) || _moves.Count >= node.Options.RangeChangesMax || replica.Id == SystemKeys.RangeId
-            || replica.Placement.LastCheck is not { Conforms: true })
+        if (!(_isUneven || node.Space.IsAnyLow || _leases.Moves.Count > 0) || _moves.Count >= node.Options.RangeChangesMax
+            || replica.Id == SystemKeys.RangeId || replica.Placement.LastCheck is not { Conforms: true })
         {
             return false;
         }
 
         var replicas = replica.Descriptor!.ToSituation(node.Id).Replicas;
-        if ((MoveForSpace(replicas) ?? MoveForBalance(replica.Id, replicas)) is not { } move)
+        if ((MoveForSpace(replicas) ?? MoveForLoad(replica.Id, replicas) ?? MoveForBalance(replica.Id, replicas)) is not { } move)
         {
             return false;
         }
@@ -203,8 +210,15 @@ internal sealed class RangeRebalancer(Node node)
         .Where(one => replicas.Has(one.Id) && node.IsLive(one.Id) && node.Liveness.IsLowOnSpace(one.Id))
         .Select(one => ReplicaBalance.MoveFrom(one, replicas, _nodes)).FirstOrDefault(static move => move is not null);
 
+    // The members may have changed since the move was chosen.
+    private ReplicaMove? MoveForLoad(RangeId range, ReplicaSet replicas) =>
+        _leases.Moves.Remove(range, out var move) && replicas.Has(move.From) && !replicas.Has(move.To) ? move : null;
+
+    // A busy replica would leave an overloaded node again.
     private ReplicaMove? MoveForBalance(RangeId range, ReplicaSet replicas) =>
-        ReplicaBalance.MoveOf(range, replicas, _nodes) is { } move && !node.Space.WasLow(move.To) ? move : null;
+        ReplicaBalance.MoveOf(range, replicas, _nodes) is { } move && !node.Space.WasLow(move.To) && !_leases.IsOverloaded(move.To)
+            ? move
+            : null;
 
     private static bool Leads(RangeReplica replica) =>
         replica is { Stopped: false, Descriptor: not null, MergeState.IsFrozen: false } && replica.MayServe();

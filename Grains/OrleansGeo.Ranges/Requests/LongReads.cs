@@ -65,7 +65,9 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
         {
             do
             {
+                var began = node.Clock.Mono();
                 await (scan is null && !read.IsBulk ? scheduler.RunBesideAsync(ReadPiece) : scheduler.ScanBesideAsync(ReadPiece));
+                LoadMeter.CountPiece(node, read, began);
                 if (scan is not null)
                 {
                     node.Rows.Deleted.Learn(scan, watch);

@@ -164,7 +164,9 @@ internal sealed class ReadRequests(Node node, RangeReplica replica)
             }
             else
             {
-                node.Reply(caller, refusal ?? replica.Evaluators.Reads.Read(operation, at, false, false));
+                var answer = refusal ?? replica.Evaluators.Reads.Read(operation, at, false, false);
+                LoadMeter.CountAnswer(node, replica, operation, answer);
+                node.Reply(caller, answer);
             }
 
             return true;

@@ -230,6 +230,11 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
                 sequencer.Finish(request, IfLeased(claimed));
                 break;
             case NextStep.Answer answer:
+                if (request is PendingRead read)
+                {
+                    LoadMeter.CountAnswer(node, replica, read.Operation, answer.Outcome);
+                }
+
                 sequencer.Finish(request, IfLeased(answer.Outcome));
                 break;
             case NextStep.Redirect redirect:
@@ -263,13 +268,9 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
     {
         if (replica.Core.IsLeader)
         {
-            node.Counters.LeaderRequests++;
             node.Reporter.Count(replica);
             replica.Placement.CountUser(caller, operation);
-            if (replica.Load.Count())
-            {
-                replica.Splits.SampleLoad(operation);
-            }
+            LoadMeter.CountRequest(node, replica, caller, operation);
         }
     }
 }

@@ -69,6 +69,7 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
             },
             this);
         Writing = Residency.Check;
+        Writing += (node, _, _) => _machines[node.Record.Id].Process?.Scheduler.Spend(world.Costs?.OfWrittenPair ?? 0);
     }
 
     /// <summary>Called with the key and the value of every pair that a node writes to its disk.</summary>

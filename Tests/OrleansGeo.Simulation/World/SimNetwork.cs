@@ -184,7 +184,8 @@ internal sealed class SimNetwork
         }
 
         Delivered++;
-        target.Scheduler.PostEnvelope(envelope.Lane, static pair => ((Arrival)pair!).Deliver(), new Arrival(target.Receiver, envelope));
+        var arrival = new Arrival(target.Receiver, target.Scheduler, envelope, _world.Costs?.Of(envelope) ?? 0);
+        target.Scheduler.PostEnvelope(envelope.Lane, static arrival => ((Arrival)arrival!).Deliver(), arrival);
     }
 
     private string LabelOf(Envelope envelope)
@@ -199,9 +200,13 @@ internal sealed class SimNetwork
 
     private sealed record Parcel(NodeId From, NodeId To, byte[] Bytes);
 
-    private sealed class Arrival(IEnvelopeReceiver receiver, Envelope envelope)
+    private sealed class Arrival(IEnvelopeReceiver receiver, SimNodeScheduler scheduler, Envelope envelope, long micros)
     {
-        public void Deliver() => receiver.Receive(envelope);
+        public void Deliver()
+        {
+            scheduler.Spend(micros);
+            receiver.Receive(envelope);
+        }
     }
 
     private sealed class Transport(SimNetwork network, SimNodeScheduler scheduler) : ITransport
@@ -211,6 +216,7 @@ internal sealed class SimNetwork
             network._world.AssertInside("a transport");
             if (!scheduler.IsStopped)
             {
+                scheduler.Spend(network._world.Costs?.Of(envelope) ?? 0);
                 network.Send(envelope);
             }
         }

@@ -6,7 +6,8 @@ namespace OrleansGeo.Simulation;
 /// <summary>
 /// The scheduler of one process of a node in virtual time. Each work item is an event and takes a few microseconds of a virtual core, so
 /// that nodes interleave differently with every seed. A paused scheduler keeps its work. A stopped one drops it.
-/// Work that reads much takes longer: a microsecond for each move of a cursor, during which the node does nothing else.
+/// Work that reads much takes longer: a microsecond for each move of a cursor, during which the node does nothing else. A world
+/// with <see cref="WorkCosts"/> gives all work a duration, so that nodes have a limited throughput.
 /// </summary>
 internal sealed class SimNodeScheduler : NodeScheduler
 {
@@ -26,6 +27,8 @@ internal sealed class SimNodeScheduler : NodeScheduler
     private long _movesBeside;
     private long _longestMicros;
     private long _besideFreeAtMicros;
+    private long _spentMicros;
+    private long _busyMicros;
 
     /// <summary>Creates a scheduler. Exceptions of work items go to the callback. Without a callback they fail the run.</summary>
     public SimNodeScheduler(SimWorld world, string name, Action<Exception>? unhandled = null, long costMicrosMax = 50)
@@ -58,6 +61,12 @@ internal sealed class SimNodeScheduler : NodeScheduler
 
     /// <summary>Pauses the process, like SIGSTOP. New work waits until the end of the pause.</summary>
     public void Pause(long micros) => PausedUntilMicros = Math.Max(PausedUntilMicros, _world.NowMicros + micros);
+
+    /// <summary>Makes the running piece of work longer.</summary>
+    public void Spend(long micros) => _spentMicros += micros;
+
+    /// <summary>The time that work has taken by its <see cref="WorkCosts"/>.</summary>
+    public override TimeSpan BusyTime => TimeSpan.FromMicroseconds(_busyMicros);
 
     /// <summary>The longest piece of work since the process started.</summary>
     public override TimeSpan LongestTurn => TimeSpan.FromMicroseconds(_longestMicros);
@@ -103,7 +112,7 @@ internal sealed class SimNodeScheduler : NodeScheduler
         Execute(work);
     }
 
-    private static long MicrosOf(long moves) => moves < NotableMoves ? 0 : moves;
+    private long MicrosOf(long moves) => _world.Costs?.OfMoves(moves) ?? (moves < NotableMoves ? 0 : moves);
 
     private void RunBeside<T>(Func<T> work, TaskCompletionSource<T> done)
     {
@@ -158,8 +167,10 @@ internal sealed class SimNodeScheduler : NodeScheduler
         {
             _current = _queue.Take();
             var (before, cost) = (MemoryCursor.MovesOfThread - _movesBeside, _costMicros);
+            _spentMicros = _current.Kind is WorkKind.Request or WorkKind.Bulk ? _world.Costs?.OfRequest ?? 0 : 0;
             Enter();
-            var micros = MicrosOf(MemoryCursor.MovesOfThread - _movesBeside - before);
+            var micros = _spentMicros + MicrosOf(MemoryCursor.MovesOfThread - _movesBeside - before);
+            _busyMicros += _world.Costs is null ? 0 : micros;
             _queue.Charge(cost + micros);
             if (micros > 0)
             {

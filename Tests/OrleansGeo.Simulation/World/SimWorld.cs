@@ -58,6 +58,9 @@ internal sealed class SimWorld
     /// <summary>The longest random time that a piece of work beside the scheduler of a node takes; zero for none.</summary>
     public long BesideMicrosMax { get; set; }
 
+    /// <summary>The cost of the work of nodes; null if it takes only the short random time of all work.</summary>
+    public WorkCosts? Costs { get; set; }
+
     /// <summary>Events run so far.</summary>
     public long Events { get; private set; }
 

@@ -35,7 +35,7 @@ public static class AnyValue
         {
             var value = Simple(type, prng) ?? Composite(type, prng);
             return value is LivenessMessage { IsReply: false } beat
-                ? beat with { Granted = false, RemainingMicros = 0, IsLowOnSpace = beat.Granted, RequestsPerSecond = beat.RemainingMicros }
+                ? beat with { Granted = false, RemainingMicros = 0, IsLowOnSpace = beat.Granted, ReadsPerSecond = beat.RemainingMicros }
                 : value;
         }
         finally
@@ -240,7 +240,7 @@ public static class AnyValue
                 return;
             case LivenessMessage { IsReply: false } beat:
                 // The golden files name these two fields of a heartbeat like those that a reply has in their place.
-                value = beat with { Granted = beat.IsLowOnSpace, RemainingMicros = beat.RequestsPerSecond };
+                value = beat with { Granted = beat.IsLowOnSpace, RemainingMicros = beat.ReadsPerSecond };
                 break;
             case ITuple tuple:
                 text.AppendLine("()");

@@ -63,7 +63,7 @@ public sealed class VersionedFieldTests
             IsReply = false,
             SentAt = new(5),
             IsLowOnSpace = true,
-            RequestsPerSecond = 70,
+            ReadsPerSecond = 70,
         };
         var envelope = new Envelope { From = new(1), To = new(2), Lane = Lane.Liveness, Liveness = [heartbeat] };
         Assert.Equal(heartbeat, EnvelopeCodec.Standard.Clone(envelope).Liveness[0]);

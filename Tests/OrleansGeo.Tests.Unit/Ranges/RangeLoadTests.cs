@@ -7,6 +7,7 @@ public sealed class RangeLoadTests
 {
     private const int Table = 7;
     private const long Limit = 1_000;
+    private static readonly LoadLimits s_limits = new(Limit * RangeCosts.ReadMicros);
     private static readonly KeySpan s_range = TableKeys.Span(Table);
 
     [Theory]
@@ -98,13 +99,78 @@ public sealed class RangeLoadTests
         {
             for (var i = 0; i < writesPerSecond; i++, writes++)
             {
-                load.Count();
+                load.Count(RangeCosts.ReadMicros, isOwnCall: false, isWrite: true);
             }
 
-            result = load.IsHigh(Limit, writes, new(second * 1_000_000L));
+            result = load.IsHigh(s_limits, writes, new(second * 1_000_000L));
         }
 
         Assert.Equal(isHigh, result);
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(100, false)]
+    public void Calls_of_the_own_gateway_are_not_load_to_share(int ownPercent, bool isHigh)
+    {
+        var (load, result) = (new RangeLoad(new(9), default), false);
+        for (var second = 1; second <= 12; second++)
+        {
+            for (var i = 0; i < Limit / 2; i++)
+            {
+                load.Count(RangeCosts.ReadMicros, isOwnCall: i % 100 < ownPercent, isWrite: false);
+            }
+
+            result = load.IsHigh(s_limits with { Shared = s_limits.Whole / 8 }, 0, new(second * 1_000_000L));
+        }
+
+        Assert.Equal(isHigh, result);
+    }
+
+    [Fact]
+    public void The_key_divides_the_cost_and_not_the_number_of_requests()
+    {
+        var (load, prng) = (new RangeLoad(new(9), default), new Prng(3));
+        for (var second = 1; second <= 12; second++)
+        {
+            for (var i = 0; i < 1_000; i++)
+            {
+                var (micros, row) = i % 100 == 0 ? (50_000, prng.Between(9_000, 9_999)) : (RangeCosts.ReadMicros, prng.Below(9_000));
+                if (load.Count(micros, isOwnCall: false, isWrite: false))
+                {
+                    load.Sample(Row(row));
+                }
+            }
+
+            load.IsHigh(s_limits, 0, new(second * 1_000_000L));
+        }
+
+        var key = load.ChooseKey(s_range);
+        Assert.True(key > Row(9_300).Start && key < Row(9_700).Start, $"{key}");
+    }
+
+    [Theory]
+    [InlineData(RangeCosts.ReadMicros, true)]
+    [InlineData(5_000, false)]
+    public void A_range_with_a_few_costly_requests_is_not_cold(int micros, bool isLow)
+    {
+        var (load, result) = (new RangeLoad(new(9), default), false);
+        for (var second = 0; second <= 12; second++)
+        {
+            load.Count(micros, isOwnCall: false, isWrite: false);
+            result = load.IsLow(requestsMax: 10, microsMax: 1_000, 5_000_000, new(second * 1_000_000L));
+        }
+
+        Assert.Equal(isLow, result);
+    }
+
+    [Fact]
+    public void Requests_with_keys_on_both_sides_prevent_a_split_among_few_nodes()
+    {
+        var prng = new Prng(5);
+        KeySpan[] requests = [.. Enumerable.Range(0, 200).Select(i => i % 4 == 0 ? s_range : Row(prng.Below(10_000)))];
+        Assert.NotNull(RangeLoad.ChooseKey(requests, s_range));
+        Assert.Null(RangeLoad.ChooseKey(requests, s_range, avoidsCrossing: true));
     }
 
     // One result a second.
@@ -116,13 +182,13 @@ public sealed class RangeLoadTests
         {
             for (var i = 0; i < perSecond; i++)
             {
-                if (load.Count())
+                if (load.Count(RangeCosts.ReadMicros, isOwnCall: false, isWrite: false))
                 {
                     load.Sample(Row(prng.Below(1_000)));
                 }
             }
 
-            results.Add(load.IsHigh(Limit, 0, new(second * 1_000_000L)));
+            results.Add(load.IsHigh(s_limits, 0, new(second * 1_000_000L)));
         }
 
         return results;

@@ -76,10 +76,11 @@ internal sealed class NewestVersions(IOrderedReader storage, MvccReader reader, 
         }
     }
 
-    // A row that is read only once would take the place of one that is read often.
+    // A row that is read only once would take the place of one that is read often. The hash is the same in every process, because the
+    // simulator gives a search in storage a duration.
     private bool WasReadBefore(ReadOnlySpan<byte> key)
     {
-        var hash = ByteArrayComparer.Instance.GetHashCode(key);
+        var hash = (int)Crc32C.Append(0, key);
         ref var last = ref _lastRead[hash & (_lastRead.Length - 1)];
         var wasRead = last == hash;
         last = hash;

@@ -1,0 +1,56 @@
+namespace OrleansGeo.Ranges;
+
+/// <summary>Charges the work of a leader to its range and its node, and tells <see cref="RangeLoad"/> the keys that it samples.</summary>
+internal static class LoadMeter
+{
+    public static void CountRequest(Node node, RangeReplica leader, Caller caller, RangeOperation operation)
+    {
+        var micros = PlantedBug.Is(NodeLoad.BugCountsRequests) ? RangeCosts.ReadMicros : RangeCosts.OfRequest(operation);
+        node.Load.Add(micros);
+        if (leader.Load.Count(micros, caller.From == node.Id, operation is RangeOperation.Write or RangeOperation.WriteIntents))
+        {
+            leader.Load.Sample(KeysOf(operation, (int)(leader.Load.SumsAt(0).Requests % int.MaxValue)));
+        }
+    }
+
+    /// <summary>Call it directly after the evaluation of a read. Only then are the rows and the keys of a scan known.</summary>
+    public static void CountAnswer(Node node, RangeReplica replica, RangeOperation read, RangeOutcome answer) =>
+        Add(node, replica, RangeCosts.OfScan(read, answer, node.Rows.Limits), replica.Load.LastScanned);
+
+    /// <summary>Counts a piece of a long read. A split divides the work of a long scan, so the piece stands for itself.</summary>
+    public static void CountPiece(Node node, LongRead read, MonoTime began)
+    {
+        if (node.Replicas.TryGetValue(read.Range, out var replica))
+        {
+            var edge = read.Scan is not { IsDone: false } scan ? default(Key?) : scan.IsReverse ? scan.Rest.End : scan.Rest.Start;
+            var keys = edge is { } key ? KeySpan.Of(key) : read.Scan?.Read;
+            Add(node, replica, RangeCosts.OfPiece(node.Clock.Mono().MicrosSince(began)), keys);
+        }
+    }
+
+    private static void Add(Node node, RangeReplica replica, long micros, KeySpan? keys)
+    {
+        if (micros > 0 && replica.Leads && !PlantedBug.Is(NodeLoad.BugCountsRequests))
+        {
+            node.Load.Add(micros);
+            if (replica.Load.Add(micros))
+            {
+                replica.Load.Sample(keys);
+            }
+        }
+    }
+
+    // Several intents in one request may belong to several transactions, so each of them stands for itself.
+    private static KeySpan? KeysOf(RangeOperation operation, int pick) => operation switch
+    {
+        RangeOperation.Get get => Around(get.Keys),
+        RangeOperation.TransactionalGet get => Around(get.Keys),
+        RangeOperation.LockRows rows => Around(rows.Keys),
+        RangeOperation.Write write =>
+            Around([.. write.Writes.Select(static one => one.Key), .. write.Checks.Select(static one => one.Key)]),
+        RangeOperation.WriteIntents { Writes: { Length: > 0 } writes } => KeySpan.Of(writes[pick % writes.Length].Key),
+        _ => null,
+    };
+
+    private static KeySpan? Around(ImmutableArray<Key> keys) => keys.IsEmpty ? null : new(keys.Min(), keys.Max().Successor);
+}

@@ -1,0 +1,36 @@
+using OrleansGeo.Protocol;
+
+namespace OrleansGeo.Simulation;
+
+/// <summary>
+/// The virtual time that work takes on the thread of a node. The costs are rounded from profiles of silos, and are independent of the
+/// estimates by which nodes split their ranges.
+/// </summary>
+/// <param name="Slowdown">
+/// The nodes are this many times as slow as real ones, so that a few requests fill them. Messages that timers send keep their real cost,
+/// because their rate stays the same.
+/// </param>
+internal sealed record WorkCosts(int Slowdown)
+{
+    private const double RequestMicros = 20;
+    private const double MoveMicros = 0.4;
+    private const double WrittenPairMicros = 3;
+    private const double EnvelopeMicros = 3;
+    private const double MessageMicros = 2;
+
+    /// <summary>The work of the gateway for a request of a client, without its calls.</summary>
+    public long OfRequest => Slowed(RequestMicros);
+
+    public long OfWrittenPair => Slowed(WrittenPairMicros);
+
+    public long OfMoves(long cursorMoves) => Slowed(cursorMoves * MoveMicros);
+
+    /// <summary>The work of the sender. The receiver has the same.</summary>
+    public long Of(Envelope envelope)
+    {
+        var ofClients = envelope.Consensus.Count + envelope.Messages.Count(static message => message is RangeRequest or RangeReply);
+        return ofClients > 0 ? Slowed(EnvelopeMicros + (ofClients * MessageMicros)) : (long)(EnvelopeMicros + MessageMicros);
+    }
+
+    private long Slowed(double micros) => (long)(micros * Slowdown);
+}
