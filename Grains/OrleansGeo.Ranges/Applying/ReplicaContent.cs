@@ -17,6 +17,7 @@ internal sealed class ReplicaContent(Node node, RangeReplica replica)
 
         replica.Log.PutState(replica.Log.State with { Descriptor = descriptor }, turn);
         node.Publisher.DescriptorChanged(replica);
+        node.Closed.Touch(replica);
         node.GlobalReadLeases.Track(replica);
         replica.RefreshCampaignDelay();
     }

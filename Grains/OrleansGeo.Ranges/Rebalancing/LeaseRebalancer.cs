@@ -55,7 +55,7 @@ internal sealed class LeaseRebalancer(Node node)
         var loads = region.Where(one => one.TakesNew && !node.Space.WasLow(one.Id)).ToDictionary(static one => one.Id, LoadOf);
         return new(node.Id, region, loads, node.Load.MoveMin, node.Prng);
 
-        double LoadOf(PlacementNode one) => node.Load.Of(one.Id);
+        double LoadOf(PlacementNode one) => node.Load.LastingOf(one.Id);
     }
 
     private void Balance(LoadBalance balance, double seconds)

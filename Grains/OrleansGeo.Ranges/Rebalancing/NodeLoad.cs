@@ -12,6 +12,10 @@ internal sealed class NodeLoad(Node node)
     private const long MeasureMicros = 2_000_000;
     private const double BusyShare = 0.5;
 
+    // A measurement has this weight in a lasting load.
+    private const double NewShare = 0.4;
+
+    private readonly Dictionary<NodeId, double> _lasting = [];
     private MonoTime _measuredAt = node.Clock.Mono();
     private (long Micros, long Applied, TimeSpan Busy) _measured;
     private long _micros;
@@ -32,6 +36,9 @@ internal sealed class NodeLoad(Node node)
     public double Of(NodeId other) =>
         (double)(other == node.Id ? node.Liveness.ReadsPerSecond : node.Liveness.ReadsPerSecondOf(other)) * RangeCosts.ReadMicros;
 
+    /// <summary>The same as an average of several seconds, so that a burst moves no replica.</summary>
+    public double LastingOf(NodeId other) => _lasting.GetValueOrDefault(other);
+
     /// <summary>A busy node also splits ranges that cost far less than a thread, because its gateway needs the same thread.</summary>
     public LoadLimits LimitsOf(RangeReplica replica) => _isBusy && !PlantedBug.Is(BugCountsRequests)
         ? new(SplitLimit, SplitLimit / 8, node.Rebalancer.HasSpareNodes(replica))
@@ -50,6 +57,10 @@ internal sealed class NodeLoad(Node node)
             _isBusy = (_measured.Busy - before.Busy).TotalSeconds / seconds > BusyShare;
             EntryMicros = (_measured.Applied - before.Applied) * RangeCosts.EntryMicros / seconds;
             node.Liveness.ReadsPerSecond = (long)((((_micros - before.Micros) / seconds) + EntryMicros) / RangeCosts.ReadMicros);
+            foreach (var other in node.System.Nodes.Keys)
+            {
+                _lasting[other] = (NewShare * Of(other)) + ((1 - NewShare) * LastingOf(other));
+            }
         }
     }
 }

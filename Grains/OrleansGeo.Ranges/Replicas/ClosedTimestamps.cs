@@ -23,6 +23,9 @@ internal readonly record struct ClosedPromise(LogIndex Index, HlcTimestamp Close
 /// restarts, every replica first keeps the promise that ends (<see cref="ResolvedTimestamps.Keep"/>). So the replicas of a region that is
 /// cut off serve what was closed until then. A node receives its own updates like those of its peers.
 /// </para>
+/// <para>
+/// Only peers with a replica of a range that this node leads get updates. Another peer keeps its last promises, which stay true.
+/// </para>
 /// </summary>
 internal sealed class ClosedTimestamps(Node node)
 {
@@ -35,6 +38,12 @@ internal sealed class ClosedTimestamps(Node node)
     /// <summary>Test builds only: a frozen range closes timestamps, although its neighbour may write its keys.</summary>
     public const string BugClosesFrozen = "merges.closes-frozen";
 
+    /// <summary>Test builds only: all nodes get the updates.</summary>
+    public const string BugTellsAll = "closed.tells-all-nodes";
+
+    // The members of all ranges are listed once in so many updates. Those of a range that changes are added at once.
+    private const int UpdatesPerListing = 100;
+
     // A peer that missed the last range's end learns it from the next update, so a few follow it.
     private const int EmptyUpdatesMax = 10;
 
@@ -44,6 +53,9 @@ internal sealed class ClosedTimestamps(Node node)
     private readonly SortedDictionary<NodeId, bool> _resync = [];
     private readonly SortedDictionary<NodeId, Sender> _senders = [];
     private readonly List<(NodeId Node, SupportEpoch Epoch)> _supporters = [];
+
+    // The receivers of updates, each with the last update at which it was known to have a replica.
+    private readonly Dictionary<NodeId, long> _receivers = [];
     private long _sequence;
     private long _emptyUpdates;
 
@@ -53,7 +65,7 @@ internal sealed class ClosedTimestamps(Node node)
     /// <summary>Marks a range for the next update, because something about it has changed.</summary>
     public void Touch(RangeReplica replica) => _touched[replica.Id] = replica;
 
-    /// <summary>Publishes to all peers, and to this node. A node that leads no range soon stops sending updates.</summary>
+    /// <summary>Publishes to the peers that need it, and to this node. A node that leads no range soon stops sending updates.</summary>
     public void Publish()
     {
         var now = node.Clock.Mono();
@@ -89,7 +101,7 @@ internal sealed class ClosedTimestamps(Node node)
 
         Floor = closed;
 
-        // Peers count the updates, so either all of them get one or none does.
+        // Peers count the updates, so either all receivers get one or none does.
         _emptyUpdates = _led.Count + _changed.Count + _resync.Count == 0 ? _emptyUpdates + 1 : 0;
         if (_emptyUpdates > EmptyUpdatesMax)
         {
@@ -98,9 +110,18 @@ internal sealed class ClosedTimestamps(Node node)
 
         _sequence++;
         Receive(node.Id, NewUpdate(_sequence == 1));
+        if (_sequence % UpdatesPerListing == 0)
+        {
+            ListReceivers();
+        }
+
         foreach (var peer in node.Peers)
         {
-            node.Send(peer, NewUpdate(_resync.Remove(peer) || _sequence == 1));
+            var isFull = _resync.Remove(peer);
+            if (isFull || _receivers.ContainsKey(peer) || PlantedBug.Is(BugTellsAll))
+            {
+                node.Send(peer, NewUpdate(isFull || _sequence == 1));
+            }
         }
 
         _changed.Clear();
@@ -234,6 +255,7 @@ internal sealed class ClosedTimestamps(Node node)
             return;
         }
 
+        AddReceivers(replica.Descriptor);
         var below = replica.Proposals.ClosedLimit();
         HlcTimestamp? own = below < closed ? below : null;
         var entry = new ClosedEntry(id, replica.Core.LastIndex, own);
@@ -246,6 +268,43 @@ internal sealed class ClosedTimestamps(Node node)
         if (own is null && replica.Proposals.Count == 0)
         {
             _touched.Remove(id);
+        }
+    }
+
+    private void AddReceivers(RangeDescriptor range)
+    {
+        AddReceivers(range.Configuration.Voters);
+        AddReceivers(range.Configuration.OutgoingVoters);
+        AddReceivers(range.Configuration.NonVoters);
+    }
+
+    // A new receiver has missed updates, so it begins with a full one.
+    private void AddReceivers(ImmutableArray<NodeId> members)
+    {
+        foreach (var member in members)
+        {
+            if (member != node.Id && !_receivers.ContainsKey(member) && node.System.Nodes.ContainsKey(member))
+            {
+                _resync[member] = true;
+            }
+
+            _receivers[member] = _sequence;
+        }
+    }
+
+    private void ListReceivers()
+    {
+        foreach (var range in _led.Keys)
+        {
+            if (node.Replicas.TryGetValue(range, out var replica) && replica.Descriptor is { } descriptor)
+            {
+                AddReceivers(descriptor);
+            }
+        }
+
+        foreach (var (former, _) in _receivers.Where(one => one.Value < _sequence - EmptyUpdatesMax).ToArray())
+        {
+            _receivers.Remove(former);
         }
     }
 

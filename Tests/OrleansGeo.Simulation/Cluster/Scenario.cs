@@ -159,6 +159,14 @@ internal sealed class Scenario
         Seeds = 1,
     };
 
+    /// <summary>One busy table on more and more nodes. One seed takes a minute.</summary>
+    public static Scenario Growth { get; } = new(
+        "growth", "the throughput of SQL on one table with 3, 9 and 30 nodes, whose work takes time; --show prints it",
+        world => new Growth(world), Scenarios.Growth.Ranges)
+    {
+        Seeds = 2,
+    };
+
     /// <summary>A random subset of all features and faults; see <see cref="SwarmFeatures"/>.</summary>
     public static Scenario Swarm { get; } = OfTables(
         "swarm", "each seed draws a random subset of all features and of all faults", SwarmFeatures.Draw, [.. SwarmFeatures.Events]);
@@ -169,7 +177,7 @@ internal sealed class Scenario
         Rows, Transactions, Global, GlobalTransactions, ByRow, ByRowTransactions, SuperRegions, Witness, WitnessTransactions, Indexes,
         ChangingIndexes, ChangingColumns, Busy, Operations, LostRegions, Fleet, Sleeps, RepeatedRequests, CatchUp, Overtaken,
         ChangeFeeds, MillionChanges,
-        FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges, Swarm,
+        FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges, Growth, Swarm,
     ];
 
     /// <summary>Its name on the command line.</summary>

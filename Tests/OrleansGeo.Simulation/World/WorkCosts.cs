@@ -7,8 +7,8 @@ namespace OrleansGeo.Simulation;
 /// estimates by which nodes split their ranges.
 /// </summary>
 /// <param name="Slowdown">
-/// The nodes are this many times as slow as real ones, so that a few requests fill them. Messages that timers send keep their real cost,
-/// because their rate stays the same.
+/// The nodes are this many times as slow as real ones, so that a few requests fill them. The messages of timers and of the system range
+/// keep their real cost, because their rate stays the same.
 /// </param>
 internal sealed record WorkCosts(int Slowdown)
 {
@@ -28,7 +28,8 @@ internal sealed record WorkCosts(int Slowdown)
     /// <summary>The work of the sender. The receiver has the same.</summary>
     public long Of(Envelope envelope)
     {
-        var ofClients = envelope.Consensus.Count + envelope.Messages.Count(static message => message is RangeRequest or RangeReply);
+        var ofClients = envelope.Consensus.Count(static message => message.Range != SystemKeys.RangeId)
+            + envelope.Messages.Count(static message => message is RangeRequest or RangeReply);
         return ofClients > 0 ? Slowed(EnvelopeMicros + (ofClients * MessageMicros)) : (long)(EnvelopeMicros + MessageMicros);
     }
 
