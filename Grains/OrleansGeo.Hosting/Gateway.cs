@@ -66,6 +66,11 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     /// <summary>True if a request that may be bulk work has been small on this node. Can be called from any thread.</summary>
     public bool IsKnownAsSmall(object request) => request is ExecuteSql sql && _core.SmallStatements.Contains(sql);
 
+    /// <inheritdoc cref="LookupRun.TryCreate"/>
+    public LookupRun? TryCreateLookup(
+        BatchSender send, ExecuteSqlBatch request, RequestOptions options, CancellationToken cancellation) =>
+        LookupRun.TryCreate(_host, send, request, options, cancellation);
+
     public void RunJobs() => _operations.Runner.RunOnLeader();
 
     public void RunLocalJobs() => _operations.Runner.RunOnEveryNode();

@@ -18,6 +18,12 @@ internal sealed class SqlSessionLink(int secret, Action onCancel, Action onEnd)
     /// <summary>The cursors of DECLARE; null before the first.</summary>
     public ISqlCursors? Cursors { get; set; }
 
+    /// <summary>The statements that the thread of the connection may execute itself; null before the first. The node sets it.</summary>
+    public object? Lookups { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>The execution of such a statement in the running batch, until the node takes it; else null.</summary>
+    public object? Lookup { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Null if its cursors must fit into memory.</summary>
     public ISqlCursorPort? Port { get; set; }
 

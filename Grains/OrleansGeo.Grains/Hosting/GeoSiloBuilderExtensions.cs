@@ -81,6 +81,9 @@ public static class GeoSiloBuilderExtensions
             MergeAfterMicros = settings.MergeAfterSeconds * 1_000_000L,
             VerifyMicros = settings.VerifyHours * 3_600_000_000L,
             FreeDiskBytesMin = (long)settings.MinFreeDiskMb << 20,
+
+            // A sixteenth of the heap. More would make the garbage collector slow.
+            NewestVersionsBytes = Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16, 16L << 20, 128L << 20),
             BackupLocations = BackupLocationSettings.Open(settings.BackupLocation),
         };
         silo.Configure<SiloOptions>(options => options.SiloName = node.Name);

@@ -3,6 +3,7 @@ using System.Runtime.ExceptionServices;
 using OrleansGeo.Ranges;
 using OrleansGeo.Requests;
 using OrleansGeo.Schema.Cluster;
+using OrleansGeo.Sql;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Hosting;
@@ -21,6 +22,7 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
     private readonly HashSet<Pending> _outstanding = [];
     private readonly Lock _lock = new();
     private TaskCompletionSource? _quiet;
+    private BatchSender? _sendBatch;
     private long _lastOrder;
     private bool _stopped;
 
@@ -74,7 +76,12 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
     TableInfo? ILocalCatalog.FindTable(TableRef table) => gateway.FindTable(table);
 
     Task<GeoResult<T>> IForwardingStore.AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation) =>
-        PostAsync(new PendingRequest<T>(this, request, options, cancellation)
+        request is ExecuteSqlBatch batch && gateway.TryCreateLookup(_sendBatch ??= SendAsync, batch, options, cancellation) is { } lookup
+            ? (Task<GeoResult<T>>)(Task)lookup.RunAsync()
+            : SendAsync(request, options, cancellation);
+
+    private Task<GeoResult<T>> SendAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
+        where T : class => PostAsync(new PendingRequest<T>(this, request, options, cancellation)
         {
             Caller = options.Source?.Caller,
             IsBulk = IsBulk(request),

@@ -44,6 +44,7 @@ internal sealed class PartPlan
         IsLight = !ReadsDefinitions && PlanWeight.AreLight(Queries);
         IsBlindUpdate = IsLight && BlindUpdate.Fits(Queries)
             && !Tables.Any(table => RowLayout.Of(table).Constraints.DependOn(context.Times));
+        IsLookup = IsLight && Casts is not null && LookupShape.Fits(Queries);
         LocksFirst = IsLight && !IsBlindUpdate && Queries is [{ Command: "UPDATE" }]
             && Tables is [{ Spec.Locality: TableLocality.Regional }];
         NamedTables = ReadsDefinitions || !Truncated.IsEmpty || catalog.MissesSequence ? null : catalog.Named;
@@ -128,6 +129,9 @@ internal sealed class PartPlan
     /// concurrent updates would all read the same version, and all but one would begin again.
     /// </summary>
     public bool LocksFirst { get; }
+
+    /// <summary>See <see cref="LookupShape"/>. It holds for all values of the parameters.</summary>
+    public bool IsLookup { get; }
 
     /// <summary>See <see cref="BlindUpdate"/>.</summary>
     public bool IsBlindUpdate { get; }

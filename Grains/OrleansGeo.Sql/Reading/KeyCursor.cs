@@ -3,15 +3,18 @@ using OrleansGeo.Sql.Execution;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>Reads the row with one key or unique value in its stored form, and decodes only the columns that the statement needs.</summary>
-internal sealed class KeyCursor(TableRead read, RowIndex? index, QueryThread thread, IStoreReads reads, EvaluationContext context)
+/// <summary>
+/// Reads the row with one key or unique value in its stored form, and decodes only the columns that the statement needs. The query of a
+/// <see cref="LookupRun"/> has no <see cref="QueryThread"/>, because its reads change threads themselves.
+/// </summary>
+internal sealed class KeyCursor(TableRead read, RowIndex? index, QueryThread? thread, IStoreReads reads, EvaluationContext context)
     : IRowCursor
 {
     private readonly RowLayout _layout = RowLayout.Of(StoreCatalog.InfoOf(read.Table));
     private bool _hasEnded;
 
     /// <summary>Returns null if this cursor cannot execute a read.</summary>
-    public static KeyCursor? TryOpen(TableRead read, bool isOnlyCall, QueryThread thread, IStoreReads reads, EvaluationContext context)
+    public static KeyCursor? TryOpen(TableRead read, bool isOnlyCall, QueryThread? thread, IStoreReads reads, EvaluationContext context)
     {
         var length = read.Index is null ? read.Table.PrimaryKey.Length : read.Index.IsUnique ? read.Index.Columns.Length : 0;
         if (length == 0 || read.Spans is not [{ Prefix: var values }] || values.Length != length
@@ -42,14 +45,15 @@ internal sealed class KeyCursor(TableRead read, RowIndex? index, QueryThread thr
         }
 
         _hasEnded = true;
-        var found = await thread.OnNodeAsync((reads, search), static call => call.reads.FindAsync(call.search));
+        var found = await (thread?.OnNodeAsync((reads, search), static call => call.reads.FindAsync(call.search))
+            ?? reads.FindAsync(search));
         if (found?.Value is not { } value)
         {
             return null;
         }
 
         context.WorkBytes += value.Length;
-        if (value.Length > StoreCursor.LightBytesMax)
+        if (value.Length > StoreCursor.LightBytesMax && thread is not null)
         {
             await thread.LeaveNodeAsync();
         }

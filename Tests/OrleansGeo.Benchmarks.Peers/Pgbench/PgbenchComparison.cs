@@ -38,9 +38,11 @@ internal sealed class PgbenchComparison(BenchOptions bench, PgbenchOptions optio
                     await RunAsync(script, clients, bench.WarmupSeconds);
                 }
 
-                var before = cpu.Total();
+                var (before, first) = (cpu.Total(), await MeasureFirstAsync(servers));
                 var run = await RunAsync(script, clients, bench.Seconds);
-                _results.Add(new(script, clients, system, run, (cpu.Total() - before).TotalMicroseconds / Math.Max(1, run.Transactions)));
+                var (cpuMicros, last) = ((cpu.Total() - before).TotalMicroseconds, await MeasureFirstAsync(servers));
+                var share = (last?.Thread - first?.Thread) / (last?.Process - first?.Process);
+                _results.Add(new(script, clients, system, run, cpuMicros / Math.Max(1, run.Transactions), share));
             }
         }
 
@@ -74,19 +76,19 @@ internal sealed class PgbenchComparison(BenchOptions bench, PgbenchOptions optio
         output.WriteLine();
         output.WriteLine(
             $"| pgbench -s {options.Scale} -M {options.Mode} | clients | system | per second | average ms | server CPU us each "
-            + "| × PostgreSQL |");
-        output.WriteLine("|---|---:|---|---:|---:|---:|---:|");
+            + "| × PostgreSQL | on the node's thread |");
+        output.WriteLine("|---|---:|---|---:|---:|---:|---:|---:|");
         foreach (var load in _results.GroupBy(static one => (one.Script, one.Clients)))
         {
             var medians = load.GroupBy(static one => one.System)
                 .Select(static rounds => Rounds.Middle(rounds, static one => one.Run.PerSecond)).ToList();
             var postgres = medians.Find(static one => one.System == PeerInterface.PostgreSql);
-            foreach (var (script, clients, system, run, cpuMicros) in medians)
+            foreach (var (script, clients, system, run, cpuMicros, share) in medians)
             {
                 output.WriteLine(string.Create(
                     CultureInfo.InvariantCulture,
                     $"| {script} | {clients} | {system} | {run.PerSecond:N0} | {run.AverageMs:F2} | {cpuMicros:N0} "
-                    + $"| {run.PerSecond / postgres?.Run.PerSecond:F2} |"));
+                    + $"| {run.PerSecond / postgres?.Run.PerSecond:F2} | {share:0%} |"));
             }
         }
 
@@ -100,5 +102,10 @@ internal sealed class PgbenchComparison(BenchOptions bench, PgbenchOptions optio
         }
     }
 
-    private sealed record Result(string Script, int Clients, string System, PgbenchRun Run, double CpuMicros);
+    // The seconds of processor time of the silo to which the clients connect, and of the thread of its node; null for other servers.
+    private static async Task<(double Thread, double Process)?> MeasureFirstAsync(PeerServers servers) => servers.Silos is [var first, ..]
+        ? (await NodeThreads.SecondsAsync([first]), new ProcessTimes([servers.Processes[0]]).Total().TotalSeconds)
+        : null;
+
+    private sealed record Result(string Script, int Clients, string System, PgbenchRun Run, double CpuMicros, double? ThreadShare);
 }

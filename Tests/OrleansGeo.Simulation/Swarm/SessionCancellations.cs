@@ -1,3 +1,4 @@
+using System.Globalization;
 using OrleansGeo.Expressions;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Sql;
@@ -6,7 +7,8 @@ namespace OrleansGeo.Simulation.Swarm;
 
 /// <summary>
 /// Connections and requests increment one counter, while an operator cancels random sessions through random nodes. An increment that was
-/// confirmed is stored, and one that has failed is not, unless its outcome was unknown. No two sessions have one process id.
+/// confirmed is stored, and one that has failed is not, unless its outcome was unknown. No two sessions have one process id. A
+/// lookup that a connection repeats on its own thread sees all confirmed increments.
 /// </summary>
 internal sealed class SessionCancellations : SwarmFeature
 {
@@ -87,8 +89,21 @@ internal sealed class SessionCancellations : SwarmFeature
             await DelayAsync(1, 100);
         }
 
+        await LookUpAsync(connection);
+        await LookUpAsync(connection);
         await connection.CloseAsync();
         return error;
+    }
+
+    private async Task LookUpAsync(SimSqlConnection connection)
+    {
+        var confirmed = _outcomes.Values.Count(static error => error is null);
+        var command = SimSqlConnection.Command("SELECT n FROM counter WHERE id = $1", "1");
+        var read = await connection.SendAsync(new(connection.Session, [command]));
+        if (read.Error is null && long.Parse(read.Text, CultureInfo.InvariantCulture) < confirmed)
+        {
+            Fail($"a lookup has read {read.Text} after {confirmed} increments");
+        }
     }
 
     private async Task CancelAsync()

@@ -54,6 +54,8 @@ public sealed class PeerBenchTests : IDisposable
             Assert.Contains($"| tpcb-like | 8 | {system} | ", bench.Output, StringComparison.Ordinal);
             Assert.Contains($" s on {system}.", bench.Output, StringComparison.Ordinal);
         }
+
+        Assert.Matches(@"\| select-only \| 8 \| OrleansGeo \|.* \d+% \|", bench.Output);
     }
 
     [Theory]

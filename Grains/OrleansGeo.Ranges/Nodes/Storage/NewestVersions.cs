@@ -1,3 +1,4 @@
+using System.Numerics;
 using OrleansGeo.Storage;
 using OrleansGeo.Transactions;
 
@@ -18,10 +19,14 @@ internal sealed class NewestVersions(IOrderedReader storage, MvccReader reader, 
     // The memory of an entry in addition to its key and value.
     private const int OverheadBytes = 150;
 
+    // With more memory, a row may be read again after more others.
+    private const int BytesPerPlace = 1 << 10;
+
     private readonly CodecWriter _key = new();
 
     // The hashes of keys that were not in memory when they were read. Each place has the last one.
-    private readonly int[] _lastRead = new int[1 << 14];
+    private readonly int[] _lastRead =
+        new int[BitOperations.RoundUpToPowerOf2((uint)Math.Clamp(bytesMax / BytesPerPlace, 1 << 14, 1 << 20))];
 
     // Versions that are read again move to the newer generation. When that is full, the older one is dropped.
     private Generation _newer = new();

@@ -1,0 +1,76 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>A lookup that has succeeded, with the text and the settings of its last execution. It has no parameters.</summary>
+internal sealed record KeptLookup(SqlText Sql, ScriptPart Part, PartPlan Plan)
+{
+    /// <summary>True if a command has the same text and the same formats.</summary>
+    public bool Matches(SqlCommand command) => command.Text == Sql.Text && Sql.Connection is { } kept
+        && command.Parameters.Length == kept.ParameterTypes.Length
+        && command.ParameterTypes.AsSpan().SequenceEqual(kept.ParameterTypes.AsSpan())
+        && command.BinaryColumns.AsSpan().SequenceEqual(kept.BinaryColumns.AsSpan())
+        && command.ResultTypes.AsSpan().SequenceEqual(kept.ResultTypes.AsSpan());
+}
+
+/// <summary>
+/// The lookups of one connection, which hold until any system record changes. It is immutable, because the node's thread replaces it while
+/// that of the connection may read it.
+/// </summary>
+/// <param name="Applied">The position in the log of the catalog at which they were executed.</param>
+/// <param name="Items">One for each text.</param>
+internal sealed record KeptLookups(LogIndex Applied, ImmutableArray<KeptLookup> Items)
+{
+    /// <summary>Test builds only: a lookup is used although the catalog has changed.</summary>
+    public const string BugIgnoresCatalog = "lookups.ignore-catalog";
+
+    private const int ItemsMax = 32;
+    private const int CharsMax = 4 << 10;
+
+    /// <summary>Returns null unless the connection has executed a command as a lookup in this view. Any thread may call it.</summary>
+    public static KeptLookup? Find(SqlSessionLink link, SystemView view, SqlCommand command)
+    {
+        foreach (var kept in Of(link, view))
+        {
+            if (kept.Matches(command))
+            {
+                return kept;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Keeps a statement that was prepared in a view and has succeeded, if it is a lookup of a connection of this node.</summary>
+    public static void Note(PartRequest request, PreparedPart prepared, SystemView view)
+    {
+        if (prepared is not { Plan: { IsLookup: true, Samples.IsEmpty: true }, Bound: ReadBound.StrongRead }
+            || request is not { Scope.Options.Link: { } link, Part: { Template: null, Cursor: null, Statements.Length: 1 } }
+            || request.Whole.Sql is not { Text.Length: <= CharsMax, Connection: { } connection } sql)
+        {
+            return;
+        }
+
+        // The plan of a name may change when a draft is published, and another encoding may lack a character of the row.
+        var others = Of(link, view);
+        var place = IndexOf(others, sql.Text);
+        if ((place >= 0 || others.Length < ItemsMax) && view.AnnouncedDraftIn(request.Whole.Database) is null
+            && SessionSettings.RecoderOf(connection.Settings, isInput: false) is null)
+        {
+            var kept = new KeptLookup(sql with { Parameters = [] }, request.Part, prepared.Plan);
+            link.Lookups = new KeptLookups(view.Applied, place >= 0 ? others.SetItem(place, kept) : others.Add(kept));
+        }
+    }
+
+    private static ImmutableArray<KeptLookup> Of(SqlSessionLink link, SystemView view) =>
+        link.Lookups is KeptLookups kept && (kept.Applied == view.Applied || PlantedBug.Is(BugIgnoresCatalog)) ? kept.Items : [];
+
+    private static int IndexOf(ImmutableArray<KeptLookup> items, string text)
+    {
+        var place = items.Length - 1;
+        while (place >= 0 && items[place].Sql.Text != text)
+        {
+            place--;
+        }
+
+        return place;
+    }
+}
