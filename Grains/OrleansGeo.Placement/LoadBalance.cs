@@ -36,6 +36,9 @@ internal sealed class LoadBalance(
 
     public bool IsOverloaded(NodeId node) => loads.GetValueOrDefault(node) > Math.Max(loadMin, _average * AboveAverage);
 
+    /// <summary>True if a node has so much load that a further busy replica could make it overloaded.</summary>
+    public bool IsNearOverload(NodeId node) => loads.GetValueOrDefault(node) > Math.Max(loadMin / AboveAverage, _average);
+
     public bool IsNotable(double load) => load >= loadMin * NotableShare;
 
     /// <summary>Returns the transfers of leases and the moves of replicas to make now.</summary>

@@ -46,8 +46,8 @@ internal sealed class LeaseRebalancer(Node node)
         }
     }
 
-    /// <summary>True if a node of this region has so much load that busy ranges leave it.</summary>
-    public bool IsOverloaded(NodeId other) => _balance?.IsOverloaded(other) == true;
+    /// <inheritdoc cref="LoadBalance.IsNearOverload"/>
+    public bool IsNearOverload(NodeId other) => _balance?.IsNearOverload(other) == true;
 
     private LoadBalance CreateBalance(ImmutableArray<PlacementNode> nodes)
     {
@@ -83,7 +83,7 @@ internal sealed class LeaseRebalancer(Node node)
         var others = node.Peers.ToDictionary(
             static peer => peer, peer => Math.Max(0, node.Load.Of(peer) - node.Load.EntryMicros) / MicrosAsLease);
         wanted.AddRange(LeaseBalance.Moves(node.Id, ranges, others));
-        var (leases, moves) = balance.Plan(led, wanted);
+        var (leases, moves) = balance.Plan(node.Load.IsComparable ? led : [], wanted);
         foreach (var (range, move) in PlantedBug.Is(BugKeepsReplicas) ? [] : moves)
         {
             Moves[range] = move;

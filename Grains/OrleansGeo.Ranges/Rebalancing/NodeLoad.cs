@@ -24,6 +24,9 @@ internal sealed class NodeLoad(Node node)
     /// <summary>The cost of the log entries that the node applies.</summary>
     public double EntryMicros { get; private set; }
 
+    /// <summary>False while a node may be of an earlier build, whose load has only its requests.</summary>
+    public bool IsComparable => node.System.Version >= ClusterVersion.Third;
+
     /// <summary>A node with less load keeps its ranges, however idle the others are.</summary>
     public double MoveMin => SplitLimit / 4;
 
@@ -55,7 +58,7 @@ internal sealed class NodeLoad(Node node)
             var (before, seconds) = (_measured, micros / 1e6);
             (_measured, _measuredAt) = ((_micros, node.Counters.Applied, ((IMeasuredNode)node).BusyTime), now);
             _isBusy = (_measured.Busy - before.Busy).TotalSeconds / seconds > BusyShare;
-            EntryMicros = (_measured.Applied - before.Applied) * RangeCosts.EntryMicros / seconds;
+            EntryMicros = IsComparable ? (_measured.Applied - before.Applied) * RangeCosts.EntryMicros / seconds : 0;
             node.Liveness.ReadsPerSecond = (long)((((_micros - before.Micros) / seconds) + EntryMicros) / RangeCosts.ReadMicros);
             foreach (var other in node.System.Nodes.Keys)
             {

@@ -216,7 +216,7 @@ internal sealed class RangeRebalancer(Node node)
 
     // A busy replica would leave an overloaded node again.
     private ReplicaMove? MoveForBalance(RangeId range, ReplicaSet replicas) =>
-        ReplicaBalance.MoveOf(range, replicas, _nodes) is { } move && !node.Space.WasLow(move.To) && !_leases.IsOverloaded(move.To)
+        ReplicaBalance.MoveOf(range, replicas, _nodes) is { } move && !node.Space.WasLow(move.To) && !_leases.IsNearOverload(move.To)
             ? move
             : null;
 
