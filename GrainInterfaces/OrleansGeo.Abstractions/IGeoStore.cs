@@ -259,7 +259,7 @@ public static class GeoLimits
     /// <summary>The maximum number of levels through which the actions of foreign keys pass a change on.</summary>
     public const int CascadeDepthMax = 1_000;
 
-    /// <summary>The maximum size of the expressions of all checks and defaults of a table, in bytes.</summary>
+    /// <summary>The maximum size of the expressions of all checks, defaults and indexes of a table, in bytes.</summary>
     public const int ExpressionBytesMax = 32 * 1024;
 
     /// <summary>The maximum number of rows that the verification of an index reports as inconsistent.</summary>

@@ -4,7 +4,8 @@ namespace OrleansGeo;
 /// <param name="Name">The name, with the rules of column names. It is unique in the table.</param>
 /// <param name="Columns">
 /// At least one column. A string column written as <c>lower(email)</c> is indexed without its letter case. If a column is itself named
-/// <c>lower(x)</c> or <c>"lower(x)"</c>, put its name in one more pair of double quotes.
+/// <c>lower(x)</c>, <c>(x)</c> or <c>"lower(x)"</c>, put its name in one more pair of double quotes. An element in parentheses is an
+/// expression, which only SQL can declare.
 /// </param>
 /// <param name="Unique">
 /// True if no two rows may have the same values in all of these columns, whatever their regions. Nulls are not equal to each other.
@@ -27,9 +28,26 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
     [StoredSince(3)]
     internal string? ConstraintComment { get; init; }
 
-    /// <summary>The declared order of each of <see cref="Columns"/>; empty if all are plain. No entry depends on it.</summary>
+    /// <summary>
+    /// The order of each of <see cref="Columns"/> in the entries. If it is empty, SQL has declared none, and all ascend with nulls first.
+    /// </summary>
     [StoredSince(3)]
     internal ImmutableArray<IndexOrder> Orders { get; init; } = [];
+
+    /// <summary>The condition of SQL that a row must meet to have an entry; null if all rows have one.</summary>
+    [StoredSince(3)]
+    internal string? Predicate { get; init; }
+
+    /// <summary>The columns that the predicate and the expressions among <see cref="Columns"/> read.</summary>
+    [StoredSince(3)]
+    internal ImmutableArray<string> Inputs { get; init; } = [];
+
+    /// <summary>True if nulls are equal to each other, so that a unique index refuses a second row with them.</summary>
+    [StoredSince(3)]
+    internal bool NullsNotDistinct { get; init; }
+
+    /// <summary>True if it has a predicate or an expression. Only SQL can then tell which queries it serves.</summary>
+    internal bool IsComputed => Predicate is not null || Columns.Any(IsExpression);
 
     internal IndexOrder OrderAt(int position) => Orders.ElementAtOrDefault(position);
 
@@ -39,12 +57,24 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
     /// <summary>True if an element of <see cref="Columns"/> has the form of <see cref="Lower"/>, or is <c>lowercase(column)</c>.</summary>
     public static bool IsLower(string element) => element is ['l', 'o', 'w', 'e', 'r', '(', .., ')'] || IsLowerCase(element);
 
-    /// <summary>Returns the name of the column in an element of <see cref="Columns"/>.</summary>
-    public static string ColumnOf(string element) =>
-        IsLower(element) ? element[(element.IndexOf('(') + 1)..^1] : LooksLower(element) ? element[1..^1] : element;
+    /// <summary>Returns the name of the column in an element of <see cref="Columns"/>. An expression is returned as it is.</summary>
+    public static string ColumnOf(string element) => IsLower(element) ? element[(element.IndexOf('(') + 1)..^1]
+        : !IsExpression(element) && NeedsQuotes(element) ? element[1..^1] : element;
 
     /// <summary>Returns the names of the columns in <see cref="Columns"/>.</summary>
     public ImmutableArray<string> ColumnNames() => [.. Columns.Select(ColumnOf)];
+
+    /// <summary>True if the values of a column decide the key of an entry, or whether there is one.</summary>
+    internal bool IsDefinedOn(string column) =>
+        Inputs.Contains(column) || Columns.Any(element => !IsExpression(element) && ColumnOf(element) == column);
+
+    /// <summary>True if the entries depend on a column in any way.</summary>
+    internal bool Uses(string column) => IsDefinedOn(column) || Storing.Contains(column);
+
+    /// <summary>Returns the element for an expression of SQL. It needs cluster version 3.</summary>
+    internal static string Expression(string text) => $"({text})";
+
+    internal static bool IsExpression(string element) => element is ['(', .., ')'];
 
     /// <summary>
     /// Returns the element that indexes exactly what <c>lower</c> of SQL returns. Unlike <see cref="Lower"/>, it keeps the forms of a small
@@ -55,7 +85,7 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
     internal static bool IsLowerCase(string element) => element.StartsWith("lowercase(", StringComparison.Ordinal) && element.EndsWith(')');
 
     /// <summary>Returns the element of <see cref="Columns"/> that indexes the values of a column as they are.</summary>
-    internal static string ElementOf(string column) => LooksLower(column) ? $"\"{column}\"" : column;
+    internal static string ElementOf(string column) => NeedsQuotes(column) ? $"\"{column}\"" : column;
 
     /// <summary>Returns the elements for the columns of a key.</summary>
     internal static ImmutableArray<string> ElementsOf(ImmutableArray<string> columns) => ImmutableArray.CreateRange(columns, ElementOf);
@@ -64,10 +94,11 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
     internal static string WithColumn(string element, string column) =>
         IsLowerCase(element) ? LowerCase(column) : IsLower(element) ? Lower(column) : ElementOf(column);
 
-    private static bool LooksLower(string name)
+    private static bool NeedsQuotes(string name)
     {
         var quotes = Math.Min(name.Length - name.AsSpan().TrimStart('"').Length, name.Length / 2);
-        return !name.AsSpan(name.Length - quotes).ContainsAnyExcept('"') && IsLower(name[quotes..^quotes]);
+        return !name.AsSpan(name.Length - quotes).ContainsAnyExcept('"')
+            && name[quotes..^quotes] is var inner && (IsLower(inner) || IsExpression(inner));
     }
 }
 

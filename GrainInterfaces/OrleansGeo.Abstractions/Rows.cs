@@ -194,6 +194,13 @@ public sealed record ScanRequest(
     /// <summary>The scan ends after all keys with the values of <see cref="To"/>. Only within a node.</summary>
     [NotEncoded]
     internal bool IncludesTo { get; init; }
+
+    /// <summary>
+    /// The caller knows the definition of the index. So it may be partial or have expressions, the values are those of its expressions, and
+    /// <see cref="Descending"/> refers to the order of its entries. Only within a node.
+    /// </summary>
+    [NotEncoded]
+    internal bool KnowsIndex { get; init; }
 }
 
 /// <summary>A page of a scan.</summary>

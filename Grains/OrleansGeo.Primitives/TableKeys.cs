@@ -63,6 +63,19 @@ public static class TableKeys
         return End(output);
     }
 
+    /// <summary>Does the same for an index whose first columns have their own orders.</summary>
+    public static Key Entry(long tableId, long indexId, ReadOnlySpan<Datum> columns, ReadOnlySpan<PartOrder> orders)
+    {
+        var output = Begin(tableId);
+        KeyEncoding.EncodeUnsigned(output, indexId);
+        for (var i = 0; i < columns.Length; i++)
+        {
+            (i < orders.Length ? orders[i] : default).Encode(output, columns[i]);
+        }
+
+        return End(output);
+    }
+
     /// <summary>
     /// Returns a key that separates two rows of a table: above the first, and not above the second. It reveals as little of the rows as
     /// possible: of a string, only the first characters that are needed.
@@ -70,24 +83,28 @@ public static class TableKeys
     public static Key Between(Key before, Key after)
     {
         Invariant.Holds(before < after);
-        if (!TryDecodeRow(after.Span, out var table, out var index, out var columns))
+        if (!TryDecodeRow(after.Span, out _, out _, out _))
         {
             return after;
         }
 
-        for (var i = 0; i < columns.Length; i++)
+        for (var rest = after.Span[IndexPrefixLength(after.Span)..]; !rest.IsEmpty;)
         {
-            var text = columns[i].Type == DatumType.String ? columns[i].AsString() : string.Empty;
+            // In descending order, the first characters of a string come after it.
+            var (start, ascends) = (after.Length - rest.Length, PartOrder.IsPlain(rest));
+            PartOrder.Decode(ref rest, out var column);
+            var text = ascends && column.Type == DatumType.String ? column.AsString() : string.Empty;
             for (var length = 1; length < text.Length; length++)
             {
                 if (!char.IsHighSurrogate(text[length - 1])
-                    && Row(table, index, [.. columns[..i], Datum.FromString(text[..length])]) is var shorter && shorter > before)
+                    && new Key([.. after.Span[..start], .. KeyEncoding.EncodeTuple(Datum.FromString(text[..length]))]) is var shorter
+                    && shorter > before)
                 {
                     return shorter;
                 }
             }
 
-            if (Row(table, index, columns.AsSpan(0, i + 1)) is var prefix && prefix > before)
+            if (new Key(after.Span[..^rest.Length].ToArray()) is var prefix && prefix > before)
             {
                 return prefix;
             }
@@ -141,7 +158,12 @@ public static class TableKeys
             values.Clear();
             while (rest.Length > 0)
             {
-                KeyEncoding.Decode(ref rest, out var value);
+                if (index == PrimaryIndex && !PartOrder.IsPlain(rest))
+                {
+                    return false;
+                }
+
+                PartOrder.Decode(ref rest, out var value);
                 values.Add(value);
             }
 

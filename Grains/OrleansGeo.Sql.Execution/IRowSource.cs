@@ -64,13 +64,13 @@ internal sealed record TableRead(SqlTable Table, SqlIndex? Index, IReadOnlyList<
 /// The entries whose first columns equal <paramref name="Prefix"/>, and whose next column lies within the bounds. A span with a bound needs
 /// no entries whose next column is null. Values have the kind of their column, but may exceed its length, precision or scale.
 /// </summary>
-/// <param name="Prefix">A null stands for IS NULL. For <c>lower(c)</c> the value is the text that <c>lower(c)</c> must equal.</param>
+/// <param name="Prefix">A null stands for IS NULL. For an expression, the value is the one that it must have.</param>
 internal sealed record IndexSpan(ImmutableArray<SqlValue> Prefix, SpanBound? Lower = null, SpanBound? Upper = null)
 {
     public static IndexSpan All { get; } = new([]);
 }
 
-/// <summary>An end of a span.</summary>
+/// <summary>An end of a span. The lower one has the lesser value, also in a descending part.</summary>
 /// <param name="Value">Never null.</param>
 internal readonly record struct SpanBound(SqlValue Value, bool Inclusive);
 

@@ -79,7 +79,7 @@ internal static class ExplainEndpoints
         }
 
         var advice = IsCompared(table.Spec.PrimaryKey[0]) ? $" Give the value of {table.Spec.PrimaryKey[0]} as 'prefix' instead."
-            : table.Spec.Indexes.FirstOrDefault(index => IsCompared(index.Columns[0])) is { } fit
+            : table.Spec.Indexes.FirstOrDefault(index => !index.IsComputed && IsCompared(index.Columns[0])) is { } fit
             ? $" Use the index {fit.Name} instead, with the value of {fit.Columns[0]} as 'prefix'."
             : "";
         return plan with { Why = $"{plan.Why.TrimEnd('.')}. To test its conditions, the scan may read the whole table.{advice}" };

@@ -91,6 +91,8 @@ internal static class ScanEndpoints
         {
             _ when query["index"] is { } name && index is null =>
                 Refusal.Wrong("index", "unknown-index", $"{table.Spec.Name} has no index {DatumText.Quote(name)}. {ListIndexes(table)}"),
+            _ when index is { IsComputed: true } =>
+                Refusal.Wrong("index", "index-needs-sql", $"The index {index.Name} is partial or has an expression; only SQL can use it."),
             _ when query["region"] is not null && table.Spec.Locality is not TableLocality.RegionalByRow =>
                 Refusal.NotSupported("region", $"{table.Spec.Name} is not regional by row: all its rows have the same home region."),
             _ => null,

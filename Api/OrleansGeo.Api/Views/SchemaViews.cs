@@ -146,9 +146,29 @@ internal sealed record LocalityView(
 /// </summary>
 internal sealed record IndexView(string Name, ImmutableArray<string> Columns, bool Unique, ImmutableArray<string> Storing, string State)
 {
+    /// <summary>The order of each column, such as <c>desc nulls first</c>, if SQL has declared one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ImmutableArray<string>? Order { get; init; }
+
+    /// <summary>The condition of SQL that the rows of a partial index meet.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Where { get; init; }
+
+    /// <summary>True if nulls count as equal in a unique index.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? NullsNotDistinct { get; init; }
+
     /// <summary>Creates the view.</summary>
     public static IndexView Of(IndexSpec index, IndexState state) =>
-        new(index.Name, index.Columns, index.Unique, index.Storing, SchemaWords.Of(state.Phase));
+        new(index.Name, index.Columns, index.Unique, index.Storing, SchemaWords.Of(state.Phase))
+        {
+            Order = index.Orders.IsEmpty ? null : ImmutableArray.CreateRange(index.Orders, WordsOf),
+            Where = index.Predicate,
+            NullsNotDistinct = index.NullsNotDistinct ? true : null,
+        };
+
+    private static string WordsOf(IndexOrder order) =>
+        $"{(order.IsDescending ? "desc" : "asc")} nulls {(order.HasNullsFirst ? "first" : "last")}";
 }
 
 /// <summary>

@@ -26,6 +26,9 @@ internal sealed class ParameterCasts(int given)
         return new(given + _casts.IndexOf((unknown.Index, type)), type);
     }
 
+    /// <summary>Returns the index of the parameter of the statement from which a parameter has its value.</summary>
+    public int OriginOf(int index) => index < given ? index : _casts[index - given].Index;
+
     /// <summary>Lets <see cref="Apply"/> fail if a cast of a parameter does. A cast has no state, so executions can share it.</summary>
     public void AddCheck(Cast ofParameter)
     {

@@ -146,7 +146,7 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
         var transaction = new GuardedTransaction(table.Database, rows.Length > 1 ? s_severalParents : TransactionLimits.OfStatements);
         Array.ForEach(rows, row => transaction.Guard(row.Key, table, RowMapper.KeyOf(row.Key), row));
         var planner = new WritePlanner(transaction.State, []);
-        planner.RemoveRows(rows.Select(row => (table, row)), isHidden: false);
+        await planner.RemoveRowsAsync(core, [.. rows.Select(row => (table, row))], isHidden: false);
         NeededEntry[] needed = [.. planner.NeededEntries()];
         var (entries, at, unread) = needed.Length == 0
             ? ([], HlcTimestamp.Zero, null)

@@ -16,7 +16,7 @@ internal sealed class ChildActions(ForeignKey key, string caller)
     public bool NeedsWholeRows(LostParent[] parents) => IsUnique && Array.Exists(parents, IsFollowed);
 
     private bool IsUnique => key.Spec.Columns.Any(column => key.Child.IsKey(column)
-        || key.Child.Spec.Indexes.Any(index => index.Unique && index.ColumnNames().Contains(column)));
+        || key.Child.Spec.Indexes.Any(index => index.Unique && index.IsDefinedOn(column)));
 
     /// <summary>Adds the writes of some children. Returns null, or the reason why one is impossible.</summary>
     public ForeignKeyFault? Add(List<FoundChild> children)

@@ -213,6 +213,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
         {
             (Key, _layout) = (key, RowLayout.Of(key.Child));
             var (index, prefix) = _layout.Indexes.Where(one => one.State.Phase == IndexPhase.Ready && !(readAt < one.State.ReadableFrom))
+                .Where(one => one.HasAllRowsWith(key.Columns))
                 .Select(one => (Index: (RowIndex?)one, Prefix: PrefixOf(one.KeyPositions.Take(one.Spec.Columns.Length))))
                 .Prepend((Index: null, Prefix: PrefixOf(_layout.KeyPositions))).MaxBy(static one => one.Prefix.Length);
             if (Array.FindIndex(prefix, column => key.MayBePadded[column]) is >= 0 and var padded)
@@ -233,6 +234,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
             Pattern = new([], null, null, [], false, PageRows, null)
             {
                 Index = index?.Spec.Name,
+                KnowsIndex = true,
                 Columns = needsWholeRows ? [] : key.Spec.Columns,
                 Region = region,
             };
@@ -260,8 +262,9 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
         /// <summary>The rows of all pages so far.</summary>
         public long RowsSeen { get; private set; }
 
-        /// <summary>Whether the span from one prefix to another has the children of all between them.</summary>
-        public bool MayScanTogether => _found is null;
+        /// <summary>Whether the span from one prefix to another has the children of all between them, and of no others.</summary>
+        public bool MayScanTogether =>
+            _found is null && Index?.Orders.Take(Prefixes[0].Length).DistinctBy(static order => order.IsDescending).Count() is not > 1;
 
         /// <summary>Returns the scan for one of the prefixes.</summary>
         public ScanRequest Of(ImmutableArray<Datum> prefix) =>

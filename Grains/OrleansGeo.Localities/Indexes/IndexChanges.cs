@@ -37,6 +37,9 @@ internal sealed class IndexChanges
     /// <summary>The reason to refuse the request whatever is stored; null without one.</summary>
     public RangeOutcome.Refused? Refusal { get; private set; }
 
+    /// <summary>The first write for whose row an expression of an index fails; null without one. The request must be refused.</summary>
+    public (int Position, RowViolation Violation)? Failure { get; private set; }
+
     /// <summary>
     /// True if the new entries alone exceed a log entry. The request must be refused, and the other results are incomplete: indexes that
     /// store large columns would cost the node's thread seconds and gigabytes.
@@ -65,7 +68,7 @@ internal sealed class IndexChanges
     public void Add(int position, (TableInfo Table, ImmutableArray<Datum> Key) row, Key place, byte[]? before, byte[]? after)
     {
         var layout = RowLayout.Of(row.Table);
-        if (layout.Indexes.IsEmpty || IsTooLarge)
+        if (layout.Indexes.IsEmpty || IsTooLarge || Failure is not null)
         {
             return;
         }
@@ -75,8 +78,13 @@ internal sealed class IndexChanges
         var now = after is null ? null : layout.Decode(row.Key.AsSpan(), place, after);
         foreach (var index in layout.Indexes)
         {
-            var oldEntry = old is null ? default(IndexEntry?) : index.EntryOf(old, partition);
-            var newEntry = now is null || index.State.Phase == IndexPhase.Leaving ? default(IndexEntry?) : index.EntryOf(now, partition);
+            var (oldEntry, newEntry) = (old is null ? null : index.EntryOf(old, partition), default(IndexEntry?));
+            if (now is not null && index.State.Phase != IndexPhase.Leaving && index.TryNewEntry(now, partition, out newEntry) is { } failed)
+            {
+                Failure = (position, failed);
+                return;
+            }
+
             var isReady = index.State.Phase == IndexPhase.Ready;
             if (!isReady && index.Spec.Unique)
             {

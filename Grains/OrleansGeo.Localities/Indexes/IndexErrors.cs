@@ -15,6 +15,13 @@ internal static class IndexErrors
                 + string.Join(", ", table.Spec.Indexes.Select(one => one.Name)),
         "index");
 
+    /// <summary>A scan names an index that lacks some rows, or whose values are not those of columns.</summary>
+    public static GeoError OnlyForSql(IndexSpec index) => new(
+        GeoErrorKind.Unprocessable,
+        "index-needs-sql",
+        $"the index {index.Name} {(index.Predicate is null ? "has an expression" : "is partial")}, so only queries of SQL can use it",
+        "index");
+
     /// <summary>Another row has the same values in a unique index.</summary>
     /// <param name="table">The table.</param>
     /// <param name="index">The index's id.</param>
@@ -28,7 +35,7 @@ internal static class IndexErrors
             spec is null
                 ? $"another row of {table.Spec.Name} had the same values in a unique index that has since been dropped"
                 : $"the index {spec.Name} of {table.Spec.Name} is unique, and another row has the same {string.Join(", ", spec.Columns)}",
-            spec is { Columns: [var only] } ? only : null,
+            spec is { Columns: [var only] } && !IndexSpec.IsExpression(only) ? only : null,
             Facts: spec is null ? null : ImmutableSortedDictionary<string, string>.Empty.Add("index", spec.Name))
             .WithState(SqlStates.UniqueViolation, table, constraint: spec?.Name);
     }

@@ -62,7 +62,7 @@ internal sealed class UniqueReads(GatewayServices core)
     }
 
     /// <summary>True if a row that was read for an entry still has that entry.</summary>
-    public static bool HasEntry(RowIndex index, FoundValue row, Key entry) => row.Value is not null && index.EntryOf(row).Key == entry;
+    public static bool HasEntry(RowIndex index, FoundValue row, Key entry) => row.Value is not null && index.EntryOf(row)?.Key == entry;
 
     private Task<CallEnd> GetAsync(RequestState scope, Key key) => core.AskAsync(scope, key, new RangeOperation.Get([key], null));
 }

@@ -32,6 +32,7 @@ internal sealed class ScanPageBuilder
         (_host, _name, Partitions) = (host, name, partitions);
         (_table, _scan, _filter, _layout) = (table, scan, filter, RowLayout.Of(table));
         _index = scan.Index is { } index ? _layout.IndexOf(index) : null;
+        Descending = scan.Descending != (_index is { Orders.IsEmpty: false } && !scan.KnowsIndex && OrderedSpans.Descends(_index, scan));
         _wanted = scan.Columns.IsEmpty ? null
             : [.. table.Spec.Columns.Select((_, position) => scan.Columns.Any(name => _layout.PositionOf(name) == position))];
         if (_index is not null)
@@ -71,7 +72,8 @@ internal sealed class ScanPageBuilder
         "index",
         Facts: ImmutableSortedDictionary<string, string>.Empty.Add("oldest", ReadableFrom.ToString()));
 
-    public bool Descending => _scan.Descending;
+    /// <summary>The keys are read from the greatest to the least.</summary>
+    public bool Descending { get; }
 
     /// <summary>The table.</summary>
     public TableInfo Table => _table;
@@ -373,13 +375,14 @@ internal sealed class ScanPageBuilder
 
         return scan.Index is not { } name ? null
             : RowLayout.Of(table).IndexOf(name) is not { } index ? IndexErrors.NoIndex(table, name)
+            : !scan.KnowsIndex && index.Spec.IsComputed ? IndexErrors.OnlyForSql(index.Spec)
             : index.State.Phase == IndexPhase.Ready ? null
             : new(GeoErrorKind.Unprocessable, "index-not-ready", $"the index {name} is being built or removed and cannot be read", "index");
     }
 
     private static GeoError? TryPrefix(TableInfo table, ScanRequest scan, ImmutableArray<Datum> values, string field, out Key prefix) =>
         scan.Index is { } index
-            ? RowLayout.Of(table).IndexOf(index)!.TryPrefix(values, field, out prefix)
+            ? RowLayout.Of(table).IndexOf(index)!.TryPrefix(values, field, out prefix, scan.KnowsIndex)
             : RowMapper.TryPrefix(table, values, field, out prefix);
 
     /// <summary>Finds the keys of a scan, without a partition. Returns null, or the error in its bounds.</summary>
@@ -414,6 +417,8 @@ internal sealed class ScanPageBuilder
             span = span with { End = end < span.End ? end : span.End };
         }
 
-        return null;
+        return scan.Index is { } name && RowLayout.Of(table).IndexOf(name) is { Orders.IsEmpty: false } ordered
+            ? OrderedSpans.TryFind(ordered, scan, out span)
+            : null;
     }
 }

@@ -1,8 +1,10 @@
 namespace OrleansGeo.Localities;
 
-/// <summary>Keeps the checks of several rows off the node's thread.</summary>
+/// <summary>Keeps the checks and the index expressions of several rows off the node's thread.</summary>
 internal static class CostlyWork
 {
+    private const int CheapRowBytesMax = 4 << 10;
+
     /// <summary>Runs work beside the node's thread if it is costly, else at once. It must use no state that others change.</summary>
     public static async ValueTask<T> RunAsync<T>(this GatewayServices core, bool isCostly, Func<T> work) =>
         isCostly ? await core.Host.RunBesideAsync(work) : work();
@@ -11,8 +13,25 @@ internal static class CostlyWork
     public static ValueTask<T> RunAsync<TState, T>(this GatewayServices core, bool isCostly, TState state, Func<TState, T> work) =>
         isCostly ? new(RunBesideAsync(core, state, work)) : new(work(state));
 
+    /// <summary>Does the same for work without a result.</summary>
+    public static async ValueTask RunAsync(this GatewayServices core, bool isCostly, Action work) => await core.RunAsync(isCostly, () =>
+    {
+        work();
+        return true;
+    });
+
+    /// <summary>Does <see cref="WritePlanner.RemoveRows"/>, beside the node's thread if the entries are costly.</summary>
+    public static ValueTask RemoveRowsAsync(
+        this WritePlanner planner, GatewayServices core, (TableInfo Table, FoundValue Stored)[] rows, bool isHidden) =>
+        core.RunAsync(Array.Exists(rows, static row => RowLayout.Of(row.Table).HasCostlyIndexes), () => planner.RemoveRows(rows, isHidden));
+
     /// <summary>True if the checks of one row of a table can take milliseconds.</summary>
     public static bool HasCostlyChecks(TableInfo table) => RowLayout.Of(table).Constraints.AreCostly;
+
+    /// <summary>True if the index entries of a single write are costly too, because its row is large before or after it.</summary>
+    public static bool HasCostlyEntries(StepWrite[] writes, IReadOnlyDictionary<Key, FoundValue> found) =>
+        writes is [var only] && RowLayout.Of(only.Row.Table).HasCostlyIndexes
+        && only.Write.Value.Length + (only.Row.FoundIn(found)?.Value?.Length ?? 0) > CheapRowBytesMax;
 
     /// <summary>True if a table has earlier versions, and it can take milliseconds to map a row by each.</summary>
     public static bool HasCostlyHistory(TableInfo table) =>

@@ -117,6 +117,9 @@ internal sealed class PlannedRequest
     /// <summary>It has so many rows, or such costly checks, that it is planned beside the node's thread.</summary>
     public bool IsLarge => Rows.Length > 32 || (Rows.Length > 1 && Array.Exists(_writes, static write => write.IsCostly));
 
+    /// <inheritdoc cref="CostlyWork.HasCostlyEntries"/>
+    public bool HasCostlyEntries(IReadOnlyDictionary<Key, FoundValue> found) => CostlyWork.HasCostlyEntries(_writes, found);
+
     /// <summary>It writes nothing.</summary>
     public bool IsRead => _writes.Length == 0;
 

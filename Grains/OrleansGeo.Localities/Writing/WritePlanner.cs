@@ -32,7 +32,12 @@ internal sealed class WritePlanner(OpenTransaction transaction, StepWrite[] writ
     public bool AreEntriesTooLarge => _entries is { IsTooLarge: true };
 
     /// <summary>The fault of an index entry that does not depend on what is stored; null without one.</summary>
-    public WriteFault? EntryFault => _entries?.Refusal is { } refusal ? WriteFault.Of(writes[refusal.Position].Row.Table, refusal) : null;
+    public WriteFault? EntryFault => _entries switch
+    {
+        { Refusal: { } refusal } => WriteFault.Of(writes[refusal.Position].Row.Table, refusal),
+        { Failure: var (position, violation) } => FaultOf(position, violation, HlcTimestamp.Zero),
+        _ => null,
+    };
 
     /// <summary>
     /// The entries that show whether unique values are free. Those that change in a scanned span are needed too, so that the commit checks
@@ -89,7 +94,7 @@ internal sealed class WritePlanner(OpenTransaction transaction, StepWrite[] writ
             FindEntryChanges(before, found);
         }
 
-        return null;
+        return _entries?.Failure is null ? null : EntryFault;
     }
 
     /// <summary>Deletes rows as they were read, in place of <see cref="ApplyRows"/>. No such deletion is refused.</summary>
@@ -185,7 +190,7 @@ internal sealed class WritePlanner(OpenTransaction transaction, StepWrite[] writ
 
         if (RowLayout.Of(row.Table).Constraints.TestResult(row.Key, write, ref after) is { } violation)
         {
-            return new(TransactionRefusals.Write(position, violation.ToError(row.Table)), violation.ToRefusal(position, version));
+            return FaultOf(position, violation, version);
         }
 
         var (all, own) = (transaction.Writes, transaction.Writes.Find(place));
@@ -198,6 +203,9 @@ internal sealed class WritePlanner(OpenTransaction transaction, StepWrite[] writ
         transaction.Writes = target == place || here is null ? all : all.With(place, written with { Value = null, Order = all.NextOrder });
         return null;
     }
+
+    private WriteFault FaultOf(int position, RowViolation violation, HlcTimestamp version) =>
+        new(TransactionRefusals.Write(position, violation.ToError(writes[position].Row.Table)), violation.ToRefusal(position, version));
 
     // A step may write a row more than once, and the last write counts. Of two writes with the same unique value, the later is refused.
     private void FindEntryChanges(WriteBuffer before, IReadOnlyDictionary<Key, FoundValue> found)

@@ -132,7 +132,7 @@ internal sealed class StoredColumns
             KeyEncoding.DecodeUnsigned(ref rest, out _);
             for (var i = 0; i < _keyValues.Length; i++)
             {
-                KeyEncoding.Decode(ref rest, out _keyValues[i]);
+                PartOrder.Decode(ref rest, out _keyValues[i]);
             }
 
             _isKeyDecoded = true;

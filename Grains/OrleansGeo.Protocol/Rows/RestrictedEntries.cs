@@ -25,8 +25,8 @@ internal static class RestrictedEntries
         }
     }
 
-    // A partition that this node does not know yet may be restricted.
-    private static bool IsRestricted(SystemView view, long partition)
+    /// <summary>True if the rows of a partition must stay in some regions. One that this node does not know yet may have such.</summary>
+    public static bool IsRestricted(SystemView view, long partition)
     {
         if (view.TableOf(partition)?.Info is not { } table || view.Databases.GetValueOrDefault(table.Database)?.Spec is not { } database)
         {

@@ -1,4 +1,5 @@
 using OrleansGeo.Expressions;
+using OrleansGeo.Sql.Planning.Optimizing;
 
 namespace OrleansGeo.Protocol;
 
@@ -24,18 +25,24 @@ internal readonly record struct IndexEntry(Key Key, byte[] Value, bool IsSole)
 /// <para>
 /// Entries are stored next to the rows, in the same partition, under the id of the index. The key of an entry has the values of the index's
 /// columns, followed by the rest of the row's key. In a unique index, the rest is in the value instead, unless one of the columns is null.
-/// So equal values have the same entry, and null is equal to nothing. Pure.
+/// So equal values have the same entry, and null is equal to nothing, unless the index says that nulls are not distinct. Pure.
 /// </para>
 /// <para>
 /// For <c>lower(column)</c>, the key has the folded text, for <c>lowercase(column)</c> the text in lower case, and for a collation that is
 /// not deterministic its sort key. The entry then does not contain the column itself, unless that is also in the row's key or is stored.
+/// The same holds for the columns of an expression. A row for which the predicate is not true has no entry. See docs/adr/0071.
 /// </para>
 /// </summary>
 internal sealed class RowIndex
 {
+    /// <summary>Test builds only: a write that changes only columns of a predicate or expression leaves the entry alone.</summary>
+    public const string BugIgnoresInputs = "indexes.ignores-inputs";
+
     private readonly RowLayout _layout;
     private readonly int[] _columns;
-    private readonly bool[] _isFolded;
+    private readonly int[] _inputs;
+    private readonly bool[] _isDerived;
+    private readonly bool _isComputed;
     private readonly int[] _restOfKey;
     private readonly int[] _spelled;
     private readonly int[] _values;
@@ -45,15 +52,18 @@ internal sealed class RowIndex
     internal RowIndex(RowLayout layout, IndexSpec spec, IndexState state)
     {
         (_layout, Spec, State) = (layout, spec, state);
-        _columns = [.. spec.ColumnNames().Select(layout.PositionOf)];
-        _isFolded = [.. spec.Columns.Select((element, i) => IndexSpec.IsLower(element) || KeyCollationAt(i) is not null)];
-        int[] exact = [.. _columns.Where((_, i) => !_isFolded[i])];
+        _columns = [.. spec.Columns.Select(one => IndexSpec.IsExpression(one) ? -1 : layout.PositionOf(IndexSpec.ColumnOf(one)))];
+        _inputs = [.. _columns.Where(static position => position >= 0).Union(spec.Inputs.Select(layout.PositionOf))];
+        _isDerived = [.. spec.Columns.Select((one, i) => _columns[i] < 0 || IndexSpec.IsLower(one) || KeyCollationAt(i) is not null)];
+        _isComputed = spec.IsComputed;
+        Orders = [.. spec.Orders.Select(static order => new PartOrder(order.IsDescending, HasNullsLast: !order.HasNullsFirst))];
+        int[] exact = [.. _columns.Where((_, i) => !_isDerived[i])];
         _restOfKey = [.. layout.KeyPositions.Except(exact)];
         var storing = spec.Storing.Select(layout.PositionOf);
 
         // Keys drop the spelling of values, such as trailing zeros. So the value of the entry contains those that its key changes.
         var spelledKey = layout.SpelledKeyPositions.Where(position => !spec.Unique || exact.Contains(position));
-        _spelled = [.. _columns.Except(layout.KeyPositions).Where(position => KeepsSpelling(layout.Types[position])), .. spelledKey];
+        _spelled = [.. _columns.Except(layout.KeyPositions).Where(at => at >= 0 && KeepsSpelling(layout.Types[at])), .. spelledKey];
 
         // Ids ascend with positions, as the row codec requires.
         _values = [.. (spec.Unique ? _restOfKey.Concat(storing) : storing).Union(_spelled).Order()];
@@ -75,11 +85,23 @@ internal sealed class RowIndex
     /// <summary>The state of the index.</summary>
     public IndexState State { get; }
 
+    /// <summary>The order of each part in the keys; empty if all have the default.</summary>
+    public ImmutableArray<PartOrder> Orders { get; }
+
+    /// <summary>Its predicate and expressions. They are bound at the first use.</summary>
+    public IndexExpressions Expressions => field ??= new(Spec, _layout.Table.Spec);
+
+    /// <summary>True if the entry of one row can take milliseconds. Several rows must then be indexed beside the node's thread.</summary>
+    public bool IsCostly => _isComputed && Expressions.AreCostly;
+
+    /// <summary>True if it is unique in all rows and has no expression, so that a foreign key could refer to it.</summary>
+    public bool IsKey => Spec.Unique && !_isComputed;
+
     /// <summary>True when values that are unique in each partition are unique in the whole table.</summary>
     public bool IsUniqueInPartition { get; }
 
-    /// <summary>The position of the column of each value that the key of every entry has; -1 for a folded text.</summary>
-    public int[] KeyPositions => [.. _columns.Select((position, i) => _isFolded[i] ? -1 : position), .. Spec.Unique ? [] : _restOfKey];
+    /// <summary>The position of the column of each value that the key of every entry has; -1 for a derived value.</summary>
+    public int[] KeyPositions => [.. _columns.Select((position, i) => _isDerived[i] ? -1 : position), .. Spec.Unique ? [] : _restOfKey];
 
     /// <summary>The error for all uses of the index if this node would compute other keys than it has; otherwise null.</summary>
     public GeoError? Refusal => _columns.Select((_, i) => KeyCollationAt(i)?.KeyRefusal).FirstOrDefault(static why => why is not null)
@@ -88,43 +110,46 @@ internal sealed class RowIndex
                 .WithState(SqlStates.WrongObjectState)
             : null;
 
-    /// <summary>True when the index is defined on the column at a position.</summary>
-    public bool HasColumn(int position) => Array.IndexOf(_columns, position) >= 0;
+    /// <summary>True when the column at a position decides the key of an entry, or whether there is one.</summary>
+    public bool HasColumn(int position) =>
+        Array.IndexOf(_isComputed && PlantedBug.Is(BugIgnoresInputs) ? _columns : _inputs, position) >= 0;
+
+    /// <summary>True if each row has an entry in which the columns at some positions are not null.</summary>
+    public bool HasAllRowsWith(int[] positions) => Spec.Predicate is null
+        || new Implication(positions.Select(at => new Not(new IsNull(new ColumnRef(at, _layout.Types[at].Sql)))))
+            .Proves(Expressions.Predicate!.Bound);
+
+    public PartOrder OrderAt(int part) => part < Orders.Length ? Orders[part] : default;
+
+    /// <summary>Returns the type in which a part is stored, or sought if it is a folded text.</summary>
+    public StoredType TypeAt(int part) => _columns[part] < 0 ? Expressions.Types[part]! : _layout.Types[_columns[part]];
+
+    /// <summary>Returns the bytes that all entries with these first values share. Each must have its form in a key.</summary>
+    public Key KeyWith(long partition, ReadOnlySpan<Datum> values) => TableKeys.Entry(partition, State.Id, values, Orders.AsSpan());
 
     /// <summary>True when an entry contains the column at a position.</summary>
     public bool Holds(int position) => _contains[position] || position == _layout.Regions?.Position;
 
-    /// <summary>Returns the entry of a row, given by position, in a partition.</summary>
-    public IndexEntry EntryOf(ReadOnlySpan<Datum> row, long partition)
-    {
-        var isSole = Spec.Unique;
-        var key = new Datum[_columns.Length + _restOfKey.Length];
-        for (var i = 0; i < _columns.Length; i++)
-        {
-            key[i] = InKey(row[_columns[i]], i);
-            isSole &= !key[i].IsNull;
-        }
+    /// <summary>Computes the entry that a write or a build gives to a row. Returns null, or the reason why the row is refused.</summary>
+    /// <param name="row">The row, by position.</param>
+    /// <param name="partition">Its partition.</param>
+    /// <param name="entry">The entry; null if the row has none.</param>
+    public RowViolation? TryNewEntry(ReadOnlySpan<Datum> row, long partition, out IndexEntry? entry) =>
+        TryEntry(row, partition, CompiledCheck.WorkBytesMax, out entry);
 
-        for (var i = 0; i < _restOfKey.Length; i++)
-        {
-            key[_columns.Length + i] = row[_restOfKey[i]];
-        }
+    /// <summary>Does the same for a stored row.</summary>
+    public RowViolation? TryNewEntry(FoundValue row, out IndexEntry? entry) =>
+        TryNewEntry(DecodeRow(row), TableKeys.TableOf(row.Key.Span), out entry);
 
-        var values = new ColumnValue[_values.Length];
-        for (var i = 0; i < values.Length; i++)
-        {
-            var value = row[_values[i]];
-            var isInKey = Array.IndexOf(_spelled, _values[i]) >= 0 && !value.IsChangedByKey;
-            values[i] = new(_valueIds[i], isInKey ? Datum.Null : value);
-        }
+    /// <summary>
+    /// Returns the entry of an existing row, given by position, in a partition; null if it has none. An expression can fail only for a row
+    /// that is older than an incomplete index, and that row has no entry.
+    /// </summary>
+    public IndexEntry? EntryOf(ReadOnlySpan<Datum> row, long partition) =>
+        TryEntry(row, partition, IndexExpressions.StoredWorkBytesMax, out var entry) is null ? entry : null;
 
-        var columns = isSole ? key.AsSpan(0, _columns.Length) : key;
-        return new(TableKeys.Row(partition, State.Id, columns), RowCodec.Encode(values), isSole);
-    }
-
-    /// <summary>Returns the entry of a stored row.</summary>
-    public IndexEntry EntryOf(FoundValue row) => EntryOf(
-        _layout.Decode(RowMapper.KeyOf(row.Key).AsSpan(), row.Key, row.Value), TableKeys.TableOf(row.Key.Span));
+    /// <summary>Does the same for a stored row.</summary>
+    public IndexEntry? EntryOf(FoundValue row) => EntryOf(DecodeRow(row), TableKeys.TableOf(row.Key.Span));
 
     /// <summary>Returns all places where a row with the same values may have its entry, including the place of this entry.</summary>
     public ImmutableArray<Key> PlacesOf(IndexEntry entry) => entry.IsSole && !IsUniqueInPartition && _layout.Regions is { } regions
@@ -138,7 +163,7 @@ internal sealed class RowIndex
         var row = new Datum[_contains.Length];
         for (var i = 0; i < key.Length; i++)
         {
-            if (i >= _columns.Length || !_isFolded[i])
+            if (i >= _columns.Length || !_isDerived[i])
             {
                 row[i < _columns.Length ? _columns[i] : _restOfKey[i - _columns.Length]] = key[i];
             }
@@ -178,7 +203,7 @@ internal sealed class RowIndex
 
         foreach (var (name, _) in write.Values)
         {
-            if (_layout.PositionOf(name) is >= 0 and var position && (_contains[position] || _columns.AsSpan().Contains(position)))
+            if (_layout.PositionOf(name) is >= 0 and var position && (_contains[position] || HasColumn(position)))
             {
                 return true;
             }
@@ -191,7 +216,11 @@ internal sealed class RowIndex
     /// Returns the bytes that all entries with these first values share, in the partition whose keys identify rows. The error is null when
     /// the values are valid.
     /// </summary>
-    public GeoError? TryPrefix(ImmutableArray<Datum> values, string field, out Key prefix)
+    /// <param name="values">The values.</param>
+    /// <param name="field">The field of the request that has them.</param>
+    /// <param name="prefix">The bytes.</param>
+    /// <param name="knowsIndex">See <see cref="ScanRequest.KnowsIndex"/>.</param>
+    public GeoError? TryPrefix(ImmutableArray<Datum> values, string field, out Key prefix, bool knowsIndex = false)
     {
         prefix = default;
         if (_layout.IndexRefusal is not null && Refusal is { } refused)
@@ -208,8 +237,15 @@ internal sealed class RowIndex
                 field);
         }
 
+        var key = new Datum[values.Length];
         for (var i = 0; i < values.Length; i++)
         {
+            if (_columns[i] < 0 || (knowsIndex && IndexSpec.IsLowerCase(Spec.Columns[i])))
+            {
+                key[i] = values[i];
+                continue;
+            }
+
             var column = _layout.Column(_columns[i]);
             if (!values[i].IsNull && !_layout.Accepts(_columns[i], values[i].Type))
             {
@@ -221,21 +257,68 @@ internal sealed class RowIndex
             {
                 return invalid;
             }
+
+            key[i] = InKey(_layout.Types[_columns[i]].AsLiteral(DatumWidening.To(column.Type, values[i])), i);
         }
 
-        var widened = values.Select((value, i) =>
-            _layout.Types[_columns[i]].AsLiteral(DatumWidening.To(_layout.Column(_columns[i]).Type, value)));
-        prefix = TableKeys.Row(_layout.Table.Id, State.Id, [.. widened.Select(InKey)]);
+        prefix = KeyWith(_layout.Table.Id, key);
         return RowMapper.CheckSize(prefix, field);
     }
 
     private static bool KeepsSpelling(StoredType type) =>
         type is { Storage: DatumType.Decimal } or { IsDeclared: true, HasSpellings: true };
 
-    private Collation? KeyCollationAt(int column) =>
-        _layout.Types[_columns[column]].Sql.Collation is { IsDeterministic: false } collation ? collation : null;
+    private Datum[] DecodeRow(FoundValue row) => _layout.Decode(RowMapper.KeyOf(row.Key).AsSpan(), row.Key, row.Value);
 
-    private Datum InKey(Datum value, int column) => _isFolded[column] && !value.IsNull ? Folded(value.AsString(), column) : value;
+    private RowViolation? TryEntry(ReadOnlySpan<Datum> row, long partition, long workBytesMax, out IndexEntry? entry)
+    {
+        entry = null;
+        try
+        {
+            var inputs = _isComputed ? new CheckInputs(row.Length, workBytesMax) : null;
+            if (inputs is null || Expressions.Predicate?.Evaluate(row, inputs) is null or { IsNull: false, IsTrue: true })
+            {
+                entry = CreateEntry(row, partition, inputs);
+            }
+
+            return null;
+        }
+        catch (SqlException error) when (_isComputed)
+        {
+            return RowViolation.OfIndex(Spec.Name, error);
+        }
+    }
+
+    private IndexEntry CreateEntry(ReadOnlySpan<Datum> row, long partition, CheckInputs? inputs)
+    {
+        var isSole = Spec.Unique;
+        var key = new Datum[_columns.Length + _restOfKey.Length];
+        for (var i = 0; i < _columns.Length; i++)
+        {
+            key[i] = _columns[i] < 0 ? TypeAt(i).Store(Expressions.Parts[i]!.Evaluate(row, inputs!)) : InKey(row[_columns[i]], i);
+            isSole &= !key[i].IsNull || Spec.NullsNotDistinct;
+        }
+
+        for (var i = 0; i < _restOfKey.Length; i++)
+        {
+            key[_columns.Length + i] = row[_restOfKey[i]];
+        }
+
+        var values = new ColumnValue[_values.Length];
+        for (var i = 0; i < values.Length; i++)
+        {
+            var value = row[_values[i]];
+            var isInKey = Array.IndexOf(_spelled, _values[i]) >= 0 && !value.IsChangedByKey;
+            values[i] = new(_valueIds[i], isInKey ? Datum.Null : value);
+        }
+
+        return new(KeyWith(partition, isSole ? key.AsSpan(0, _columns.Length) : key), RowCodec.Encode(values), isSole);
+    }
+
+    private Collation? KeyCollationAt(int column) =>
+        _columns[column] >= 0 && _layout.Types[_columns[column]].Sql.Collation is { IsDeterministic: false } collation ? collation : null;
+
+    private Datum InKey(Datum value, int column) => _isDerived[column] && !value.IsNull ? Folded(value.AsString(), column) : value;
 
     private Datum Folded(string text, int column) => KeyCollationAt(column) is { } collation ? Datum.FromBytes(collation.KeyOf(text))
         : Datum.FromString(IndexSpec.IsLowerCase(Spec.Columns[column]) ? LowerCase.Of(text) : CaseFolding.Fold(text));

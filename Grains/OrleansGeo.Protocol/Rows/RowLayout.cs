@@ -89,6 +89,9 @@ internal sealed class RowLayout
     /// <summary>The first <see cref="RowIndex.Refusal"/>. No row can be written while there is one.</summary>
     public GeoError? IndexRefusal => _hasSortKeys ? (_indexRefusal ??= new(FindIndexRefusal())).Value : null;
 
+    /// <summary>True if one of the indexes <see cref="RowIndex.IsCostly"/>.</summary>
+    public bool HasCostlyIndexes => Indexes.Any(static index => index.IsCostly);
+
     /// <summary>The least key of the first partition.</summary>
     public Key FirstKey { get; }
 

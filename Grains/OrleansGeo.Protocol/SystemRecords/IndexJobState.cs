@@ -1,3 +1,5 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Protocol;
 
 /// <summary>
@@ -29,6 +31,13 @@ internal sealed record IndexJobState(IndexWork Work, long IndexId, bool IsWanted
 
     /// <summary>Some of these faults.</summary>
     public ImmutableArray<IndexFinding> Findings { get; init; } = [];
+
+    /// <summary>The SQLSTATE of the failure if an expression of the index has failed for a row; otherwise null.</summary>
+    [Since(3)]
+    public string? ExpressionState { get; init; }
+
+    /// <summary>The SQLSTATE of the failure of a build.</summary>
+    public string FailureState() => ExpressionState ?? (Faults > 0 ? SqlStates.UniqueViolation : SqlStates.LimitExceeded);
 
     /// <summary>Adds a fault.</summary>
     public IndexJobState With(IndexFinding finding) => this with

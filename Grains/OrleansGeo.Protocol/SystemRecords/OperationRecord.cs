@@ -1,4 +1,3 @@
-using OrleansGeo.Expressions;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Protocol;
@@ -48,7 +47,7 @@ internal sealed record OperationRecord(
 
     /// <summary>The SQLSTATE of the failure if rows violate a new constraint or index; otherwise null.</summary>
     public string? FailureSqlState =>
-        Index is { Failure: not null, Work: IndexWork.Add } ? Index.Faults > 0 ? SqlStates.UniqueViolation : SqlStates.LimitExceeded
+        Index is { Failure: not null, Work: IndexWork.Add } ? Index.FailureState()
         : Job is { Failure: not null } && ValidationKinds.Contains(Job) ? ValidationState.Decode(Job.Data).SqlState
         : null;
 
@@ -71,10 +70,10 @@ internal sealed record OperationRecord(
     public byte[] Encode()
     {
         var writer = new CodecWriter();
-        if ((Obstacle is not null && !HasEnded) || Job?.AsOf is not null)
+        if ((Obstacle is not null && !HasEnded) || Job?.AsOf is not null || Index?.ExpressionState is not null)
         {
             writer.WriteByte(WithNewerFields);
-            writer.WriteFieldVersion((byte)ClusterVersion.TaggedFields);
+            writer.WriteFieldVersion((byte)(Index?.ExpressionState is null ? ClusterVersion.TaggedFields : ClusterVersion.Third));
             writer.WriteOptional(HasEnded ? null : Obstacle);
         }
 

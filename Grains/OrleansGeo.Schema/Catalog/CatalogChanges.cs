@@ -303,7 +303,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
 
     private static string Describe(IndexSpec index) =>
         $" {index.Name} {index.Unique}({string.Join(';', index.Columns)})({string.Join(';', index.Storing)})"
-        + IndexRules.DescribeRole(index);
+        + IndexRules.DescribeProperties(index);
 
     private static string Describe(TableLocality locality) => RequestIds.Hex(locality, StoreCodec.Write);
 

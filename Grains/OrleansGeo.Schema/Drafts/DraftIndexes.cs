@@ -44,7 +44,8 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
     private bool CanBuildOnline(TableInfo table, IndexSpec index) =>
         draft.HoldOf(table.Id) is { Before: { } before } && core.View.TableOf(table.Id)?.Info is { Hold.IsClosed: false }
         && !draft.HasWritten(table)
-        && index.ColumnNames().Concat(index.Storing).All(name => before.IndexOf(name) is >= 0 and var then
+        && table.Spec.Columns.Select(static column => column.Name).Where(index.Uses)
+            .All(name => before.IndexOf(name) is >= 0 and var then
             && before.ColumnIds[then] == table.ColumnIds[table.IndexOf(name)]
             && before.Spec.Columns[then] is var earlier && table.Spec.Columns[table.IndexOf(name)] is var now
             && (earlier.Name, earlier.Type, earlier.SqlType) == (now.Name, now.Type, now.SqlType));
@@ -92,8 +93,7 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
                 if (isAtEnd || job.Failure is not null)
                 {
                     draft.SettledAt = HlcTimestamp.Later(draft.SettledAt, HlcTimestamp.Later(job.At, core.Host.Clock));
-                    return job.Failure is null ? null
-                        : DraftServices.Violation(job.Faults > 0 ? SqlStates.UniqueViolation : SqlStates.LimitExceeded, job.Failure);
+                    return job.Failure is null ? null : DraftServices.Violation(job.FailureState(), job.Failure);
                 }
             }
             else if (part.LastError is { Kind: GeoErrorKind.StorageFull }

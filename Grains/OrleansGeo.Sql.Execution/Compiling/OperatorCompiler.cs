@@ -97,7 +97,8 @@ internal sealed class OperatorCompiler
     private ScanOperator CompileScan(ScanNode scan, ImmutableArray<int> outer)
     {
         var access = scan.Access;
-        var movedNulls = access.MovesNulls ? scan.Positions.IndexOf(scan.Table.KeyOf(access.Index)[access.Prefix.Length].Column) : -1;
+        var moved = access.MovesNulls ? scan.Table.KeyOf(access.Index)[access.Prefix.Length].ValueIn(scan.Table) : null;
+        var movedNulls = moved is null ? null : Calculate([new IsNull(scan.WithOwnColumns(moved))], scan.Output, outer);
         var work = Pushed?.GetValueOrDefault(scan);
         var fragment = work is null ? null : new FragmentBuilder(scan, work, values => Calculate(values, [], outer));
         return new(CompileReads(scan, [], outer), movedNulls, fragment);
@@ -108,7 +109,7 @@ internal sealed class OperatorCompiler
         return new(scan, CompileAll(scan.Access.Prefix), CompileAll(scan.Access.Bounds), CompileAll(scan.Access.Hints));
 
         KeyValues[] CompileAll(ImmutableArray<KeyCondition> conditions) => [.. conditions.Select(key =>
-            _run.Track(new KeyValues(key, scan.Table.Columns[key.Column.Column].Type, Calculate(key.Values, row, outer))))];
+            _run.Track(new KeyValues(key, key.Column.TypeIn(scan.Table), Calculate(key.Values, row, outer))))];
     }
 
     private FlatOperator CompileFlat(PlanNode top, ScanNode scan, ImmutableArray<int> outer)

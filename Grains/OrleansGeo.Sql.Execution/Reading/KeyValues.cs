@@ -26,10 +26,10 @@ internal sealed class KeyValues : IRunState
         column = column.Collation is { IsDeterministic: true } ? column.WithCollation(null) : column;
         (_condition, _values, _order) = (condition, values, new([new(0, column.Behavior, Descending: false, NullsFirst: true)]));
         _isConstant = !condition.Values.Any(value => value.Contains(node => node is ColumnRef or Subquery));
-        _isDate = column.Kind == TypeKind.Date;
+        (_isDate, Behavior) = (column.Kind == TypeKind.Date, column.WithCollation(null).Behavior);
         _valueType = condition.Form switch
         {
-            KeyForm.Values => condition.Values[0].Type.WithoutModifiers,
+            KeyForm.Values or KeyForm.ValueOrNull => condition.Values[0].Type.WithoutModifiers,
             KeyForm.Array => condition.Values[0].Type.Element!.WithoutModifiers,
             _ => column,
         };
@@ -39,6 +39,9 @@ internal sealed class KeyValues : IRunState
             _fromColumn = Conversions.Create(column.WithoutModifiers, _valueType, truncates: false);
         }
     }
+
+    /// <summary>The order of the values in their index.</summary>
+    public TypeBehavior Behavior { get; }
 
     public void Reset() => _constant = null;
 
@@ -54,7 +57,8 @@ internal sealed class KeyValues : IRunState
             return _condition switch
             {
                 { Form: KeyForm.Null } => [Create(KeyComparison.Equal, default)],
-                { Form: KeyForm.Values, Comparison: KeyComparison.Equal } when values is [var only] =>
+                { Form: KeyForm.ValueOrNull } when values[0].IsNull => [Create(KeyComparison.Equal, default)],
+                { Form: KeyForm.Values or KeyForm.ValueOrNull, Comparison: KeyComparison.Equal } when values is [var only] =>
                     ConvertExactly(only, frame.Run.Context) is { IsNull: false } value ? [Create(KeyComparison.Equal, value)] : null,
                 { Form: KeyForm.Values, Comparison: KeyComparison.Equal } => await ListAsync(values, frame.Run),
                 _ when values[0].IsNull => null,

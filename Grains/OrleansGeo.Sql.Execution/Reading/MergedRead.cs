@@ -21,9 +21,9 @@ internal sealed class MergedRead : IAsyncDisposable
         var reads = requests.OfType<TableRead>().ToList();
         var (first, length) = (reads[0], reads.Min(read => read.Spans[0].Prefix.Length));
         var columns = first.Table.KeyOf(first.Index);
-        var types = columns.Select(column => first.Table.Columns[column.Column].Type).ToList();
+        var types = columns.Select(column => column.TypeIn(first.Table)).ToList();
         (_frame, _key, _spansOfRequests) = (frame, new SqlValue[length], new List<SharedSpan>?[requests.Count]);
-        _keyParts = [.. columns.Take(length).Select(column => CompileKeyPart(first, column, frame.Run.Context))];
+        _keyParts = [.. columns.Take(length).Select(column => CompileKeyPart(first, column))];
         _byPrefix = new(new KeyComparer(types.Take(length)));
         for (var request = 0; request < requests.Count; request++)
         {
@@ -85,11 +85,8 @@ internal sealed class MergedRead : IAsyncDisposable
     private static bool AreEqual(ColumnCondition x, ColumnCondition y) =>
         x.Column == y.Column && x.Comparison == y.Comparison && (x.Values == y.Values || x.Values.SequenceEqual(y.Values));
 
-    private static Evaluator CompileKeyPart(TableRead read, SqlIndexColumn column, EvaluationContext context)
-    {
-        Expression value = new ColumnRef(read.Columns.IndexOf(column.Column), read.Table.Columns[column.Column].Type);
-        return ExpressionCompiler.Compile(column.KeyOf(value, new(context)), slot => slot);
-    }
+    private static Evaluator CompileKeyPart(TableRead read, SqlIndexColumn column) =>
+        ExpressionCompiler.Compile(column.KeyOf(column.ValueIn(read.Table)), position => read.Columns.IndexOf(position));
 
     private static SpanBound? Widen(SpanBound? x, SpanBound? y, SqlType? type, int direction) =>
         x is not { } a || y is not { } b ? null

@@ -86,7 +86,7 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
     /// <summary>Gives the tightest bounds to all spans. Returns null if no value lies between them.</summary>
     private IndexSpan[]? Narrow(IndexSpan[] spans, ColumnCondition[] limits)
     {
-        var behavior = scan.Table.Columns[limits[0].Column].Type.WithCollation(null).Behavior;
+        var behavior = bounds[0].Behavior;
         SpanBound? lower = null, upper = null;
         foreach (var limit in limits)
         {

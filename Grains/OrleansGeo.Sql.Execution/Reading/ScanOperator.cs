@@ -3,9 +3,9 @@ using OrleansGeo.Sql.Planning.Plans;
 namespace OrleansGeo.Sql.Execution;
 
 /// <summary>Reads the spans of a table.</summary>
-/// <param name="movedNulls">The slot of the column whose nulls must come at the other end than in the index, or -1.</param>
+/// <param name="movedNulls">Finds the rows whose nulls must come at the other end than in the index; null if none must.</param>
 /// <param name="fragment">Builds the work that the source may do first, or null.</param>
-internal sealed class ScanOperator(ReadBuilder reads, int movedNulls, FragmentBuilder? fragment) : Operator
+internal sealed class ScanOperator(ReadBuilder reads, Calculation? movedNulls, FragmentBuilder? fragment) : Operator
 {
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
@@ -29,7 +29,8 @@ internal sealed class ScanOperator(ReadBuilder reads, int movedNulls, FragmentBu
                 }
 
                 await frame.Run.SpendAsync((rows.Count + 1L) * StatementRun.RowWorkBytes);
-                foreach (var batch in Split([.. wantsNulls is null ? rows : rows.Where(row => row[movedNulls].IsNull == wantsNulls)]))
+                var wanted = wantsNulls is null ? rows : rows.Where(row => movedNulls!.Test(frame, row) == wantsNulls);
+                foreach (var batch in Split([.. wanted]))
                 {
                     yield return batch;
                 }
@@ -39,12 +40,13 @@ internal sealed class ScanOperator(ReadBuilder reads, int movedNulls, FragmentBu
 
     private (TableRead Read, bool? WantsNulls)[] Divide(TableRead read)
     {
-        if (movedNulls < 0 || read.Spans is not [var span] || span.Prefix.Length < reads.PrefixLength)
+        if (movedNulls is null || read.Spans is not [var span] || span.Prefix.Length < reads.PrefixLength)
         {
             return [(read, null)];
         }
 
         var nulls = read with { Spans = [new([.. span.Prefix, SqlValue.Null])] };
-        return read.Order == ReadOrder.Forward ? [(read, false), (nulls, true)] : [(nulls, true), (read, false)];
+        var readsNullsFirst = (read.Index?.OrderAt(span.Prefix.Length).HasNullsLast ?? false) == (read.Order == ReadOrder.Backward);
+        return readsNullsFirst ? [(read, false), (nulls, true)] : [(nulls, true), (read, false)];
     }
 }

@@ -72,18 +72,18 @@ internal sealed class InsertOperator(Operator input, InsertNode node, Func<IEnum
         private readonly MemoryBudget.Reservation _memory;
         private readonly IReadOnlyList<SqlValue[]> _rows;
         private readonly Evaluator[] _parts;
+        private readonly Evaluator _isIndexed;
+        private readonly bool _nullsConflict;
         private readonly HashSet<SqlValue[]> _keys;
         private int _added;
 
         public WrittenKeys(StatementRun run, SqlTable table, SqlIndex key)
         {
-            var parts = key.Columns.Select(PartOf).ToList();
+            var parts = key.Columns.Select(part => part.KeyOf(part.ValueIn(table))).ToList();
             (_run, _memory, _rows) = (run, run.Memory.Reserve(), run.Changes.NewRowsOf(table));
             _parts = [.. parts.Select(part => ExpressionCompiler.Compile(part, position => position))];
-            _keys = new(new KeyComparer(parts.Select(part => part.Type)));
-
-            Expression PartOf(SqlIndexColumn part) =>
-                part.KeyOf(new ColumnRef(part.Column, table.Columns[part.Column].Type), new(run.Context));
+            _isIndexed = ExpressionCompiler.Compile(key.Predicate ?? Constant.True, position => position);
+            (_keys, _nullsConflict) = (new(new KeyComparer(parts.Select(part => part.Type))), key.NullsNotDistinct);
         }
 
         /// <summary>Returns false if it has the keys of all written rows.</summary>
@@ -112,11 +112,21 @@ internal sealed class InsertOperator(Operator input, InsertNode node, Func<IEnum
             return KeyOf(row) is { } key && _keys.Contains(key);
         }
 
-        // A key with a null conflicts with nothing.
+        // Null if the row conflicts with nothing.
         private SqlValue[]? KeyOf(SqlValue[] row)
         {
+            if (_run.Context.EvaluateBounded(_isIndexed, row) is not { IsNull: false, IsTrue: true })
+            {
+                return null;
+            }
+
             var key = new SqlValue[_parts.Length];
-            return Call.EvaluateAll(_parts, key, row, _run.Context) ? null : key;
+            for (var i = 0; i < key.Length; i++)
+            {
+                key[i] = _run.Context.EvaluateBounded(_parts[i], row);
+            }
+
+            return _nullsConflict || Array.TrueForAll(key, static value => !value.IsNull) ? key : null;
         }
     }
 }

@@ -8,6 +8,7 @@ namespace OrleansGeo.Sql.Planning.Binding;
 internal static class SchemaExpressions
 {
     private static readonly Clause s_check = new("check constraints");
+    private static readonly Clause s_predicate = new("index predicates");
     private static readonly Clause s_default = new("DEFAULT expressions");
     private static readonly Clause s_conversion = new("transform expressions");
 
@@ -36,6 +37,17 @@ internal static class SchemaExpressions
     /// <summary>Does the same in a context, which then has the names of the columns that the condition uses.</summary>
     public static Expression BindCheck(ExpressionSyntax check, string table, IReadOnlyList<SqlColumn> columns, BindingContext statement) =>
         ExpressionBinder.BindCondition(check, ScopeOfRow(table, columns, statement) with { Clause = s_check }, "CHECK");
+
+    /// <summary>Binds an expression or the predicate of an index. The id of each column is its position.</summary>
+    /// <exception cref="SqlException">It is wrong, or no index can have it.</exception>
+    public static Expression BindIndexed(
+        ExpressionSyntax value, bool isPredicate, string table, IReadOnlyList<SqlColumn> columns, BindingContext statement)
+    {
+        var scope = ScopeOfRow(table, columns, statement) with { Clause = isPredicate ? s_predicate : Clause.IndexExpression };
+        var bound = isPredicate ? ExpressionBinder.BindCondition(value, scope, "WHERE") : ExpressionBinder.Bind(value, scope);
+        IndexExpressionRules.Check(bound, isPredicate, value.Offset);
+        return bound;
+    }
 
     /// <summary>Binds the USING of a new type, with the cast to that type. The id of each column is its position.</summary>
     /// <exception cref="SqlException">The expression is wrong.</exception>

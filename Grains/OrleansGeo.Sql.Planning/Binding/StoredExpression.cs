@@ -5,7 +5,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
 
-/// <summary>A check or default that the catalog keeps as text. Every node binds it again, and must get the same meaning.</summary>
+/// <summary>An expression that the catalog keeps as text. Every node binds it again, and must get the same meaning.</summary>
 internal sealed class StoredExpression
 {
     // Text that reads as the current time, such as 'now', gives other constants at these two moments.
@@ -21,6 +21,9 @@ internal sealed class StoredExpression
 
     public Expression Bound { get; }
 
+    /// <summary>For a part of an index, the name of its column in that index.</summary>
+    public string? Name { get; private init; }
+
     /// <summary>The names of the columns that it uses, each once.</summary>
     public IEnumerable<string> Columns => _columnsByOffset.OrderBy(one => one.Key).Select(one => one.Value).Distinct();
 
@@ -35,6 +38,19 @@ internal sealed class StoredExpression
         return bound.Contains(node => node.OwnVolatility != Volatility.Immutable)
             ? throw SqlException.Unsupported("a check constraint whose result can change for the same row, as with now() or random(),")
             : new(text, bound, statement.ResolvedNames);
+    }
+
+    /// <summary>Binds an expression or the predicate of an index. The id of each column is its position.</summary>
+    /// <exception cref="SqlException">The text is wrong, or may give another result for the same row later.</exception>
+    public static StoredExpression OfIndex(string text, bool isPredicate, string table, IReadOnlyList<SqlColumn> columns)
+    {
+        var statement = new BindingContext(catalog: null, [], new());
+        var syntax = Parse(text, isPredicate ? "index predicate" : "index expression");
+        var bound = SchemaExpressions.BindIndexed(syntax, isPredicate, table, columns, statement);
+        RefuseRelativeTimes(
+            text, bound, context => SchemaExpressions.BindIndexed(syntax, isPredicate, table, columns, new(catalog: null, [], context)));
+        var name = ResultNames.Of(syntax, statement);
+        return new(text, bound, statement.ResolvedNames) { Name = name == ResultNames.Unnamed ? "expr" : name };
     }
 
     /// <summary>Binds a default, with the cast to the type of its column.</summary>
@@ -74,14 +90,20 @@ internal sealed class StoredExpression
         replaced.Kind == TokenKind.Word && Keywords.IsName(replaced with { Text = name }) && char.IsAsciiLetterLower(name[0])
         && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_') ? name : QuotedNames.Quote(name);
 
-    private static ExpressionSyntax Parse(string text, string place)
+    /// <summary>Refuses a text with a subquery, which no stored expression can have.</summary>
+    /// <exception cref="SqlException">It has one.</exception>
+    public static void RefuseSubqueries(string text, string place, int? offset = null)
     {
         for (var tokens = new TokenCursor(text); tokens.Current.Kind != TokenKind.End; tokens.Take())
         {
             if (tokens.AtQueryInParentheses)
-                throw new SqlException(SqlStates.FeatureNotSupported, $"cannot use subquery in {place}", tokens.Offset);
+                throw new SqlException(SqlStates.FeatureNotSupported, $"cannot use subquery in {place}", offset ?? tokens.Offset);
         }
+    }
 
+    private static ExpressionSyntax Parse(string text, string place)
+    {
+        RefuseSubqueries(text, place);
         return SchemaExpressions.Parse(text);
     }
 

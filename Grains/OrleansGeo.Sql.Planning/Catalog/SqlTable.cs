@@ -70,13 +70,6 @@ internal abstract record ColumnDefault
     public sealed record Computed(string Text) : ColumnDefault;
 }
 
-/// <summary>A primary key or a secondary index. Its entries ascend, with nulls first.</summary>
-internal sealed record SqlIndex(string Name, ImmutableArray<SqlIndexColumn> Columns, bool IsUnique)
-{
-    /// <summary>The row source's own description of the index.</summary>
-    public object? Tag { get; init; }
-}
-
 /// <summary>A table as the binder and the optimiser see it.</summary>
 /// <param name="Name">The stored name, which no table of another schema has.</param>
 /// <param name="PrimaryKey">The positions of the columns of the primary key. It is empty if the table has none.</param>

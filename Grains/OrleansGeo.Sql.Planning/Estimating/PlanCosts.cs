@@ -98,7 +98,7 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
     private Cost OfTable(ScanNode scan, List<Expression> conjuncts, double rows, double share)
     {
         var (table, path, looksUp) = (estimates.Of(scan.Table), scan.Access, facts.LooksUpRows(scan));
-        var spans = path.SpanConditions();
+        var spans = path.SpanConditions(scan);
         var inSpans = Math.Max(rows, table.RowsWhere(scan, spans));
         var passed = share < 1 && path.FirstSortKey(scan.Table) is { } order ? table.RowsBeforeFirst(scan, spans, conjuncts, order) : 0;
         var read = Math.Min(inSpans, (share * inSpans) + passed);

@@ -43,7 +43,7 @@ internal sealed class TableEstimates(SqlTable table, TableStatistics? statistics
             return 1;
         }
 
-        var keys = table.Indexes.Where(static index => index.IsUnique).Prepend(null).Select(table.KeyOf);
+        var keys = table.Indexes.Where(static index => index is { IsUnique: true, Predicate: null }).Prepend(null).Select(table.KeyOf);
         if (sorted[^1] >= table.Columns.Length || keys.Any(key => !key.IsEmpty && key.All(part => sorted.Contains(part.Column))))
         {
             return Rows;

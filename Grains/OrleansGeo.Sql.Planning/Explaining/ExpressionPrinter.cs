@@ -1,4 +1,6 @@
 using System.Text;
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Optimizing;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -41,8 +43,14 @@ internal sealed class ExpressionPrinter
         }
     }
 
+    private ExpressionPrinter(SqlTable table) => _names = table.Columns.Index().ToDictionary(one => one.Index, one => one.Item.Name);
+
     /// <summary>The subqueries that were printed so far. Their numbers count from 1.</summary>
     public List<Subquery> Subqueries { get; } = [];
+
+    /// <summary>Writes a part of a key or index.</summary>
+    public static string Print(SqlIndexColumn part, SqlTable table) =>
+        new ExpressionPrinter(table).Operand(NormalForms.Of(part.ValueIn(table)));
 
     public static string Join(string separator, IEnumerable<string> items)
     {

@@ -144,7 +144,9 @@ internal sealed class PlanPrinter
     private IEnumerable<PlanDetail> DescribeAccess(ScanNode scan)
     {
         var access = scan.Access;
-        var order = access.Order == ReadOrder.Any ? null : access.Order == ReadOrder.Forward ? "ascending" : "descending";
+        var order = access.Order == ReadOrder.Any ? null
+            : (access.Order == ReadOrder.Backward) == (access.Index?.OrderAt(access.Prefix.Length).IsDescending ?? false) ? "ascending"
+            : "descending";
         return [
             .. List("Spans", access.Prefix.Concat(access.Bounds).Select(condition => Describe(scan, condition)), " AND "),
             .. List("Order", order is null ? [] : [$"{order}{(access.MovesNulls ? ", with a second read for nulls" : "")}"]),
@@ -155,12 +157,12 @@ internal sealed class PlanPrinter
 
     private string Describe(ScanNode scan, KeyCondition condition)
     {
-        var name = scan.Table.Columns[condition.Column.Column].Name;
-        var column = condition.Column.Case is TextCase.Lower or TextCase.Folded ? $"lower({name})" : name;
+        var column = ExpressionPrinter.Print(condition.Column, scan.Table);
         var values = ExpressionPrinter.Join(", ", condition.Values.Select(_text.Print));
         return (condition.Form, condition.Comparison) switch
         {
             (KeyForm.Null, _) => $"{column} IS NULL",
+            (KeyForm.ValueOrNull, _) => $"{column} IS NOT DISTINCT FROM {values}",
             (KeyForm.Array, _) => $"{column} = ANY ({values})",
             (KeyForm.Pattern, _) => $"{column} has the prefix of {values}",
             (_, KeyComparison.Equal) => condition.Values.Length == 1 ? $"{column} = {values}" : $"{column} IN ({values})",

@@ -18,6 +18,7 @@ internal sealed class AccessPaths
 {
     private const int HintsMax = 8;
 
+    private readonly ScanNode _scan;
     private readonly SqlTable _table;
     private readonly List<Expression> _conjuncts;
     private readonly KeyConditions _finder;
@@ -25,17 +26,23 @@ internal sealed class AccessPaths
 
     public AccessPaths(ScanNode scan, List<Expression> conjuncts)
     {
-        (_table, _conjuncts, _finder) = (scan.Table, conjuncts, new(scan));
+        (_scan, _table, _conjuncts, _finder) = (scan, scan.Table, conjuncts, new(scan));
         _conditions = [.. conjuncts.SelectMany(_finder.Find)];
     }
 
     public IReadOnlyList<KeyCondition> Conditions => _conditions;
 
+    private Implication Known => field ??= new(_conjuncts);
+
     /// <summary>Returns each way that finds all rows which meet the conditions. The primary key comes first.</summary>
-    public IEnumerable<Access> Find(ImmutableArray<SortKey> order) => _table.Indexes.Prepend(null).Select(index => Try(index, order));
+    public IEnumerable<Access> Find(ImmutableArray<SortKey> order) =>
+        _table.Indexes.Where(HasAllRows).Prepend(null).Select(index => Try(index, order));
+
+    private bool HasAllRows(SqlIndex index) => index.Predicate is null || Known.Proves(_scan.WithOwnColumns(index.Predicate));
 
     private bool IsUniqueMatch(AccessPath path) => path.Index?.IsUnique != false && !path.Prefix.IsEmpty
-        && path.Prefix.Length == _table.KeyOf(path.Index).Length && path.Prefix.All(condition => condition.Form != KeyForm.Null);
+        && path.Prefix.Length == _table.KeyOf(path.Index).Length
+        && (path.Index is { NullsNotDistinct: true } || !path.Prefix.Any(condition => condition.MatchesNull));
 
     private Access Try(SqlIndex? index, ImmutableArray<SortKey> order)
     {
@@ -46,7 +53,7 @@ internal sealed class AccessPaths
 
         // A subquery in a hint would run although no row may need it.
         var hints = _conditions.Except([.. prefix, .. bounds])
-            .Where(item => !item.Column.IsDerived && item.Form != KeyForm.Null && !item.Values.Any(value => value.HasSubquery()));
+            .Where(item => item.Column.IsPlain && !item.MatchesNull && !item.Values.Any(value => value.HasSubquery()));
         var path = new AccessPath(index, prefix, [.. bounds], [.. hints.Take(HintsMax)], ReadOrder.Any);
         var access = new Access(path, Sorted: 0) { IsUniqueMatch = IsUniqueMatch(path) };
         return access.IsOneRow ? access with { Sorted = order.Length }
@@ -62,18 +69,23 @@ internal sealed class AccessPaths
         var (path, next, sorted) = (access.Path, access.Path.Prefix.Length, 0);
         foreach (var wanted in order)
         {
-            if (_finder.PositionOf(wanted.Value) is not { } position
-                || wanted.Value.Type is { IsJson: true } or { Kind: TypeKind.Array } or { Collation.Order: not null })
+            if (wanted.Value.Type.Collation?.Order is not null || _finder.PartsOf(wanted.Value) is not [_, ..] parts)
             {
                 break;
             }
 
-            if (!key.Take(next).Contains(new(position)))
+            if (!key.Take(next).Any(parts.Contains))
             {
-                var direction = wanted.Descending ? ReadOrder.Backward : ReadOrder.Forward;
-                var movesNulls = wanted.NullsFirst == wanted.Descending && CanBeNull((ColumnRef)wanted.Value, position);
-                if (next == key.Length || key[next].Column != position
-                    || (path.Order != ReadOrder.Any && (path.Order != direction || movesNulls)))
+                if (next == key.Length || !parts.Contains(key[next]))
+                {
+                    break;
+                }
+
+                var stored = path.Index?.OrderAt(next) ?? default;
+                var direction = wanted.Descending == stored.IsDescending ? ReadOrder.Forward : ReadOrder.Backward;
+                var readsNullsFirst = stored.HasNullsLast == (direction == ReadOrder.Backward);
+                var movesNulls = wanted.NullsFirst != readsNullsFirst && CanBeNull(wanted.Value, key[next]);
+                if (path.Order != ReadOrder.Any && (path.Order != direction || movesNulls))
                 {
                     break;
                 }
@@ -85,10 +97,11 @@ internal sealed class AccessPaths
         }
 
         var hasNoTies = next == key.Length && next > 0 && path.Index?.IsUnique != false
-            && !key.Any(item => _table.Columns[item.Column].IsNullable);
+            && (path.Index is { NullsNotDistinct: true } || !key.Any(item => item.IsNullableIn(_table)));
         return access with { Path = path, Sorted = hasNoTies ? order.Length : sorted };
     }
 
-    private bool CanBeNull(ColumnRef column, int position) =>
-        _table.Columns[position].IsNullable && !_conjuncts.Exists(conjunct => conjunct.RejectsNulls([column.Column]));
+    private bool CanBeNull(Expression value, SqlIndexColumn part) => part.IsNullableIn(_table) && (value is ColumnRef column
+        ? !_conjuncts.Exists(conjunct => conjunct.RejectsNulls([column.Column]))
+        : !Known.Proves(new Not(new IsNull(value))));
 }

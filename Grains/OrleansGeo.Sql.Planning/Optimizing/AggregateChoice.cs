@@ -26,7 +26,9 @@ internal sealed class AggregateChoice(PhysicalPlanner planner, AggregateNode nod
         }
 
         var own = goal.Order.IsEmpty ? goal with { Order = [new(node.Keys[0].Column.Reference, false, NullsFirst: true)] } : goal;
-        var forInput = own.For(node.Keys);
+
+        // An expression on a key may tell equal values apart, such as 1.0 and 1.00.
+        var forInput = (own with { Order = [.. own.Order.TakeWhile(static key => key.Value is ColumnRef)] }).For(node.Keys);
         if (forInput.Order.IsEmpty || planner.Plan(node.Input, planner.Scale(forInput, node, node.Input)) is not { Sorted: > 0 } input)
         {
             return null;

@@ -43,7 +43,7 @@ internal sealed class ConstantFolding(TimeSettings times)
         _ => ComparisonOperator.Less,
     };
 
-    private Expression Fold(Expression expression)
+    public Expression Fold(Expression expression)
     {
         if (expression is Subquery query)
         {

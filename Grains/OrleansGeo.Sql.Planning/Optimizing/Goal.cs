@@ -7,6 +7,8 @@ namespace OrleansGeo.Sql.Planning.Optimizing;
 /// <param name="Rows">The number of the first rows in that order that are needed; infinity for all.</param>
 internal readonly record struct Goal(ImmutableArray<SortKey> Order, double Rows)
 {
+    private const int KeyNodesMax = 256;
+
     public static Goal None => new([], double.PositiveInfinity);
 
     public bool IsLimited => double.IsFinite(Rows);
@@ -16,7 +18,8 @@ internal readonly record struct Goal(ImmutableArray<SortKey> Order, double Rows)
     /// </summary>
     public Goal For(Func<ColumnRef, Expression?> map)
     {
-        var keys = Order.Select(key => key.Value is ColumnRef column && map(column) is ColumnRef found ? key with { Value = found } : null);
+        var keys = Order.Select(key => key.Value.FindColumns().TrueForAll(column => map(column) is not null)
+            && key.Value.ReplaceColumns(map) is var found && MayBeIndexed(found) ? key with { Value = found } : null);
         ImmutableArray<SortKey> order = [.. keys.TakeWhile(key => key is not null).OfType<SortKey>()];
         return order.IsEmpty == Order.IsEmpty ? new(order, Rows) : None;
     }
@@ -31,6 +34,10 @@ internal readonly record struct Goal(ImmutableArray<SortKey> Order, double Rows)
     public bool Equals(Goal other) => Rows == other.Rows && Order.SequenceEqual(other.Order);
 
     public override int GetHashCode() => HashCode.Combine(Rows, Order.Length);
+
+    // Each projection may double the size of a key.
+    private static bool MayBeIndexed(Expression key) => key is ColumnRef
+        || (!key.Descendants().Skip(KeyNodesMax).Any() && key.IsRepeatable() && key.FindColumns().Count > 0);
 }
 
 /// <summary>A physical plan, and how far it meets its goal.</summary>

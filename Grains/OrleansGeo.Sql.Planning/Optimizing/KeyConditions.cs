@@ -3,13 +3,31 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Planning.Optimizing;
 
-/// <summary>Finds the conjuncts that compare a column of a scan with values that are known before the table is read.</summary>
+/// <summary>Finds the conjuncts that compare a part of an index with values that are known before the table is read.</summary>
 internal sealed class KeyConditions(ScanNode scan)
 {
     private readonly HashSet<int> _own = scan.ColumnIds();
 
-    /// <summary>Returns the position in the table of a plain column of the scan, or null.</summary>
-    public int? PositionOf(Expression value)
+    private readonly (Expression Form, SqlIndexColumn Part)[] _computed =
+    [
+        .. scan.Table.Indexes.SelectMany(index => index.Columns).Where(part => part.Computed is not null).Distinct()
+            .Select(part => (scan.WithOwnColumns(NormalForms.OfDefinition(part.Computed!)), part)),
+    ];
+
+    /// <summary>Returns the parts that have a value: the column that it is, or the expressions of indexes that equal it.</summary>
+    public List<SqlIndexColumn> PartsOf(Expression value)
+    {
+        if (value.Type is { IsJson: true } or { Kind: TypeKind.Array })
+        {
+            return [];
+        }
+
+        var form = _computed.Length == 0 ? value : NormalForms.Of(value);
+        List<SqlIndexColumn> parts = [.. _computed.Where(one => one.Form == form).Select(one => one.Part)];
+        return PositionOf(value) is { } position ? [new(position), .. parts] : parts;
+    }
+
+    private int? PositionOf(Expression value)
     {
         for (var i = 0; value is ColumnRef column && i < scan.Output.Length; i++)
         {
@@ -23,7 +41,10 @@ internal sealed class KeyConditions(ScanNode scan)
     }
 
     /// <summary>Returns conditions that each row meets for which the conjunct is true.</summary>
-    public List<KeyCondition> Find(Expression conjunct) => Prefilter.Unwrap(conjunct) switch
+    public List<KeyCondition> Find(Expression conjunct) =>
+        [.. FindCompared(conjunct), .. Create(Prefilter.Unwrap(conjunct), KeyComparison.Equal, KeyForm.Values, [Constant.True])];
+
+    private List<KeyCondition> FindCompared(Expression conjunct) => Prefilter.Unwrap(conjunct) switch
     {
         And and => [.. and.Operands.SelectMany(Find)],
         Or or => FindCommon(or),
@@ -33,9 +54,9 @@ internal sealed class KeyConditions(ScanNode scan)
         InList list => Create(list.Operand, KeyComparison.Equal, KeyForm.Values, list.Items),
         Quantified { Operator: ComparisonOperator.Equal, IsAll: false } any =>
             Create(any.Left, KeyComparison.Equal, KeyForm.Array, [any.Array]),
-        IsNull { Operand: ColumnRef column } => Create(column, KeyComparison.Equal, KeyForm.Null, []),
-        ColumnRef flag => Create(flag, KeyComparison.Equal, KeyForm.Values, [Constant.True]),
-        Not { Operand: ColumnRef flag } => Create(flag, KeyComparison.Equal, KeyForm.Values, [Constant.False]),
+        IsNull test => Create(test.Operand, KeyComparison.Equal, KeyForm.Null, []),
+        Not { Operand: IsDistinct test } => [.. CreateWithNulls(test.Left, test.Right), .. CreateWithNulls(test.Right, test.Left)],
+        Not not => Create(not.Operand, KeyComparison.Equal, KeyForm.Values, [Constant.False]),
         Call { Function.Name: "~~", Arguments: [{ Type.Kind: TypeKind.Text } text, var pattern] }
             when pattern is not Constant { Value.Reference: string and ['%' or '_', ..] } =>
             Create(text, KeyComparison.GreaterOrEqual, KeyForm.Pattern, [pattern]),
@@ -54,7 +75,7 @@ internal sealed class KeyConditions(ScanNode scan)
     /// <summary>Removes a cast that keeps the order of all values, and keeps different values apart. It ignores collations.</summary>
     /// <remarks>A cast that shifts unevenly nearly does so. Its bounds are widened when they are evaluated.</remarks>
     private static Expression Uncast(Expression operand) => operand is Cast { ChangesCollation: true } relabel ? Uncast(relabel.Operand)
-        : operand is Cast { Type.HasModifiers: false, Operand: ColumnRef column } cast && (column.Type.Kind, cast.Type.Kind) is
+        : operand is Cast { Type.HasModifiers: false, Operand: var column } cast && (column.Type.Kind, cast.Type.Kind) is
             (TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt, TypeKind.BigInt or TypeKind.Numeric)
             or (TypeKind.SmallInt or TypeKind.Integer, TypeKind.Integer or TypeKind.Double)
             or (TypeKind.Date or TypeKind.Timestamp, TypeKind.Timestamp or TypeKind.TimestampTz)
@@ -62,19 +83,15 @@ internal sealed class KeyConditions(ScanNode scan)
             or (TypeKind.VarChar, TypeKind.Text)
             ? column : operand;
 
-    // Returns the text whose letter case an operand removes, and the indexes that can find its rows.
-    private static (Expression Value, TextCase[] Cases) WithoutCase(Expression operand) => operand switch
-    {
-        Call { Function.Name: "lower", Arguments: [var text], Type.Collation: null } => (text, [TextCase.Lower, TextCase.Folded]),
-        Call call when call.Function == SqlIndexColumn.Folding => (call.Arguments[0], [TextCase.Folded]),
-        _ => (operand, [TextCase.Kept]),
-    };
-
     // A key has a text in the order of code points, unless the collation of its column is not deterministic.
-    private static TextCase[] WithCollations(TextCase[] cases, Collation? column, Collation? compared, bool needsOrder) =>
-        Collation.EqualityOf(column) != Collation.EqualityOf(compared) || (needsOrder && compared?.Order is not null) ? []
-        : Collation.EqualityOf(column) is null ? cases
-        : [TextCase.Collated];
+    private static SqlIndexColumn? WithCollations(SqlIndexColumn part, Collation? own, Collation? compared, bool needsOrder) =>
+        Collation.EqualityOf(own) != Collation.EqualityOf(compared) || (needsOrder && compared?.Order is not null) ? null
+        : Collation.EqualityOf(own) is null ? part
+        : part with { Case = TextCase.Collated };
+
+    // A column without nulls is left to the filter, so that a span of a primary key never has a null.
+    private List<KeyCondition> CreateWithNulls(Expression operand, Expression value) =>
+        Create(operand, KeyComparison.Equal, KeyForm.ValueOrNull, [value]).FindAll(item => item.Column.IsNullableIn(scan.Table));
 
     private List<KeyCondition> Create(Expression operand, KeyComparison comparison, KeyForm form, ImmutableArray<Expression> values)
     {
@@ -87,14 +104,26 @@ internal sealed class KeyConditions(ScanNode scan)
                 : [];
         }
 
-        var (value, cases) = comparison == KeyComparison.Equal ? WithoutCase(operand) : (operand, [TextCase.Kept]);
-        var column = Uncast(value);
-        cases = WithCollations(
-            cases, column.Type.Collation, operand.Type.Collation, comparison != KeyComparison.Equal && form != KeyForm.Pattern);
-        return PositionOf(column) is { } position && column.Type.Kind is not (TypeKind.Jsonb or TypeKind.Json or TypeKind.Array)
-            && !values.Any(item => item.IsVolatile || item.Reads(_own) || item.Contains(node => node is Subquery { Test: not null }))
-            ? [.. cases.Select(textCase => new KeyCondition(new(position, textCase), operand, comparison, form, values))] : [];
+        var isFolded = operand is Call call && call.Function == SqlIndexColumn.Folding;
+        var value = isFolded ? operand.Children[0] : operand;
+        var needsOrder = comparison != KeyComparison.Equal && form != KeyForm.Pattern;
+        var found = new List<KeyCondition>();
+        foreach (var one in (Expression[])(Uncast(value) is var uncast && ReferenceEquals(uncast, value) ? [value] : [uncast, value]))
+        {
+            foreach (var part in PartsOf(one).Where(part => part.Case == TextCase.Folded ? comparison == KeyComparison.Equal : !isFolded))
+            {
+                if (WithCollations(part, one.Type.Collation, operand.Type.Collation, needsOrder) is { } fitting)
+                {
+                    found.Add(new(fitting, operand, comparison, form, values));
+                }
+            }
+        }
+
+        return found.Count > 0 && values.All(IsKnownBefore) ? [.. found.DistinctBy(item => item.Column)] : [];
     }
+
+    private bool IsKnownBefore(Expression value) =>
+        !value.IsVolatile && !value.Reads(_own) && !value.Contains(node => node is Subquery { Test: not null });
 
     /// <summary>Joins equalities to a list, and <c>a &lt; x OR a = x AND …</c> to a bound.</summary>
     private List<KeyCondition> FindCommon(Or or)

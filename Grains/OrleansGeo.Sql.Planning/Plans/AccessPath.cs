@@ -2,6 +2,7 @@ using OrleansGeo.Sql.Planning.Catalog;
 
 namespace OrleansGeo.Sql.Planning.Plans;
 
+/// <summary>A direction in the entries of an index. A descending part descends in <see cref="Forward"/>.</summary>
 internal enum ReadOrder
 {
     Any,
@@ -30,6 +31,9 @@ internal enum KeyForm
     /// <summary>There is no expression: the column is null.</summary>
     Null,
 
+    /// <summary>The one expression gives a value. If that is null, the column is null.</summary>
+    ValueOrNull,
+
     /// <summary>The one expression gives a LIKE pattern. The column starts with its constant beginning.</summary>
     Pattern,
 }
@@ -39,7 +43,9 @@ internal enum KeyForm
 internal sealed record KeyCondition(
     SqlIndexColumn Column, Expression Operand, KeyComparison Comparison, KeyForm Form, ImmutableArray<Expression> Values)
 {
-    public bool IsSingleValue => Comparison == KeyComparison.Equal && Form is KeyForm.Values or KeyForm.Null && Values.Length <= 1;
+    public bool IsSingleValue => Comparison == KeyComparison.Equal && (Form == KeyForm.Values || MatchesNull) && Values.Length <= 1;
+
+    public bool MatchesNull => Form is KeyForm.Null or KeyForm.ValueOrNull;
 
     public KeyCondition Map(Func<Expression, Expression> map) => this with { Values = [.. Values.Select(map)] };
 
@@ -88,12 +94,17 @@ internal sealed record AccessPath(
     /// <summary>Whether a limit ends the scan, and no filter or sort stands between them.</summary>
     public bool EndsEarly { get; init; }
 
-    public bool IsFullScan => Prefix.IsEmpty && Bounds.IsEmpty;
+    public bool IsFullScan => Prefix.IsEmpty && Bounds.IsEmpty && Index?.Predicate is null;
 
     /// <summary>Returns the conditions that the rows of the spans meet, for estimates.</summary>
-    public List<Expression> SpanConditions() => [.. Prefix.Concat(Bounds).Select(static condition => condition.ToExpression())];
+    /// <param name="scan">The scan that has this way.</param>
+    public List<Expression> SpanConditions(ScanNode scan) =>
+    [
+        .. Prefix.Concat(Bounds).Select(static condition => condition.ToExpression()),
+        .. Index?.Predicate is { } predicate ? new[] { scan.WithOwnColumns(predicate) } : [],
+    ];
 
-    /// <summary>Returns the key by which the rows of a span come, or null. Its column id is a position in the table.</summary>
+    /// <summary>Returns the key by which the rows of a span come, or null. Its column ids are positions in the table.</summary>
     public SortKey? FirstSortKey(SqlTable table)
     {
         if (Prefix.Length == table.KeyOf(Index).Length)
@@ -101,8 +112,9 @@ internal sealed record AccessPath(
             return null;
         }
 
-        var (position, descends) = (table.KeyOf(Index)[Prefix.Length].Column, Order == ReadOrder.Backward);
-        return new(new ColumnRef(position, table.Columns[position].Type), descends, NullsFirst: descends == MovesNulls);
+        var (stored, isBackward) = (Index?.OrderAt(Prefix.Length) ?? default, Order == ReadOrder.Backward);
+        var readsNullsFirst = stored.HasNullsLast == isBackward;
+        return new(table.KeyOf(Index)[Prefix.Length].ValueIn(table), stored.IsDescending != isBackward, readsNullsFirst != MovesNulls);
     }
 
     public AccessPath Map(Func<Expression, Expression> map) => this with

@@ -31,12 +31,16 @@ internal sealed record ScanNode(SqlTable Table, string Alias, ImmutableArray<Pla
 
     /// <summary>Whether each span is a whole value of a unique index, and so has at most one row.</summary>
     public bool IsByUniqueValue => Access is { Index: { IsUnique: true } index, Prefix: var prefix }
-        && prefix.Length == index.Columns.Length && prefix.All(static one => one.Form != KeyForm.Null);
+        && prefix.Length == index.Columns.Length && prefix.All(static one => !one.MatchesNull);
 
     public override ImmutableArray<PlanColumn> Columns => Output;
 
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
         this with { Access = Access.Map(expression) };
+
+    /// <summary>Returns an expression on the positions of the table with its own columns. One that it lacks gets a negative id.</summary>
+    public Expression WithOwnColumns(Expression value) => value.ReplaceColumns(column =>
+        column with { Column = Positions.IndexOf(column.Column) is >= 0 and var slot ? Output[slot].Id : -1 - column.Column });
 
     /// <summary>Returns the index in <see cref="Output"/> of the column with an id, or -1.</summary>
     public int SlotOf(int column)

@@ -20,8 +20,10 @@ internal readonly record struct LiteralTemplate(string Text, ImmutableArray<Cons
     private const int NumberCharsMax = 40;
 
     /// <summary>Returns null unless the text is one query or write without parameters, and has such literals.</summary>
+    /// <param name="text">The text.</param>
+    /// <param name="kept">The values whose literals stay; null for none.</param>
     /// <exception cref="SqlException">The text cannot be split into tokens.</exception>
-    public static LiteralTemplate? Of(string text)
+    public static LiteralTemplate? Of(string text, List<Constant>? kept = null)
     {
         var tokens = Lexer.Split(text);
         var end = tokens.FindIndex(static token => token.Kind is TokenKind.End or TokenKind.Parameter || token.Is(";"));
@@ -33,11 +35,15 @@ internal readonly record struct LiteralTemplate(string Text, ImmutableArray<Cons
 
         var (template, copied) = (new StringBuilder(text.Length), 0);
         var values = ImmutableArray.CreateBuilder<Constant>();
-        var lists = new ValueLists();
+        var (lists, isInTarget) = (new ValueLists(), false);
         for (var i = 1; i < end && values.Count <= LiteralsMax; i++)
         {
             lists.Follow(tokens[i - 1], tokens[i]);
-            if (!ExpectsValue(tokens, i, lists.IsInside) || ReadLiteral(tokens, i) is not var (value, last))
+
+            // The target of ON CONFLICT names an index by its expressions and its predicate.
+            isInTarget = isInTarget ? tokens[i].Word != "do" : tokens[i].Word == "conflict" && tokens[i - 1].Word == "on";
+            if (isInTarget || !ExpectsValue(tokens, i, lists.IsInside) || ReadLiteral(tokens, i) is not var (value, last)
+                || kept?.Contains(value) == true)
             {
                 continue;
             }
@@ -58,6 +64,10 @@ internal readonly record struct LiteralTemplate(string Text, ImmutableArray<Cons
         return values.Count is 0 or > LiteralsMax ? null
             : new(template.ToString(), values.DrainToImmutable(), tokens[end - 1].End - tokens[0].Offset);
     }
+
+    /// <summary>Returns the values of some parameters.</summary>
+    public ImmutableArray<Constant> ValuesAt(ImmutableArray<int> parameters) =>
+        ImmutableArray.CreateRange(parameters, static (index, values) => values[index], Values);
 
     /// <summary>Returns a property of each value.</summary>
     public T[] ToArray<T>(Func<Constant, T> select) => ImmutableCollectionsMarshal.AsArray(ImmutableArray.CreateRange(Values, select))!;

@@ -20,7 +20,7 @@ internal sealed class NewKeys(OpenReads reads, OpenTransaction state, OpenTransa
             if (TransactionRowLocator.Seen(state, row, ImmutableDictionary<Key, FoundValue>.Empty) is { } written)
             {
                 var entries = RowLayout.Of(row.Table).Indexes.Where(static index => index.Spec.Unique)
-                    .SelectMany(index => index.PlacesOf(index.EntryOf(written)));
+                    .SelectMany(index => index.EntryOf(written) is { } entry ? index.PlacesOf(entry) : []);
                 _uncheckedByTable.TryAdd(row.Table.Id, []);
                 _uncheckedByTable[row.Table.Id].AddRange(row.Places.Concat(entries).Where(WasFree).Select(key => (key, written.Key)));
             }

@@ -44,7 +44,7 @@ internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, OpenTra
     {
         var hasSameKeys = newest is { } now && now.Version > _queries.ReadAt
             && await FindAsync(new(row.Table, null, row.Key, row.Name)) is { } seen
-            && RowLayout.Of(row.Table).Indexes.All(index => !index.Spec.Unique || index.EntryOf(now).Key == index.EntryOf(seen).Key);
+            && RowLayout.Of(row.Table).Indexes.All(index => !index.IsKey || index.EntryOf(now)?.Key == index.EntryOf(seen)?.Key);
         if (!hasSameKeys)
         {
             RequireUnchanged(row, newest);

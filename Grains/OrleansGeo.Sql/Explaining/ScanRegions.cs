@@ -18,7 +18,7 @@ internal static class ScanRegions
     public static TablePartition[] Of(ScanNode scan, EvaluationContext context) => Matching(
         StoreCatalog.InfoOf(scan.Table), context,
         scan.Access.Prefix.Concat(scan.Access.Hints)
-            .Where(static one => one is { IsSingleValue: true, Form: KeyForm.Values, Column.IsDerived: false })
+            .Where(static one => one is { IsSingleValue: true, Form: KeyForm.Values, Column.IsPlain: true })
             .Select(static one => (one.Column.Column, one.Values[0])));
 
     /// <summary>Returns the partitions to which an INSERT can write.</summary>

@@ -28,7 +28,7 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, LargeWrite
 
     /// <summary>
     /// Stores the rows. Call it on the thread of the query. Returns false, and stores nothing, if two of them have one key or their entries
-    /// are too large; a <see cref="Chunk"/> then finds the error.
+    /// fail or are too large; a <see cref="Chunk"/> then finds the error.
     /// </summary>
     public Task<bool> TryStoreAsync(TableInfo table, IReadOnlyList<RowChange> changes, QueryThread thread)
     {
@@ -95,7 +95,7 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, LargeWrite
         static bool Ascend(KeyWrite[] writes) => Enumerable.Range(1, writes.Length - 1).All(i => writes[i - 1].Key < writes[i].Key);
     }
 
-    // Returns the entries and their memory; null if one is too large, or all together.
+    // Returns the entries and their memory; null if one fails or is too large, or all together are.
     private static (List<IndexEntry> Entries, long Bytes)? EntriesOf(RowLayout layout, StepWrite[] rows)
     {
         var (entries, bytes) = (new List<IndexEntry>(rows.Length * layout.Indexes.Length), 0L);
@@ -104,7 +104,16 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, LargeWrite
             var values = layout.Decode(row.Key.AsSpan(), write.Key, write.Value.Span);
             foreach (var index in layout.Indexes)
             {
-                var entry = index.EntryOf(values, layout.Table.Id);
+                if (index.TryNewEntry(values, layout.Table.Id, out var found) is not null)
+                {
+                    return null;
+                }
+
+                if (found is not { } entry)
+                {
+                    continue;
+                }
+
                 bytes += HeapSize.EntryBytes + HeapSize.Of(entry.Key) + HeapSize.Of(entry.Value);
                 if (entry.CheckSize(0, index.State.Id) is not null || bytes > TransactionLimits.OfStatements.BytesMax)
                 {

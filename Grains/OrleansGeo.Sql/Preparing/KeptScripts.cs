@@ -55,6 +55,15 @@ internal sealed class KeptScripts(IGatewayHost host)
         return parts;
     }
 
+    /// <summary>Lets later statements with the template of a part share one only if some of their literals are the same too.</summary>
+    public void KeepLiterals(ScriptPart part, ImmutableArray<int> parameters)
+    {
+        if (part.Template is { Text: var text } && !parameters.IsEmpty)
+        {
+            _templates.Set(text, part with { Template = null, NeededLiterals = parameters }, WeightOf(text.Length));
+        }
+    }
+
     // A mistake is reported for the original text.
     private static ScriptPart? TryParse(string template, string text)
     {
@@ -68,9 +77,18 @@ internal sealed class KeptScripts(IGatewayHost host)
         }
     }
 
-    private async ValueTask<ImmutableArray<ScriptPart>> ParseAsync(string text, bool isPart, LiteralTemplate template)
+    private async ValueTask<ImmutableArray<ScriptPart>> ParseAsync(
+        string text, bool isPart, LiteralTemplate template, List<Constant>? literals = null)
     {
         var part = _templates.TryGet(template.Text, out var kept) ? kept : await AddAsync(template.Text, text);
+        if (part is { NeededLiterals.IsEmpty: false })
+        {
+            literals = [.. literals ?? [], .. template.ValuesAt(part.NeededLiterals)];
+            return await (LiteralTemplate.Of(text, literals) is { } narrower && narrower.Values.Length < template.Values.Length
+                ? ParseAsync(text, isPart, narrower, literals)
+                : ParseWithLiteralsAsync(text, isPart));
+        }
+
         return part is null ? await ParseWithLiteralsAsync(text, isPart) : [part with { Template = template }];
     }
 

@@ -3,6 +3,7 @@ using OrleansGeo.Requests;
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Estimating;
+using OrleansGeo.Sql.Planning.Optimizing;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -46,6 +47,9 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     /// <summary>The types of the parameters of the request, or of those that stand for its literals.</summary>
     public SqlType[] ParameterTypes { get; } =
         part.Template is { } template ? template.ToArray(static one => one.Type) : StatementParameters.TypesOf(request.Sql);
+
+    /// <summary>After <see cref="TryBindForAll"/>, the parameters whose values decide whether an index serves.</summary>
+    public ImmutableArray<int> NeededByIndexes { get; private set; } = [];
 
     public SystemView View => node.View;
 
@@ -151,9 +155,11 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         }
 
         var nodes = plan.Queries.SelectMany(static query => query.Plan.Descendants()).ToList();
+        NeededByIndexes = [.. IndexLiterals.Find(nodes).Select(context.ParameterCasts.OriginOf).Distinct()];
         var needsValues = part.Template is null
-            ? ParameterTypes.Contains(SqlType.Unknown) && nodes.Exists(MayGainFromValues)
-            : nodes.Exists(MayGainFromValues) || MayMatchVolatileExpressions(nodes);
+            ? (ParameterTypes.Contains(SqlType.Unknown) && nodes.Exists(MayGainFromValues))
+                || NeededByIndexes.Any(index => ParameterTypes[index] == SqlType.Unknown)
+            : nodes.Exists(MayGainFromValues) || !NeededByIndexes.IsEmpty || MayMatchVolatileExpressions(nodes);
         return context.HasReadTime || plan.Parts > PlanWeight.KeptPartsMax || (needsValues && typical is null) ? null : plan;
     }
 

@@ -226,6 +226,7 @@ internal sealed class Preparer(
         if (!isKnown)
         {
             Keep(request, binding.Key, binding, plan);
+            scripts.KeepLiterals(request.Part, binding.NeededByIndexes);
         }
 
         return prepared;

@@ -14,6 +14,9 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
     /// </summary>
     public LiteralTemplate? Template { get; init; }
 
+    /// <summary>The parameters of its template that must be literals again, because an index depends on their values.</summary>
+    public ImmutableArray<int> NeededLiterals { get; init; } = [];
+
     /// <summary>
     /// Empty unless it is a transaction with changes of the schema and other statements. These are then its parts for a cluster without
     /// drafts, where each such change commits the statements before it.

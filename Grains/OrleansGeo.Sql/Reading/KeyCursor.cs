@@ -73,7 +73,8 @@ internal sealed class KeyCursor(TableRead read, RowIndex? index, QueryThread? th
             return null;
         }
 
-        var invalid = index is null ? RowMapper.TryKey(_layout.Table, values, out var name) : index.TryPrefix(values, "key", out name);
+        var invalid = index is null ? RowMapper.TryKey(_layout.Table, values, out var name)
+            : index.TryPrefix(values, "key", out name, knowsIndex: true);
         return invalid is null ? new(_layout.Table, index, index is null ? _layout.AsStored(values) : values, name) : null;
     }
 

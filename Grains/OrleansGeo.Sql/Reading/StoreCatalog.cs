@@ -75,15 +75,15 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
 
     private SqlTable Describe(TableInfo table)
     {
-        var key = IndexOf(table, new("primary key", IndexSpec.ElementsOf(table.Spec.PrimaryKey), Unique: true));
-        var secondary = table.Spec.Indexes.Zip(table.IndexStates)
-            .Where(index => index.Second.Phase == IndexPhase.Ready && index.Second.ReadableFrom <= oldest)
-            .Select(index => IndexOf(table, index.First) with { Tag = index.First.Name });
+        var layout = RowLayout.Of(table);
+        var key = StoreIndexes.Readable(layout, StoreIndexes.KeyOf(layout, "primary key"));
+        var secondary = layout.Indexes.Where(index => index.State.Phase == IndexPhase.Ready && index.State.ReadableFrom <= oldest)
+            .Select(index => StoreIndexes.Readable(layout, StoreIndexes.Of(layout, index)) with { Tag = index.Spec.Name });
         var addedName = table.Spec.Indexes.FirstOrDefault(static index => index.Role == IndexRole.PrimaryKey)?.Name;
         var added = secondary.FirstOrDefault(index => index.IsUnique && index.Name == addedName);
         return new(
             DroppedTables.PlainName(table.Spec.Name),
-            [.. table.Spec.Columns.Select((_, position) => ColumnOf(RowLayout.Of(table), position))],
+            [.. table.Spec.Columns.Select((_, position) => ColumnOf(layout, position))],
             key.IsUnique ? [.. key.Columns.Select(static column => column.Column)] : [],
             [.. (key.IsUnique ? secondary : secondary.Prepend(key)).Where(static index => !index.Columns.IsEmpty)])
         {
@@ -92,7 +92,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
             HasRowVersions = view.Version >= ClusterVersion.Third,
             PrimaryKeyName = KeyNameOf(table),
             AddedPrimaryKey = added is null ? null : [.. added.Columns.Select(static column => column.Column)],
-            ConflictKeys = [.. ConflictKeysOf(table)],
+            ConflictKeys = [.. ConflictKeysOf(layout)],
             HasChecks = !table.Spec.Checks.IsEmpty,
             ReferencedBy = [.. ForeignKey.To(view, table).Select(static key => key.Child.Spec.Name).Distinct()],
         };
@@ -134,47 +134,8 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
             : new ColumnDefault.Fixed(SqlValue.Text(
                 column.Default is { IsNull: false } usual ? usual.AsString() : RegionalWrite.FallbackOf(table, caller).Region));
 
-    private static IEnumerable<SqlIndex> ConflictKeysOf(TableInfo table) => table.Spec.Indexes
-        .Where((index, position) => index.Unique && table.IndexStates[position].Phase == IndexPhase.Ready)
-        .Prepend(new(KeyNameOf(table), IndexSpec.ElementsOf(table.Spec.PrimaryKey), Unique: true))
-        .Where(index => !IndexOf(table, index).IsUnique)
-        .Select(index => new SqlIndex(index.Name, [.. index.Columns.Select(element => PartOf(table, element))], IsUnique: true));
-
-    private static SqlIndexColumn PartOf(TableInfo table, string element)
-    {
-        var position = table.IndexOf(IndexSpec.ColumnOf(element));
-        return new(position, CaseOf(element, RowLayout.Of(table).Types[position].Sql));
-    }
-
-    private static TextCase CaseOf(string element, SqlType type) => element switch
-    {
-        _ when type.Collation is { IsDeterministic: false } => TextCase.Collated,
-        _ when IndexSpec.IsLowerCase(element) => TextCase.Lower,
-        _ when IndexSpec.IsLower(element) => TextCase.Folded,
-        _ => TextCase.Kept,
-    };
-
-    // Stored times that SQL sees as equal can differ in their nanoseconds. So the columns after a time have no order, and the index is not
-    // unique for SQL. JSON has another order in keys than in SQL. So may a text with a collation, but the planner knows that.
-    private static SqlIndex IndexOf(TableInfo table, IndexSpec index)
-    {
-        var columns = ImmutableArray.CreateBuilder<SqlIndexColumn>();
-        foreach (var element in index.Columns)
-        {
-            var part = PartOf(table, element);
-            var type = RowLayout.Of(table).Types[part.Column];
-            var isUsable = type.Sql.Collation is { } collation ? collation.KeyRefusal is null : type.KeepsOrder;
-            if (isUsable)
-            {
-                columns.Add(part);
-            }
-
-            if (!isUsable || type.HasNanoseconds)
-            {
-                return new(index.Name, columns.ToImmutable(), IsUnique: false);
-            }
-        }
-
-        return new(index.Name, columns.ToImmutable(), index.Unique);
-    }
+    private static IEnumerable<SqlIndex> ConflictKeysOf(RowLayout layout) => layout.Indexes
+        .Where(static index => index is { Spec.Unique: true, State.Phase: IndexPhase.Ready })
+        .Select(index => StoreIndexes.Of(layout, index)).Prepend(StoreIndexes.KeyOf(layout, KeyNameOf(layout.Table)))
+        .Where(index => !StoreIndexes.Readable(layout, index).IsUnique);
 }

@@ -26,6 +26,7 @@ internal sealed class StoreScans
             read.Order == ReadOrder.Backward, 1, null)
         {
             Index = StoreCatalog.NameOf(read.Index),
+            KnowsIndex = true,
             Columns = ColumnsToRead(),
         };
     }
@@ -45,9 +46,9 @@ internal sealed class StoreScans
         var prefix = new Datum[span.Prefix.Length];
         for (var i = 0; i < prefix.Length; i++)
         {
-            var column = read.Index?.Columns[i].Column ?? read.Table.PrimaryKey[i];
-            if (Exactly(layout.Types[column], span.Prefix[i]) is not { } stored
-                || (stored.IsNull && !read.Table.Columns[column].IsNullable))
+            var part = read.Index?.Columns[i] ?? new(read.Table.PrimaryKey[i]);
+            if (Exactly(StoreIndexes.TypeOf(layout, part), span.Prefix[i]) is not { } stored
+                || (stored.IsNull && !part.IsNullableIn(read.Table)))
             {
                 return null;
             }
@@ -91,6 +92,8 @@ internal sealed class StoreScans
 
     private StoredType TypeOf(int column) => RowLayout.Of(_table).Types[column];
 
+    private StoredType TypeAt(int part) => StoreIndexes.TypeOf(RowLayout.Of(_table), _columns[part]);
+
     // A sort key can be longer or shorter than its text.
     private bool IsTooLong(ImmutableArray<Datum> values) =>
         TableKeys.Row(_table.Id, TableKeys.PrimaryIndex, (HasDerivedKeys ? Folded(values) : values).AsSpan()).Length
@@ -98,7 +101,7 @@ internal sealed class StoreScans
 
     private ScanRequest ScanOf(IndexSpan span, ImmutableArray<Datum> prefix, ref bool isWidened)
     {
-        if (prefix is [.. var head, var time] && !time.IsNull && TypeOf(_columns[head.Length].Column) is { HasNanoseconds: true } type)
+        if (prefix is [.. var head, var time] && !time.IsNull && TypeAt(head.Length) is { HasNanoseconds: true } type)
         {
             return _pattern with { Prefix = head, From = prefix, To = head.Add(type.LastOf(time)), IncludesTo = true };
         }
@@ -116,7 +119,7 @@ internal sealed class StoreScans
         };
 
         ImmutableArray<Datum>? BoundOf(SpanBound? bound, bool isLast) =>
-            bound is { } given && TypeOf(_columns[prefix.Length].Column) is var next && Exactly(next, given.Value) is { } stored
+            bound is { } given && TypeAt(prefix.Length) is var next && Exactly(next, given.Value) is { } stored
             && prefix.Add(isLast ? next.LastOf(stored) : stored) is var values && !IsTooLong(values) ? values : null;
     }
 

@@ -138,15 +138,19 @@ internal static class SqlErrors
         var constraint = index?.Name ?? StoreCatalog.KeyNameOf(table);
         var columns = index?.Columns ?? IndexSpec.ElementsOf(table.Spec.PrimaryKey);
         var row = layout.Decode(rowKey.AsSpan(), stored);
-        var values = columns.Select(column => layout.PositionOf(IndexSpec.ColumnOf(column)))
-            .Select(position => layout.Types[position] is var type && type.ToSql(row[position], new()) is { IsNull: false } value
-                ? ValueLimits.Excerpt(type.Sql.Format(value)) : "null");
-        var names = columns.Select(static one => IndexSpec.IsLower(one) ? IndexSpec.Lower(IndexSpec.ColumnOf(one)) : one);
+        var parts = index is null ? null : layout.IndexOf(index.Name)?.Expressions.Parts;
+        var values = columns.Select((element, i) => parts?[i] is { } part ? Show(part.Bound.Type, part.Evaluate(row, new(row.Length)))
+            : ShowColumn(layout.PositionOf(IndexSpec.ColumnOf(element))));
+        var names = columns.Select(one => IndexTexts.OfComputed(one, table.Spec, isPretty: true) ?? one);
         var key = $"({string.Join(", ", names)})=({string.Join(", ", values)})";
         var duplicate = With(
             Make(SqlStates.UniqueViolation, $"duplicate key value violates unique constraint \"{constraint}\": {key}"), SqlFacts.Detail,
             $"Key {key} already exists.");
         return With(With(duplicate, SqlFacts.Table, table.Spec.Name), SqlFacts.Constraint, constraint);
+
+        string ShowColumn(int position) => Show(layout.Types[position].Sql, layout.Types[position].ToSql(row[position], new()));
+
+        static string Show(SqlType type, SqlValue value) => value.IsNull ? "null" : ValueLimits.Excerpt(type.Format(value));
     }
 
     private static int CodePoints(ReadOnlySpan<char> text)

@@ -29,7 +29,7 @@ internal static class Advisor
     public static ImmutableArray<TableAdvice> Advise(DatabaseSpec database, TableInfo[] tables, Evidence evidence)
     {
         var searches = evidence.Nodes.SelectMany(static node => node.Searches).ToLookup(static one => (one.Table, one.Key));
-        var indexes = tables.SelectMany(table => table.Spec.ForeignKeys.Where(key => !IsIndexed(table.Spec, key))
+        var indexes = tables.SelectMany(table => table.Spec.ForeignKeys.Where(key => !IsIndexed(table, key))
             .Select(key => AdviseIndex(table, key, [.. searches[(table.Id, key.Name)]], evidence))).OfType<TableAdvice>()
             .OrderByDescending(static one => one.SavedRowsRead);
         return [.. new PlacementAdvisor(database, tables, evidence).Advise(), .. indexes];
@@ -42,8 +42,9 @@ internal static class Advisor
     public static string Number(long count) => count.ToString("N0", CultureInfo.InvariantCulture);
 
     // An index that is being built counts too.
-    private static bool IsIndexed(TableSpec table, ForeignKeySpec key) =>
-        table.Indexes.Select(static index => index.Columns).Append(IndexSpec.ElementsOf(table.PrimaryKey))
+    private static bool IsIndexed(TableInfo table, ForeignKeySpec key) =>
+        RowLayout.Of(table).Indexes.Where(index => index.HasAllRowsWith([.. key.Columns.Select(table.IndexOf)]))
+            .Select(static index => index.Spec.Columns).Append(IndexSpec.ElementsOf(table.Spec.PrimaryKey))
             .Any(elements => !IndexSpec.ElementsOf(key.Columns).Except(elements.Take(key.Columns.Length), StringComparer.Ordinal).Any());
 
     private static TableAdvice? AdviseIndex(TableInfo table, ForeignKeySpec key, ChildSearches[] all, Evidence evidence)

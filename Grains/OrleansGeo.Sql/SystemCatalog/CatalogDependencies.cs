@@ -55,7 +55,8 @@ internal sealed class CatalogDependencies
     private static CatalogAddress AddressOf(CatalogCollation collation) => new(CatalogCollations.TableOid, collation.Oid);
 
     private static IEnumerable<CatalogColumn> ColumnsOf(CatalogIndex index) =>
-        index.Elements.Select(IndexSpec.ColumnOf).Distinct(StringComparer.Ordinal).Select(index.Table.ColumnOf);
+        index.Elements.Where(static one => !IndexSpec.IsExpression(one)).Select(IndexSpec.ColumnOf)
+            .Union(index.Spec.Inputs, StringComparer.Ordinal).Select(index.Table.ColumnOf);
 
     private static IEnumerable<CatalogDependency> OnColumns(CatalogAddress dependent, IEnumerable<CatalogColumn> columns, char kind) =>
         columns.Select(column => new CatalogDependency(dependent, AddressOf(column), kind));

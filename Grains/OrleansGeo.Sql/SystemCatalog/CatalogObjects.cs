@@ -92,7 +92,7 @@ internal sealed record CatalogReference(ForeignKeySpec Key, CatalogTable Parent)
 
     /// <summary>The unique index of the referenced columns; null if they are the stored key, and SQL has dropped its constraint.</summary>
     public CatalogIndex? Index => Parent.Indexes.FirstOrDefault(index =>
-        index.Spec.Unique
+        index.Spec is { Unique: true, IsComputed: false }
         && index.Spec.Columns.ToHashSet(StringComparer.Ordinal).SetEquals(Columns.Select(static one => IndexSpec.ElementOf(one.Name))));
 }
 
@@ -107,12 +107,19 @@ internal sealed class CatalogIndex(long oid, CatalogTable table, IndexSpec spec)
     /// <summary>The keys and then the stored columns, as <see cref="IndexSpec.Columns"/> writes them.</summary>
     public ImmutableArray<string> Elements => [.. spec.Columns, .. IndexSpec.ElementsOf(spec.Storing)];
 
-    /// <summary>The columns of the table by which the entries are ordered.</summary>
+    /// <summary>The columns of a primary key or unique constraint.</summary>
     public IEnumerable<CatalogColumn> Keys => spec.ColumnNames().Select(table.ColumnOf);
 
-    protected override IEnumerable<CatalogColumn> ListColumns() => Elements.Select((element, i) => IndexSpec.IsLower(element)
-        ? new CatalogColumn(this, i + 1, "lower", SqlType.Text)
-        : new(this, i + 1, IndexSpec.ColumnOf(element), table.ColumnOf(IndexSpec.ColumnOf(element)).Type));
+    protected override IEnumerable<CatalogColumn> ListColumns()
+    {
+        var names = new List<string>();
+        foreach (var element in Elements)
+        {
+            var part = IndexExpressions.BindPart(element, table.Spec);
+            names.Add(DefinitionNames.Numbered(number => (part?.Name ?? IndexSpec.ColumnOf(element)) + number, names.Contains));
+            yield return new(this, names.Count, names[^1], part?.Bound.Type ?? table.ColumnOf(IndexSpec.ColumnOf(element)).Type);
+        }
+    }
 }
 
 /// <summary>The sequence of a serial or identity column, or one of CREATE SEQUENCE.</summary>

@@ -76,8 +76,8 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     public string? DescribeIndex(long oid, long column, bool isPretty) =>
         Objects.RelationsByOid.GetValueOrDefault(oid) is not CatalogIndex index ? null
-        : column == 0 ? InGenerated(DefinitionTexts.Of(index, isPretty, this))
-        : column > 0 && column <= index.Elements.Length ? DefinitionTexts.OfElement(index.Table, index.Elements[(int)column - 1], isPretty)
+        : column == 0 ? DefinitionTexts.Of(index, isPretty, this)
+        : column > 0 && column <= index.Elements.Length ? IndexTexts.OfElement(index.Elements[(int)column - 1], index.Table.Spec, isPretty)
         : "";
 
     public IndexColumnOrder? OrderOf(long oid, long column)

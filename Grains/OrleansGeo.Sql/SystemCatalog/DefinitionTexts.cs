@@ -6,14 +6,15 @@ namespace OrleansGeo.Sql;
 /// <summary>Writes indexes, constraints and defaults as PostgreSQL does. The pretty form has fewer parentheses and no schema.</summary>
 internal static class DefinitionTexts
 {
-    public static string Of(CatalogIndex index, bool isPretty, CatalogSnapshot catalog) =>
+    public static string Of(CatalogIndex index, bool isPretty, CatalogSnapshot catalog) => catalog.InGenerated(
         $"CREATE {(index.Spec.Unique ? "UNIQUE " : "")}INDEX {Identifiers.Quote(index.Name)} ON "
-        + $"{(isPretty ? catalog.NameOf(index.Table) : QualifiedNameOf(index.Table))} USING btree {ListsOf(index, isPretty)}";
+        + $"{(isPretty ? catalog.NameOf(index.Table) : QualifiedNameOf(index.Table))} USING btree ")
+        + IndexTexts.OfIndex(index, isPretty, catalog);
 
     public static string Of(CatalogConstraint constraint, bool isPretty, CatalogSnapshot catalog) => constraint switch
     {
         { Reference: var (key, parent) } => TablePrinter.ForeignKeyOf(key, catalog.NameOf(parent)),
-        { Index: { } index } => $"{KeywordsOf(constraint.Kind)} {ListsOf(index, isPretty)}",
+        { Index: { } index } => KeywordsOf(constraint.Kind) + IndexTexts.OfConstraint(index, catalog),
         { Check: { } check } when catalog.IsForDump =>
             $"CHECK ({DumpCatalog.Qualified(constraint.Table.Export(check), catalog.Objects.ExtensionSchema)})",
         _ => $"{KeywordsOf(constraint.Kind)} ({OfCondition(constraint, isPretty)})",
@@ -35,19 +36,9 @@ internal static class DefinitionTexts
         _ => "NO ACTION",
     };
 
-    public static string OfElement(CatalogTable table, string element, bool isPretty) =>
-        !IndexSpec.IsLower(element) ? Identifiers.Quote(IndexSpec.ColumnOf(element))
-        : table.ColumnOf(IndexSpec.ColumnOf(element)) is var column && Identifiers.Quote(column.Name) is var name
-            && column.Type.Kind == TypeKind.Text ? $"lower({name})"
-        : isPretty ? $"lower({name}::text)" : $"lower(({name})::text)";
-
-    /// <summary>Returns the keys of an index that are not plain columns; null if there are none.</summary>
-    public static string? OfExpressions(CatalogIndex index) =>
-        index.Spec.Columns.Where(IndexSpec.IsLower).Select(element => OfElement(index.Table, element, isPretty: true)).ToList()
-            is [_, ..] all ? string.Join(", ", all) : null;
-
     public static string OfCondition(CatalogConstraint check, bool isPretty) =>
-        new ExpressionTexts(check.Table.Columns, isPretty).TryPrint(check.Table.Bind(check.Check!).Bound) ?? check.Check!.Expression;
+        new ExpressionTexts([.. check.Table.Columns.Select(static column => column.Name)], isPretty)
+            .TryPrint(check.Table.Bind(check.Check!).Bound) ?? check.Check!.Expression;
 
     /// <summary>Returns the default of a column, or the expression that computes it; null if it has neither.</summary>
     public static string? OfDefault(CatalogColumn column, CatalogSnapshot catalog) => column switch
@@ -95,15 +86,4 @@ internal static class DefinitionTexts
     }
 
     private static string OfNextValue(string sequence) => $"nextval('{sequence.Replace("'", "''", StringComparison.Ordinal)}'::regclass)";
-
-    private static string ListsOf(CatalogIndex index, bool isPretty)
-    {
-        var keys = index.Spec.Columns.Select((one, i) => TextOf(one) + TablePrinter.OrderOf(index.Spec.OrderAt(i)));
-        var stored = IndexSpec.ElementsOf(index.Spec.Storing);
-        return ListOf(keys) + (stored.IsEmpty ? "" : $" INCLUDE {ListOf(stored.Select(TextOf))}");
-
-        string TextOf(string element) => OfElement(index.Table, element, isPretty);
-
-        static string ListOf(IEnumerable<string> all) => $"({string.Join(", ", all)})";
-    }
 }

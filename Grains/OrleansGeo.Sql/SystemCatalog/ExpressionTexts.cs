@@ -1,9 +1,9 @@
 namespace OrleansGeo.Sql;
 
-/// <summary>Writes the usual expressions of checks and defaults as PostgreSQL does, with their casts.</summary>
-/// <param name="columns">The columns by their ids.</param>
+/// <summary>Writes the usual expressions of checks, defaults and indexes as PostgreSQL does, with their casts.</summary>
+/// <param name="columns">The names of the columns, by their ids.</param>
 /// <param name="isPretty">False to put each operation into parentheses.</param>
-internal sealed class ExpressionTexts(IReadOnlyList<CatalogColumn> columns, bool isPretty)
+internal sealed class ExpressionTexts(IReadOnlyList<string> columns, bool isPretty)
 {
     private bool _isIncomplete;
 
@@ -44,7 +44,7 @@ internal sealed class ExpressionTexts(IReadOnlyList<CatalogColumn> columns, bool
     {
         var (text, level) = node switch
         {
-            ColumnRef column => (Identifiers.Quote(columns[column.Column].Name), Level.Atom),
+            ColumnRef column => (Identifiers.Quote(columns[column.Column]), Level.Atom),
             Constant constant => (PrintWidened(constant), Level.Atom),
             Cast { ChangesCollation: false } cast => (WithCast(cast.Operand, cast.Type), Level.Atom),
             And all => (string.Join(" AND ", all.Operands.Select(one => Print(one, Level.And))), Level.And),

@@ -138,7 +138,8 @@ internal static class InformationSchema
             .WithConstraint(static one => (one.Table.Schema, one.Name))
             .WithTable(static one => one.Table)
             .With("constraint_type", static one => DefinitionTexts.KeywordsOf(one.Kind))
-            .With("nulls_distinct", static one => one.Kind == ConstraintKind.Unique ? "YES" : null)
+            .With("nulls_distinct", static one =>
+                one.Kind != ConstraintKind.Unique ? null : one.Index!.Spec.NullsNotDistinct ? "NO" : "YES")
             .With("is_deferrable", static one => one.Reference is { Key.IsDeferrable: true } ? "YES" : "NO")
             .With("initially_deferred", static one => one.Reference is { Key.IsInitiallyDeferred: true } ? "YES" : "NO")
             .WithConstant("YES", "enforced")

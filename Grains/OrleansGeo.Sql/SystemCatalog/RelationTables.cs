@@ -82,12 +82,14 @@ internal static class RelationTables
             .With("indisunique", static index => index.Spec.Unique)
             .With("indisprimary", static index => index.Spec.Role == IndexRole.PrimaryKey)
             .With("indkey", static index => index.Elements
-                .Select(one => IndexSpec.IsLower(one) ? 0 : index.Table.ColumnOf(IndexSpec.ColumnOf(one)).Number))
+                .Select(one => IndexExpressions.TextOf(one) is not null ? 0 : index.Table.ColumnOf(IndexSpec.ColumnOf(one)).Number))
             .WithCatalog("indcollation", static (index, catalog) =>
-                index.Keys.Select(column => (int)CatalogCollations.OidOf(column.Type, catalog)))
+                index.Columns.Take(index.Spec.Columns.Length).Select(column => (int)CatalogCollations.OidOf(column.Type, catalog)))
             .With("indclass", static index => index.Columns.Take(index.Spec.Columns.Length).Select(OperatorClasses.OidOf))
-            .With("indoption", static index => index.Keys.Select((_, i) => OptionOf(index.Spec.OrderAt(i))))
-            .With("indexprs", static index => DefinitionTexts.OfExpressions(index))
+            .With("indoption", static index => index.Spec.Columns.Select((_, i) => OptionOf(index.Spec.OrderAt(i))))
+            .With("indexprs", static index => IndexTexts.OfExpressions(index))
+            .With("indpred", static index => IndexTexts.OfPredicate(index, isPretty: false))
+            .With("indnullsnotdistinct", static index => index.Spec.NullsNotDistinct)
             .WithConstant(true, "indimmediate", "indisvalid", "indisready", "indislive")
             .WithOidKey("indexrelid", static (objects, oid) => objects.RelationsWith(oid).OfType<CatalogIndex>())
             .WithOidKey("indrelid", static (objects, oid) => IndexesOf(objects.RelationsWith(oid)))

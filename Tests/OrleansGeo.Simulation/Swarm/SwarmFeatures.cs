@@ -20,8 +20,8 @@ internal static class SwarmFeatures
         new RestartPermitRaces(), new ComparedReplicas(), new SqlQueries(), new SqlWrites(), new CheckedRows(), new SqlDefinitions(),
         new SqlSequences(), new SqlTransfers(), new ForeignKeys(), new SharedColumnCascades(), new TruncatedExpiry(), new LostCleanups(),
         new SqlAggregates(), new Migrations(), new Rewrites(), new SchemaMoves(), new SnapshotLists(), new AdvisoryBookings(),
-        new SessionCancellations(), new Loads(), new ChangedGroups(), new TemporaryLoads(), new SpillingStatements(), new LateUpgrade(),
-        new Settling(),
+        new SessionCancellations(), new Loads(), new ChangedGroups(), new TemporaryLoads(), new SpillingStatements(), new DeclaredIndexes(),
+        new LateUpgrade(), new Settling(),
     ];
 
     /// <summary>The counters that many seeds must raise: each feature was drawn, and did its work.</summary>

@@ -28,7 +28,7 @@ public sealed class LimitsPageTests
         [nameof(GeoLimits.ChecksMax)] = "checks of a table",
         [nameof(GeoLimits.ForeignKeysMax)] = "foreign keys of a table",
         [nameof(GeoLimits.CascadeDepthMax)] = "levels through which the actions of foreign keys pass",
-        [nameof(GeoLimits.ExpressionBytesMax)] = "expressions of the checks and defaults of a table, together",
+        [nameof(GeoLimits.ExpressionBytesMax)] = "expressions of the checks, defaults and indexes of a table, together",
         [nameof(GeoLimits.IndexFindingsMax)] = "rows that the verification of an index names",
         [nameof(GeoLimits.TransactionStepsMax)] = "reads, conditions and writes of a transaction, or of a step, each",
         [nameof(GeoLimits.TransactionBytesMax)] = "bytes of keys and values that a transaction writes",

@@ -12,7 +12,8 @@ internal static class Blog
         var tables = new MemoryTables();
         tables.Add(
             new("users", [Number("id"), new("name", SqlType.Text, false), Number("age") with { IsNullable = true }], [0], [
-                new("users_lower", [new(1, TextCase.Lower)], IsUnique: true), Index("users_name", 1), Index("users_age", 2)]),
+                new("users_lower", [MemoryIndexes.PartOf("lower(name)", [Number("id"), new("name", SqlType.Text, false)])], IsUnique: true),
+                Index("users_name", 1), Index("users_age", 2)]),
             Enumerable.Range(0, 300).Select(id =>
                 new[] { SqlValue.Int64(id), SqlValue.Text($"User{id}"), id % 100 == 0 ? default : SqlValue.Int64(id) }));
         tables.Add(

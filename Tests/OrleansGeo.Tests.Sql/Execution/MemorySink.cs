@@ -82,11 +82,7 @@ internal sealed class MemorySink(MemoryTables tables) : IRowSink
 
     private static void RequireUnique(SqlTable table, SqlIndex? index, List<SqlValue[]> rows)
     {
-        var parts = table.KeyOf(index);
-        var seen = new HashSet<SqlValue[]>(new KeyComparer(parts.Select(part => table.Columns[part.Column].Type)));
-        SqlValue PartOf(SqlValue value, bool isLower) => isLower && !value.IsNull ? SqlValue.Text(value.AsText.ToLowerInvariant()) : value;
-        var keys = rows.Select(row => parts.Select(part => PartOf(row[part.Column], part.IsDerived)).ToArray());
-        if (!parts.IsEmpty && !keys.Where(key => !key.Contains(SqlValue.Null)).All(seen.Add))
+        if (!rows.All(MemoryIndexes.UniquenessOf(table, index)))
         {
             throw new SqlException(SqlStates.UniqueViolation, index?.Name ?? table.PrimaryKeyName);
         }

@@ -73,8 +73,9 @@ internal sealed class MemoryTables : NoPlanFacts, ISqlCatalog, IRowSource
         return AppliesFragments && read.Fragment is { } fragment ? new Fragments.ReplicaCursor(cursor, fragment) : cursor;
     }
 
-    private static int Compare(SqlType type, SqlValue x, SqlValue y) =>
-        x.IsNull || y.IsNull ? y.IsNull.CompareTo(x.IsNull) : type.Compare(x, y);
+    private static int Compare(SqlType type, PartOrder order, SqlValue x, SqlValue y) =>
+        x.IsNull || y.IsNull ? y.IsNull.CompareTo(x.IsNull) * (order.HasNullsLast ? -1 : 1)
+        : order.IsDescending ? type.Compare(y, x) : type.Compare(x, y);
 
     private static bool Holds(SqlType type, SqlValue value, ColumnCondition hint) =>
         !value.IsNull && hint.Values.Any(other => (hint.Comparison, type.Compare(value, other)) is (KeyComparison.Equal, 0)
@@ -88,8 +89,7 @@ internal sealed class MemoryTables : NoPlanFacts, ISqlCatalog, IRowSource
     private Queue<SqlValue[]>[] Select(TableRead read)
     {
         var (table, key, length) = (read.Table, read.Table.KeyOf(read.Index), read.Spans[0].Prefix.Length);
-        var types = key.Select(column => table.Columns[column.Column].Type).ToList();
-        var lower = ExpressionCompiler.Compile(new Resolver(new()).Function("lower", new ColumnRef(0, SqlType.Text)), slot => slot);
+        var (types, keyOf) = (key.Select(column => column.TypeIn(table)).ToList(), MemoryIndexes.KeysOf(table, read.Index));
         var spans = new Dictionary<SqlValue[], int>(new KeyComparer(types.Take(length)));
         Assert.True(read.Spans.Index().All(span => span.Item.Prefix.Length == length && spans.TryAdd([.. span.Item.Prefix], span.Index)));
 
@@ -97,7 +97,11 @@ internal sealed class MemoryTables : NoPlanFacts, ISqlCatalog, IRowSource
         var others = new List<SqlValue[]>();
         foreach (var row in _tables[table.Name].Rows)
         {
-            SqlValue[] values = [.. key.Select(column => column.IsDerived ? lower([row[column.Column]], new()) : row[column.Column])];
+            if (keyOf(row) is not { } values)
+            {
+                continue;
+            }
+
             if (spans.TryGetValue(values, out var index)
                 && (length == key.Length || (IsWithin(types[length], values[length], read.Spans[index].Lower, 1)
                     && IsWithin(types[length], values[length], read.Spans[index].Upper, -1)))
@@ -111,7 +115,8 @@ internal sealed class MemoryTables : NoPlanFacts, ISqlCatalog, IRowSource
             }
         }
 
-        var order = Comparer<SqlValue[]>.Create((x, y) => types.Select((type, i) => Compare(type, x[i], y[i])).FirstOrDefault(c => c != 0));
+        var order = Comparer<SqlValue[]>.Create((x, y) =>
+            types.Select((type, i) => Compare(type, read.Index?.OrderAt(i) ?? default, x[i], y[i])).FirstOrDefault(c => c != 0));
         var isReversed = read.Order == ReadOrder.Backward || (ReturnsSupersets && read.Order == ReadOrder.Any);
         var sorted = found.Select(rows => isReversed ? rows.OrderBy(row => row.Key, order).Reverse() : rows.OrderBy(row => row.Key, order));
         return [.. sorted.Select(rows => rows.Select(entry => entry.Row)).Append(others).Select(rows => new Queue<SqlValue[]>(rows))];

@@ -1,5 +1,3 @@
-using OrleansGeo.Sql.Planning.Catalog;
-
 namespace OrleansGeo.Tests.Sql.Execution;
 
 /// <summary>
@@ -16,12 +14,12 @@ internal sealed class RandomSchema
         ("b", TypeFamily.Of(SqlType.BigInt, s_numbers)), ("t", TypeFamily.Of(SqlType.Text, "", "a", "A", "ab", "Ab", "b", "ba")),
     ];
 
-    private static readonly SqlTable[] s_tables =
+    private static readonly (string Name, int[] Key, RandomIndex[] Indexes)[] s_tables =
     [
-        new("p", [], [0], [Index("p_a", 1), Index("p_t_b", 3, 2)]),
-        new("q", [], [1, 0], [Index("q_b_id", 2, 0), new("q_lower", [new(3, TextCase.Lower)], IsUnique: false)]),
-        new("r", [], [0], [Index("r_a_b", 1, 2), Index("r_b_id", 2, 0) with { IsUnique = true }]),
-        new("s", [], [], []),
+        ("p", [0], [RandomIndex.On("p_a", 1), RandomIndex.On("p_t_b", 3, 2)]),
+        ("q", [1, 0], [RandomIndex.On("q_b_id", 2, 0), new("q_lower", [new(3, "lower(#)")])]),
+        ("r", [0], [RandomIndex.On("r_a_b", 1, 2), RandomIndex.On("r_b_id", 2, 0) with { IsUnique = true }]),
+        ("s", [], [new("s_a_b", [new(1), new(2, Order: " DESC")]), RandomIndex.On("s_t", 3) with { Predicate = "#a IS NOT NULL" }]),
     ];
 
     public RandomSchema(Prng random)
@@ -62,6 +60,4 @@ internal sealed class RandomSchema
 
         return tables;
     }
-
-    private static SqlIndex Index(string name, params int[] columns) => new(name, [.. columns.Select(c => new SqlIndexColumn(c))], false);
 }

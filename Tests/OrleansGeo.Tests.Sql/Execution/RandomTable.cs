@@ -18,29 +18,28 @@ internal sealed class RandomTable
     public const int FirstTyped = 4;
 
     private readonly Prng _random;
-    private readonly Dictionary<string, string> _included = [];
+    private readonly RandomIndex[] _indexes;
 
     /// <summary>Draws the keys and the rows.</summary>
     /// <param name="random">The source of all choices.</param>
     /// <param name="usual">The name, the usual primary key and the indexes of the first columns.</param>
     /// <param name="columns">All columns.</param>
     /// <param name="rowCount">The number of rows, before those are left out that repeat a key.</param>
-    public RandomTable(Prng random, SqlTable usual, RandomColumn[] columns, int rowCount)
+    public RandomTable(Prng random, (string Name, int[] Key, RandomIndex[] Indexes) usual, RandomColumn[] columns, int rowCount)
     {
         _random = random;
         int[] keyable = [.. Enumerable.Range(FirstTyped, columns.Length - FirstTyped).Where(column => columns[column].Sample.FitsKeys)];
-        ImmutableArray<int> key = random.Chance(0.5) ? usual.PrimaryKey : [.. DrawKey(keyable, idChance: 0.6)];
+        ImmutableArray<int> key = random.Chance(0.5) ? [.. usual.Key] : [.. DrawKey(keyable, idChance: 0.6)];
         Columns = [.. columns.Select((column, i) => key.Contains(i) ? InPrimaryKey(column) : column)];
-        var drawn = Enumerable.Range(0, 1 + random.Below(3)).Select(i => DrawIndex($"{usual.Name}_{i}", keyable));
+        _indexes = [.. usual.Indexes, .. Enumerable.Range(0, 1 + random.Below(3)).Select(i => DrawIndex($"{usual.Name}_{i}", keyable))];
         var described = Columns.Select(column => new SqlColumn(column.Name, column.Type, column.IsNullable));
-        Definition = new(usual.Name, [.. described], key, [.. usual.Indexes, .. drawn]);
-
+        var table = new SqlTable(usual.Name, [.. described], key, []);
+        Definition = table.WithIndexes(_indexes.Select(index => Create(index, usual.Name)));
         var ids = Enumerable.Range(0, rowCount).ToArray();
         random.Shuffle(ids.AsSpan());
-        foreach (var row in ids.Select(DrawRow).Where(row => !Rows.Exists(other => RepeatsKey(row, other))))
-        {
-            Rows.Add(row);
-        }
+        var keys = Definition.Indexes.Where(index => index.IsUnique).Prepend(null)
+            .Select(one => MemoryIndexes.UniquenessOf(Definition, one));
+        Rows = [.. keys.Aggregate(ids.Select(DrawRow), (rows, isFree) => rows.Where(row => isFree([.. row.Select(Parse)])))];
     }
 
     public string Name => Definition.Name;
@@ -50,11 +49,11 @@ internal sealed class RandomTable
     public RandomColumn[] Columns { get; }
 
     /// <summary>The texts of the values of the first rows.</summary>
-    public List<string?[]> Rows { get; } = [];
+    public List<string?[]> Rows { get; }
 
     /// <summary>The primary key, if there is one, and the indexes.</summary>
-    public IEnumerable<SqlIndex> Keys => Definition.PrimaryKey.IsEmpty ? Definition.Indexes
-        : Definition.Indexes.Prepend(new(Definition.PrimaryKeyName, Definition.KeyOf(null), IsUnique: true));
+    public IEnumerable<RandomIndex> Keys => Definition.PrimaryKey.IsEmpty ? _indexes
+        : _indexes.Prepend(RandomIndex.On(Definition.PrimaryKeyName, [.. Definition.PrimaryKey]) with { IsUnique = true });
 
     /// <summary>The text between the parentheses of CREATE TABLE.</summary>
     public string Body =>
@@ -63,11 +62,10 @@ internal sealed class RandomTable
 
     public static string Literal(string? text) => text is null ? "NULL" : $"'{text}'";
 
-    public string ColumnsOf(SqlIndex index) =>
-        string.Join(", ", index.Columns.Select(part => part.IsDerived ? $"lower({Columns[part.Column].Name})" : Columns[part.Column].Name));
+    public string ColumnsOf(RandomIndex index) => string.Join(", ", index.Parts.Select(part => part.Of(Columns[part.Column].Name)));
 
-    public IEnumerable<string> CreateIndexes(bool unique) => Definition.Indexes.Where(index => index.IsUnique == unique).Select(index =>
-        $"CREATE {(unique ? "UNIQUE " : "")}INDEX {index.Name} ON {Name} ({ColumnsOf(index)}){_included.GetValueOrDefault(index.Name)}");
+    public IEnumerable<string> CreateIndexes(bool unique) =>
+        _indexes.Where(index => index.IsUnique == unique).Select(index => Create(index, Name));
 
     public string Insert(IEnumerable<string?[]> rows) =>
         $"INSERT INTO {Name} VALUES {string.Join(", ", rows.Select(row => $"({string.Join(", ", row.Select(Literal))})"))}";
@@ -90,21 +88,26 @@ internal sealed class RandomTable
         return !_random.Chance(idChance) ? key : _random.Chance(0.8) ? [.. key, 0] : [0, .. key];
     }
 
-    private SqlIndex DrawIndex(string name, int[] keyable)
+    private string Create(RandomIndex index, string table) =>
+        $"CREATE {(index.IsUnique ? "UNIQUE " : "")}INDEX {index.Name} ON {table} "
+        + $"({string.Join(", ", index.Parts.Select(part => part.Of(Columns[part.Column].Name) + part.Order))})"
+        + $"{index.Included}{(index.NullsNotDistinct ? " NULLS NOT DISTINCT" : "")}{index.Where}";
+
+    private RandomIndex DrawIndex(string name, int[] keyable)
     {
-        var isUnique = _random.Chance(0.25);
+        var (isUnique, isOrdered) = (_random.Chance(0.3), _random.Chance(0.4));
         var key = DrawKey(keyable, idChance: isUnique ? 0.3 : 0.1);
         var others = Columns.Where((_, position) => !key.Contains(position)).Select(column => column.Name);
-        _included[name] = _random.Maybe(0.4, () => $" INCLUDE ({string.Join(", ", _random.Some(5, others))})");
-        var parts = key.Select(column =>
-            new SqlIndexColumn(column, Columns[column].Type.IsString && _random.Chance(0.25) ? TextCase.Lower : TextCase.Kept));
-        return new(name, [.. parts], isUnique);
+        var parts = key.Select(column => new RandomPart(column, DrawForm(column), isOrdered ? RandomPart.DrawOrder(_random) : ""));
+        return new(name, [.. parts], isUnique)
+        {
+            Included = _random.Maybe(0.4, () => $" INCLUDE ({string.Join(", ", _random.Some(5, others))})"),
+            Predicate = _random.Chance(0.3) ? _random.Pick(RandomIndex.Predicates) : null,
+            NullsNotDistinct = isUnique && _random.Chance(0.4),
+        };
     }
 
-    private bool RepeatsKey(string?[] row, string?[] other) => Keys.Any(index => index.IsUnique && index.Columns.All(part =>
-        (Fold(row, part), Fold(other, part)) is ({ } x, { } y)
-        && Columns[part.Column].Type.Compare(Parse(x, part.Column), Parse(y, part.Column)) == 0));
-
-    private static string? Fold(string?[] row, SqlIndexColumn part) =>
-        part.IsDerived ? row[part.Column]?.ToLowerInvariant() : row[part.Column];
+    // The store has no expressions on the region, except for lower.
+    private string DrawForm(int column) => !_random.Chance(0.35) ? "#"
+        : column == Columns.Length - 1 ? "lower(#)" : _random.Pick(RandomPart.FormsOf(Columns[column], _random));
 }

@@ -1,5 +1,3 @@
-using OrleansGeo.Sql.Planning.Catalog;
-
 namespace OrleansGeo.Tests.Sql.Execution;
 
 /// <summary>
@@ -16,7 +14,7 @@ internal sealed class TypedQueries(Prng random, RandomSchema schema)
         var (from, columns) = ($"{table.Name} x{random.Maybe(0.75, () => $" WHERE {Condition(table)}")}", KeyColumns(table));
         var (names, shown) = (List(columns, c => $"x.{c.Name}"), List(columns, c => c.Sample.Canonical($"x.{c.Name}") + $" AS c{c.Name}"));
         var any = Column(table).Name;
-        return random.Below(14) switch
+        return random.Below(17) switch
         {
             0 or 1 => $"SELECT * FROM {table.Name} x WHERE {Condition(table)}",
             2 or 3 => $"SELECT {names}{random.Pick("", ", x.id", $", x.{any}", $", x.{any}::text")} FROM {from}",
@@ -28,6 +26,8 @@ internal sealed class TypedQueries(Prng random, RandomSchema schema)
             9 or 10 => $"SELECT x.id, x.{any}, y.id, y.{Column(other).Name} FROM {Join(table, other)}",
             11 => $"SELECT x.id, {Aggregate(other, "y")} FROM {Join(table, other)} GROUP BY x.id",
             12 => $"SELECT x.id FROM {table.Name} x WHERE {Subquery(table, other)}",
+            13 or 14 => InIndexOrder(table),
+            15 => JoinByIndex(other),
             _ => $"SELECT count(*) FROM (SELECT x.{any} FROM {from} {random.Pick("UNION", "INTERSECT", "EXCEPT ALL")} "
                 + $"SELECT {any} FROM {other.Name}) y",
         };
@@ -69,10 +69,10 @@ internal sealed class TypedQueries(Prng random, RandomSchema schema)
         random.Pick(random.Chance(0.9) ? table.Columns[RandomTable.FirstTyped..] : table.Columns);
 
     // The last keys are the drawn ones.
-    private SqlIndex Key(RandomTable table) => random.Chance(0.25) ? table.Keys.First() : random.Pick([.. table.Keys.TakeLast(3)]);
+    private RandomIndex Key(RandomTable table) => random.Chance(0.25) ? table.Keys.First() : random.Pick([.. table.Keys.TakeLast(3)]);
 
     private RandomColumn[] KeyColumns(RandomTable table) => random.Chance(0.2) ? [Column(table)]
-        : [.. Key(table).Columns.Take(1 + random.Below(4)).Select(part => table.Columns[part.Column])];
+        : [.. Key(table).Parts.Take(1 + random.Below(4)).Select(part => table.Columns[part.Column])];
 
     private string Value(RandomColumn column) => random.Below(20) switch
     {
@@ -100,22 +100,60 @@ internal sealed class TypedQueries(Prng random, RandomSchema schema)
         };
     }
 
-    // The first columns of a key have the values of a row that exists, and the next one may have any test.
     private string KeyCondition(RandomTable table, string row)
     {
-        var (key, values) = (Key(table).Columns, table.Rows.Count > 0 ? random.Pick(table.Rows) : table.DrawRow(0));
-        var equal = random.Below(key.Length + 1);
-        return string.Join(" AND ", key[..equal].Select(Equality)
-            .Concat(key.Skip(equal).Take(equal == 0 || random.Chance(0.7) ? 1 : 0).Select(part => Test(table.Columns[part.Column], row))));
+        var key = Key(table);
+        return KeyCondition(table, row, key, equal: random.Below(key.Parts.Length + 1));
+    }
 
-        string Equality(SqlIndexColumn part)
+    // The first parts of a key have the values of a row that exists, and the next one may have any test.
+    private string KeyCondition(RandomTable table, string row, RandomIndex key, int equal)
+    {
+        var values = table.Rows.Count > 0 ? random.Pick(table.Rows) : table.DrawRow(0);
+        var next = key.Parts.Skip(equal).Take(equal == 0 || random.Chance(0.7) ? 1 : 0);
+        return string.Join(" AND ", [.. key.Parts[..equal].Select(Equality), .. next.Select(TestOf), .. Predicate(key, row)]);
+
+        string Equality(RandomPart part)
         {
             var (column, value) = (table.Columns[part.Column], RandomTable.Literal(values[part.Column]));
-            var name = part.IsDerived ? $"lower({row}.{column.Name})" : $"{row}.{column.Name}";
-            return values[part.Column] is null ? $"{name} IS NULL"
+            var (name, computed) = (part.Of($"{row}.{column.Name}"), part.Of($"({value}::{column.Type})"));
+            return random.Chance(0.1) ? $"{name} IS NOT DISTINCT FROM {computed}"
+                : values[part.Column] is null ? $"{name} IS NULL"
+                : part.Form != "#" ? random.Chance(0.3) ? $"{name} IN ({computed}, {Drawn(part)})" : $"{name} = {computed}"
                 : random.Chance(0.3) ? $"{name} IN ({value}, {Value(column)})"
-                : $"{name} = {(part.IsDerived ? $"lower({value})" : value + random.Maybe(0.5, () => $"::{column.Type}"))}";
+                : $"{name} = {value}{random.Maybe(0.5, () => $"::{column.Type}")}";
         }
+
+        string TestOf(RandomPart part) => part.Form == "#" ? Test(table.Columns[part.Column], row)
+            : part.Of($"{row}.{table.Columns[part.Column].Name}")
+                + random.Pick($" {Comparison()} {Drawn(part)}", $" BETWEEN {Drawn(part)} AND {Drawn(part)}", " IS NOT NULL");
+
+        string Drawn(RandomPart part) =>
+            part.Of($"({RandomTable.Literal(table.Columns[part.Column].Draw(random))}::{table.Columns[part.Column].Type})");
+    }
+
+    // Another predicate may or may not imply that of the index.
+    private string[] Predicate(RandomIndex key, string row) => key.Predicate is null || random.Chance(0.1) ? []
+        : [(random.Chance(0.6) ? key.Predicate : random.Pick(RandomIndex.Predicates)).Replace("#", $"{row}.")];
+
+    private string InIndexOrder(RandomTable table)
+    {
+        var (key, isReversed) = (Key(table), random.Chance(0.5));
+        var equal = random.Below(key.Parts.Length);
+        string[] conditions = equal > 0 || random.Chance(0.5) ? [KeyCondition(table, "x", key, equal)] : ["true", .. Predicate(key, "x")];
+        var order = key.Parts[equal..].Select(part => part.Of($"x.{table.Columns[part.Column].Name}")
+            + (random.Chance(0.15) ? RandomPart.DrawOrder(random) : isReversed ? part.ReverseOrder : part.Order));
+        return $"SELECT {random.Pick("*", "x.id")} FROM {table.Name} x WHERE {string.Join(" AND ", conditions)} "
+            + $"ORDER BY {string.Join(", ", order)}, x.id{random.Maybe(0.8, () => $" LIMIT {1 + random.Below(5)}")}";
+    }
+
+    private string JoinByIndex(RandomTable other)
+    {
+        var key = Key(other);
+        var matches = key.Parts.Take(1 + random.Below(2)).Select(part => (Part: part, other.Columns[part.Column].Name)).Select(one =>
+            $"{one.Part.Of($"y.{one.Name}")} {random.Pick("=", "=", "IS NOT DISTINCT FROM")} {one.Part.Of($"z.{one.Name}")}");
+        return $"SELECT z.id, y.id FROM {other.Name} z {random.Pick("JOIN", "LEFT JOIN")} {other.Name} y "
+            + $"ON {string.Join(" AND ", [.. matches, .. Predicate(key, "y")])} WHERE z.id IN (0, 1, 2, 3)";
     }
 
     private string Order(RandomColumn[] columns)

@@ -69,7 +69,7 @@ internal sealed class QueryRun
 
     private void Create(RandomTable table, string locality)
     {
-        var position = _random.Pick(_random.Pick([.. table.Keys]).Columns).Column;
+        var position = _random.Pick(_random.Pick([.. table.Keys]).Parts).Column;
         var column = table.Columns[position];
         string[] values = [.. column.Sample.Values.Select(text => column.Type.Format(table.Parse(text, position)))];
 

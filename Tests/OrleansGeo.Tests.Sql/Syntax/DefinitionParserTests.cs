@@ -30,6 +30,8 @@ public sealed class DefinitionParserTests
         "ALTER TABLE t SET LOCALITY REGIONAL IN \"a-1\", SURVIVE REGION FAILURE, SET (autovacuum_enabled = off), DROP CONSTRAINT c",
         "ALTER TABLE t RENAME a TO b",
         "ALTER TABLE t RENAME CONSTRAINT a TO b",
+        "CREATE UNIQUE INDEX ON t ((a + 1) DESC, upper(b), ((c ->> 'd')::int)) INCLUDE (e) NULLS NOT DISTINCT WHERE a > 0 AND NOT f",
+        "CREATE TABLE t (a int UNIQUE NULLS NOT DISTINCT, b int, UNIQUE NULLS NOT DISTINCT (a, b), INDEX ((a + b)) WHERE b IS NULL)",
         "CREATE UNIQUE INDEX CONCURRENTLY IF NOT EXISTS i ON ONLY t USING btree (lower((a)::text) text_pattern_ops, (b) DESC NULLS LAST)",
         "ALTER INDEX IF EXISTS public.i RENAME TO j",
         "DROP INDEX CONCURRENTLY IF EXISTS i, t@j RESTRICT",
@@ -86,7 +88,7 @@ public sealed class DefinitionParserTests
     [InlineData("CREATE TABLE t (a int DEFAULT 1 §GENERATED ALWAYS AS IDENTITY)", "42601", "more than one")]
     [InlineData("CREATE TABLE t (a int GENERATED ALWAYS AS IDENTITY (START 1 §START 2))", "42601", "redundant")]
     [InlineData("CREATE TABLE t (a int GENERATED ALWAYS AS IDENTITY (§CYCLE))", "0A000", "CYCLE")]
-    [InlineData("CREATE TABLE t (a int UNIQUE §NULLS NOT DISTINCT)", "0A000", "NULLS NOT DISTINCT")]
+    [InlineData("CREATE TABLE t (a int PRIMARY KEY §NULLS NOT DISTINCT)", "42601", "\"NULLS\"")]
     [InlineData("CREATE TABLE t (a int PRIMARY KEY §DEFERRABLE)", "0A000", "deferrable")]
     [InlineData("CREATE TABLE t (a int) §PARTITION BY RANGE (a)", "0A000", "PARTITION BY")]
     [InlineData("CREATE TABLE t (a int) WITH (§fast = 1)", "22023", "\"fast\"")]
@@ -97,8 +99,8 @@ public sealed class DefinitionParserTests
     [InlineData("ALTER TABLE t §DISABLE RULE r", "0A000", "DISABLE RULE")]
     [InlineData("ALTER TABLE t ALTER a §DROP EXPRESSION", "0A000", "DROP EXPRESSION")]
     [InlineData("CREATE INDEX IF NOT EXISTS §ON t (a)", "42601", "\"ON\"")]
-    [InlineData("CREATE INDEX ON t (a) §WHERE a > 0", "0A000", "partial index")]
-    [InlineData("CREATE INDEX ON t (§upper(a))", "0A000", "expression")]
+    [InlineData("CREATE INDEX ON t (a) WHERE a > 0 §INCLUDE (b)", "42601", "\"INCLUDE\"")]
+    [InlineData("CREATE INDEX ON t (a §+ 1)", "42601", "\"+\"")]
     [InlineData("CREATE INDEX ON t USING §gin (a)", "0A000", "gin")]
     [InlineData("CREATE INDEX ON t USING §fast (a)", "42704", "\"fast\"")]
     [InlineData("CREATE DATABASE d §ENCODING 'LATIN1'", "0A000", "ENCODING")]

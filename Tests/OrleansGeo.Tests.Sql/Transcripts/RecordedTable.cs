@@ -33,9 +33,9 @@ internal sealed record RecordedTable(string Name, RecordedColumn[] Columns, stri
         var columns = Columns
             .Select(column => new SqlColumn(column.Name, TypeOf(column.Type), column.Nullable) { Default = column.ToDefault() })
             .ToImmutableArray();
-        var primaryKey = Indexes.Where(index => index.Primary).SelectMany(index => index.Keys).Select(key => KeyOf(key).Column);
+        var primaryKey = Indexes.Where(index => index.Primary).SelectMany(index => index.Keys).Select(key => KeyOf(key, columns).Column);
         var indexes = Indexes.Where(index => !index.Primary)
-            .Select(index => new SqlIndex(index.Name, [.. index.Keys.Select(KeyOf)], index.Unique));
+            .Select(index => new SqlIndex(index.Name, [.. index.Keys.Select(key => KeyOf(key, columns))], index.Unique));
         var table = new SqlTable(Name, columns, [.. primaryKey], [.. indexes]) { HasChecks = Checks.Length > 0 };
         engine.Tables.Add(
             table, _rows.Select(row => row.Select((text, i) => text is null ? default : columns[i].Type.Parse(text, context)).ToArray()));
@@ -51,12 +51,9 @@ internal sealed record RecordedTable(string Name, RecordedColumn[] Columns, stri
         ? TypeOf(name[..^2]).ToArray()
         : SqlType.Named(Regex.Replace(name, @"\(.*\)", ""), [.. Regex.Matches(name, @"-?\d+").Select(number => int.Parse(number.Value))]);
 
-    private SqlIndexColumn KeyOf(string key)
-    {
-        var isLower = key.StartsWith("lower(");
-        var name = (isLower ? key["lower(".Length..^1].Replace("::text", "") : key).Trim('"');
-        return new(Columns.Index().Single(column => column.Item.Name == name).Index, isLower ? TextCase.Lower : TextCase.Kept);
-    }
+    private static SqlIndexColumn KeyOf(string key, ImmutableArray<SqlColumn> columns) => key.EndsWith(')')
+        ? MemoryIndexes.PartOf(key, columns)
+        : new(columns.Index().Single(column => column.Item.Name == key.Trim('"')).Index);
 }
 
 /// <summary>A column. Its default is the text that PostgreSQL prints.</summary>
@@ -74,5 +71,5 @@ internal sealed record RecordedColumn(string Name, string Type, bool Nullable, s
     };
 }
 
-/// <summary>An index. Each key is the name of a column, or <c>lower(...)</c> of one.</summary>
+/// <summary>An index. Each key is the name of a column, or an expression.</summary>
 internal sealed record RecordedIndex(string Name, bool Primary, bool Unique, string[] Keys);

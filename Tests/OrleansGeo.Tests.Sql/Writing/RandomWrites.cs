@@ -9,7 +9,13 @@ namespace OrleansGeo.Tests.Sql.Writing;
 /// </summary>
 internal sealed class RandomWrites(Prng random)
 {
-    public const string CreateIndexes = "CREATE UNIQUE INDEX ON q (lower(t)); CREATE INDEX ON r (a); CREATE INDEX ON s (b, a)";
+    private static readonly Dictionary<string, string[]> s_indexes = new()
+    {
+        ["p"] = ["CREATE INDEX p_small ON p ((a + b) DESC) WHERE a < 3"],
+        ["q"] = ["CREATE UNIQUE INDEX q_lower ON q (lower(t))"],
+        ["r"] = ["CREATE INDEX r_a ON r (a)", "CREATE UNIQUE INDEX r_b ON r ((a % 4) DESC) NULLS NOT DISTINCT WHERE length(t) IN (0, 2)"],
+        ["s"] = ["CREATE INDEX s_b_a ON s (b, a DESC)"],
+    };
 
     private static readonly SqlColumn[] s_columns =
         [new("id", SqlType.Integer, true), new("a", SqlType.SmallInt, true), new("b", SqlType.BigInt, true), new("t", SqlType.Text, true)];
@@ -18,10 +24,12 @@ internal sealed class RandomWrites(Prng random)
     {
         ["p"] = ["(id)", "(b)", "ON CONSTRAINT p_pkey"],
         ["q"] = ["(id, a)", "(lower(t))"],
-        ["r"] = ["(id)"],
+        ["r"] = ["(id)", "((a % 4)) WHERE length(t) IN (2, 0)", "((a % 4)) WHERE length(t) = 2"],
     };
 
     private readonly RandomQueries _queries = new(random);
+
+    public static string CreateIndexes => string.Join("; ", s_indexes.Values.SelectMany(all => all));
 
     /// <summary>Whether a row of the last statement may take a key that a later one gives up. PostgreSQL refuses that.</summary>
     public bool MayPassKeys { get; private set; }
@@ -52,19 +60,19 @@ internal sealed class RandomWrites(Prng random)
     {
         var engine = new MemoryEngine(new());
         var (identity, sum) = (new ColumnDefault.Sequence(IsAlways: false), new ColumnDefault.Computed("id + a"));
-        Add("p", [0], new("p_b_key", [new(2)], IsUnique: true), identity with { IsSerial = true }, Fixed(1), null, null);
-        Add("q", [1, 0], new("q_lower", [new(3, TextCase.Lower)], IsUnique: true), null, Fixed(0), Fixed(2), null);
-        Add("r", [0], new("r_a", [new(1)], IsUnique: false), identity, null, sum, new ColumnDefault.Evaluated("'a'"));
-        Add("s", [], new("s_b_a", [new(2), new(1)], IsUnique: false), Fixed(3), null, null, null);
+        Add("p", [0], [new("p_b_key", [new(2)], IsUnique: true)], identity with { IsSerial = true }, Fixed(1), null, null);
+        Add("q", [1, 0], [], null, Fixed(0), Fixed(2), null);
+        Add("r", [0], [], identity, null, sum, new ColumnDefault.Evaluated("'a'"));
+        Add("s", [], [], Fixed(3), null, null, null);
         engine.Sink.AddCheck(engine.Tables.FindTable("p")!, "a <> 7");
         return engine;
 
         static ColumnDefault Fixed(int value) => new ColumnDefault.Fixed(SqlValue.Int64(value));
 
-        void Add(string name, ImmutableArray<int> key, SqlIndex index, params ColumnDefault?[] defaults)
+        void Add(string name, ImmutableArray<int> key, ImmutableArray<SqlIndex> constraints, params ColumnDefault?[] defaults)
         {
             var defined = s_columns.Select((column, i) => column with { IsNullable = !key.Contains(i), Default = defaults[i] });
-            engine.Tables.Add(new(name, [.. defined], key, [index]), []);
+            engine.Tables.Add(new SqlTable(name, [.. defined], key, constraints).WithIndexes(s_indexes[name]), []);
         }
     }
 
@@ -187,7 +195,7 @@ internal sealed class RandomWrites(Prng random)
     private string Set(string table, Func<string> row, bool allowsQuery = true)
     {
         var columns = Columns(table, 0.25);
-        MayPassKeys |= table != "s" && columns.Any(column => table == "q" ? column != "b" : column is "id" or "b");
+        MayPassKeys |= table != "s" && columns.Any(column => table is "q" or "r" ? column != "b" : column is "id" or "b");
         string ValueOf(string column) => column != "id" && random.Chance(0.1) ? "DEFAULT" : Value(column, row());
         return random.Below(6) switch
         {

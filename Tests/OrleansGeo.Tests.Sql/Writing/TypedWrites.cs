@@ -36,7 +36,8 @@ internal sealed class TypedWrites(Prng random, TypedQueries queries)
         return $"INSERT INTO {table.Name} VALUES {rows}" + random.Below(4) switch
         {
             0 => " ON CONFLICT DO NOTHING",
-            < 3 when unique.Count > 0 => $" ON CONFLICT ({table.ColumnsOf(random.Pick(unique))}) DO UPDATE SET "
+            < 3 when unique.Count > 0 && random.Pick(unique) is var key =>
+                $" ON CONFLICT ({table.ColumnsOf(key)}){key.Where} DO UPDATE SET "
                 + string.Join(", ", Assigned(table).Select(column => $"{column.Name} = excluded.{column.Name}")),
             _ => "",
         };

@@ -79,7 +79,7 @@ public sealed class DescriptorTests
                 .Select(static one => SystemRecords.Encode(3, (DatabaseSpec)one.Value)));
         byte[] all = [.. records.Where(static record => record[1] == (byte)ClusterVersion.Third).SelectMany(static record => record)];
 
-        Assert.Equal("d5469dca4402061e", Convert.ToHexStringLower(SHA256.HashData(all))[..16]);
+        Assert.Equal("e940f4f5f135614d", Convert.ToHexStringLower(SHA256.HashData(all))[..16]);
     }
 
     [Fact]

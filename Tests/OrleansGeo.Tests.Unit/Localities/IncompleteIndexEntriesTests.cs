@@ -70,7 +70,7 @@ public sealed class IncompleteIndexEntriesTests
     }
 
     private static IndexEntry Entry(string id, long n) =>
-        RowLayout.Of(s_table).Indexes[0].EntryOf(new FoundValue(Place(id), new(1), Value(n)));
+        RowLayout.Of(s_table).Indexes[0].EntryOf(new FoundValue(Place(id), new(1), Value(n)))!.Value;
 
     private static Key Place(string id) => TableKeys.Row(s_table.Id, TableKeys.PrimaryIndex, Datum.FromString(id));
 

@@ -55,6 +55,27 @@ public sealed class TableKeysTests
     }
 
     [Fact]
+    [Long]
+    public void Entries_have_the_order_of_their_parts_and_round_trip()
+    {
+        var source = new DatumSource(124);
+        for (var i = 0; i < 40_000; i++)
+        {
+            var (one, other) = source.TuplePair();
+            PartOrder[] orders = [.. one.Select(_ => new PartOrder(source.Chance.Chance(0.5), source.Chance.Chance(0.5)))];
+            var (key, otherKey) = (TableKeys.Entry(7, 2, one, orders), TableKeys.Entry(7, 2, other, orders));
+            var expected = one.Zip(other, orders).Select(Compare).FirstOrDefault(order => order != 0, one.Length.CompareTo(other.Length));
+            Assert.Equal(Math.Sign(expected), Math.Sign(key.CompareTo(otherKey)));
+            Assert.True(TableKeys.TryDecodeRow(key.Span, out _, out _, out var read));
+            Assert.Equal(one, read);
+            Assert.True(expected >= 0 || (TableKeys.Between(key, otherKey) is var between && between > key && between <= otherKey));
+        }
+
+        static int Compare((Datum X, Datum Y, PartOrder Order) part) =>
+            part.X.CompareTo(part.Y) * ((part.X.IsNull || part.Y.IsNull ? part.Order.HasNullsLast : part.Order.IsDescending) ? -1 : 1);
+    }
+
+    [Fact]
     public void A_row_key_round_trips()
     {
         var source = new DatumSource(122);
@@ -87,6 +108,9 @@ public sealed class TableKeysTests
         Assert.Equal("2005", TableKeys.Prefix(5).ToString());
         Assert.Equal("20f203e801", TableKeys.IndexPrefix(1000, 1).ToString());
         Assert.Equal("2005022901106b0001", TableKeys.Row(5, 2, Datum.FromInt64(1), Datum.FromString("k")).ToString());
+        Datum[] parts = [Datum.FromInt64(1), Datum.Null, Datum.Null, Datum.Null];
+        PartOrder[] orders = [new(true, false), new(true, false), new(true, true), new(false, true)];
+        Assert.Equal("200502d6fe02fdfd", TableKeys.Entry(5, 2, parts, orders).ToString());
     }
 
     private static long Id(Prng chance) => chance.Chance(0.7) ? chance.Below(4) : chance.Between(230, 70_000);

@@ -140,8 +140,8 @@ internal sealed class KeyLocks(
     // The entries of the unique values that some rows have.
     private static List<(Key Key, Key Row)> EntriesOf(IEnumerable<RowIndex> indexes, IEnumerable<FoundValue> found) =>
     [
-        .. indexes.Where(static index => index.Spec.Unique).SelectMany(index => found.Where(static row => row.Value is not null)
-            .Select(row => (Entry: index.EntryOf(row), Row: row.Key)))
+        .. indexes.Where(static index => index.IsKey).SelectMany(index => found.Where(static row => row.Value is not null)
+            .Select(row => (Entry: index.EntryOf(row)!.Value, Row: row.Key)))
             .Where(static one => one.Entry.IsSole).Select(static one => (one.Entry.Key, one.Row)),
     ];
 

@@ -59,7 +59,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
             new(WriteKind.Put, place, transaction.Writes.Find(place)!.Value, Precondition.None),
             Regional: null));
         var planner = new WritePlanner(transaction, writes);
-        planner.AddRowsToIndexes();
+        await core.RunAsync(RowLayout.Of(table).HasCostlyIndexes, planner.AddRowsToIndexes);
         return await OpenEntries.WriteAsync(reads, scope, transaction, planner);
     }
 
@@ -115,7 +115,8 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
 
             transaction.Writes = before;
             var removal = new WritePlanner(transaction, []);
-            removal.RemoveRows(expired.Select(row => (transaction.Tables.ExpiringTableOf(row.Key)!, row)), isHidden: true);
+            await removal.RemoveRowsAsync(
+                core, [.. expired.Select(row => (transaction.Tables.ExpiringTableOf(row.Key)!, row))], isHidden: true);
             if (await OpenEntries.WriteAsync(reads, scope, transaction, removal) is { } unread)
             {
                 return unread;
@@ -141,7 +142,8 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
 
         var planner = new WritePlanner(transaction, writes);
         var step = (planner, found: found!, caller);
-        if (await core.RunAsync(AreCostly(writes), step, static step => step.planner.ApplyRows(step.found, step.caller)) is { } refused)
+        var isCostly = AreCostly(writes) || CostlyWork.HasCostlyEntries(writes, found!);
+        if (await core.RunAsync(isCostly, step, static step => step.planner.ApplyRows(step.found, step.caller)) is { } refused)
         {
             return refused;
         }

@@ -32,8 +32,8 @@ internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite
     public bool NeedsNoRow =>
         Write is { Kind: WriteKind.Put or WriteKind.Insert, Precondition: { IfExists: false, IfMatch.IsEmpty: true } };
 
-    /// <summary>True if the checks of the resulting row can take milliseconds.</summary>
-    public bool IsCostly => RowLayout.Of(Row.Table).Constraints.IsResultCostly(Write);
+    /// <summary>True if the checks or the index entries of the resulting row can take milliseconds.</summary>
+    public bool IsCostly => RowLayout.Of(Row.Table) is var layout && (layout.Constraints.IsResultCostly(Write) || layout.HasCostlyIndexes);
 
     /// <summary>Returns a write to a table that is not regional by row.</summary>
     public static StepWrite Of(TableInfo table, ImmutableArray<Datum> key, KeyWrite write) => new(new(table, key, write.Key), write, null);
@@ -90,7 +90,7 @@ internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite
 
     /// <summary>True if an index has one of the <see cref="RandomColumns"/>.</summary>
     public bool HasRandomValueIn(RowIndex index) =>
-        !RandomColumns.IsEmpty && index.Spec.ColumnNames().Any(column => RandomColumns.Contains(Row.Table.IndexOf(column)));
+        !RandomColumns.IsEmpty && index.KeyPositions.Take(index.Spec.Columns.Length).Any(RandomColumns.Contains);
 
     /// <summary>Returns the stored key of the row if the write creates it.</summary>
     /// <param name="caller">The region of new rows that name none.</param>

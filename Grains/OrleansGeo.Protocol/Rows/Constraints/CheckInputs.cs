@@ -2,14 +2,14 @@ using OrleansGeo.Expressions;
 
 namespace OrleansGeo.Protocol;
 
-/// <summary>The state that all checks of one row share: its converted values, and the work that is left.</summary>
-internal sealed class CheckInputs(int columns)
+/// <summary>The converted values of a row, and the work so far. Its checks share them, as do the expressions of one entry.</summary>
+internal sealed class CheckInputs(int columns, long workBytesMax = CompiledCheck.WorkBytesMax)
 {
     private const int WorkPerJsonChar = 4;
 
     // While the type of a column changes, checks see it in two types.
     private readonly (StoredType? Type, SqlValue Value)[] _converted = new (StoredType?, SqlValue)[columns];
-    private long _workLeftBytes = CompiledCheck.WorkBytesMax;
+    private long _workBytes;
 
     public TimeSettings Times { get; init; } = TimeSettings.Default;
 
@@ -31,9 +31,10 @@ internal sealed class CheckInputs(int columns)
     /// <exception cref="SqlException">The row has needed too much work.</exception>
     public void Spend(long bytes)
     {
-        if ((_workLeftBytes -= bytes) < 0)
+        if ((_workBytes += bytes) > workBytesMax)
         {
-            throw new SqlException(SqlStates.LimitExceeded, "the checks of the table need too much work for one row; use smaller values");
+            throw new SqlException(
+                SqlStates.LimitExceeded, "the checks or indexes of the table need too much work for one row; use smaller values");
         }
     }
 }

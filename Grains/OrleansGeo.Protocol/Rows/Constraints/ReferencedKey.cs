@@ -27,7 +27,7 @@ internal sealed class ReferencedKey
         var (layout, positions) = (RowLayout.Of(table), RowReferences.PositionsOf(table, columnIds));
         return positions.Contains(-1) ? null
             : Fits(layout.KeyPositions) ? new(layout, null, positions)
-            : layout.Indexes.FirstOrDefault(one => one is { Spec.Unique: true, State.Phase: IndexPhase.Ready } && Fits(one.KeyPositions))
+            : layout.Indexes.FirstOrDefault(one => one is { IsKey: true, State.Phase: IndexPhase.Ready } && Fits(one.KeyPositions))
                 is { } index ? new(layout, index, positions)
             : null;
 
@@ -66,8 +66,8 @@ internal sealed class ReferencedKey
             row[_positions[i]] = values[i];
         }
 
-        var name = TableKeys.Row(
-            Table.Id, _index?.State.Id ?? TableKeys.PrimaryIndex, Array.ConvertAll(_inKeyOrder, position => row[position]));
+        var key = Array.ConvertAll(_inKeyOrder, position => row[position]);
+        var name = _index?.KeyWith(Table.Id, key) ?? TableKeys.Row(Table.Id, TableKeys.PrimaryIndex, key);
         if (_layout.Regions is not { } regions)
         {
             return name.Length > GeoLimits.KeyBytesMax ? [] : [name];

@@ -3,15 +3,17 @@ using OrleansGeo.Sql;
 
 namespace OrleansGeo.Protocol;
 
-/// <summary>A row violates a check, or one of its values does not fit the declared type of its column.</summary>
+/// <summary>A row violates a check, one of its values does not fit its declared type, or an expression of an index fails for it.</summary>
 /// <param name="State">The SQLSTATE. For a check it is 23514, unless the expression has failed with an error.</param>
-/// <param name="Column">The column; null for a check.</param>
-/// <param name="Check">The name of the check; null for a type.</param>
+/// <param name="Column">The column; null for a check, and empty for an index.</param>
+/// <param name="Check">The name of the check or index; null for a type.</param>
 [Encoded]
 internal sealed record RowViolation(string State, string? Column, string? Check)
 {
     private const string CheckCode = "check-violation";
     private const string TypeCode = "value-does-not-fit";
+
+    private const string IndexCode = "index-expression-failed";
 
     private static readonly RecordFormat<RowViolation> s_format = new("a violation", ProtocolCodec.Write, ProtocolCodec.ReadRowViolation);
 
@@ -21,12 +23,18 @@ internal sealed record RowViolation(string State, string? Column, string? Check)
 
     /// <summary>The violation in words, after the subject "the row".</summary>
     public string Description => (Check is null ? $"has a value in {Column} that does not fit the type of the column"
+        : IsOfIndex ? $"makes the index {Check} fail with an error"
         : State == SqlStates.CheckViolation ? $"violates the check {Check}"
         : $"makes the check {Check} fail with an error") + (Message is null ? "" : $": {Message}");
 
+    private bool IsOfIndex => Column is "";
+
+    /// <summary>Returns the violation of a row for which an expression or the predicate of an index fails.</summary>
+    public static RowViolation OfIndex(string index, SqlException error) => new(error.State, "", index) { Message = error.Message };
+
     /// <summary>True for the errors of <see cref="ToError"/>, and for those of a null that is not allowed and of a foreign key.</summary>
     public static bool IsViolation(GeoError error) =>
-        error.Code is CheckCode or TypeCode or RowMapper.NullNotAllowed or RowReferences.ViolationCode;
+        error.Code is CheckCode or TypeCode or IndexCode or RowMapper.NullNotAllowed or RowReferences.ViolationCode;
 
     /// <summary>Reads the result of <see cref="ToRefusal"/>.</summary>
     public static RowViolation Of(RangeOutcome.Refused refused) => s_format.Decode(refused.Content.AsSpan());
@@ -35,10 +43,12 @@ internal sealed record RowViolation(string State, string? Column, string? Check)
     public RangeOutcome.Refused ToRefusal(int position, HlcTimestamp version) =>
         new(position, RefusalReason.Violation, version) { Content = [.. s_format.Encode(this)] };
 
-    public GeoError ToError(TableInfo table) =>
-        new GeoError(
-            GeoErrorKind.Unprocessable, Check is null ? TypeCode : CheckCode, $"the row of {table.Spec.Name} {Description}", Column)
-            .WithState(State, table, Column, Check);
+    public GeoError ToError(TableInfo table)
+    {
+        var (code, column) = IsOfIndex ? (IndexCode, null) : (Check is null ? TypeCode : CheckCode, Column);
+        return new GeoError(GeoErrorKind.Unprocessable, code, $"the row of {table.Spec.Name} {Description}", column)
+            .WithState(State, table, column, Check);
+    }
 }
 
 /// <summary>Adds the facts by which drivers of SQL recognise an error.</summary>

@@ -34,7 +34,7 @@ internal sealed class PartitionWriter
 
     /// <summary>Returns the writes for the index entries of restored rows, in the order of their keys. Pure.</summary>
     public KeyWrite[] EntriesOf(IEnumerable<FoundValue> rows) => SortedRuns.PutsOf(
-        rows.SelectMany(row => _layout.Indexes.Select(index => index.EntryOf(row))));
+        rows.SelectMany(row => _layout.Indexes.Select(index => index.EntryOf(row))).OfType<IndexEntry>());
 
     /// <summary>Executes writes in runs, several at a time. Returns the number of those at the start that were executed.</summary>
     /// <param name="writes">The writes, in the order of their keys.</param>

@@ -92,7 +92,7 @@ internal static class ColumnChanges
             {
                 Columns = spec.Columns.SetItem(position, spec.Columns[position] with { Name = name }),
                 PrimaryKey = InList(spec.PrimaryKey),
-                Indexes = [.. spec.Indexes.Select(one => one with { Columns = InElements(one.Columns), Storing = InList(one.Storing) })],
+                Indexes = [.. spec.Indexes.Select(InIndex)],
                 Locality = spec.Locality is TableLocality.RegionalByRow byRow ? InLocality(byRow) : spec.Locality,
             },
         };
@@ -104,8 +104,8 @@ internal static class ColumnChanges
 
         ImmutableArray<string> InList(ImmutableArray<string> columns) => [.. columns.Select(one => one == former ? name : one)];
 
-        ImmutableArray<string> InElements(ImmutableArray<string> elements) =>
-            [.. elements.Select(one => IndexSpec.ColumnOf(one) == former ? IndexSpec.WithColumn(one, name) : one)];
+        IndexSpec InIndex(IndexSpec index) =>
+            IndexExpressions.WithColumnNames(index, spec, one => one == former ? name : one) with { Storing = InList(index.Storing) };
 
         TableLocality InLocality(TableLocality.RegionalByRow locality) => locality with
         {

@@ -126,6 +126,6 @@ internal static class ColumnRules
         table.Spec.Expiry?.Column == column ? "rows expire by it; change the expiry of the table first" : null;
 
     private static string? IndexUse(TableInfo table, string column) =>
-        table.Spec.Indexes.FirstOrDefault(one => one.ColumnNames().Contains(column) || one.Storing.Contains(column)) is { } index
+        table.Spec.Indexes.FirstOrDefault(one => one.Uses(column)) is { } index
             ? $"the index {index.Name} contains it; drop the index first" : null;
 }

@@ -14,8 +14,8 @@ internal static class ConstraintRules
     public static GeoError? Check(TableSpec table, out TableSpec normal)
     {
         normal = table;
-        if ((CheckLimits(table) ?? CheckNames(table) ?? CheckKeys(table) ?? CheckRegionColumn(table) ?? CollationLimits.Check(table))
-            is { } invalid)
+        if ((CheckLimits(table) ?? CheckNames(table) ?? CheckKeys(table) ?? CheckRegionColumn(table) ?? CollationLimits.Check(table)
+            ?? IndexRules.CheckExpressions(table)) is { } invalid)
         {
             return invalid;
         }
@@ -87,8 +87,9 @@ internal static class ConstraintRules
             ForeignKeyRules.Field)
         : table.Checks.Length > GeoLimits.ChecksMax ? TooMany($"a table can have at most {GeoLimits.ChecksMax} checks")
         : table.Checks.Select(static check => check.Expression).Concat(table.Columns.Select(static column => column.DefaultFunction))
+            .Concat(table.Indexes.SelectMany(static index => index.Columns.Where(IndexSpec.IsExpression).Append(index.Predicate)))
             .Sum(static text => (long)Encoding.UTF8.GetByteCount(text ?? "")) > GeoLimits.ExpressionBytesMax
-            ? TooMany($"the checks and defaults of a table can have at most {GeoLimits.ExpressionBytesMax} bytes together")
+            ? TooMany($"the expressions of checks, defaults and indexes of a table can have at most {GeoLimits.ExpressionBytesMax} bytes")
         : null;
 
     private static GeoError TooMany(string detail) => DefinitionErrors.Of(SqlStates.LimitExceeded, "too-many-checks", detail, Field);

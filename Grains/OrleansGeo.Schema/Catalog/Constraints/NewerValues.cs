@@ -41,7 +41,7 @@ internal static class NewerValues
 
         if (DescriptorCodec.VersionOf(table) >= (byte)ClusterVersion.Third)
         {
-            return "the table has newer properties of SQL, such as the order of an index";
+            return "the table has newer properties of SQL, such as an index with an order, an expression or a predicate";
         }
 
         var checks = table.Checks.Select(check => (Spec: check, CompiledCheck.Bind(check, table).Bound)).ToList();

@@ -57,6 +57,10 @@ internal static class TypeChanges
     private static GeoError? CheckConversion(TableInfo table, ColumnSpec column, StoredType from, StoredType to) =>
         !Conversions.Exists(from.Sql, to.Sql, CastContext.Assignment) ? DefinitionErrors.Of(
             SqlStates.DatatypeMismatch, "not-wider", $"the column {column.Name} cannot be cast automatically to the type {to.Sql}", Field)
+        : (to.Sql, to.IsDeclared) != (from.Sql, from.IsDeclared)
+            && table.Spec.Indexes.FirstOrDefault(one => one.Inputs.Contains(column.Name)) is { } index
+            ? DefinitionErrors.Unsupported(
+                "column-in-use", $"an expression of the index {index.Name} uses {column.Name}; use ALTER TABLE of SQL", Field)
         : to.Storage == from.Storage ? CollationLimits.CheckChange(table.Spec, column.Name, from.Sql, to.Sql)
         : DatumWidening.Widens(from.Storage, to.Storage) ? ColumnRules.CheckStorageChange(table, column.Name)
         : DefinitionErrors.Unsupported(

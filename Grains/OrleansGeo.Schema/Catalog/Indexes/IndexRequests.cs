@@ -13,7 +13,7 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
     public Task<CatalogEnd> BeginAsync(RequestState scope, TableRef table, IndexWork work) => commit.BeginOperationAsync(
         scope, table.Database,
         $"index of {table.Database} {table.Table} {RequestIds.Hex(work, StoreCodec.Write)}"
-        + IndexRules.DescribeRole((work as IndexWork.Add)?.Index),
+        + IndexRules.DescribeProperties((work as IndexWork.Add)?.Index),
         id => PlanAsync(scope, table, work, id));
 
     /// <summary>Returns the writes that cancel an operation.</summary>

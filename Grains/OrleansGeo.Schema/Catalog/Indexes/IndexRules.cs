@@ -1,3 +1,5 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Schema;
 
 /// <summary>Checks secondary indexes. Every error names the invalid index. Pure.</summary>
@@ -58,9 +60,34 @@ internal static class IndexRules
             : null;
     }
 
-    /// <summary>Returns the role of an index as text for the hash of a request; empty for that of all earlier requests.</summary>
-    public static string DescribeRole(IndexSpec? index) =>
-        index is not null && NewerDefinitions.HasFields(index) ? $" as {index.Role}" : "";
+    /// <summary>Returns the properties of SQL of an index as text for the hash of a request; empty for all earlier requests.</summary>
+    public static string DescribeProperties(IndexSpec? index) => index is null ? ""
+        : (NewerDefinitions.HasFields(index) ? $" as {index.Role}" : "") + (index.NullsNotDistinct ? " nulls not distinct" : "")
+            + string.Concat(index.Orders.Select(static order => $" {order.IsDescending} {order.HasNullsFirst}"))
+            + (index.Predicate is null ? "" : $" where {index.Predicate}");
+
+    /// <summary>Returns null when the expressions and predicates of the indexes fit the columns of a table, which are valid.</summary>
+    public static GeoError? CheckExpressions(TableSpec table)
+    {
+        var region = (table.Locality as TableLocality.RegionalByRow)?.Column;
+        foreach (var index in table.Indexes.Where(static index => index.IsComputed))
+        {
+            try
+            {
+                // A row may move to another region without a write of its client.
+                var inputs = IndexExpressions.WithColumnNames(index, table, static name => name).Inputs;
+                _ = inputs.Contains(region!) ? throw SqlException.Unsupported($"an expression or predicate on the region column {region}")
+                    : !inputs.SequenceEqual(index.Inputs) ? throw SqlException.Unsupported("a change of an index expression")
+                    : new IndexExpressions(index, table);
+            }
+            catch (SqlException error)
+            {
+                return DefinitionErrors.Of(error.State, "bad-index", $"the index {index.Name} is invalid: {error.Message}", "indexes");
+            }
+        }
+
+        return null;
+    }
 
     private static GeoError? Check(TableSpec table, IndexSpec index, string field)
     {
@@ -93,6 +120,17 @@ internal static class IndexRules
             if (columns.IndexOf(columns[i]) != i)
             {
                 return Error(field, "duplicate-column", $"the index {index.Name} lists the column {columns[i]} twice");
+            }
+
+            // SQL gives an order to each index with an expression.
+            if (allowsLower && IndexSpec.IsExpression(columns[i]))
+            {
+                if (index.Orders.IsEmpty)
+                {
+                    return Error(field, "bad-index", $"the index {index.Name} has an expression; use CREATE INDEX of SQL");
+                }
+
+                continue;
             }
 
             var name = allowsLower ? IndexSpec.ColumnOf(columns[i]) : columns[i];

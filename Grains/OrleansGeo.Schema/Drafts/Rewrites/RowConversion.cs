@@ -36,7 +36,7 @@ internal sealed class RowConversion
         _sharedContext = Array.Exists(expressions, static one => one is { IsVolatile: true }) ? null : contextWith(new(0));
         _mayKeyCollide = _to.Regions is { FollowsFromKey: false } && !IsKnownUnique(IndexSpec.ElementsOf(work.Table.Spec.PrimaryKey));
         var acrossRegions = _to.Indexes.Where(static index => index is { Spec.Unique: true, IsUniqueInPartition: false });
-        _mayCollide = [.. acrossRegions.Where(index => !IsKnownUnique(index.Spec.Columns))];
+        _mayCollide = [.. acrossRegions.Where(index => index.Spec.NullsNotDistinct || !IsKnownUnique(index.Spec.Columns))];
 
         int Input(int position)
         {
@@ -81,7 +81,16 @@ internal sealed class RowConversion
         var stored = _to.Indexes.IsEmpty ? [] : _to.Decode(RowMapper.KeyOf(write.Key).AsSpan(), write.Key, write.Value.Span);
         foreach (var index in _to.Indexes)
         {
-            var entry = index.EntryOf(stored, partition);
+            if (index.TryNewEntry(stored, partition, out var found) is { } failure)
+            {
+                return Fault(key, failure.State, $"it {failure.Description}");
+            }
+
+            if (found is not { } entry)
+            {
+                continue;
+            }
+
             if (entry.CheckSize(0, index.State.Id) is not null)
             {
                 return Fault(key, SqlStates.LimitExceeded, $"its entry in the index {index.Spec.Name} would be too large");
@@ -102,7 +111,8 @@ internal sealed class RowConversion
         }
 
         var mayCollide = id == TableKeys.PrimaryIndex ? _mayKeyCollide
-            : Array.Exists(_mayCollide, index => index.State.Id == id) && !Array.Exists(columns, static value => value.IsNull);
+            : Array.Find(_mayCollide, index => index.State.Id == id) is { } unique
+                && (unique.Spec.NullsNotDistinct || !Array.Exists(columns, static value => value.IsNull));
         return mayCollide ? _to.Regions!.InAll(_to.Regions.NameOf(insert.Key)).Remove(insert.Key) : [];
     }
 
@@ -120,7 +130,8 @@ internal sealed class RowConversion
     private static Expression? DefaultOf(ColumnSpec? added) =>
         added is { DefaultFunction: not null, HasRandomUuid: false } ? RowDefaults.Bind(added) : null;
 
-    private static string Show(IEnumerable<Datum> values) => string.Join('/', values.Select(static value => DatumText.Format(value)));
+    private static string Show(IEnumerable<Datum> values) =>
+        string.Join('/', values.Select(static value => value.IsNull ? "null" : DatumText.Format(value)));
 
     private static GeoError Fault(ImmutableArray<Datum> key, string state, string why) =>
         DraftServices.Violation(state, $"the row {Show(key)} cannot be rewritten: {why}");
@@ -159,8 +170,10 @@ internal sealed class RowConversion
     // True if the table has kept these values unique across its partitions, or if one of them is a new random UUID.
     private bool IsKnownUnique(ImmutableArray<string> elements)
     {
+        // An expression has the same values only if its columns do, so it counts for nothing.
+        elements = elements.RemoveAll(IndexSpec.IsExpression);
         ColumnOrigin[] origins = [.. elements.Select(element => _origins[_to.PositionOf(IndexSpec.ColumnOf(element))])];
-        var unique = _from.Indexes.Where(static index => index.Spec.Unique).Select(static index => index.Spec.Columns);
+        var unique = _from.Indexes.Where(static index => index.IsKey).Select(static index => index.Spec.Columns);
         return Array.Exists(origins, static origin => origin.Added is { HasRandomUuid: true })
             || (Array.TrueForAll(origins, static origin => origin.KeepsValues)
                 && unique.Append(IndexSpec.ElementsOf(_from.Table.Spec.PrimaryKey)).Any(columns => columns.All(elements.Contains)));

@@ -21,43 +21,36 @@ internal sealed class EntryTransactions(
     {
         IReadOnlyDictionary<Key, FoundValue> found = rows.ToDictionary(static row => row.Key);
         var suspected = new HashSet<string>(StringComparer.Ordinal);
+        var entries = await core.RunAsync(index.IsCostly, () => RowEntry.Of(index, rows));
         for (var round = 0; !scope.IsOver; round++)
         {
-            var entries = rows.ConvertAll(index.EntryOf);
-            if (round > 0 || index.Spec.Unique)
+            if (entries.Count > 0 && (round > 0 || index.Spec.Unique))
             {
-                var places = rows.Select(static row => row.Key).Concat(entries.SelectMany(entry => index.PlacesOf(entry)))
+                var places = entries.SelectMany(one => one.Failure is null ? index.PlacesOf(one.Entry).Add(one.Row.Key) : [one.Row.Key])
                     .Distinct().Order().ToArray();
-                if (places.Length == 0)
-                {
-                    return job;
-                }
-
                 (var now, readAt, _) = await reads.ReadAsync(scope, places, HlcTimestamp.Later(core.Host.Clock, readAt.Next), false);
                 if (now is null)
                 {
                     return null;
                 }
 
-                found = now;
-                rows = [.. rows.Where(row => NeedsEntry(index, row, now) && !HasEntry(index, row, now)).Select(row => now[row.Key])];
-                entries = rows.ConvertAll(index.EntryOf);
+                (found, entries) = (now, await core.RunAsync(index.IsCostly, () => StillMissing(index, entries, now)));
             }
 
-            if (rows.Count == 0)
+            if (entries.Count == 0)
             {
                 return job;
             }
 
-            if (FindFault(table, index, rows, entries, found) is { } failed)
+            if (FindFault(table, index, entries, found) is { } failed)
             {
                 // An expired row violates nothing. So the fault counts only if it is still there after expired rows were removed.
                 // A removal commits by itself, so it must not use the indexes of a draft.
                 if (table.Spec.Expiry is not null && !isOfDraft && suspected.Add(failed.Why))
                 {
                     var owners = ExpiredRows.OwnersOf(scope.Tables!, found.Values).Select(static owner => owner.Row);
-                    if ((await removal.RemoveExpiredAsync(scope, table, rows.Select(static row => row.Key).Union(owners).Order())).Error
-                        is not null)
+                    var suspects = entries.Select(static one => one.Row.Key).Union(owners).Order();
+                    if ((await removal.RemoveExpiredAsync(scope, table, suspects)).Error is not null)
                     {
                         return null;
                     }
@@ -65,12 +58,12 @@ internal sealed class EntryTransactions(
                     continue;
                 }
 
-                return (failed.Finding is { } finding ? job.With(finding) : job) with { Failure = failed.Why };
+                return Failed(job, table, failed);
             }
 
             // A failed attempt has less to do next time, or nothing. So it gives up its priority: ranges need not keep a row free for it.
             scope.RestartAge();
-            var body = new GuardedBody(core, reads, PlanOf(index, rows, entries, found), found, readAt);
+            var body = new GuardedBody(core, reads, PlanOf(index, entries, found), found, readAt);
             var made = await new TransactionCoordinator(core, resolver, reads, scope, body, RowWrites.Unnamed(core), false).RunAsync();
             if (made.IsOk)
             {
@@ -90,8 +83,8 @@ internal sealed class EntryTransactions(
     }
 
     /// <summary>True if one of some rows that were read together cannot have its entry.</summary>
-    public static bool HasFault(TableInfo table, RowIndex index, List<FoundValue> rows, List<IndexEntry> entries) =>
-        FindFault(table, index, rows, entries, ImmutableDictionary<Key, FoundValue>.Empty) is not null;
+    public static bool HasFault(TableInfo table, RowIndex index, List<RowEntry> entries) =>
+        FindFault(table, index, entries, ImmutableDictionary<Key, FoundValue>.Empty) is not null;
 
     /// <summary>
     /// Whether a row that was read still needs its entry. A request that has changed the row since has also written the entry. There is one
@@ -106,29 +99,30 @@ internal sealed class EntryTransactions(
             return row.Value is not null;
         }
 
-        var place = index.EntryOf(row).Key;
-        return now.TryGetValue(place, out var there)
+        return index.EntryOf(row) is { Key: var place } && now.TryGetValue(place, out var there)
             && (there.Value is null || !index.KeyOf(place, there.Value).AsSpan().SequenceEqual(RowMapper.KeyOf(row.Key).AsSpan()));
     }
 
-    // So a repeated step only reads what an earlier one has written. An entry in one region says nothing about the others.
-    private static bool HasEntry(RowIndex index, FoundValue read, Dictionary<Key, FoundValue> now) =>
-        index.IsUniqueInPartition && index.EntryOf(now[read.Key]) is var entry
-        && now.GetValueOrDefault(entry.Key)?.Value is { } stored && stored.AsSpan().SequenceEqual(entry.Value);
+    private static List<RowEntry> StillMissing(RowIndex index, List<RowEntry> entries, Dictionary<Key, FoundValue> now) =>
+        RowEntry.Of(index, entries.Where(one => NeedsEntry(index, one.Row, now)).Select(one => now[one.Row.Key]))
+            .FindAll(one => one.Failure is not null || !IsStored(index, one.Entry, now));
 
-    private static WritePlan PlanOf(
-        RowIndex index, List<FoundValue> rows, List<IndexEntry> entries, IReadOnlyDictionary<Key, FoundValue> found)
+    // So a repeated step only reads what an earlier one has written. An entry in one region says nothing about the others.
+    private static bool IsStored(RowIndex index, IndexEntry entry, Dictionary<Key, FoundValue> now) =>
+        index.IsUniqueInPartition && now.GetValueOrDefault(entry.Key)?.Value is { } stored && stored.AsSpan().SequenceEqual(entry.Value);
+
+    private static WritePlan PlanOf(RowIndex index, List<RowEntry> entries, IReadOnlyDictionary<Key, FoundValue> found)
     {
         var (writes, checks) = (new List<KeyWrite>(), new List<KeyCheck>());
-        for (var i = 0; i < rows.Count; i++)
+        foreach (var (row, entry, _) in entries)
         {
-            writes.Add(new(WriteKind.Put, entries[i].Key, entries[i].Value, Precondition.None));
+            writes.Add(new(WriteKind.Put, entry.Key, entry.Value, Precondition.None));
             if (!PlantedBug.Is(IndexBackfill.BugOverwrites))
             {
-                checks.Add(new(rows[i].Key, Precondition.VersionIs(rows[i].Version), null, false));
+                checks.Add(new(row.Key, Precondition.VersionIs(row.Version), null, false));
             }
 
-            foreach (var place in entries[i].IsSole ? index.PlacesOf(entries[i]) : [])
+            foreach (var place in entry.IsSole ? index.PlacesOf(entry) : [])
             {
                 checks.Add(KeyCheck.AsFound(place, found[place].Value is null ? HlcTimestamp.Zero : found[place].Version));
             }
@@ -138,33 +132,37 @@ internal sealed class EntryTransactions(
     }
 
     // Everything was read at one timestamp. So if two rows were found with the same values, they have them at the same time.
-    private static (string Why, IndexFinding? Finding)? FindFault(
-        TableInfo table, RowIndex index, List<FoundValue> rows, List<IndexEntry> entries, IReadOnlyDictionary<Key, FoundValue> found)
+    private static Fault? FindFault(TableInfo table, RowIndex index, List<RowEntry> entries, IReadOnlyDictionary<Key, FoundValue> found)
     {
         var taken = new Dictionary<Key, ImmutableArray<Datum>>();
-        for (var i = 0; i < rows.Count; i++)
+        foreach (var (row, entry, failure) in entries)
         {
-            var key = RowMapper.KeyOf(rows[i].Key);
-            if (entries[i].CheckSize(i, index.State.Id) is { } tooLarge)
+            var key = RowMapper.KeyOf(row.Key);
+            if (failure is not null)
             {
-                var limit = tooLarge.Index == 0 ? GeoLimits.RowBytesMax : GeoLimits.KeyBytesMax;
-                return ($"the entry of the row {Show(key)} would take more than {limit} bytes", null);
+                return new($"the row {Show(key)} {(failure with { Message = null }).Description}") { Failure = failure };
             }
 
-            if (!entries[i].IsSole)
+            if (entry.CheckSize(0, index.State.Id) is { } tooLarge)
+            {
+                var limit = tooLarge.Index == 0 ? GeoLimits.RowBytesMax : GeoLimits.KeyBytesMax;
+                return new($"the entry of the row {Show(key)} would take more than {limit} bytes");
+            }
+
+            if (!entry.IsSole)
             {
                 continue;
             }
 
-            var name = RowLayout.Of(table).Regions?.NameOf(entries[i].Key) ?? entries[i].Key;
+            var name = RowLayout.Of(table).Regions?.NameOf(entry.Key) ?? entry.Key;
             var other = taken.TryGetValue(name, out var earlier) ? earlier
-                : index.PlacesOf(entries[i]).Where(place => found.GetValueOrDefault(place)?.Value is not null)
+                : index.PlacesOf(entry).Where(place => found.GetValueOrDefault(place)?.Value is not null)
                     .Select(place => index.KeyOf(place, found[place].Value))
                     .FirstOrDefault(owner => !owner.AsSpan().SequenceEqual(key.AsSpan()));
             taken[name] = key;
             if (!other.IsDefault)
             {
-                return (
+                return new(
                     $"the index {index.Spec.Name} must be unique, but the rows {Show(other)} and {Show(key)} have the same "
                     + string.Join(", ", index.Spec.Columns), new(IndexFault.Duplicate, key, other));
             }
@@ -174,4 +172,20 @@ internal sealed class EntryTransactions(
     }
 
     private static string Show(ImmutableArray<Datum> key) => string.Join('/', key.Select(static value => DatumText.Format(value)));
+
+    // The record of the job is in every region, and the message of an error may quote values of the row.
+    private IndexJobState Failed(IndexJobState job, TableInfo table, Fault fault)
+    {
+        var isRestricted = table.Partitions.Any(one => RestrictedEntries.IsRestricted(core.View, one.Id));
+        return (fault.Finding is { } finding ? job.With(finding) : job) with
+        {
+            Failure = fault.Failure is { Message: var message } && (isOfDraft || !isRestricted) ? $"{fault.Why}: {message}" : fault.Why,
+            ExpressionState = fault.Failure?.State,
+        };
+    }
+
+    private sealed record Fault(string Why, IndexFinding? Finding = null)
+    {
+        public RowViolation? Failure { get; init; }
+    }
 }

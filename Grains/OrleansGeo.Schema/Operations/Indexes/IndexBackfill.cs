@@ -148,9 +148,9 @@ internal sealed class IndexBackfill(
         List<FoundValue> rows = [.. page.Rows];
         var hasFault = await core.Host.RunBesideAsync(() =>
         {
-            var entries = rows.ConvertAll(fill.Index.EntryOf);
-            var isFaulty = EntryTransactions.HasFault(fill.Table, fill.Index, rows, entries);
-            sorted.Add(isFaulty ? [] : SortedRuns.PutsOf(entries, insertsSole: true), page.ReadAt);
+            var entries = RowEntry.Of(fill.Index, rows);
+            var isFaulty = EntryTransactions.HasFault(fill.Table, fill.Index, entries);
+            sorted.Add(isFaulty ? [] : SortedRuns.PutsOf(entries.ConvertAll(static one => one.Entry), insertsSole: true), page.ReadAt);
             return isFaulty;
         });
         return hasFault ? await InPartsAsync(job, rows, (job, some) => WriteEntriesAsync(fill, job, some, page.ReadAt)) : job;

@@ -64,10 +64,11 @@ internal sealed class IndexVerification(GatewayServices core, RowReads rows, Fix
         RequestState scope, RowIndex index, IndexJobState job, FixedReadTimestamp pin, ImmutableArray<FoundValue> some)
     {
         var isRow = !some.IsEmpty && TableKeys.TryDecodeRow(some[0].Key.Span, out _, out var at, out _) && at == TableKeys.PrimaryIndex;
+        var entries = await core.RunAsync(index.IsCostly, () => isRow ? some.ToDictionary(static row => row.Key, index.EntryOf) : []);
         Key[] others =
         [
-            .. some.SelectMany(one => isRow ? index.PlacesOf(index.EntryOf(one))
-                : [index.RowOf(one.Key, index.Decode(one.Key, one.Value))]).Order().Distinct(),
+            .. some.SelectMany(one => !isRow ? [index.RowOf(one.Key, index.Decode(one.Key, one.Value))]
+                : entries[one.Key] is { } entry ? index.PlacesOf(entry) : []).Order().Distinct(),
         ];
         if (others.Length == 0)
         {
@@ -75,18 +76,25 @@ internal sealed class IndexVerification(GatewayServices core, RowReads rows, Fix
         }
 
         var (found, failed) = await rows.ReadPinnedAsync(scope, others, pin);
-        foreach (var one in found is null ? [] : some)
+        if (found is null)
         {
-            var finding = isRow ? OfRow(index, one, found!) : OfEntry(index, one, found!);
-            job = finding is null ? job : job.With(finding);
+            return (null, failed);
         }
 
-        return (found is null ? null : job, failed);
+        var findings = await core.RunAsync(
+            index.IsCostly && !isRow,
+            () => some.Select(one => isRow ? OfRow(index, one, entries[one.Key], found) : OfEntry(index, one, found)).ToList());
+        return (findings.OfType<IndexFinding>().Aggregate(job, static (all, finding) => all.With(finding)), failed);
     }
 
-    private static IndexFinding? OfRow(RowIndex index, FoundValue row, Dictionary<Key, FoundValue> found)
+    private static IndexFinding? OfRow(RowIndex index, FoundValue row, IndexEntry? wanted, Dictionary<Key, FoundValue> found)
     {
-        var (key, entry) = (RowMapper.KeyOf(row.Key), index.EntryOf(row));
+        if (wanted is not { } entry)
+        {
+            return null;
+        }
+
+        var key = RowMapper.KeyOf(row.Key);
         foreach (var place in index.PlacesOf(entry))
         {
             // Two rows in different partitions have an entry each, and each finds that of the other. Only one of them reports it.
@@ -104,7 +112,7 @@ internal sealed class IndexVerification(GatewayServices core, RowReads rows, Fix
     private static IndexFinding? OfEntry(RowIndex index, FoundValue entry, Dictionary<Key, FoundValue> found)
     {
         var row = found[index.RowOf(entry.Key, index.Decode(entry.Key, entry.Value))];
-        return row.Value is not null && index.EntryOf(row).Key == entry.Key ? null
+        return row.Value is not null && index.EntryOf(row)?.Key == entry.Key ? null
             : new(IndexFault.Extra, index.KeyOf(entry.Key, entry.Value), []);
     }
 }

@@ -124,7 +124,7 @@ internal sealed class AssignmentBinder(WriteTarget target, WritePlan plan, Store
     {
         if (!target.Writers.Any(write => write is InsertSyntax { OnConflict: not null } or InsertSyntax { IsUpsert: true }))
             return [];
-        var keys = target.UniqueKeys.SelectMany(key => key.Columns).Select(part => part.Column).ToHashSet();
+        var keys = target.UniqueKeys.SelectMany(key => key.InputsIn(target.Table)).ToHashSet();
         return [.. row.Select((value, column) => keys.Contains(column) ? value : new Constant(default, value.Type))];
     }
 }

@@ -1,4 +1,5 @@
 using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Optimizing;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -23,7 +24,9 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
 
         if (syntax is { Keys.IsEmpty: true, Constraint: null })
             throw new SqlException(SqlStates.SyntaxError, "ON CONFLICT DO UPDATE requires columns or a constraint", syntax.Offset);
-        var arbiter = FindKeys(syntax).First();
+        if (FindKeys(syntax) is not [var arbiter])
+            throw SqlException.Unsupported("ON CONFLICT DO UPDATE that matches several different unique indexes", syntax.Offset);
+
         var stored = Join(arbiter);
         var scope = target.Scope with { Relations = [target.Expose(stored), target.Expose(insert.Values, "excluded")] };
 
@@ -72,38 +75,71 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
     private StoredRow Join(SqlIndex key)
     {
         var stored = target.Read();
-        var equalities = key.Columns.Select(part =>
-            target.Scope.Resolver.Operator("=", PartOf(stored.Values, part), PartOf(insert.Values, part)));
-        _plan.Root = new ApplyNode(JoinKind.Left, _plan.Root, stored.Scan with { IsArbiter = true }, And.Of(equalities));
+        var conditions = key.Columns.Select(part => Equate(key, part, stored.Values));
+        if (key.Predicate is { } predicate)
+        {
+            // An expression may fail for a row that is not in the index, and AND continues after a null.
+            var isIndexed = In(stored.Values, predicate);
+            var guard = new Coalesce([isIndexed, Constant.False], SqlType.Boolean);
+            conditions = [guard, isIndexed, In(insert.Values, predicate), .. conditions];
+        }
+
+        _plan.Root = new ApplyNode(JoinKind.Left, _plan.Root, stored.Scan with { IsArbiter = true }, And.Of(conditions));
         return stored;
     }
 
-    private Expression PartOf(ImmutableArray<Expression> row, SqlIndexColumn part) => part.KeyOf(row[part.Column], target.Scope.Resolver);
+    private static Expression In(ImmutableArray<Expression> row, Expression value) => value.ReplaceColumns(column => row[column.Column]);
 
-    private Expression AsWritten(ImmutableArray<Expression> row, SqlIndexColumn part) =>
-        part.Case is TextCase.Lower or TextCase.Folded ? target.Scope.Resolver.Function("lower", row[part.Column]) : row[part.Column];
+    private Expression Equate(SqlIndex key, SqlIndexColumn part, ImmutableArray<Expression> stored)
+    {
+        var value = part.KeyOf(part.ValueIn(target.Table));
+        var proposed = key.Predicate is null || part.Computed is null ? value
+            : WritePlan.Choose(key.Predicate, value, new Constant(default, value.Type));
+        var equality = target.Scope.Resolver.Operator("=", In(stored, value), In(insert.Values, proposed));
+        return key.NullsNotDistinct && part.IsNullableIn(target.Table) && equality is Comparison same
+            ? new Not(new IsDistinct(same.Left, same.Right))
+            : equality;
+    }
 
-    // Of the keys with the same columns, one that folds letters finds all their conflicts. So a clause that names some gets only one.
-    private IEnumerable<SqlIndex> FindKeys(ConflictSyntax syntax)
+    private List<SqlIndex> FindKeys(ConflictSyntax syntax)
     {
         if (syntax.Constraint is { } name)
         {
-            return [target.UniqueKeys.FirstOrDefault(key => key.Name == name.Text) ?? throw new SqlException(
+            var named = target.UniqueKeys.FirstOrDefault(key => key.Name == name.Text && key.Predicate is null);
+            return [named ?? throw new SqlException(
                 SqlStates.UndefinedObject, $"table \"{target.Table.LocalName}\" has no unique constraint \"{name.Text}\"", name.Offset)];
         }
 
         if (syntax.Keys.IsEmpty)
-            return target.UniqueKeys;
+            return [.. target.UniqueKeys];
+
         var row = target.Read().Values;
         var scope = target.Scope with { Relations = [target.Expose(row)], Clause = Clause.IndexExpression };
-        var parts = ExpressionBinder.BindAll(syntax.Keys, scope).ToHashSet();
-
-        // No index is partial, so each fits every condition.
-        if (syntax.IndexCondition is { } condition)
-            ExpressionBinder.Bind(condition, scope);
-        var found = target.UniqueKeys.Where(key => parts.SetEquals(key.Columns.Select(part => AsWritten(row, part))))
-            .MaxBy(key => key.Columns.Count(part => part.Case == TextCase.Folded));
-        return [found ?? throw new SqlException(
-            SqlStates.InvalidColumnReference, "there is no unique constraint matching the ON CONFLICT specification", syntax.Offset)];
+        var parts = ExpressionBinder.BindAll(syntax.Keys, scope).Select(NormalForms.OfDefinition).ToHashSet();
+        var condition = syntax.IndexCondition is { } written ? ExpressionBinder.Bind(written, scope) : Constant.True;
+        var known = new Implication(condition.Type.Kind == TypeKind.Boolean ? [NormalForms.OfDefinition(condition)] : []);
+        var found = target.UniqueKeys
+            .Where(key => parts.SetEquals(key.Columns.Select(part => NormalForms.OfDefinition(In(row, part.ValueIn(target.Table))))))
+            .Where(key => key.Predicate is null || known.Proves(In(row, key.Predicate))).ToList();
+        return found.Count > 0 ? WithoutCovered(found) : throw new SqlException(
+            SqlStates.InvalidColumnReference, "there is no unique constraint matching the ON CONFLICT specification", syntax.Offset);
     }
+
+    private static List<SqlIndex> WithoutCovered(List<SqlIndex> keys)
+    {
+        var kept = new List<SqlIndex>();
+        foreach (var key in keys.Where(key => !kept.Exists(other => Covers(other, key))))
+        {
+            kept.RemoveAll(other => Covers(key, other));
+            kept.Add(key);
+        }
+
+        return kept;
+    }
+
+    // Tells if a key finds all conflicts of another one with the same parts.
+    private static bool Covers(SqlIndex key, SqlIndex other) => (key.NullsNotDistinct || !other.NullsNotDistinct)
+        && key.Columns.Count(part => part.Case == TextCase.Folded) >= other.Columns.Count(part => part.Case == TextCase.Folded)
+        && (key.Predicate is null
+            || new Implication([NormalForms.OfDefinition(other.Predicate ?? Constant.True)]).Proves(key.Predicate));
 }

@@ -20,10 +20,12 @@ internal static class ConstraintParser
         if (tokens.At("check"))
             return ParseCheck(tokens, name, offset);
         var form = TryParseKeyForm(tokens) ?? throw tokens.Unexpected();
+        var nullsNotDistinct = form == IndexForm.UniqueConstraint && ParseNullsNotDistinct(tokens);
         tokens.Refuse("a constraint on an existing index", "using", "index");
         var key = new IndexSyntax(name, form, tokens.TakeListInParentheses(ParseKeyColumn), offset)
         {
             Included = IndexParser.ParseIncluded(tokens),
+            NullsNotDistinct = nullsNotDistinct,
         };
         SkipKeyOptions(tokens);
         return key;
@@ -41,15 +43,13 @@ internal static class ConstraintParser
             return ParseCheck(tokens, name, offset);
         if (TryParseKeyForm(tokens) is not { } form)
             return null;
+        var nullsNotDistinct = form == IndexForm.UniqueConstraint && ParseNullsNotDistinct(tokens);
         SkipKeyOptions(tokens);
-        return new IndexSyntax(name, form, [new(column)], offset);
+        return new IndexSyntax(name, form, [new(column)], offset) { NullsNotDistinct = nullsNotDistinct };
     }
 
-    public static void SkipNullsDistinct(TokenCursor tokens)
-    {
-        tokens.Refuse("NULLS NOT DISTINCT", "nulls", "not", "distinct");
-        tokens.Accept("nulls", "distinct");
-    }
+    public static bool ParseNullsNotDistinct(TokenCursor tokens) =>
+        !tokens.Accept("nulls", "distinct") && tokens.Accept("nulls", "not", "distinct");
 
     public static void SkipTablespace(TokenCursor tokens)
     {
@@ -81,10 +81,7 @@ internal static class ConstraintParser
             tokens.Expect("key");
             return IndexForm.PrimaryKey;
         }
-        if (!tokens.Accept("unique"))
-            return null;
-        SkipNullsDistinct(tokens);
-        return IndexForm.UniqueConstraint;
+        return tokens.Accept("unique") ? IndexForm.UniqueConstraint : null;
     }
 
     // CockroachDB prints a direction after each column.

@@ -69,20 +69,17 @@ internal static class IndexParser
     private static IndexSyntax ParseBody(TokenCursor tokens, Identifier? name, IndexForm form, int offset)
     {
         var index = new IndexSyntax(name, form, tokens.TakeListInParentheses(ParseColumn), offset) { Included = ParseIncluded(tokens) };
-        ConstraintParser.SkipNullsDistinct(tokens);
+        index = index with { NullsNotDistinct = ConstraintParser.ParseNullsNotDistinct(tokens) };
         StorageParameterParser.SkipOfIndex(tokens);
         ConstraintParser.SkipTablespace(tokens);
-        tokens.Refuse("a partial index", "where");
-        return index;
+        return tokens.Accept("where") ? index with { Predicate = ColumnParser.ParseWritten(tokens, ExpressionParser.Parse) } : index;
     }
 
     // An index has the order of "C", so an operator class for patterns changes nothing.
     private static IndexColumnSyntax ParseColumn(TokenCursor tokens)
     {
-        var offset = tokens.Offset;
         var isExpression = tokens.At("(") || tokens.Peek(1).Is("(") || tokens.Peek(1).Is(".");
-        var column = !isExpression ? new(tokens.TakeName()) : ColumnOf(ExpressionParser.ParseSigned(tokens))
-            ?? throw SqlException.Unsupported("an index on an expression other than lower(column)", offset);
+        var column = isExpression ? ParseExpression(tokens) : new(tokens.TakeName());
         column = column with { Collation = CollationParser.TryParseClause(tokens) };
         if (Keywords.IsName(tokens.Current) && !tokens.At("nulls")
             && tokens.TakeName() is { Text: not ("text_pattern_ops" or "varchar_pattern_ops" or "bpchar_pattern_ops") } other)
@@ -92,13 +89,11 @@ internal static class IndexParser
         return column with { IsDescending = isDescending, HasNullsFirst = hasNullsFirst };
     }
 
-    // PostgreSQL prints lower of a varchar with a cast to text.
-    private static IndexColumnSyntax? ColumnOf(ExpressionSyntax expression) => expression switch
+    private static IndexColumnSyntax ParseExpression(TokenCursor tokens)
     {
-        ColumnSyntax { Qualifier.IsEmpty: true } column => new(column.Name),
-        CallSyntax { Name: "lower", Arguments: [var argument], IsDistinct: false, OrderBy.IsEmpty: true, Filter: null, Over: null }
-            when (argument is CastSyntax { Type: { Name: "text", IsArray: false } } cast ? cast.Operand : argument)
-                is ColumnSyntax { Qualifier.IsEmpty: true } column => new(column.Name, IsLower: true),
-        _ => null,
-    };
+        var offset = tokens.Offset;
+        var written = ColumnParser.ParseWritten(tokens, ExpressionParser.ParseSigned);
+        return written.Syntax is ColumnSyntax { Qualifier.IsEmpty: true } column ? new(column.Name)
+            : new(new("", IsQuoted: true, offset)) { Expression = written };
+    }
 }

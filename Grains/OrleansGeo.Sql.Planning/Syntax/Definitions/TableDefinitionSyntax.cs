@@ -80,13 +80,24 @@ internal enum IndexForm
     PrimaryKey,
 }
 
+/// <summary>A part of a key or index.</summary>
+/// <param name="Name">The column. For an expression it is empty, and has only the position.</param>
 internal readonly record struct IndexColumnSyntax(
-    Identifier Name, bool IsLower = false, bool IsDescending = false, bool HasNullsFirst = false, TableSyntax? Collation = null);
+    Identifier Name, bool IsDescending = false, bool HasNullsFirst = false, TableSyntax? Collation = null)
+{
+    /// <summary>Null for a column.</summary>
+    public WrittenExpression? Expression { get; init; }
+}
 
 internal sealed record IndexSyntax(Identifier? Name, IndexForm Form, ImmutableArray<IndexColumnSyntax> Columns, int Offset)
     : ConstraintSyntax(Name, Offset)
 {
     public ImmutableArray<Identifier> Included { get; init; } = [];
+
+    /// <summary>The WHERE of a partial index, or null.</summary>
+    public WrittenExpression? Predicate { get; init; }
+
+    public bool NullsNotDistinct { get; init; }
 }
 
 /// <summary>The parts of a table that LIKE copies besides its columns.</summary>

@@ -54,7 +54,8 @@ internal static class ForeignKeySpecs
     }
 
     /// <summary>True if SQL sees a primary key or unique index on exactly these columns.</summary>
-    public static bool HasKey(TableSpec table, ImmutableArray<string> columns) => table.Indexes.Where(static index => index.Unique)
+    public static bool HasKey(TableSpec table, ImmutableArray<string> columns) => table.Indexes
+        .Where(static index => index.Unique && !index.IsComputed)
         .Select(static index => index.Columns).Append(IndexSpec.ElementsOf(PrimaryKeys.ColumnsOf(table)))
         .Any(key => key.Order(StringComparer.Ordinal).SequenceEqual(IndexSpec.ElementsOf(columns).Order(StringComparer.Ordinal)));
 

@@ -34,15 +34,14 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
     {
         foreach (var check in Has(LikeParts.Constraints) ? Spec.Checks : [])
         {
-            var condition = new WrittenExpression(SchemaExpressions.Parse(check.Expression), check.Expression);
-            table.AddStoredCheck(new(new(check.Name, IsQuoted: true, Offset), condition, Offset));
+            table.AddStoredCheck(new(new(check.Name, IsQuoted: true, Offset), Written(check.Expression), Offset));
             SetComment(new(CommentTarget.Constraint, check.Name, check.Comment));
         }
 
         var indexes = Spec.Indexes.Where((_, i) => Has(LikeParts.Indexes) && _source.IndexStates[i].Phase == IndexPhase.Ready);
         foreach (var index in indexes.Where(static one => !PrimaryKeys.IsAdded(one)))
         {
-            table.AddIndex(table.IndexOf(SyntaxOf(index)), Offset);
+            table.AddIndex(table.StoredIndexOf(SyntaxOf(index)), Offset);
             SetComment(new(CommentTarget.Index, table.Spec.Indexes[^1].Name, index.Comment));
         }
 
@@ -51,6 +50,8 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
             SetComment(new(CommentTarget.KeyIndex, "", Spec.KeyIndexComment));
         }
     }
+
+    private static WrittenExpression Written(string text) => new(SchemaExpressions.Parse(text), text);
 
     private bool Has(LikeParts part) => like.Parts.HasFlag(part);
 
@@ -92,9 +93,24 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
             IndexRole.Unique => IndexForm.UniqueConstraint,
             _ => index.Unique ? IndexForm.UniqueIndex : IndexForm.Index,
         };
+        foreach (var input in index.Inputs)
+        {
+            NameOf(input);
+        }
+
         var columns = index.Columns.Select((one, i) => new IndexColumnSyntax(
-            NameOf(IndexSpec.ColumnOf(one)), IndexSpec.IsLower(one), index.OrderAt(i).IsDescending, index.OrderAt(i).HasNullsFirst));
-        return new(Name: null, form, [.. columns], Offset) { Included = [.. index.Storing.Select(NameOf)] };
+            IndexSpec.IsExpression(one) ? new("", IsQuoted: true, Offset) : NameOf(IndexSpec.ColumnOf(one)),
+            index.OrderAt(i).IsDescending,
+            index.OrderAt(i).HasNullsFirst)
+        {
+            Expression = IndexExpressions.TextOf(one) is { } text ? Written(text) : null,
+        });
+        return new(Name: null, form, [.. columns], Offset)
+        {
+            Included = [.. index.Storing.Select(NameOf)],
+            Predicate = index.Predicate is null ? null : Written(index.Predicate),
+            NullsNotDistinct = index.NullsNotDistinct,
+        };
     }
 
     private Identifier NameOf(string column) => ImplicitColumns.IsImplicit(_source, Spec.Columns[_source.IndexOf(column)])

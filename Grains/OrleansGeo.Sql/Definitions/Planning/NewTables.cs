@@ -118,7 +118,7 @@ internal static class NewTables
         foreach (var index in indexes)
         {
             var columns = $"{string.Join(' ', index.Columns.Select(static one => Identifiers.Quote(one.Name.Text)))};"
-                + string.Join(' ', index.Included.Select(static one => Identifiers.Quote(one.Text)));
+                + string.Join(' ', index.Included.Select(static one => Identifiers.Quote(one.Text))) + $";{index.NullsNotDistinct}";
             if (index.Form is IndexForm.Index or IndexForm.UniqueIndex || places.TryAdd(columns, kept.Count)
                 || (index.Form == IndexForm.PrimaryKey && kept[places[columns]].Form == IndexForm.PrimaryKey))
             {

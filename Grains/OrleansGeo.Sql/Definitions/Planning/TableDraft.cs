@@ -120,7 +120,12 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
     }
 
     /// <summary>Returns an index or key with its name, without adding it.</summary>
-    public IndexSpec IndexOf(IndexSyntax syntax)
+    public IndexSpec IndexOf(IndexSyntax syntax) => IndexOf(syntax, context);
+
+    /// <summary>Does the same for the index of another table. Its literals are in the form for the default settings.</summary>
+    public IndexSpec StoredIndexOf(IndexSyntax syntax) => IndexOf(syntax, new());
+
+    private IndexSpec IndexOf(IndexSyntax syntax, EvaluationContext written)
     {
         if (syntax.Columns.Length > GeoLimits.KeyColumnsMax || syntax.Included.Length > GeoLimits.ColumnsMax)
         {
@@ -133,28 +138,34 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
             IndexForm.UniqueConstraint => (IndexRole.Unique, "key"),
             _ => (IndexRole.Index, "idx"),
         };
-        IndexColumnSyntax[] keys = [.. syntax.Columns.DistinctBy(element => ElementOf(element, syntax.Form))];
-        ImmutableArray<string> columns = [.. keys.Select(element => ElementOf(element, syntax.Form))];
-        ImmutableArray<IndexOrder> orders = [.. keys.Select(static element => new IndexOrder(element.IsDescending, element.HasNullsFirst))];
+        var elements = new IndexElements(this, written);
+        var all = syntax.Columns
+            .Select(part => (Element: elements.ElementOf(part), Order: new IndexOrder(part.IsDescending, part.HasNullsFirst))).ToList();
+        ImmutableArray<string> columns = [.. all.Select(static part => part.Element).Distinct()];
+        ImmutableArray<IndexOrder> orders = [.. all.DistinctBy(static part => part.Element).Select(static part => part.Order)];
         if (role != IndexRole.Index && columns.Length < syntax.Columns.Length)
         {
             throw new SqlException(SqlStates.DuplicateColumn, "a column appears twice in the constraint", syntax.Offset);
         }
 
         string[] included = [.. syntax.Included.Select(column => ColumnOf(column).Name)];
-        var parts = syntax.Columns.Select(static column => column.IsLower ? "lower" : column.Name.Text).Concat(included);
+        var parts = all.Select(part => elements.NameOf(part.Element)).Concat(included);
         var name = syntax.Name is { } given ? FreeIndexName(given, role) : DefinitionNames.Generated(
             LocalName, role == IndexRole.PrimaryKey ? [] : parts, label, one => HasRelation(one) || HasConstraint(one));
 
         // Every index contains the stored key.
-        return new(name, columns, Unique: syntax.Form != IndexForm.Index)
+        var index = new IndexSpec(name, columns, Unique: syntax.Form != IndexForm.Index)
         {
             Role = role,
-
-            // Released programs declare orders while their cluster is being upgraded, so that must not fail.
-            Orders = catalog.Version >= ClusterVersion.Third && orders.Any(static order => order != default) ? orders : [],
+            Predicate = elements.PredicateOf(syntax),
+            NullsNotDistinct = syntax.NullsNotDistinct,
             Storing = [.. included.Where(column => !columns.Contains(IndexSpec.ElementOf(column))).Except(Spec.PrimaryKey)],
         };
+
+        // Released programs declare orders while their cluster is being upgraded, so that must not fail.
+        return index.IsComputed || (catalog.Version >= ClusterVersion.Third && orders.Any(static order => order != default))
+            ? IndexExpressions.WithColumnNames(index with { Orders = orders }, Spec, static column => column)
+            : index;
     }
 
     public void AddIndex(IndexSpec index, int offset) => Spec = Spec.Indexes.Length < GeoLimits.IndexesMax
@@ -183,28 +194,4 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
 
     public string FreeIndexName(Identifier name, IndexRole role) => HasRelation(name.Text) ? throw DefinitionCatalog.Exists(name)
         : role == IndexRole.Index ? name.Text : FreeConstraintName(name);
-
-    private string ElementOf(IndexColumnSyntax element, IndexForm form)
-    {
-        var column = ColumnOf(element.Name);
-        var (type, offset) = (RowLayout.TypeOf(column).Sql, element.Name.Offset);
-        if (element.Collation is { } name && !Fits(type, CollationRules.Declare(type, CollationResolution.Find(name, catalog))))
-        {
-            throw SqlException.Unsupported("an index with another collation of ICU than its column has", name.Offset);
-        }
-
-        return element.IsLower && !type.IsString
-                ? throw new SqlException(SqlStates.UndefinedFunction, $"function lower({type.Name}) does not exist", offset)
-            : type.Kind is TypeKind.Interval or TypeKind.Array
-                ? throw SqlException.Unsupported($"a key or index on the type {type.Name}", offset)
-            : element.IsLower ? LowerOf(column.Name, form) : IndexSpec.ElementOf(column.Name);
-    }
-
-    // Entries have the order of "C" whenever the collation of their column is deterministic.
-    private static bool Fits(SqlType column, SqlType indexed) =>
-        indexed.Collation == column.Collation || (indexed.Collation?.Order is null && Collation.EqualityOf(column.Collation) is null);
-
-    // Folded texts find the same rows. Only a unique index on them would refuse more than lower makes equal.
-    private string LowerOf(string column, IndexForm form) =>
-        form != IndexForm.Index && catalog.Version >= ClusterVersion.Third ? IndexSpec.LowerCase(column) : IndexSpec.Lower(column);
 }

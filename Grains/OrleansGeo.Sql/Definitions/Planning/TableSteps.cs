@@ -73,7 +73,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     /// <summary>Drops a column with the constraints and indexes that use it.</summary>
     public void DropColumn(string name, bool cascades)
     {
-        var indexes = table.Spec.Indexes.RemoveAll(index => !Contains(index, name));
+        var indexes = table.Spec.Indexes.RemoveAll(index => !index.Uses(name));
         ForeignKeySteps.Drop(this, key => key.Columns.Contains(name));
         ForeignKeySteps.DropDependents(
             this, table.Spec with { Indexes = table.Spec.Indexes.RemoveRange(indexes) }, $"column {name}", cascades);
@@ -130,7 +130,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     /// <summary>Drops the indexes and checks of dropped columns now, if one of them would prevent a new type of another column.</summary>
     public void FreeColumn(string name)
     {
-        if (_droppedIndexes.Exists(index => Contains(index, name)) || _droppedChecks.Exists(check => check.Columns.Contains(name)))
+        if (_droppedIndexes.Exists(index => index.Uses(name)) || _droppedChecks.Exists(check => check.Columns.Contains(name)))
         {
             DropDependents();
         }
@@ -152,7 +152,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
 
     public bool IsChecked(string column) => table.Spec.Checks.Any(check => ColumnsOf(check).Contains(column));
 
-    public bool IsIndexed(string column) => table.Spec.Indexes.Any(index => Contains(index, column));
+    public bool IsIndexed(string column) => table.Spec.Indexes.Any(index => index.Uses(column));
 
     public void SetHidden(ColumnSpec column, bool isHidden)
     {
@@ -236,8 +236,6 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         Alter(new TableAlteration.NamePrimaryKey(name));
         table.Spec = TableComments.WithKeyName(table.Spec, name);
     }
-
-    private static bool Contains(IndexSpec index, string column) => index.ColumnNames().Concat(index.Storing).Contains(column);
 
     private static IndexState? StateOf(TableInfo info, string index) =>
         info.IndexStates.Where((_, i) => info.Spec.Indexes[i].Name == index).FirstOrDefault();

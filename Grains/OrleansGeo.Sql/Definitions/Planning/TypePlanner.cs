@@ -94,9 +94,10 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         [.. steps.Before.Spec.Columns.Select(static one => new SqlColumn(one.Name, RowLayout.TypeOf(one).Sql, one.Nullable))], _to.Sql,
         steps.Table.Context);
 
-    // Keys and index entries have the encoding of their type.
+    // Keys and index entries have the encoding of their type, and an expression of an index may get another meaning.
     private bool KeepsStoredValues() => (set.Using is not { } conversion || IsPlain(conversion))
         && Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment)
+        && (From == _to || !steps.Table.Spec.Indexes.Any(index => index.Inputs.Contains(_column.Name)))
         && (Collation.HaveSameKeys(From.Sql.Collation, _to.Sql.Collation) || !steps.IsIndexed(_column.Name))
         && (From.Storage == _to.Storage || (DatumWidening.Widens(From.Storage, _to.Storage)
             && !steps.Table.Spec.PrimaryKey.Contains(_column.Name) && !steps.IsIndexed(_column.Name) && !DecidesRegion

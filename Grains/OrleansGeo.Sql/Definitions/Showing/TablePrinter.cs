@@ -115,7 +115,10 @@ internal static class TablePrinter
             _ => $"{(index.Unique ? "UNIQUE " : "")}INDEX {Name(index.Name)}",
         };
         var keys = index.Columns.Select((element, i) => ElementOf(element) + OrderOf(index.OrderAt(i)));
-        return $"{head} ({string.Join(", ", keys)})" + (index.Storing.IsEmpty ? "" : $" INCLUDE {ListOf(index.Storing)}");
+        var (nulls, isConstraint) = (index.NullsNotDistinct ? " NULLS NOT DISTINCT" : "", index.Role != IndexRole.Index);
+        return $"{head}{(isConstraint ? nulls : "")} ({string.Join(", ", keys)})"
+            + (index.Storing.IsEmpty ? "" : $" INCLUDE {ListOf(index.Storing)}") + (isConstraint ? "" : nulls)
+            + (index.Predicate is null ? "" : $" WHERE {index.Predicate}");
     }
 
     private static (string Name, string? Value)[] ParametersOf(TableSpec table) =>
@@ -146,7 +149,7 @@ internal static class TablePrinter
     private static string ListOf(ImmutableArray<string> columns) => $"({string.Join(", ", columns.Select(Name))})";
 
     private static string ElementOf(string element) =>
-        IndexSpec.IsLower(element) ? $"lower({Name(IndexSpec.ColumnOf(element))})" : Name(IndexSpec.ColumnOf(element));
+        IndexSpec.IsExpression(element) ? element : IndexExpressions.TextOf(element) ?? Name(IndexSpec.ColumnOf(element));
 
     private static string TableOf(string stored, bool omitsPublic) =>
         (QualifiedNames.SchemaOf(stored) is var schema && schema == QualifiedNames.Public && omitsPublic ? "" : $"{Name(schema)}.")

@@ -25,6 +25,8 @@ public sealed partial class PgDumpTests(ReferenceServer server) : IClassFixture<
         CREATE TABLE calls (ticket bigint DEFAULT nextval('sales.tickets'), data bytea);
         CREATE INDEX ON sales."Orders" (customer DESC) INCLUDE (note);
         CREATE INDEX ON customers (lower(mail));
+        CREATE UNIQUE INDEX ON customers ((doc ->> 'code') DESC, upper(mail)) NULLS NOT DISTINCT WHERE since > '2024-02-01';
+        ALTER TABLE calls ADD UNIQUE NULLS NOT DISTINCT (ticket);
         COMMENT ON SCHEMA sales IS 'a schema'; COMMENT ON COLUMN customers.mail IS 'a column';
         COMMENT ON SEQUENCE sales.tickets IS 'a sequence';
         INSERT INTO customers (mail, tags, seen) VALUES ('ann', '{a,"b c"}', '2024-03-01'), ('bo', NULL, NULL);

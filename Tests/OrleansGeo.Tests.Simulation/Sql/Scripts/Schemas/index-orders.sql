@@ -52,3 +52,38 @@ SELECT indexdef FROM pg_indexes WHERE tablename IN ('u', 'v') ORDER BY indexname
 > CREATE UNIQUE INDEX v_c_lower_idx ON public.v USING btree (c, lower(b) DESC NULLS LAST)
 > CREATE INDEX v_first_b_c_idx ON public.v USING btree (first DESC, b NULLS FIRST) INCLUDE (c)
 > CREATE UNIQUE INDEX v_pkey ON public.v USING btree (id)
+
+-- Foreign keys find their parents and children in indexes of mixed directions.
+CREATE TABLE parents (id int PRIMARY KEY, a int, b text);
+> CREATE TABLE
+
+CREATE UNIQUE INDEX ON parents (a DESC, b);
+> CREATE INDEX
+
+CREATE TABLE children (id int PRIMARY KEY, a int, b text, FOREIGN KEY (a, b) REFERENCES parents (a, b) ON DELETE CASCADE);
+> CREATE TABLE
+
+CREATE INDEX ON children (b, a DESC);
+> CREATE INDEX
+
+INSERT INTO parents SELECT g, g / 20, (g % 20)::text FROM generate_series(0, 399) g;
+> INSERT 0 400
+
+INSERT INTO children SELECT id, a, b FROM parents;
+> INSERT 0 400
+
+INSERT INTO children VALUES (400, 20, '0');
+> ERROR 23503
+
+DELETE FROM parents WHERE id % 4 > 0;
+> DELETE 300
+
+SELECT count(*), sum(id) FROM children;
+> count: bigint | sum: bigint
+> 100 | 19800
+
+SELECT id FROM children WHERE b = '4' AND a > 2 AND a <= 5 ORDER BY a;
+> id: integer
+> 64
+> 84
+> 104

@@ -1,0 +1,70 @@
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Checks the parts and the predicate of a new index, and returns them as the catalog stores them.</summary>
+/// <param name="table">The table.</param>
+/// <param name="written">The context in which their literals are read.</param>
+internal sealed class IndexElements(TableDraft table, EvaluationContext written)
+{
+    /// <summary>Returns the element of <see cref="IndexSpec.Columns"/> for a part.</summary>
+    public string ElementOf(IndexColumnSyntax part)
+    {
+        if (part.Expression is not { } expression)
+        {
+            var column = table.ColumnOf(part.Name);
+            var type = RowLayout.TypeOf(column).Sql;
+            CheckCollation(part, type);
+            return type.Kind is TypeKind.Interval or TypeKind.Array
+                ? throw SqlException.Unsupported($"a key or index on the type {type.Name}", part.Name.Offset)
+                : IndexSpec.ElementOf(column.Name);
+        }
+
+        var (text, bound) = Store(expression, isPredicate: false);
+        CheckCollation(part, bound.Type);
+        return ShortFormOf(bound) ?? IndexSpec.Expression(text);
+    }
+
+    /// <summary>Returns the name that a part gives to its column of the index.</summary>
+    public string NameOf(string element) => IndexExpressions.BindPart(element, table.Spec)?.Name ?? IndexSpec.ColumnOf(element);
+
+    /// <summary>Returns the text of a predicate; null without one.</summary>
+    public string? PredicateOf(IndexSyntax index) => index.Predicate is { } predicate ? Store(predicate, isPredicate: true).Text : null;
+
+    // Entries have the order of "C" whenever the collation of their column is deterministic.
+    private static bool Fits(SqlType own, SqlType indexed) =>
+        indexed.Collation == own.Collation || (indexed.Collation?.Order is null && Collation.EqualityOf(own.Collation) is null);
+
+    private void CheckCollation(IndexColumnSyntax part, SqlType type)
+    {
+        if (part.Collation is { } name && !Fits(type, CollationRules.Declare(type, CollationResolution.Find(name, table.Catalog))))
+        {
+            throw SqlException.Unsupported("an index with another collation of ICU than its column has", name.Offset);
+        }
+    }
+
+    private (string Text, Expression Bound) Store(WrittenExpression expression, bool isPredicate)
+    {
+        StoredExpression.RefuseSubqueries(expression.Text, isPredicate ? "index predicate" : "index expression", expression.Syntax.Offset);
+        var bound = Bind(expression.Syntax, written);
+        var text = written.Times.Changed == TimeUse.None ? expression.Text : StoredLiterals.Fix(expression, bound, written, Bind);
+        return (text, bound);
+
+        Expression Bind(ExpressionSyntax syntax, EvaluationContext context) => SchemaExpressions.BindIndexed(
+            syntax, isPredicate, table.Spec.Name, RowExpression.ColumnsOf(table.Spec), new(catalog: null, [], context));
+    }
+
+    // The store has elements of its own for these expressions, which REST can scan. Older nodes know only the one with folded texts.
+    private string? ShortFormOf(Expression bound) => bound switch
+    {
+        ColumnRef column => IndexSpec.ElementOf(table.Spec.Columns[column.Column].Name),
+        Call { Function.Name: "lower", Type.Collation: null, Arguments: [var text] }
+            when (text is Cast { Type.Kind: TypeKind.Text, Operand: var operand } ? operand : text)
+                is ColumnRef { Type: { IsString: true, Collation: null }, Column: var position } =>
+            table.Catalog.Version >= ClusterVersion.Third
+                ? IndexSpec.LowerCase(table.Spec.Columns[position].Name)
+                : IndexSpec.Lower(table.Spec.Columns[position].Name),
+        _ => null,
+    };
+}
