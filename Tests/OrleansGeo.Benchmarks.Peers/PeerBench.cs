@@ -3,6 +3,7 @@ using OrleansGeo.Benchmarks.Peers.Clients;
 using OrleansGeo.Benchmarks.Peers.Pgbench;
 using OrleansGeo.Benchmarks.Peers.Servers;
 using OrleansGeo.Benchmarks.Peers.Tpcc;
+using OrleansGeo.Benchmarks.Peers.Tpch;
 
 namespace OrleansGeo.Benchmarks.Peers;
 
@@ -16,7 +17,7 @@ internal static class PeerBench
         var sync = DiskSync.Measure(folder.Path);
         var (results, imports) = (new PeerResults(), new ImportBench(options.ImportRows));
         var (sql, pgbench) = (new SqlBench(options.Bench, options.ImportRows), new PgbenchComparison(options.Bench, options.Pgbench));
-        var tpcc = new TpccComparison(options.Bench, options.Tpcc);
+        var (tpcc, tpch) = (new TpccComparison(options.Bench, options.Tpcc), new TpchComparison(options.Tpch));
         var versions = new SortedSet<string>(StringComparer.OrdinalIgnoreCase);
         for (var round = 1; round <= options.Rounds; round++)
         {
@@ -42,6 +43,7 @@ internal static class PeerBench
                     await MeasureIfAsync(options.Sql, "SQL on", one => sql.MeasureAsync(one, servers, cancellation));
                     await MeasureIfAsync(options.RunsPgbench, "pgbench on", one => pgbench.MeasureAsync(one.System, servers, cancellation));
                     await MeasureIfAsync(options.RunsTpcc, "tpcc on", one => tpcc.MeasureAsync(one.System, servers, cancellation));
+                    await MeasureIfAsync(options.RunsTpch, "tpch on", one => tpch.MeasureAsync(one.System, servers, cancellation));
                 }
 
                 Directory.Delete(data, true);
@@ -67,6 +69,7 @@ internal static class PeerBench
         sql.Write(Console.Out);
         pgbench.Write(Console.Out);
         tpcc.Write(Console.Out);
+        tpch.Report.Write(Console.Out);
         if (options.Plot is { } plot && !options.Loads.IsEmpty)
         {
             PeerChart.Create(results.Rows).Save(plot);

@@ -1,6 +1,7 @@
 using OrleansGeo.Benchmarks.Peers.Pgbench;
 using OrleansGeo.Benchmarks.Peers.Servers;
 using OrleansGeo.Benchmarks.Peers.Tpcc;
+using OrleansGeo.Benchmarks.Peers.Tpch;
 
 namespace OrleansGeo.Benchmarks.Peers;
 
@@ -22,7 +23,8 @@ internal sealed record PeerOptions(BenchOptions Bench)
           --only A,B,...       systems: orleansgeo, etcd, postgresql; interfaces: orleans, tls, rest, grpc, json, npgsql;
                                loads: put, get, mix, transfer, import, sql (alone, it has one round);
                                pgbench, which runs only if it is named: PostgreSQL's program with select-only and TPC-B;
-                               tpcc, which runs only if it is named: five transactions that are derived from TPC-C
+                               tpcc, which runs only if it is named: five transactions that are derived from TPC-C;
+                               tpch, which runs only if it is named: 22 queries that are derived from TPC-H (alone, it has one round)
           --silo DIR           a folder with a published geo-silo (the build of the benchmark, which is not precompiled)
           --pgbench-mode M     simple, extended or prepared (prepared)
           --pgbench-scale N    branches of pgbench, each with 100000 accounts (1)
@@ -31,6 +33,9 @@ internal sealed record PeerOptions(BenchOptions Bench)
           --tpcc-isolation L   read-committed, serializable, or optimistic, for which PostgreSQL runs serializable (read-committed)
           --tpcc-demo A,B,...  instead of all else, count the round trips of tpcc on a running demo, given a SQL port of each region;
                                each client executes 23 transactions for each of the --rounds
+          --tpch-scale X       the size of the data of tpch, from 0.001 to 100; 1 has 6 million order lines (0.1)
+          --tpch-runs N        how often each query of tpch is measured in a round, after one run that warms up (3)
+          --tpch-files DIR     instead of all else, write the data and the queries of tpch into this folder, with load.sql for psql
           --plot FILE          also write a bar chart as SVG
           --dir DIR            where the servers keep their data; emptied folders are deleted at the end (artifacts/bench)
         """;
@@ -58,10 +63,15 @@ internal sealed record PeerOptions(BenchOptions Bench)
 
     public PgbenchOptions Pgbench { get; private init; } = new();
 
-    /// <summary>Whether the transactions of TPC-C run last.</summary>
+    /// <summary>Whether the transactions of TPC-C run after pgbench.</summary>
     public bool RunsTpcc { get; private init; }
 
     public TpccOptions Tpcc { get; private init; } = new();
+
+    /// <summary>Whether the queries of TPC-H run last.</summary>
+    public bool RunsTpch { get; private init; }
+
+    public TpchOptions Tpch { get; private init; } = new();
 
     public int ImportRows { get; private init; } = 1_000_000;
 
@@ -119,7 +129,9 @@ internal sealed record PeerOptions(BenchOptions Bench)
         "--pgbench-mode" when value is "simple" or "extended" or "prepared" => this with { Pgbench = Pgbench with { Mode = value } },
         "--pgbench-scale" when int.TryParse(value, out var scale) && scale > 0 => this with { Pgbench = Pgbench with { Scale = scale } },
         "--only" => WithOnly(value.Split(',')),
-        _ => Tpcc.With(name, value) is { } tpcc ? this with { Tpcc = tpcc } : null,
+        _ => Tpcc.With(name, value) is { } tpcc ? this with { Tpcc = tpcc }
+            : Tpch.With(name, value) is { } tpch ? this with { Tpch = tpch }
+            : null,
     };
 
     // Words of one kind add to each other, and each kind restricts the others.
@@ -130,10 +142,10 @@ internal sealed record PeerOptions(BenchOptions Bench)
         var loads = PeerLoad.Names.Where(words.Contains).ToList();
         var (imports, sql, pgbench) =
             (words.Contains(ImportBench.Name), words.Contains(SqlBench.Name), words.Contains(PgbenchComparison.Name));
-        var tpcc = words.Contains(TpccComparison.Name);
-        var namesLoads = loads.Count > 0 || imports || sql || pgbench || tpcc;
+        var (tpcc, tpch) = (words.Contains(TpccComparison.Name), words.Contains(TpchComparison.Name));
+        var namesLoads = loads.Count > 0 || imports || sql || pgbench || tpcc || tpch;
         var known = systems.Select(SystemWord).Concat(interfaces.Select(static one => one.Word)).Concat(loads)
-            .Concat([ImportBench.Name, SqlBench.Name, PgbenchComparison.Name, TpccComparison.Name]);
+            .Concat([ImportBench.Name, SqlBench.Name, PgbenchComparison.Name, TpccComparison.Name, TpchComparison.Name]);
         var chosen = PeerInterface.All
             .Where(one => (systems.Count == 0 || systems.Contains(one)) && (interfaces.Count == 0 || interfaces.Contains(one)))
             .Where(one => loads.Count > 0 || !namesLoads || ImportBench.RunsOn(one));
@@ -147,7 +159,8 @@ internal sealed record PeerOptions(BenchOptions Bench)
                 Sql = sql || !namesLoads,
                 RunsPgbench = pgbench,
                 RunsTpcc = tpcc,
-                Rounds = sql && !imports && !pgbench && !tpcc && loads.Count == 0 ? 1 : Rounds,
+                RunsTpch = tpch,
+                Rounds = (sql || tpch) && !imports && !pgbench && !tpcc && loads.Count == 0 ? 1 : Rounds,
             };
     }
 

@@ -6,6 +6,7 @@ using OrleansGeo.Benchmarks.Peers.Providers;
 using OrleansGeo.Benchmarks.Peers.Silos;
 using OrleansGeo.Benchmarks.Peers.Soak;
 using OrleansGeo.Benchmarks.Peers.Tpcc;
+using OrleansGeo.Benchmarks.Peers.Tpch;
 
 // The benchmarks that start server processes. The comparison with etcd and PostgreSQL also starts this program again for its clients.
 if (args is [ClientProcess.Command, var job])
@@ -50,6 +51,12 @@ try
     if (options is PeerOptions { Tpcc.DemoPorts.IsEmpty: false } onDemo)
     {
         await new TpccOnDemo(onDemo.Tpcc, onDemo.Rounds).RunAsync(Console.Out, interrupted.Token);
+        return 0;
+    }
+
+    if (options is PeerOptions { Tpch: { Files: { } folder } tpch })
+    {
+        TpchScripts.WriteFiles(tpch, folder);
         return 0;
     }
 

@@ -28,10 +28,6 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
     // The silos compile code for a long time after their start.
     private const int WarmupFactor = 3;
 
-    // Servers are at rest when they use less than this part of one core.
-    private const double RestingCores = 0.2;
-    private const int RestWaitSecondsMax = 60;
-
     private static readonly string[] s_statuses = ["new", "paid", "sent", "returned"];
 
     private static readonly (string Load, string Text)[] s_queries =
@@ -133,21 +129,6 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
         return string.Join(' ', values);
     }
 
-    private static async Task WaitForRestAsync(ProcessTimes cpu, CancellationToken cancellation)
-    {
-        for (var second = 0; second < RestWaitSecondsMax; second++)
-        {
-            var before = cpu.Total();
-            await Task.Delay(TimeSpan.FromSeconds(1), cancellation);
-            if ((cpu.Total() - before).TotalSeconds < RestingCores)
-            {
-                return;
-            }
-        }
-
-        await Console.Error.WriteLineAsync($"the servers are still busy after {RestWaitSecondsMax} s; the next figure may be too low");
-    }
-
     private static Task<LoadResult> RunAsync(
         SqlLoad load, double warmupSeconds, double seconds, ProcessTimes cpu, CancellationToken cancellation) =>
         new ClosedLoop(load.Clients, TimeSpan.FromSeconds(warmupSeconds), TimeSpan.FromSeconds(seconds), cpu.Total).RunAsync(
@@ -183,7 +164,7 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
 
         foreach (var load in loads)
         {
-            await WaitForRestAsync(cpu, cancellation);
+            await cpu.WaitForRestAsync(cancellation);
             var result = await RunAsync(load, bench.WarmupSeconds, bench.Seconds, cpu, cancellation);
             _results.Add((load.Name, load.Through, load.Clients, result));
         }

@@ -7,6 +7,10 @@ internal sealed class ProcessTimes(IReadOnlyCollection<int> processes)
 {
     private const int TicksPerSecond = 100; // The same on all Linux systems.
 
+    // Servers are at rest when they use less than this part of one core.
+    private const double RestingCores = 0.2;
+    private const int RestWaitSecondsMax = 60;
+
     /// <summary>Returns the processor time so far.</summary>
     public TimeSpan Total()
     {
@@ -24,6 +28,22 @@ internal sealed class ProcessTimes(IReadOnlyCollection<int> processes)
         }
 
         return TimeSpan.FromSeconds((double)ticks / TicksPerSecond);
+    }
+
+    /// <summary>Waits until the processes have finished their work in the background, for at most a minute.</summary>
+    public async Task WaitForRestAsync(CancellationToken cancellation)
+    {
+        for (var second = 0; second < RestWaitSecondsMax; second++)
+        {
+            var before = Total();
+            await Task.Delay(TimeSpan.FromSeconds(1), cancellation);
+            if ((Total() - before).TotalSeconds < RestingCores)
+            {
+                return;
+            }
+        }
+
+        await Console.Error.WriteLineAsync($"the servers are still busy after {RestWaitSecondsMax} s; the next figure may be too low");
     }
 
     // The second field is the name in parentheses, which may contain spaces. A process may end at any time.

@@ -57,20 +57,7 @@ internal sealed class BenchSilo : IDisposable
         _process!.UntilAsync(async () => await GetAsync(path, cancellation) is not null, cancellation);
 
     /// <summary>The physical memory of the process; null if it does not run.</summary>
-    public long? ResidentBytes()
-    {
-        try
-        {
-            var line = IsStarted ? File.ReadLines($"/proc/{_processId}/status").FirstOrDefault(IsResident) : null;
-            return line is null ? null : long.Parse(line["VmRSS:".Length..^"kB".Length], CultureInfo.InvariantCulture) << 10;
-        }
-        catch (IOException)
-        {
-            return null;
-        }
-
-        static bool IsResident(string line) => line.StartsWith("VmRSS:", StringComparison.Ordinal);
-    }
+    public long? ResidentBytes() => IsStarted ? ProcessMemory.ResidentBytes(_processId) : null;
 
     /// <summary>The size of the node's files. Files that are removed meanwhile count as empty.</summary>
     public long DiskBytes()

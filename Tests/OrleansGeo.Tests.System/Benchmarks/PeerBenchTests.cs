@@ -58,6 +58,19 @@ public sealed class PeerBenchTests : IDisposable
         Assert.Matches(@"\| select-only \| 8 \| OrleansGeo \|.* \d+% \|", bench.Output);
     }
 
+    [Fact]
+    public async Task Queries_of_tpch_have_the_results_of_PostgreSQL()
+    {
+        Assert.SkipWhen(PostgresServer.Missing is not null, PostgresServer.Missing ?? "");
+        using var bench = new BenchProcess(
+            typeof(PeerBench), "--only", "tpch", "--tpch-scale", "0.001", "--tpch-runs", "1", "--dir", _folder.FullName);
+        Assert.True(await bench.EndAsync() == 0, bench.Output);
+        TestContext.Current.TestOutputHelper!.WriteLine(bench.Output);
+        Assert.All(Enumerable.Range(1, 22), query => Assert.Matches($@"\| Q{query}( \| [\d,.]+){{4}} \|", bench.Output));
+        Assert.Matches(@"\| maximum \| \| \| \| [\d.]+ \|", bench.Output);
+        Assert.Matches(@"OrleansGeo loaded .* p99 of [\d.]+ ms.\nThe largest silo had at most [\d,]+ MiB", bench.Output);
+    }
+
     [Theory]
     [InlineData("orleansgeo")]
     [InlineData("postgresql")]
