@@ -55,6 +55,18 @@ public static class EscapedBytes
         into.WriteRaw(from);
     }
 
+    /// <summary>Like <see cref="Unescape"/>, but returns the bytes. They are copied into the buffer only if they have a zero.</summary>
+    public static ReadOnlySpan<byte> Unescaped(ReadOnlySpan<byte> source, CodecWriter buffer)
+    {
+        if (source.IndexOf(Escape) is >= 0 and var zero && source[zero..] is [_, Terminator, ..])
+        {
+            return source[..zero];
+        }
+
+        Unescape(source, buffer);
+        return buffer.Written;
+    }
+
     private static (int Bytes, int Zeros) Measure(ReadOnlySpan<byte> source)
     {
         for (int position = 0, zeros = 0; ; zeros++)

@@ -135,19 +135,22 @@ public static class RowCodec
         fields.Clear();
         var input = new CodecReader(row);
         var version = input.ReadVersion("a row", Version);
-        long id = -1;
-        for (var (left, at) = (input.ReadCount(), 0); left > 0 && at < columnIds.Length; left--)
+        var (left, id) = (input.ReadCount(), -1L);
+        for (var (at, end) = (0, row.Length - input.Remaining); left > 0 && at < columnIds.Length; left--)
         {
-            id = NextId(ref input, id);
-            var start = row.Length - input.Remaining;
-            if (!TryTakeNull(ref input, version))
+            var start = end + 1;
+            if (RowFields.EndOf(row, start) is > 0 and var known && row[end] < 0x80)
             {
-                ReadType(ref input).SkipValue(ref input);
+                (id, end) = (id + 1 + row[end], known);
+            }
+            else
+            {
+                (id, start, end) = FindNextField(row, end, id, version);
             }
 
             for (; at < columnIds.Length && columnIds[at] <= id; at++)
             {
-                fields[at] = columnIds[at] == id ? start..(row.Length - input.Remaining) : default;
+                fields[at] = columnIds[at] == id ? start..end : default;
             }
         }
     }
@@ -166,8 +169,14 @@ public static class RowCodec
     /// <summary>Appends a row that has only the fields that <see cref="FindFields"/> has found.</summary>
     public static void EncodeFields(CodecWriter output, ReadOnlySpan<byte> row, ReadOnlySpan<int> columnIds, ReadOnlySpan<Range> fields)
     {
+        var count = 0UL;
+        foreach (var field in fields)
+        {
+            count += field.End.Value > 0 ? 1UL : 0;
+        }
+
         output.WriteByte(row[0]);
-        output.WriteUInt64((ulong)(fields.Length - fields.Count(default(Range))));
+        output.WriteUInt64(count);
         for (var (i, previous) = (0, -1); i < fields.Length; i++)
         {
             if (row[fields[i]] is { IsEmpty: false } field)
@@ -177,6 +186,18 @@ public static class RowCodec
                 previous = columnIds[i];
             }
         }
+    }
+
+    private static (long Id, int Start, int End) FindNextField(ReadOnlySpan<byte> row, int position, long previousId, byte version)
+    {
+        var input = new CodecReader(row[position..]);
+        var (id, start) = (NextId(ref input, previousId), row.Length - input.Remaining);
+        if (!TryTakeNull(ref input, version))
+        {
+            ReadType(ref input).SkipValue(ref input);
+        }
+
+        return (id, start, row.Length - input.Remaining);
     }
 
     private static long NextId(ref CodecReader input, long previous)

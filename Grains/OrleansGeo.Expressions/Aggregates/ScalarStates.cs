@@ -41,7 +41,7 @@ internal sealed class ExactSumState(bool isInteger, bool isAverage) : AggregateS
     private Numeric _others;
     private long _count;
 
-    public override long Bytes => 96 + (_others.Unscaled.GetBitLength() / 8);
+    public override long Bytes => 96 + (_others.Unscaled.IsZero ? 0 : _others.Unscaled.GetBitLength() / 8);
 
     public override void Add(ReadOnlySpan<SqlValue> arguments)
     {

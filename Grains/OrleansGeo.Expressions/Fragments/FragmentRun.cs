@@ -48,7 +48,6 @@ internal sealed class FragmentRun<TRow>
     private AggregateState[]? _onlyGroup;
     private long _rowNumber;
     private int _failures;
-    private bool _hasEndedGroups;
 
     /// <summary>Compiles a fragment.</summary>
     /// <param name="fragment">The fragment.</param>
@@ -99,6 +98,9 @@ internal sealed class FragmentRun<TRow>
     /// <summary>True if the filter has dropped the last row, so that the result does not depend on it.</summary>
     public bool IsFilteredOut { get; private set; }
 
+    /// <summary>True if a row was returned instead of joining a group. No later row may join one.</summary>
+    public bool HasEndedGroups { get; private set; }
+
     /// <summary>The top rows, in the order in which they came.</summary>
     public IEnumerable<TRow> TopRows =>
         _top?.UnorderedItems.OrderBy(static item => item.Priority.Number).Select(static item => item.Element.Row) ?? [];
@@ -115,11 +117,11 @@ internal sealed class FragmentRun<TRow>
         {
             IsFilteredOut = _failures < FailuresMax && _filter?.Invoke([], _context).IsTrue == false;
             decision = IsFilteredOut ? RowDecision.Drop
-                : _failures >= FailuresMax || _hasEndedGroups || !TryReadKey() ? RowDecision.Return
+                : _failures >= FailuresMax || HasEndedGroups || !TryReadKey() ? RowDecision.Return
                 : _grouping is not null ? Aggregate()
                 : _top is null ? RowDecision.Return
-                : _top.Count < _topRows || (_top.TryPeek(out _, out var last) && SortSlot.Compare(_order, _key, last.Key) < 0)
-                    ? RowDecision.Keep : RowDecision.Drop;
+                : IsKeyInTop() ? RowDecision.Keep
+                : RowDecision.Drop;
         }
         catch (Exception failure) when (failure is not CodecException)
         {
@@ -128,7 +130,7 @@ internal sealed class FragmentRun<TRow>
         }
 
         // The query takes the groups before the returned rows. So it sees all rows in their order, which decides between 1.0 and 1.00.
-        _hasEndedGroups |= decision == RowDecision.Return && _grouping is not null;
+        HasEndedGroups |= decision == RowDecision.Return && _grouping is not null;
         return decision;
     }
 
@@ -140,11 +142,54 @@ internal sealed class FragmentRun<TRow>
         _top.Enqueue((row, bytes), ([.. _key], _rowNumber));
     }
 
+    /// <summary>Adds the groups and top rows of a run of the same fragment over the rows that follow. That run must have ended.</summary>
+    public void Absorb(FragmentRun<TRow> later)
+    {
+        foreach (var (key, states) in later._groups)
+        {
+            AbsorbGroup(key, states);
+        }
+
+        foreach (var ((row, bytes), (key, _)) in later._top?.UnorderedItems.OrderBy(static item => item.Priority.Number).ToList() ?? [])
+        {
+            key.CopyTo(_key, 0);
+            _rowNumber++;
+            if (IsKeyInTop())
+            {
+                Keep(row, bytes - BytesOf(key));
+            }
+        }
+
+        HasEndedGroups |= later.HasEndedGroups;
+    }
+
     /// <summary>Returns the groups in the order of their first rows, for <see cref="FragmentGrouping.Decode"/>; null for none.</summary>
     public byte[]? EncodeGroups() => _groups.Count == 0 ? null : _grouping!.Encode(
         [.. _groups.Select(static group => new PartialGroup(group.Key, Array.ConvertAll(group.Value, static state => state.Save())))]);
 
     private static long BytesOf(SqlValue[] key) => KeyComparer.EntryBytes + key.Sum(static value => value.Bytes);
+
+    private static long BytesOf(AggregateState[] states) => states.Sum(static state => state.Bytes);
+
+    private bool IsKeyInTop() =>
+        _top!.Count < _topRows || (_top.TryPeek(out _, out var last) && SortSlot.Compare(_order, _key, last.Key) < 0);
+
+    private void AbsorbGroup(SqlValue[] key, AggregateState[] states)
+    {
+        if (_groups.TryAdd(key, states, out var index))
+        {
+            Bytes += BytesOf(key) + BytesOf(states);
+            return;
+        }
+
+        var known = _groups.GetAt(index).Value;
+        for (var i = 0; i < known.Length; i++)
+        {
+            Bytes -= known[i].Bytes;
+            known[i].Absorb(states[i]);
+            Bytes += known[i].Bytes;
+        }
+    }
 
     private Evaluator Remembered(Evaluator read)
     {
@@ -202,9 +247,14 @@ internal sealed class FragmentRun<TRow>
 
     private AggregateState[] AddGroup()
     {
-        AggregateState[] states = [.. _grouping!.Aggregates.Select(static one => one.Call.CreateState())];
+        var states = new AggregateState[_aggregates.Length];
+        for (var i = 0; i < states.Length; i++)
+        {
+            states[i] = _grouping!.Aggregates[i].Call.CreateState();
+        }
+
         _groups.Add([.. _key], states);
-        Bytes += BytesOf(_key) + states.Sum(static state => state.Bytes);
+        Bytes += BytesOf(_key) + BytesOf(states);
         _onlyGroup = _key.Length == 0 ? states : null;
         return states;
     }

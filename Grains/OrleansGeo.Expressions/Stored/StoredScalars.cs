@@ -12,9 +12,12 @@ internal static class StoredScalars
     {
         { InfinitySign: > 0 } => Calendar.Infinity,
         { InfinitySign: < 0 } => Calendar.MinusInfinity,
-        { Type: DatumType.Date } => time.AsDate().DayNumber - s_epochDay,
+        { Type: DatumType.Date } => DaysOf(time.AsDate().DayNumber),
         _ => MicrosOf(time.Type == DatumType.Timestamp ? time.AsTimestamp() : time.AsDateTime()),
     });
+
+    /// <summary>Converts a <see cref="DateOnly.DayNumber"/>.</summary>
+    public static long DaysOf(int dayNumber) => dayNumber - s_epochDay;
 
     public static Numeric NumericOf(Datum number) =>
         number.IsLongDecimal || number.ExtraZeros > 0 ? Numeric.Parse(number.ToString()) : Numeric.Of(number.AsDecimal());

@@ -7,7 +7,7 @@ namespace OrleansGeo.Hosting;
 /// Runs the work of a node on the thread pool, on one thread at a time. An idle node uses no thread, and may borrow that of a caller.
 /// </summary>
 /// <param name="unhandled">Receives the exceptions of posted actions.</param>
-/// <param name="besideThreads">The threads for work beside the scheduler; null for all cores but one.</param>
+/// <param name="besideThreads">The threads for scans, and for other work beside the scheduler; null for all cores, and all but one.</param>
 internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besideThreads = null)
     : NodeScheduler(unhandled), IThreadPoolWorkItem
 {
@@ -32,7 +32,7 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     private readonly RecentMaximum _longestTurn = new(30 * TimeProvider.System.TimestampFrequency);
 
     private readonly (TaskScheduler All, TaskScheduler Scans) _beside =
-        CreateBeside(besideThreads ?? Math.Max(1, Environment.ProcessorCount - 1));
+        (CreateBeside(besideThreads ?? Environment.ProcessorCount - 1), CreateBeside(besideThreads ?? Environment.ProcessorCount));
 
     // 1 from when a drain is queued on the pool until it finds no more work.
     private int _active;
@@ -57,6 +57,8 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     public override TimeSpan Now => TimeProvider.System.GetElapsedTime(0);
 
     public override TimeSpan BusyTime => TimeSpan.FromTicks(Volatile.Read(ref _busyNanos) / TimeSpan.NanosecondsPerTick);
+
+    public override int ScanThreads => _beside.Scans.MaximumConcurrencyLevel;
 
     public override Task<T> RunBesideAsync<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _beside.All);
@@ -138,13 +140,9 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
         }
     }
 
-    // Each piece is a work item of its own, so the drain of a node never waits in the pool for longer than one takes. Pieces of scans
-    // wait in a second queue, and only one for each thread is in the first.
-    private static (TaskScheduler All, TaskScheduler Scans) CreateBeside(int threads)
-    {
-        var all = new ConcurrentExclusiveSchedulerPair(Default, threads, maxItemsPerTask: 1).ConcurrentScheduler;
-        return (all, new ConcurrentExclusiveSchedulerPair(all, threads, maxItemsPerTask: 1).ConcurrentScheduler);
-    }
+    // Each piece is a work item of its own, so the drain of a node never waits in the pool for longer than one takes.
+    private static TaskScheduler CreateBeside(int threads) =>
+        new ConcurrentExclusiveSchedulerPair(Default, Math.Max(1, threads), maxItemsPerTask: 1).ConcurrentScheduler;
 
     private void Run()
     {

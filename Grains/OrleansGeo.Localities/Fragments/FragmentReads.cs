@@ -17,6 +17,9 @@ internal sealed class FragmentReads(GatewayServices core, FixedTimestampReads fi
     // Bounds the work that is lost if an answer cannot be used.
     private const int TrialRowsMax = 100_000;
 
+    // A query may end without waiting for the calls that it has made ahead.
+    private static readonly TimeSpan s_aheadTimeMax = TimeSpan.FromSeconds(10);
+
     /// <summary>Chooses the timestamp, and makes the first calls. Returns null, or the error that ends the scan.</summary>
     /// <param name="scope">The request.</param>
     /// <param name="scan">The scan. Unless the bound names the timestamp, it has one span in each partition.</param>
@@ -59,21 +62,47 @@ internal sealed class FragmentReads(GatewayServices core, FixedTimestampReads fi
             return GatewayServices.Deadline("the deadline passed during a scan; give it more time, or let it read fewer rows");
         }
 
-        fixedReads.RequireSchemaAt(scope, scan.Table, scan.Pin.At);
-        var calls = scan.NextCalls(scan.Pin.At);
-        var (answers, error) = await AskAsync(scope, calls, scan.Pin);
+        var calls = scan.Ahead ?? Ask(scope.Fork(), scan, isEarly: false);
+        var (answers, error) = await calls.Answers;
+        scope.Join([calls.Scope]);
+        scan.Ahead = null;
+        if (error is not null)
+        {
+            // Early calls have less time than the request, so they are repeated.
+            return calls.Scope.IsAhead ? null : error;
+        }
+
         for (var i = 0; i < answers.Length; i++)
         {
-            calls[i].Part.Accept(calls[i].Operation, answers[i]);
+            calls.Calls[i].Part.Accept(calls.Calls[i].Operation, answers[i]);
+            scope.AddRowsRead(calls.Scope.IsAhead ? answers[i] : null);
         }
 
         // A node that runs too many scans answers a costly one without beginning it.
-        if (error is null && answers.Index().All(answer => answer.Item.Resume == calls[answer.Index].Operation.Span))
+        if (answers.Index().All(answer => answer.Item.Resume == calls.Calls[answer.Index].Operation.Span))
         {
             await core.BackOffAsync(scope, round: 1);
         }
 
-        return error;
+        ReadAhead(scope, scan);
+        return null;
+    }
+
+    // The replicas read the next rows while the query works on the last ones.
+    private void ReadAhead(RequestState scope, FragmentScan scan)
+    {
+        if (scan.ReadsAll && scan.HasRest && Ask(scope.Fork(s_aheadTimeMax), scan, isEarly: true) is { Calls.Length: > 0 } calls)
+        {
+            scan.Ahead = calls;
+        }
+    }
+
+    private FragmentCalls Ask(RequestState part, FragmentScan scan, bool isEarly)
+    {
+        part.IsAhead = isEarly;
+        fixedReads.RequireSchemaAt(part, scan.Table, scan.Pin.At);
+        var calls = scan.NextCalls(scan.Pin.At, isEarly);
+        return new(part, calls, part.FinishAsync(AskAsync(part, calls, scan.Pin)));
     }
 
     private async Task<(bool IsBegun, GeoError? Error)> TryBeginStrongAsync(RequestState scope, FragmentScan scan)
@@ -104,6 +133,7 @@ internal sealed class FragmentReads(GatewayServices core, FixedTimestampReads fi
             }
         }
 
+        ReadAhead(scope, scan);
         return (true, null);
     }
 
@@ -131,3 +161,9 @@ internal sealed class FragmentReads(GatewayServices core, FixedTimestampReads fi
         return end;
     }
 }
+
+/// <summary>One round of calls of a <see cref="FragmentScan"/>. They change nothing in the scan until it accepts their answers.</summary>
+internal sealed record FragmentCalls(
+    RequestState Scope,
+    (ScanPart Part, RangeOperation.Scan Operation)[] Calls,
+    Task<(RangeOutcome.Scanned[] Answers, GeoError? Error)> Answers);

@@ -9,12 +9,12 @@ namespace OrleansGeo.Localities;
 /// <param name="partitions">The spans in each partition that may have rows.</param>
 /// <param name="descending">Whether the rows come in reverse order.</param>
 /// <param name="rowsWanted">The number of rows that will probably be enough; null if all are needed.</param>
-internal sealed class FragmentScan(TableInfo table, IReadOnlyList<PartitionScan> partitions, bool descending, int? rowsWanted)
+internal sealed class FragmentScan(TableInfo table, List<PartitionScan> partitions, bool descending, int? rowsWanted)
 {
     /// <summary>The number of ranges that are asked at once.</summary>
     public const int PartsAtOnce = 16;
 
-    private const int RowsPerCallMax = 4_096;
+    private const int RowsPerCallMax = 16_384;
 
     private int _rowsPerCall = Math.Clamp(rowsWanted ?? RowsPerCallMax, 1, RowsPerCallMax);
 
@@ -30,15 +30,27 @@ internal sealed class FragmentScan(TableInfo table, IReadOnlyList<PartitionScan>
     /// <summary>True when all rows and groups were taken.</summary>
     public bool IsDone => partitions.All(static partition => partition.Current is null);
 
+    /// <summary>True if a range has yet to answer for some keys.</summary>
+    public bool HasRest => partitions.Exists(static partition => partition.Parts.Any(static part => part.Rest is not null));
+
+    /// <summary>The calls that run while the reader works; null if there are none.</summary>
+    public FragmentCalls? Ahead { get; set; }
+
+    /// <summary>The size of the rows and groups that the reader can take next.</summary>
+    public long HeldBytes => partitions.Sum(static partition => partition.Current?.HeldBytes ?? 0);
+
     /// <summary>Returns the calls to make next. Each round asks for more rows than the one before.</summary>
-    public (ScanPart Part, RangeOperation.Scan Operation)[] NextCalls(HlcTimestamp at)
+    /// <param name="at">The timestamp.</param>
+    /// <param name="isEarly">The reader has yet to take the last answers.</param>
+    public (ScanPart Part, RangeOperation.Scan Operation)[] NextCalls(HlcTimestamp at, bool isEarly = false)
     {
         var (rows, ahead) = (_rowsPerCall, ReadsAll ? Math.Max(1, PartsAtOnce / partitions.Count) : 1);
         _rowsPerCall = Math.Min(4 * rows, RowsPerCallMax);
         return
         [
-            .. partitions.Where(static partition => partition.Current is not null).SelectMany(partition => partition.Parts.Take(ahead))
-                .Where(static part => part.WantsMore).Select(part => (part, part.OperationOf(at, rows))),
+            .. partitions.Where(static partition => partition.Current is not null)
+                .SelectMany(one => one.Parts.Take(ahead).Where((part, i) => part.WantsMore || (isEarly && i == 0 && part.HasRoom)))
+                .Select(part => (part, part.OperationOf(at, rows))),
         ];
     }
 
@@ -48,18 +60,19 @@ internal sealed class FragmentScan(TableInfo table, IReadOnlyList<PartitionScan>
 
     /// <summary>Returns the partial groups of the next answer that has some, or null.</summary>
     public byte[]? TakeGroups() =>
-        partitions.Select(static partition => partition.Current).FirstOrDefault(static part => part?.Groups.Count > 0)?.Groups.Dequeue();
+        partitions.Select(static partition => partition.Current?.TakeGroups()).FirstOrDefault(static groups => groups is not null);
 
-    /// <summary>Returns the next rows that are known, each with the position of its partition.</summary>
-    public List<(int Partition, FoundValue Row)> TakeRows(int rowsMax)
+    /// <summary>Takes the next row, and returns the position of its partition. Returns -1 if that row is not known.</summary>
+    public int TakeRow(out ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
     {
-        var rows = new List<(int, FoundValue)>();
-        while (rows.Count < rowsMax && FindNext() is >= 0 and var next)
+        key = value = [];
+        var next = FindNext();
+        if (next >= 0)
         {
-            rows.Add((next, partitions[next].Current!.Rows.Dequeue()));
+            partitions[next].Current!.TakeRow(out key, out value);
         }
 
-        return rows;
+        return next;
     }
 
     // A partition whose next row is not known may have the first one.
@@ -73,7 +86,7 @@ internal sealed class FragmentScan(TableInfo table, IReadOnlyList<PartitionScan>
                 continue;
             }
 
-            if (part.Rows.Count == 0)
+            if (part.NextBatch is null)
             {
                 return -1;
             }

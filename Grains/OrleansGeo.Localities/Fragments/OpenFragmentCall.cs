@@ -46,14 +46,15 @@ internal sealed class OpenFragmentCall
         var spans = SpansIn(OpenScanCalls.Covered(_scan.Span, answer.Resume, _scan.Descending));
         var own = spans.SelectMany(_writes.In).Where(static write => write.Value.Value is not null)
             .Select(static write => new FoundValue(write.Key, HlcTimestamp.Zero, write.Value.Value)).ToList();
-        var rows = answer.Rows;
+        var (rows, result) = (answer.Rows, answer.Result!);
         if (own.Count > 0 && !PlantedBug.Is(BugMissesOwnWrites))
         {
-            var all = rows.Concat(own);
+            var all = rows.Concat(result.Batches.SelectMany(static batch => batch.ToRows())).Concat(own);
             rows = [.. _scan.Descending ? all.OrderByDescending(static row => row.Key) : all.OrderBy(static row => row.Key)];
+            result = result with { Batches = [] };
         }
 
-        _part.Accept(_scan, rows, answer.Resume, answer.Result);
+        _part.Accept(_scan, rows, answer.Resume, result);
         return spans;
     }
 

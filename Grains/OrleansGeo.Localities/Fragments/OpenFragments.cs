@@ -88,7 +88,7 @@ internal sealed class OpenFragments(GatewayServices core, OpenReads reads, OpenT
             return;
         }
 
-        var rows = answer.Rows.Length + answer.Result!.Skipped;
+        var rows = answer.Rows.Length + answer.Result!.UnlistedRows;
         foreach (var span in call.Accept(answer))
         {
             transaction.AddSpan(PlantedBug.Is(BugAddsNoSpans) ? default : span, rows);

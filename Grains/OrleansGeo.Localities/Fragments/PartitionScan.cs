@@ -1,48 +1,5 @@
 namespace OrleansGeo.Localities;
 
-/// <summary>The part of a <see cref="PartitionScan"/> in one range, and its answers that were not taken yet.</summary>
-internal sealed class ScanPart(PartitionScan partition, KeySpan span)
-{
-    // A part that is ahead of the reader continues until it holds so much.
-    private const int HeldGroupBytesMax = 64 << 10;
-
-    private int _lastRows;
-
-    /// <summary>The keys that were not read; null if there are none. The part need not be in one range any more.</summary>
-    public KeySpan? Rest { get; private set; } = span;
-
-    public Queue<FoundValue> Rows { get; } = new();
-
-    public Queue<byte[]> Groups { get; } = new();
-
-    /// <summary>True if it is time for the next call. Parts that run low ask together, which saves round trips.</summary>
-    public bool WantsMore => Rest is not null && 2 * Rows.Count <= _lastRows && Groups.Sum(static one => one.Length) <= HeldGroupBytesMax;
-
-    public RangeOperation.Scan OperationOf(HlcTimestamp? at, int rowsMax) => partition.OperationOf(Rest!.Value, at, rowsMax);
-
-    /// <summary>Takes the answer to the last result of <see cref="OperationOf"/>.</summary>
-    public void Accept(RangeOperation.Scan asked, RangeOutcome.Scanned answer) => Accept(asked, answer.Rows, answer.Resume, answer.Result);
-
-    /// <summary>Takes the parts of such an answer.</summary>
-    public void Accept(RangeOperation.Scan asked, ImmutableArray<FoundValue> rows, KeySpan? resume, FragmentResult? result)
-    {
-        foreach (var row in rows)
-        {
-            Rows.Enqueue(row);
-        }
-
-        if (result?.Groups is { } groups)
-        {
-            Groups.Enqueue(groups);
-        }
-
-        var rest = asked.Descending
-            ? Rest!.Value with { End = resume?.End ?? asked.Span.Start }
-            : Rest!.Value with { Start = resume?.Start ?? asked.Span.End };
-        (Rest, _lastRows) = (partition.Overlaps(rest) ? rest : null, rows.Length);
-    }
-}
-
 /// <summary>The spans of a <see cref="FragmentScan"/> in one partition. One call reads many of them. Pure.</summary>
 /// <param name="spans">The stored keys: at least one span, none empty, disjoint and ascending.</param>
 /// <param name="fragment">The work for their rows.</param>
@@ -70,7 +27,7 @@ internal sealed class PartitionScan(KeySpan[] spans, ScanFragment fragment, bool
         {
             while (_parts.TryPeek(out var part))
             {
-                if (part is not { Rest: null, Rows.Count: 0, Groups.Count: 0 })
+                if (!part.IsDone)
                 {
                     return part;
                 }
@@ -83,7 +40,7 @@ internal sealed class PartitionScan(KeySpan[] spans, ScanFragment fragment, bool
     }
 
     /// <summary>The key of the next row without its partition. <see cref="Current"/> must have a row.</summary>
-    public ReadOnlySpan<byte> NextName => _parts.Peek().Rows.Peek().Key.Span[_prefixLength..];
+    public ReadOnlySpan<byte> NextName => _parts.Peek().NextKey[_prefixLength..];
 
     /// <summary>Creates the parts, from ascending spans that cover the <see cref="Hull"/>.</summary>
     public void Divide(IEnumerable<KeySpan> ranges)

@@ -197,9 +197,16 @@ internal sealed class RowReads(
     public async Task<(Dictionary<Key, FoundValue>? Found, CallEnd Failed)> ReadPinnedAsync(
         RequestState scope, Key[] keys, FixedReadTimestamp pin)
     {
+        var (rows, failed) = await LookUpAsync(scope, keys, [.. Enumerable.Range(0, keys.Length)], pin);
+        return (rows?.ToDictionary(static found => found.Key), failed);
+    }
+
+    /// <summary>Does the same, and returns the row of each key. Replicas get the keys in the order of the given positions.</summary>
+    public async Task<(FoundValue[]? Rows, CallEnd Failed)> LookUpAsync(RequestState scope, Key[] keys, int[] order, FixedReadTimestamp pin)
+    {
         while (true)
         {
-            var (groups, missing) = await GroupAsync(scope, keys, pin.LocalOnly);
+            var (groups, missing) = await GroupAsync(scope, keys, pin.LocalOnly, order);
             if (missing is not null)
             {
                 return (null, new(null, missing));
@@ -208,7 +215,16 @@ internal sealed class RowReads(
             var end = await AskAllAsync(scope, groups, pin);
             if (end is null)
             {
-                return (groups.SelectMany(group => group.Found!.Values).ToDictionary(found => found.Key), default);
+                var rows = new FoundValue[keys.Length];
+                foreach (var group in groups)
+                {
+                    for (var i = 0; i < group.Keys.Length; i++)
+                    {
+                        rows[group.Positions[i]] = group.Found!.Values[i];
+                    }
+                }
+
+                return (rows, default);
             }
 
             if (end.Value.Outcome is not RangeOutcome.Moved || scope.IsOver)
@@ -219,9 +235,10 @@ internal sealed class RowReads(
     }
 
     // Groups keys by range. If a range is not known, the directory is refreshed, unless only local replicas may be asked.
-    private async Task<(List<KeyGroup> Groups, GeoError? Error)> GroupAsync(RequestState scope, Key[] rowKeys, bool localOnly)
+    private async Task<(List<KeyGroup> Groups, GeoError? Error)> GroupAsync(
+        RequestState scope, Key[] rowKeys, bool localOnly, int[]? order = null)
     {
-        var (parts, error) = await KeysByRange.ByRangeAsync(core, scope, rowKeys, Enumerable.Range(0, rowKeys.Length), localOnly);
+        var (parts, error) = await KeysByRange.ByRangeAsync(core, scope, rowKeys, order ?? Enumerable.Range(0, rowKeys.Length), localOnly);
         return parts is null
             ? ([], error ?? fixedReads.TooFresh(HlcTimestamp.Zero))
             : (parts.ConvertAll(part => new KeyGroup(part.Range, part.Of(rowKeys), part.Positions)), null);

@@ -32,7 +32,7 @@ internal sealed class RequestState
     {
         (_whole, _timeout, Seen, Cancellation) = (whole._whole, timeout, whole.Session, whole.Cancellation);
         (Span, Began, Tables, ReliesOnSchema) = (whole.Span, whole.Began, whole.Tables, whole.ReliesOnSchema);
-        (Holder, PassesLocks, Draft) = (whole.Holder, whole.PassesLocks, whole.Draft);
+        (Holder, PassesLocks, Draft, IsAhead) = (whole.Holder, whole.PassesLocks, whole.Draft, whole.IsAhead);
     }
 
     /// <summary>The trace span of the request; null when it is not traced. All parts share it.</summary>
@@ -153,6 +153,9 @@ internal sealed class RequestState
 
     /// <summary>The rows and index entries of tables that replicas have read for all parts.</summary>
     public long RowsRead => _whole.RowsRead;
+
+    /// <summary>The part runs while its query works, so it leaves <see cref="RowsRead"/> to the step that takes its answers.</summary>
+    public bool IsAhead { get; set; }
 
     /// <summary>How often a statement, transaction or commit has begun again in any part.</summary>
     public int Retries => _whole.Retries;
@@ -383,11 +386,14 @@ internal sealed class RequestState
     public void AddPause(TimeSpan pause) => _whole.Pauses += pause;
 
     /// <summary>Counts the rows that a replica has read for an answer.</summary>
-    public void AddRowsRead(RangeId range, RangeOutcome? outcome) => _whole.RowsRead += range == SystemKeys.RangeId ? 0 : outcome switch
+    public void AddRowsRead(RangeId range, RangeOutcome? outcome) => AddRowsRead(IsAhead || range == SystemKeys.RangeId ? null : outcome);
+
+    /// <summary>Does the same for an answer from a table.</summary>
+    public void AddRowsRead(RangeOutcome? outcome) => _whole.RowsRead += outcome switch
     {
         RangeOutcome.Found found => CountOf(found.Values),
-        RangeOutcome.Scanned scanned => CountOf(scanned.Rows) + (scanned.Result?.Skipped ?? 0),
-        RangeOutcome.TransactionalRows read => CountOf(read.Rows) + (read.Result?.Skipped ?? 0),
+        RangeOutcome.Scanned scanned => CountOf(scanned.Rows) + (scanned.Result?.UnlistedRows ?? 0),
+        RangeOutcome.TransactionalRows read => CountOf(read.Rows) + (read.Result?.UnlistedRows ?? 0),
         _ => 0,
     };
 

@@ -5,12 +5,14 @@ namespace OrleansGeo.Primitives;
 /// <summary>An exact decimal number. JSON has it as a string. For keys, see <see cref="NumberKeys"/>.</summary>
 internal sealed class DecimalType() : ColumnType(DatumType.Decimal)
 {
+    /// <summary>The bit for the sign, in the first byte of a value in a row. The other bits are its scale.</summary>
+    public const byte NegativeFlag = 0x80;
+
+    /// <summary>In a row, this takes the place of the scale, and the text of the number follows.</summary>
+    public const byte LongHead = 0x7F;
+
     private const int DigitsMax = 400;
     private const byte TagZero = 0x39;
-    private const byte NegativeFlag = 0x80;
-
-    // In a row, this takes the place of the scale, and the text of the number follows.
-    private const byte LongHead = 0x7F;
 
     // In a key, these take the place of the exponent. They are beyond the first bytes of all exponents.
     private const byte MinusInfinityByte = 0x01;

@@ -14,29 +14,43 @@ internal sealed class FragmentSelector : IRowSelector
 
     private readonly ScanFragment _fragment;
     private readonly HlcTimestamp _at;
-    private readonly long _bytesMax;
+    private readonly MvccScanLimits _limits;
     private readonly StoredColumns _columns;
     private readonly ConditionTest? _conditions;
     private readonly RowExpiry? _expiry;
     private readonly int _weight;
     private readonly CodecWriter _projected = new(0);
+    private readonly CodecWriter _key = new(0);
+    private readonly ScanBatchWriter? _batches;
     private FragmentRun<MvccRow>? _run;
     private bool _isCompiled;
     private int _skipped;
     private HlcTimestamp _lastExpired;
     private ExpiringRow? _firstToExpire;
 
-    /// <summary>Prepares a scan at a timestamp. It ends when its groups or top rows have <paramref name="bytesMax"/>.</summary>
-    public FragmentSelector(ScanFragment fragment, HlcTimestamp at, long bytesMax)
+    /// <summary>Prepares a scan at a timestamp. It ends when its batches, groups or top rows have reached the limits.</summary>
+    public FragmentSelector(ScanFragment fragment, HlcTimestamp at, MvccScanLimits limits)
     {
-        (_fragment, _at, _bytesMax) = (fragment, at, bytesMax);
+        (_fragment, _at, _limits) = (fragment, at, limits);
+
+        // Top rows are merged with the others by their keys.
+        _batches = fragment is { InBatches: true, Reduces: false } ? new() : null;
         _expiry = PlantedBug.Is(BugIgnoresExpiry) ? null : fragment.Expiry;
         _columns = new(_expiry is null ? fragment.Columns : fragment.Columns.Add(_expiry.Source));
         _conditions = fragment.Checks.IsEmpty ? null : new(fragment.Checks, check => _columns.Read(check.ColumnId));
         _weight = 1 + (_conditions?.Comparisons ?? 0) + ((fragment.Program?.Length ?? 0) / WorkBytesPerKey);
     }
 
-    public bool IsFull => _skipped >= _fragment.SkippedMax || _run?.Bytes >= _bytesMax;
+    public bool IsFull => _skipped >= _fragment.SkippedMax || _run?.Bytes >= _limits.BytesMax
+        || (_batches is { } batches && (batches.Rows >= _limits.RowsMax || batches.Bytes >= _limits.BytesMax));
+
+    /// <summary>The share of its limits that the answer has reached; 1 or more if it is full.</summary>
+    public double Fill => Math.Max(
+        Math.Max((double)_skipped / _fragment.SkippedMax, (double)(_batches?.Rows ?? 0) / _limits.RowsMax),
+        (double)Math.Max(_run?.Bytes ?? 0, _batches?.Bytes ?? 0) / _limits.BytesMax);
+
+    /// <summary>True if <see cref="Absorb"/> may add later rows.</summary>
+    public bool CanAbsorb => _fragment.InBatches && _run?.HasEndedGroups != true;
 
     public bool Reduces => _fragment.Reduces;
 
@@ -61,8 +75,31 @@ internal sealed class FragmentSelector : IRowSelector
             _run!.Keep(new(MvccKey.DecodeKey(prefix), version, value.ToArray()), prefix.Length + value.Length);
         }
 
-        _skipped += decision == RowDecision.Return ? 0 : 1;
-        return decision == RowDecision.Return;
+        if (decision != RowDecision.Return)
+        {
+            _skipped++;
+            return false;
+        }
+
+        _batches?.Add(EscapedBytes.Unescaped(prefix[1..], _key), value);
+        return _batches is null;
+    }
+
+    /// <summary>Returns a selector for a later part of the same scan.</summary>
+    public FragmentSelector CreatePart() => new(_fragment, _at, _limits);
+
+    /// <summary>Adds the result of the part that follows. Neither selector may get further rows.</summary>
+    public void Absorb(FragmentSelector later)
+    {
+        _batches?.Add(later._batches!);
+        if (later._run is { } run)
+        {
+            _run?.Absorb(run);
+            _run ??= run;
+        }
+
+        (_skipped, _lastExpired) = (_skipped + later._skipped, HlcTimestamp.Later(_lastExpired, later._lastExpired));
+        _firstToExpire = later._firstToExpire?.At < (_firstToExpire?.At ?? HlcTimestamp.Max) ? later._firstToExpire : _firstToExpire;
     }
 
     /// <summary>Returns the result for the rows so far.</summary>
@@ -72,6 +109,7 @@ internal sealed class FragmentSelector : IRowSelector
         new(_run?.EncodeGroups(), _skipped, HlcTimestamp.Later(scan.UnchangedSince, _lastExpired), scan.Whole == asked)
         {
             FirstToExpire = _firstToExpire,
+            Batches = _batches?.Finish() ?? [],
         };
 
     private RowDecision EvaluateIfAlive(ReadOnlySpan<byte> prefix, HlcTimestamp version, ref long work)

@@ -61,6 +61,13 @@ internal sealed record ScanFragment(ImmutableArray<ColumnSource> Columns)
     /// <inheritdoc cref="Transactions.RowScan.Within"/>
     public ImmutableArray<KeySpan> Within { get; init; } = [];
 
+    /// <summary>
+    /// The caller needs no versions, and takes up to three times the rows and bytes of its limits. So the replica may return the rows as
+    /// <see cref="FragmentResult.Batches"/>, and may divide the scan among its cores.
+    /// </summary>
+    [Since(3)]
+    internal bool InBatches { get; init; }
+
     /// <summary>Returns the fragment of valid conditions.</summary>
     /// <param name="layout">The table.</param>
     /// <param name="index">The index, which must hold all columns of the conditions; null for rows.</param>
@@ -95,6 +102,13 @@ internal sealed record FragmentResult(byte[]? Groups, int Skipped, HlcTimestamp 
     /// <summary>The first row to expire of those that have passed the filter; null if none of them expires.</summary>
     [Since(3)]
     internal ExpiringRow? FirstToExpire { get; init; }
+
+    /// <summary>The rows, unless the answer lists them one by one. See <see cref="ScanFragment.InBatches"/>.</summary>
+    [Since(3)]
+    internal ImmutableArray<ScanBatch> Batches { get; init; } = [];
+
+    /// <summary>The number of rows that were read, besides those that the answer lists.</summary>
+    public int UnlistedRows => Skipped + Batches.Sum(static batch => batch.Count);
 }
 
 /// <summary>The stored key of a row, and the time at which it expires.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using OrleansGeo.Expressions;
 
@@ -20,17 +21,24 @@ internal sealed class StoredColumns
     private readonly Datum[] _keyValues;
     private readonly CodecWriter _key = new(0);
     private readonly CodecWriter _value = new(0);
-    private Datum[]? _texts;
+    private readonly CodecWriter _unescaped = new(0);
+    private string?[]? _texts;
+    private bool _isKeyEscaped;
     private bool _isKeyDecoded;
     private bool _areFieldsFound;
 
     public StoredColumns(ImmutableArray<ColumnSource> sources)
     {
         _sources = sources;
-        _ids = [.. sources.Select(static source => source.Id).Where(static id => id > 0).Distinct().Order()];
-        _fieldOf = [.. sources.Select(source => Array.IndexOf(_ids, source.Id))];
-        _fields = new Range[_ids.Length];
-        _keyValues = new Datum[sources.IsEmpty ? 0 : 1 + sources.Max(static source => source.KeyPosition)];
+        _ids = IdsOf(sources);
+        _fieldOf = new int[sources.Length];
+        var keyValues = 0;
+        for (var slot = 0; slot < sources.Length; slot++)
+        {
+            (_fieldOf[slot], keyValues) = (Array.IndexOf(_ids, sources[slot].Id), Math.Max(keyValues, sources[slot].KeyPosition + 1));
+        }
+
+        (_fields, _keyValues) = (new Range[_ids.Length], new Datum[keyValues]);
     }
 
     /// <summary>Continues with another row.</summary>
@@ -39,18 +47,14 @@ internal sealed class StoredColumns
     /// <param name="isEscaped">Whether the key has the form of <see cref="EscapedBytes"/>.</param>
     public void Load(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isEscaped = false)
     {
-        (_isKeyDecoded, _areFieldsFound) = (false, false);
+        (_isKeyEscaped, _isKeyDecoded, _areFieldsFound) = (isEscaped, false, false);
         if (_ids.Length > 0)
         {
             _value.Clear();
             _value.WriteRaw(value);
         }
 
-        if (_keyValues.Length > 0 && isEscaped)
-        {
-            EscapedBytes.Unescape(key, _key);
-        }
-        else if (_keyValues.Length > 0)
+        if (_keyValues.Length > 0)
         {
             _key.Clear();
             _key.WriteRaw(key);
@@ -58,21 +62,28 @@ internal sealed class StoredColumns
     }
 
     /// <summary>Returns the value of the source at a position.</summary>
-    public Datum Read(int slot) => FieldOf(slot) is { IsEmpty: false } field ? ValueOf(field)
-        : _sources[slot].KeyPosition is >= 0 and var position ? KeyValue(position)
-        : _sources[slot].Missing;
+    public Datum Read(int slot) => Read(slot, FieldOf(slot));
 
-    /// <summary>Returns the function that gives the value of a source as SQL sees it.</summary>
+    /// <summary>Returns the function that gives the value of a source as SQL sees it. The most frequent types need no Datum.</summary>
     public Evaluator ReaderOf(int slot, StoredType type) => type.Sql switch
     {
-        // The most frequent types are read without a Datum.
-        { IsInteger: true } => (_, context) => FieldOf(slot) is [(byte)DatumType.Int64, .. var number]
-            ? SqlValue.Int64(new CodecReader(number).ReadInt64())
-            : type.ToSql(Read(slot), context),
-        { Kind: TypeKind.Text or TypeKind.VarChar } => (_, context) => FieldOf(slot) is [(byte)DatumType.String, ..] field
-            ? SqlValue.Text(TextOf(field))
-            : type.ToSql(Read(slot), context),
-        _ => (_, context) => type.ToSql(Read(slot), context),
+        { IsInteger: true } => (_, context) => FieldOf(slot) switch
+        {
+            [(byte)DatumType.Int64, .. var number] => SqlValue.Int64(new CodecReader(number).ReadInt64()),
+            [] when _sources[slot].KeyPosition is >= 0 and var position && KeyValue(position).Type == DatumType.Int64 =>
+                SqlValue.Int64(KeyValue(position).AsInt64()),
+            _ => ReadAny(slot, type, context),
+        },
+        { Kind: TypeKind.Text or TypeKind.VarChar } => (_, context) =>
+            FieldOf(slot) is [(byte)DatumType.String, ..] field ? SqlValue.Text(TextOf(field)) : ReadAny(slot, type, context),
+        { Kind: TypeKind.Numeric, Scale: var declared } => (_, context) =>
+            RowFields.TryReadDecimal(FieldOf(slot), out var digits, out var scale)
+            && scale <= Numeric.SmallScaleMax && scale == (declared ?? scale)
+                ? Numeric.Small(digits, scale)
+                : ReadAny(slot, type, context),
+        { Kind: TypeKind.Date } => (_, context) =>
+            RowFields.TryReadDate(FieldOf(slot), out var day) ? SqlValue.Int64(StoredScalars.DaysOf(day)) : ReadAny(slot, type, context),
+        _ => (_, context) => ReadAny(slot, type, context),
     };
 
     /// <summary>Returns the row with only the columns of the sources. The bytes are in <paramref name="buffer"/>.</summary>
@@ -91,22 +102,40 @@ internal sealed class StoredColumns
         return buffer.Written;
     }
 
-    private Datum ValueOf(ReadOnlySpan<byte> field) =>
-        RowCodec.TextOfField(field) is { Length: > 0 and <= CachedTextBytesMax } utf8 ? Cached(field, utf8) : RowCodec.ReadField(field);
-
-    private string TextOf(ReadOnlySpan<byte> field) => RowCodec.TextOfField(field) is { Length: > 0 and <= CachedTextBytesMax } utf8
-        ? Cached(field, utf8).AsString()
-        : RowCodec.ReadField(field).AsString();
-
-    private ref readonly Datum Cached(ReadOnlySpan<byte> field, ReadOnlySpan<byte> utf8)
+    private static int[] IdsOf(ImmutableArray<ColumnSource> sources)
     {
-        ref var cached = ref (_texts ??= new Datum[CachedTexts])[((7 * utf8.Length) + (3 * utf8[0]) + utf8[^1]) % CachedTexts];
-        if (cached.IsNull || !Ascii.Equals(utf8, cached.AsString()))
+        var ids = new List<int>(sources.Length);
+        foreach (var source in sources)
         {
-            cached = RowCodec.ReadField(field);
+            if (source.Id > 0 && ids.BinarySearch(source.Id) is < 0 and var place)
+            {
+                ids.Insert(~place, source.Id);
+            }
         }
 
-        return ref cached;
+        return [.. ids];
+    }
+
+    // The readers are faster without its large frame.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private SqlValue ReadAny(int slot, StoredType type, EvaluationContext context) => type.ToSql(Read(slot), context);
+
+    private Datum Read(int slot, ReadOnlySpan<byte> field) => field switch
+    {
+        [(byte)DatumType.String, ..] => Datum.FromString(TextOf(field)),
+        [_, ..] => RowCodec.ReadField(field),
+        _ => _sources[slot].KeyPosition is >= 0 and var position ? KeyValue(position) : _sources[slot].Missing,
+    };
+
+    private string TextOf(ReadOnlySpan<byte> field)
+    {
+        if (RowCodec.TextOfField(field) is not { Length: > 0 and <= CachedTextBytesMax } utf8)
+        {
+            return new CodecReader(field[1..]).ReadString();
+        }
+
+        ref var cached = ref (_texts ??= new string[CachedTexts])[((7 * utf8.Length) + (3 * utf8[0]) + utf8[^1]) % CachedTexts];
+        return cached is not null && Ascii.Equals(utf8, cached) ? cached : cached = new CodecReader(field[1..]).ReadString();
     }
 
     private Range[] Fields()
@@ -122,12 +151,12 @@ internal sealed class StoredColumns
 
     private ReadOnlySpan<byte> FieldOf(int slot) => _fieldOf[slot] is >= 0 and var field ? _value.Written[Fields()[field]] : [];
 
-    private Datum KeyValue(int position)
+    private ref readonly Datum KeyValue(int position)
     {
         if (!_isKeyDecoded)
         {
             // The values follow the byte of the key space, the partition and the index.
-            var rest = _key.Written[1..];
+            var rest = (_isKeyEscaped ? EscapedBytes.Unescaped(_key.Written, _unescaped) : _key.Written)[1..];
             KeyEncoding.DecodeUnsigned(ref rest, out _);
             KeyEncoding.DecodeUnsigned(ref rest, out _);
             for (var i = 0; i < _keyValues.Length; i++)
@@ -138,6 +167,6 @@ internal sealed class StoredColumns
             _isKeyDecoded = true;
         }
 
-        return _keyValues[position];
+        return ref _keyValues[position];
     }
 }

@@ -216,7 +216,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         var values = ImmutableArray.CreateBuilder<FoundValue>(get.Keys.Length);
 
         // A read that cannot end here does not begin here: one cursor for all keys is cheaper than one for each.
-        var workLeft = data.Rows.Limits.KeysWork;
+        var workLeft = get.At is null ? data.Rows.Limits.KeysWork : data.Rows.Limits.PinnedKeysWork;
         workLeft = (get.Keys.Length - 1L) * MvccReader.SeekWork < workLeft ? workLeft : 0;
         foreach (var key in get.Keys)
         {
@@ -268,12 +268,16 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         new(scan.Span.Intersect(view.Descriptor.Span), at, scan.Descending, new(scan.RowsMax, scan.BytesMax))
         {
             Deleted = data.Rows.Deleted.Spans,
-            Selector = scan.Fragment is { } fragment ? new FragmentSelector(fragment, at, scan.BytesMax) : null,
+            Selector = scan.Fragment is { } work ? new FragmentSelector(Allowed(work), at, new(scan.RowsMax, scan.BytesMax)) : null,
             Within = scan.Fragment?.Within ?? [],
 
             // Deletions up to the threshold may have been collected.
             UnchangedSince = data.Threshold,
         };
+
+    // An answer that is encoded for an older cluster version would lose its batches.
+    private ScanFragment Allowed(ScanFragment fragment) =>
+        fragment.InBatches && view.Version < ClusterVersion.Third ? fragment with { InBatches = false } : fragment;
 
     // If a row that the scan answers, or would answer, has a later version, the whole scan moves up to the highest allowed timestamp.
     // This trial must not add deleted spans: the scan that answers would skip them, and get further than was checked.

@@ -5,7 +5,7 @@ namespace OrleansGeo.Ranges;
 /// <summary>
 /// Continues each <see cref="LongRead"/> beside the node's thread, in pieces that take turns, with a cursor that shows storage as it was
 /// when the replica admitted it. So nothing that happens to the replica later matters. A scan that has used half of its caller's time is
-/// answered with what it has, and the caller asks for the rest.
+/// answered with what it has, and the caller asks for the rest. A long scan of SQL becomes a <see cref="DividedScan"/>.
 /// </summary>
 internal sealed class LongReads(Node node, NodeScheduler scheduler)
 {
@@ -56,34 +56,106 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
 
     private async Task ReadAsync(LongRead read, MonoTime until)
     {
-        var (reader, bounds, scan) = (new MvccReader(), MvccKey.SpanBounds(read.Span), read.Scan);
-        using var cursor = node.Storage.OpenDetachedCursor(bounds.Start, bounds.End, read.IsBulk);
-        using var watch = scan is null ? null : node.Rows.Deleted.BeginWatch(scan.Rest);
-        var work = node.Rows.Limits.PieceWork;
+        using var readers = new ScanReaders(node, scheduler, read);
         _running++;
         try
         {
+            if (read.Scan is { } scan)
+            {
+                await ScanAsync(scan, readers, until);
+                return;
+            }
+
             do
             {
-                var began = node.Clock.Mono();
-                await (scan is null && !read.IsBulk ? scheduler.RunBesideAsync(ReadPiece) : scheduler.ScanBesideAsync(ReadPiece));
-                LoadMeter.CountPiece(node, read, began);
-                if (scan is not null)
-                {
-                    node.Rows.Deleted.Learn(scan, watch);
-                }
+                await readers.ContinueAsync();
             }
-            while (!read.IsDone && node.Clock.Mono() < until && !node.IsStopped);
+            while (!read.IsDone && HasTime(until));
         }
         finally
         {
             _running--;
         }
+    }
 
-        LongRead ReadPiece() => cursor.Use(opened =>
+    private bool HasTime(MonoTime until) => node.Clock.Mono() < until && !node.IsStopped;
+
+    private async Task ScanAsync(RowScan scan, ScanReaders readers, MonoTime until)
+    {
+        do
         {
-            read.Continue(reader, opened, work);
-            return read;
-        });
+            // The start of a span can be far from its first key, so a piece that begins there predicts nothing.
+            var beginsAtKey = scan.Rest != scan.Whole;
+            var stride = await readers.ContinueAsync(scan);
+            if (beginsAtKey && readers.AllowsParts && DividedScan.Fits(scan))
+            {
+                await ReadPartsAsync(new(scan, stride, node.Rows.Limits.PieceWork, scheduler.ScanThreads), readers, until);
+                return;
+            }
+        }
+        while (!scan.IsDone && HasTime(until));
+    }
+
+    // After a failure it still waits for the other parts, which use the cursors.
+    private async Task ReadPartsAsync(DividedScan scan, ScanReaders readers, MonoTime until)
+    {
+        var running = new List<Task>();
+        Task? failed = null;
+        while (true)
+        {
+            if (failed is null)
+            {
+                BeginWork(scan, running, readers, until);
+            }
+
+            if (running.Count == 0)
+            {
+                await (failed ?? Task.CompletedTask);
+                return;
+            }
+
+            _running += running.Count - 1;
+            var ended = await Task.WhenAny(running);
+            _running -= running.Count - 1;
+            running.Remove(ended);
+            failed = ended.Exception is null ? failed : ended;
+        }
+    }
+
+    // A scan takes further threads only while other reads leave them idle.
+    private void BeginWork(DividedScan scan, List<Task> running, ScanReaders readers, MonoTime until)
+    {
+        while (running.Count == 0 || _running + running.Count <= scheduler.ScanThreads)
+        {
+            if (scan.BeginAbsorbing() is { } read)
+            {
+                running.Add(AbsorbAsync(scan, read));
+            }
+            else if (HasTime(until) && scan.BeginPart() is { } part)
+            {
+                running.Add(ReadPartAsync(scan, part, readers, until));
+            }
+            else
+            {
+                return;
+            }
+        }
+    }
+
+    private async Task ReadPartAsync(DividedScan scan, ScanShare part, ScanReaders readers, MonoTime until)
+    {
+        KeyStride stride;
+        do
+        {
+            stride = await readers.ContinueAsync(part.Scan!);
+        }
+        while (scan.Continues(part, stride) && HasTime(until));
+        scan.EndPart(part, stride);
+    }
+
+    private async Task AbsorbAsync(DividedScan scan, List<ScanShare> parts)
+    {
+        await scheduler.ScanBesideAsync(() => scan.Absorb(parts));
+        scan.EndAbsorbing();
     }
 }

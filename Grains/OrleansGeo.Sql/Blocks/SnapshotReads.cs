@@ -71,6 +71,9 @@ internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, OpenTra
     public Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall) =>
         CallAsync(table, () => _reads.ReadAsync(table, keys, isOnlyCall));
 
+    public Task<FoundValue?[]> FindAllAsync(TableInfo table, List<RowSearch> searches) =>
+        CallAsync(table, () => _reads.FindAllAsync(table, searches));
+
     public Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall) =>
         CallAsync(table, () => _reads.ScanAsync(table, scans, isOnlyCall));
 

@@ -42,6 +42,7 @@ internal sealed class PartPlan
         NeedsPresent = FirstWritten is not null || UsesSequences || LocksRows;
         ReadsDefinitions = Queries.Any(static query => query.ReadsDefinitions);
         IsLight = !ReadsDefinitions && PlanWeight.AreLight(Queries);
+        BeginsOnNode = IsLight || (!ReadsDefinitions && PlanWeight.AreProbablyShort(Queries));
         IsBlindUpdate = IsLight && BlindUpdate.Fits(Queries)
             && !Tables.Any(table => RowLayout.Of(table).Constraints.DependOn(context.Times));
         IsLookup = IsLight && Casts is not null && LookupShape.Fits(Queries);
@@ -123,6 +124,9 @@ internal sealed class PartPlan
 
     /// <summary>See <see cref="PlanWeight.AreLight"/>.</summary>
     public bool IsLight { get; }
+
+    /// <summary>True if it is light, or <see cref="PlanWeight.AreProbablyShort"/>.</summary>
+    public bool BeginsOnNode { get; }
 
     /// <summary>
     /// True for an update that reads one row in its home region. Its read also locks the row, in the same call. Without the lock,

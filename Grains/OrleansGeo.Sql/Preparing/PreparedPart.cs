@@ -21,7 +21,10 @@ internal sealed class PreparedPart(PartPlan plan, EvaluationContext context, Rea
         ImmutableArray.CreateRange(plan.Queries, static (query, own) => query.With(own), context);
 
     /// <summary>See <see cref="PlanWeight.AreLight"/>.</summary>
-    public bool IsLight { get; } = plan.IsLight && WorkBytesOf(context.Parameters) <= LightParameterBytesMax;
+    public bool IsLight => plan.IsLight && BeginsOnNode;
+
+    /// <summary>See <see cref="PartPlan.BeginsOnNode"/>.</summary>
+    public bool BeginsOnNode { get; } = plan.BeginsOnNode && WorkBytesOf(context.Parameters) <= LightParameterBytesMax;
 
     private static long WorkBytesOf(IReadOnlyList<SqlValue> values)
     {

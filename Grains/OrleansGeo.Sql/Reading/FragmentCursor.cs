@@ -8,7 +8,6 @@ internal sealed class FragmentCursor
 {
     private const int BatchRows = 1_024;
     private const int FirstLookups = 64;
-    private const long BatchBytes = 8 << 20;
 
     private readonly TableRead _read;
     private readonly StoreFragments _plan;
@@ -51,6 +50,11 @@ internal sealed class FragmentCursor
     public async ValueTask<IReadOnlyList<SqlValue[]>?> NextAsync()
     {
         Groups = [];
+        if (_context.WorkBytes + _scan.HeldBytes > StoreCursor.LightBytesMax)
+        {
+            await _thread.LeaveNodeAsync();
+        }
+
         if (_scan.TakeGroups() is { } groups)
         {
             Groups = _read.Fragment!.Grouping!.Decode(groups);
@@ -58,15 +62,9 @@ internal sealed class FragmentCursor
             return [];
         }
 
-        if (_scan.TakeRows(_plan.NeedsRows ? _lookups : BatchRows) is { Count: > 0 } rows)
+        if ((_plan.NeedsRows ? await LookUpAsync() : DecodeRows()) is { } rows)
         {
-            rows = _plan.NeedsRows ? await LookUpAsync(rows) : rows;
-            if (rows.Sum(static one => (long)one.Row.Key.Length + one.Row.Value!.Length) > StoreCursor.LightBytesMax)
-            {
-                await _thread.LeaveNodeAsync();
-            }
-
-            return rows.ConvertAll(Decode);
+            return rows;
         }
 
         return _scan.IsDone ? null : await _thread.OnNodeAsync(async () =>
@@ -76,33 +74,72 @@ internal sealed class FragmentCursor
         });
     }
 
-    // Returns the rows in the order of their entries.
-    private async Task<List<(int Partition, FoundValue Row)>> LookUpAsync(List<(int Partition, FoundValue Row)> entries)
+    private static SqlValue HandleOf(RowIndex? index, Key key, ReadOnlySpan<byte> value) =>
+        RowHandles.Of(index?.KeyOf(key, value) ?? RowMapper.KeyOf(key));
+
+    // Returns null if the next row is not known.
+    private List<SqlValue[]>? DecodeRows()
     {
-        var index = _plan.Index!;
-        var keys = entries.ConvertAll(entry => index.RowOf(entry.Row.Key, index.Decode(entry.Row.Key, entry.Row.Value)));
-        Key[] sorted = [.. keys.Distinct().Order()];
-        var found = await _thread.OnNodeAsync(() => ((IIndexedRowReads)_reads).LookUpAsync(_scan, sorted));
-        var bytes = found.Values.Sum(static row => (long)(row.Value?.Length ?? 0));
-        var lookupsMax = _scan.ReadsAll ? BatchRows : Math.Min(4 * _lookups, BatchRows);
-        _lookups = (int)Math.Clamp(keys.Count * BatchBytes / (bytes + 1), 1, lookupsMax);
-        return
-        [
-            .. entries.Select((entry, i) => (entry.Partition, Row: found[keys[i]]))
-                .Where(one => one.Row.Value is not null && _plan.Layout.Expiry?.IsExpired(one.Row, _scan.Pin.At) != true),
-        ];
+        List<SqlValue[]>? rows = null;
+        while (rows?.Count != BatchRows && _scan.TakeRow(out var key, out var value) is >= 0 and var partition)
+        {
+            (rows ??= []).Add(Decode(partition, _plan.Index, key, value));
+        }
+
+        return rows;
     }
 
-    private SqlValue[] Decode((int Partition, FoundValue Row) found)
+    // Returns the rows in the order of their entries; null if the next entry is not known.
+    private async ValueTask<List<SqlValue[]>?> LookUpAsync()
     {
-        var (row, index) = (found.Row, _plan.NeedsRows ? null : _plan.Index);
-        var (columns, readers) = _decoders[found.Partition] ??= CreateDecoder(index, row.Key);
-        columns.Load(row.Key.Span, row.Value);
-        _context.WorkBytes += row.Value!.Length;
+        var (partitions, keys) = TakeEntries();
+        if (keys.Count == 0)
+        {
+            return null;
+        }
+
+        var found = await _thread.OnNodeAsync(() => ((IIndexedRowReads)_reads).LookUpAsync(_scan, [.. keys]));
+        var bytes = found.Sum(static row => (long)(row.Value?.Length ?? 0));
+        _lookups = StoreCursor.NextCallSize(keys.Count, bytes, _scan.ReadsAll ? BatchRows : Math.Min(4 * _lookups, BatchRows));
+        if (_context.WorkBytes + bytes > StoreCursor.LightBytesMax)
+        {
+            await _thread.LeaveNodeAsync();
+        }
+
+        var rows = new List<SqlValue[]>(found.Length);
+        for (var i = 0; i < found.Length; i++)
+        {
+            if (found[i].Value is { } value && _plan.Layout.Expiry?.IsExpired(found[i], _scan.Pin.At) != true)
+            {
+                rows.Add(Decode(partitions[i], index: null, keys[i].Span, value));
+            }
+        }
+
+        return rows;
+    }
+
+    private (List<int> Partitions, List<Key> Rows) TakeEntries()
+    {
+        var (index, partitions, rows) = (_plan.Index!, new List<int>(), new List<Key>());
+        while (rows.Count < _lookups && _scan.TakeRow(out var key, out var value) is >= 0 and var partition)
+        {
+            var entry = new Key(key.ToArray());
+            partitions.Add(partition);
+            rows.Add(index.RowOf(entry, index.Decode(entry, value)));
+        }
+
+        return (partitions, rows);
+    }
+
+    private SqlValue[] Decode(int partition, RowIndex? index, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        var (columns, readers) = _decoders[partition] ??= CreateDecoder(index, new(key.ToArray()));
+        columns.Load(key, value);
+        _context.WorkBytes += value.Length;
         var values = new SqlValue[readers.Length];
         for (var i = 0; i < values.Length; i++)
         {
-            values[i] = readers[i]?.Invoke([], _context) ?? RowHandles.Of(index?.KeyOf(row.Key, row.Value) ?? RowMapper.KeyOf(row.Key));
+            values[i] = readers[i] is { } read ? read([], _context) : HandleOf(index, new(key.ToArray()), value);
         }
 
         return values;

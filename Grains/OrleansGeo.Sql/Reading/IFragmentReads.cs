@@ -14,11 +14,17 @@ internal interface IFragmentReads
 
     /// <summary>Makes the next calls of a scan.</summary>
     Task ContinueAsync(FragmentScan scan);
+
+    /// <summary>True if <see cref="FindAllAsync"/> can read from a table. Any thread may call it.</summary>
+    bool FindsManyRows(TableInfo table, bool isOnlyCall) => true;
+
+    /// <summary>Returns the stored form of the row of each primary key. It is null or has no value if there is no such row.</summary>
+    Task<FoundValue?[]> FindAllAsync(TableInfo table, List<RowSearch> searches);
 }
 
 /// <summary>Reads that can also scan an index with a fragment if its entries are not enough.</summary>
 internal interface IIndexedRowReads : IFragmentReads
 {
-    /// <summary>Reads stored keys at the timestamp of a scan.</summary>
-    Task<Dictionary<Key, FoundValue>> LookUpAsync(FragmentScan scan, Key[] keys);
+    /// <summary>Reads stored keys at the timestamp of a scan, and returns the row of each.</summary>
+    Task<FoundValue[]> LookUpAsync(FragmentScan scan, Key[] keys);
 }

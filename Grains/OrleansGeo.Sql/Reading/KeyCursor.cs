@@ -39,7 +39,7 @@ internal sealed class KeyCursor(TableRead read, RowIndex? index, QueryThread? th
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<IReadOnlyList<SqlValue[]>?> NextAsync()
     {
-        if (_hasEnded || CreateSearch() is not { } search)
+        if (_hasEnded || CreateSearch(read, _layout, index, read.Spans[0]) is not { } search)
         {
             return null;
         }
@@ -58,35 +58,37 @@ internal sealed class KeyCursor(TableRead read, RowIndex? index, QueryThread? th
             await thread.LeaveNodeAsync();
         }
 
-        return new[] { Decode(search.Index is null ? search.Values : RowMapper.KeyOf(found.Key), found) };
+        return new[] { Decode(read, _layout, search.Index is null ? search.Values : RowMapper.KeyOf(found.Key), found, context) };
     }
 
     public void Abandon(int span) => _hasEnded = true;
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    // Null if no row can have these values.
-    private RowSearch? CreateSearch()
+    /// <summary>Returns the search for a span with a whole key or unique value; null if no row can have these values.</summary>
+    public static RowSearch? CreateSearch(TableRead read, RowLayout layout, RowIndex? index, IndexSpan span)
     {
-        if (StoreScans.PrefixOf(read, _layout, read.Spans[0]) is not { } values)
+        if (StoreScans.PrefixOf(read, layout, span) is not { } values)
         {
             return null;
         }
 
-        var invalid = index is null ? RowMapper.TryKey(_layout.Table, values, out var name)
+        var invalid = index is null ? RowMapper.TryKey(layout.Table, values, out var name)
             : index.TryPrefix(values, "key", out name, knowsIndex: true);
-        return invalid is null ? new(_layout.Table, index, index is null ? _layout.AsStored(values) : values, name) : null;
+        return invalid is null ? new(layout.Table, index, index is null ? layout.AsStored(values) : values, name) : null;
     }
 
-    private SqlValue[] Decode(ImmutableArray<Datum> key, FoundValue found)
+    /// <summary>Returns the columns of a read, from a whole row and its key.</summary>
+    public static SqlValue[] Decode(
+        TableRead read, RowLayout layout, ImmutableArray<Datum> key, FoundValue found, EvaluationContext context)
     {
-        var stored = _layout.Decode(key.AsSpan(), found, read.Columns.AsSpan());
+        var stored = layout.Decode(key.AsSpan(), found, read.Columns.AsSpan());
         var values = new SqlValue[stored.Length];
         for (var i = 0; i < values.Length; i++)
         {
             values[i] = read.Columns[i] == read.Table.RowHandle ? RowHandles.Of(key)
                 : read.Columns[i] == read.Table.RowVersion ? StoreCursor.VersionOf(found.Version, RowStamp.Find(found.Value), context)
-                : _layout.Types[read.Columns[i]].ToSql(stored[i], context);
+                : layout.Types[read.Columns[i]].ToSql(stored[i], context);
         }
 
         return values;

@@ -90,19 +90,38 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
 
     public Task ContinueAsync(FragmentScan scan) => CallAsync(scan.Table, part => rows.Fragments.ContinueAsync(part, scan));
 
-    public async Task<Dictionary<Key, FoundValue>> LookUpAsync(FragmentScan scan, Key[] keys)
+    public Task<FoundValue[]> LookUpAsync(FragmentScan scan, Key[] keys) => LookUpAsync(scan.Table, keys, scan.Pin, areOfIndex: true);
+
+    // A stale read may need the partitions or the predecessor that the table had then.
+    public bool FindsManyRows(TableInfo table, bool isOnlyCall) => !isOnlyCall && bound is ReadBound.StrongRead
+        && table.Spec.Locality is not TableLocality.RegionalByRow && !PlantedBug.Is(BugReadsAtManyTimestamps);
+
+    public async Task<FoundValue?[]> FindAllAsync(TableInfo table, List<RowSearch> searches)
     {
-        Dictionary<Key, FoundValue>? found = null;
-        await CallAsync(scan.Table, async part =>
+        var (pin, error) = rows.FixedReads.Named(await BoundAsync(isOnlyCall: false), scope);
+        Key[] keys = error is null ? [.. searches.Select(static search => search.Name)] : throw new StoreFailedException(error);
+        var found = await LookUpAsync(table, keys, pin, areOfIndex: false);
+        scope.AddTimestamp(pin.At);
+        return Array.ConvertAll<FoundValue, FoundValue?>(found, row => ExpiredRows.Visible(null, table, row, pin.At));
+    }
+
+    private static TableRef NameOf(TableInfo table) => new(table.Database, table.Spec.Name);
+
+    // A replica reads ascending keys with one cursor, which often has the next one in its block.
+    private async Task<FoundValue[]> LookUpAsync(TableInfo table, Key[] keys, FixedReadTimestamp pin, bool areOfIndex)
+    {
+        int[] order = [.. Enumerable.Range(0, keys.Length)];
+        Array.Sort([.. keys], order);
+        FoundValue[]? found = null;
+        await CallAsync(table, async part =>
         {
-            part.ReliesOnSchema = true;
-            (found, var failed) = await rows.Reads.ReadPinnedAsync(part, keys, scan.Pin);
+            part.ReliesOnSchema |= areOfIndex;
+            rows.FixedReads.RequireSchemaAt(part, table, pin.At);
+            (found, var failed) = await rows.Reads.LookUpAsync(part, keys, order, pin);
             return found is null ? failed.Error ?? CatalogReader.Unexpected(failed.Outcome) : null;
         });
         return found!;
     }
-
-    private static TableRef NameOf(TableInfo table) => new(table.Database, table.Spec.Name);
 
     // An entry that does not exist stands for its row.
     private async ValueTask<(FoundValue? Row, HlcTimestamp ReadAt, GeoError? Error)> FindByEntryAsync(RowIndex index, Key name)

@@ -8,11 +8,14 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class StoreCursor : IRowCursor
 {
-    /// <summary>A query decodes more than this only beside the node's thread.</summary>
+    /// <summary>A query that has more work than this, with the rows that it is about to decode, leaves the node's thread.</summary>
     public const long LightBytesMax = 16 << 10;
 
-    private const int FirstKeys = 32;
-    private const int KeysMax = 256;
+    /// <summary>The keys of the first call of a read. Their rows may be large.</summary>
+    public const int FirstKeys = 32;
+
+    public const int KeysMax = 256;
+
     private const int FirstScans = 8;
     private const int ScansMax = 64;
     private const int BatchRows = 1_024;
@@ -61,6 +64,9 @@ internal sealed class StoreCursor : IRowCursor
     public static bool IsReadByKeys(TableInfo table) =>
         RowLayout.Of(table).Regions is not { FollowsFromKey: true } && table.FormerLayouts.IsEmpty;
 
+    /// <summary>Returns how many keys or spans the next call may ask for, after a call whose answers had some size.</summary>
+    public static int NextCallSize(int asked, long bytes, int max) => (int)Math.Clamp(asked * CallBytes / (bytes + 1), 1, max);
+
     /// <summary>Returns the xmin of a row. Only the writes of the running transaction have no timestamp yet.</summary>
     public static SqlValue VersionOf(HlcTimestamp version, uint stamp, EvaluationContext context) =>
         SqlValue.Int64(version == HlcTimestamp.Zero ? context.OwnRowVersion!.Show() : stamp != 0 ? stamp : RowVersion.Of(version));
@@ -86,8 +92,8 @@ internal sealed class StoreCursor : IRowCursor
             await (_areKeys ? ReadKeysAsync(asked) : ScanAsync(asked));
             var bytes = _pages.Sum(static page => page.Sum(BytesOf));
             _context.WorkBytes += bytes;
-            _atOnce = (int)Math.Clamp(asked.Count * CallBytes / (bytes + 1), 1, _areKeys ? KeysMax : ScansMax);
-            if (bytes > LightBytesMax)
+            _atOnce = NextCallSize(asked.Count, bytes, _areKeys ? KeysMax : ScansMax);
+            if (_context.WorkBytes > LightBytesMax)
             {
                 await _thread.LeaveNodeAsync();
             }

@@ -114,7 +114,7 @@ internal sealed class StoreFragments
 
     private ScanFragment CreateFragment()
     {
-        var plain = new ScanFragment([]) { Expiry = Index is null ? Layout.Expiry : null, Projects = Index is null };
+        var plain = new ScanFragment([]) { Expiry = Index is null ? Layout.Expiry : null, Projects = Index is null, InBatches = true };
         if (!NeedsRows && _read.Fragment is { } given && (given.Filter is not null || given.Reduces) && plain.With(given) is { } pushed)
         {
             return pushed;

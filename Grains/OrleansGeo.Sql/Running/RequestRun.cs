@@ -20,7 +20,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     // While the node is short of memory, statements spill at this part of theirs, so that fewer must be refused.
     private const int ScarceShare = 8;
 
-    private readonly QueryThread _thread = new(run.Core.Host, run.Prepared.IsLight) { Prolonged = run.Request.ProlongedScope };
+    private readonly QueryThread _thread = new(run.Core.Host, run.Prepared.BeginsOnNode) { Prolonged = run.Request.ProlongedScope };
     private readonly EvaluationContext _context = run.Prepared.Context;
     private readonly SqlTransaction? _transaction = reads as SqlTransaction;
     private GatewayCalls? _calls;
@@ -59,6 +59,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     {
         var calls = _transaction?.ReadsOf(read) ?? reads;
         return (IRowCursor?)KeyCursor.TryOpen(read, IsOnlyRead, _thread, calls, _context)
+            ?? (IRowCursor?)ManyKeysCursor.TryOpen(read, IsOnlyRead, _thread, calls, _context)
             ?? new StoreCursor(
                 PlantedBug.Is(WithoutPushdown) ? read with { Hints = [], Fragment = null } : read, IsOnlyRead, _thread, calls, _context);
     }

@@ -187,6 +187,9 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
         return row;
     }
 
+    public async Task<FoundValue?[]> FindAllAsync(TableInfo table, List<RowSearch> searches) =>
+        await FindAsync(table, [.. searches.Select(search => new RowLocations(table, search.Values, search.Name))]);
+
     public async Task<ImmutableArray<VersionedRow>> ReadAsync(
         TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
     {

@@ -202,6 +202,12 @@ internal sealed class LockingReads(SqlTransaction reads, StatementLocks locks, R
         return await reads.FindAsync(search);
     }
 
+    public async Task<FoundValue?[]> FindAllAsync(TableInfo table, List<RowSearch> searches)
+    {
+        using var read = locks.BeginRead(locking, strength);
+        return await reads.FindAllAsync(table, searches);
+    }
+
     public async Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
     {
         using var read = locks.BeginRead(locking, strength);

@@ -29,8 +29,10 @@ internal readonly record struct DeletedRun(DeletedSpan Deleted, int Keys);
 /// </summary>
 internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, MvccScanLimits limits)
 {
-    private const int SkipWork = 4;
+    /// <summary>The work for a span without keys.</summary>
+    public const int SkipWork = 4;
 
+    private long _workGiven;
     private long _workLeft;
     private long _bytes;
     private bool _isFull;
@@ -73,6 +75,26 @@ internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, Mvc
     /// <summary>The span of the scan.</summary>
     public KeySpan Whole { get; } = span;
 
+    /// <summary>The work of all pieces so far.</summary>
+    public long Work => _workGiven - _workLeft;
+
+    /// <summary>The share of its limits that <see cref="Rows"/> has reached.</summary>
+    public double Fill => Math.Max((double)Rows.Count / limits.RowsMax, (double)_bytes / limits.BytesMax);
+
+    /// <summary>Returns a scan of a part of the rest, which another thread can do. It has the same limits.</summary>
+    public RowScan CreatePart(KeySpan part, IRowSelector selector) =>
+        new(part, at, isReverse, limits) { Deleted = Deleted, Within = Within, Selector = selector };
+
+    /// <summary>Adds what a part has read. That must begin where this forward scan has stopped.</summary>
+    public void Absorb(RowScan part)
+    {
+        Invariant.Holds(!isReverse && part.Whole.Start == Rest.Start);
+        Rows.AddRange(part.Rows);
+        NoteVersion(part.UnchangedSince);
+        (Rest, _bytes, _workGiven) = (Rest with { Start = part.Rest.Start }, _bytes + part._bytes, _workGiven + part.Work);
+        _isFull |= part._isFull;
+    }
+
     internal void NoteVersion(HlcTimestamp version) => UnchangedSince = HlcTimestamp.Later(UnchangedSince, version);
 
     // The parts of the rest that may have rows, in the order of the scan.
@@ -84,7 +106,7 @@ internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, Mvc
     internal void BeginPiece(int workMax)
     {
         Invariant.Holds(workMax > 0 && limits.RowsMax > 0);
-        _workLeft = workMax;
+        (_workGiven, _workLeft) = (Work + workMax, workMax);
         Runs.Clear();
     }
 

@@ -74,6 +74,9 @@ internal sealed class SimNodeScheduler : NodeScheduler
     /// <inheritdoc />
     public override TimeSpan Now => TimeSpan.FromMicroseconds(_world.NowMicros);
 
+    /// <summary>The same on every machine, so that a seed has one history.</summary>
+    public override int ScanThreads => 3;
+
     /// <summary>Runs the work after all that is queued now. Its duration delays only its result, and other work of this kind.</summary>
     public override Task<T> RunBesideAsync<T>(Func<T> work)
     {

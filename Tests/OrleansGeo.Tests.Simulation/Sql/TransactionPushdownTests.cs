@@ -39,7 +39,9 @@ public sealed class TransactionPushdownTests
         var rows = 0;
         story.Host.Cluster.Net.Delays = message =>
         {
-            rows += message is RangeReply { Outcome: RangeOutcome.TransactionalRows { Result: not null } read } ? read.Rows.Length : 0;
+            rows += message is RangeReply { Outcome: RangeOutcome.TransactionalRows { Result: { } result } read }
+                ? read.Rows.Length + result.Batches.Sum(static batch => batch.Count)
+                : 0;
             return 0;
         };
         var writer = story.Begin(story.Followers[0], Serializable, """

@@ -47,6 +47,37 @@ public sealed class SqlAllocationTests
     [InlineData(64)]
     public Task TPC_B_allocates_at_most_120_kB_when_clients_wait_for_locks(int clients) => AssertTransfersAllocateAsync(clients, 640);
 
+    [Fact]
+    [Long]
+    public async Task A_row_that_a_query_reads_allocates_little()
+    {
+        const int ScannedRows = 60_000;
+        (string Text, int RowBytesMax)[] queries =
+        [
+            ("SELECT count(*) FROM lines WHERE state <> 'lost' AND price >= 0 AND day > '2000-01-01'", 10),
+            ("SELECT count(n + id) FROM (SELECT id, n FROM lines OFFSET 0) every", 240),
+        ];
+        using var folder = new BenchFolder(null);
+        using var node = await PeerServers.StartAsync(new GeoDevServer(), Directory.CreateDirectory(folder.Path).FullName, Cancellation);
+        await using var source = NpgsqlDataSource.Create($"{node.SqlConnection};Command Timeout=0");
+        await SendAsync($"""
+            CREATE TABLE lines (id int PRIMARY KEY, n int, price numeric(9, 2), day date, state text, note text);
+            INSERT INTO lines SELECT i, i % 9, i * 0.01, date '2020-01-01' + i % 99, 's' || i % 3, md5(i::text)
+            FROM generate_series(1, {ScannedRows}) i
+            """);
+
+        foreach (var (text, rowBytesMax) in queries)
+        {
+            await AssertAllocatesAsync(node, rowBytesMax * ScannedRows, timesInRound: 1, clients: 1, (_, _) => SendAsync(text));
+        }
+
+        async Task SendAsync(string text)
+        {
+            await using var command = source.CreateCommand(text);
+            await command.ExecuteNonQueryAsync(Cancellation);
+        }
+    }
+
     private static async Task AssertTransfersAllocateAsync(int clients, int timesInRound)
     {
         using var folder = new BenchFolder(null);

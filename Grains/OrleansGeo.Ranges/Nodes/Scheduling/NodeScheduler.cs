@@ -50,6 +50,9 @@ internal abstract class NodeScheduler : TaskScheduler
     /// <summary>The caller of that piece, if it is bulk work; else null.</summary>
     public object? BulkCaller { get; private set; }
 
+    /// <summary>The number of pieces of <see cref="ScanBesideAsync"/> that can run at once.</summary>
+    public virtual int ScanThreads => 1;
+
     public sealed override int MaximumConcurrencyLevel => 1;
 
     /// <summary>
@@ -99,7 +102,7 @@ internal abstract class NodeScheduler : TaskScheduler
     /// </summary>
     public abstract Task<T> RunBesideAsync<T>(Func<T> work);
 
-    /// <summary>The same for one of many pieces of a scan. Other work beside the scheduler waits for one such piece at most.</summary>
+    /// <summary>The same for one of many pieces of a scan. These may use all cores. Other work waits for one such piece at most.</summary>
     public virtual Task<T> ScanBesideAsync<T>(Func<T> work) => RunBesideAsync(work);
 
     /// <summary>

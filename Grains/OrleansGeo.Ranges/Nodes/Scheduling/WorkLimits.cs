@@ -12,6 +12,9 @@ internal sealed record WorkLimits(int FirstWork = 256, int PieceWork = 8_192, in
     /// <summary>A read or a check of keys does this much on the node's thread; about 128 keys.</summary>
     public int KeysWork => Math.Max(1, PieceWork / 4);
 
+    /// <summary>The same for a read at a given timestamp; about 16 keys. Those of a join are seldom among the rows in memory.</summary>
+    public int PinnedKeysWork => Math.Max(1, KeysWork / 8);
+
     /// <summary>The bytes of log entries that a turn applies; about 2,500 small rows.</summary>
     public long AppliedBytes => PieceWork * 32L;
 
