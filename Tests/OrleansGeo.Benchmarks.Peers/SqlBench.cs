@@ -21,6 +21,7 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
     public const string Name = "sql";
 
     private const string Sql = "SQL";
+    private const string SqlPort = "SQL port";
     private const string RowsInterface = "rows";
     private const int ClientsMax = 64;
     private const int JoinedCustomers = 100;
@@ -28,6 +29,7 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
     // The silos compile code for a long time after their start.
     private const int WarmupFactor = 3;
 
+    private static readonly string[] s_tables = ["customers", "orders", "payments"];
     private static readonly string[] s_statuses = ["new", "paid", "sent", "returned"];
 
     private static readonly (string Load, string Text)[] s_queries =
@@ -45,15 +47,20 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
     public async Task MeasureAsync(PeerInterface one, PeerServers servers, CancellationToken cancellation)
     {
         var (addresses, cpu) = (servers.AddressesOf(one), new ProcessTimes(servers.Processes));
+        await using var source = NpgsqlDataSource.Create($"{servers.SqlConnection};Command Timeout=0;Max Auto Prepare=10");
         if (one.System != PeerInterface.OrleansGeo)
         {
-            await using var source = NpgsqlDataSource.Create($"{addresses[0]};Command Timeout=0;Max Auto Prepare=10");
             await FillAsync(source, cancellation);
             await MeasureAsync(await QueriesAsync(one.System, (text, value) => QueryAsync(source, text, value)), cpu, cancellation);
             return;
         }
 
         await FillAsync(addresses[0], cancellation);
+        foreach (var table in s_tables)
+        {
+            await servers.LeadOnFirstAsync(table, cancellation);
+        }
+
         using var sender = new JsonSender(JsonSerializerOptions.Web);
         (string Load, string Through, Func<int, long, Task> Send)[] byKey =
         [
@@ -63,7 +70,10 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
                 sender.SendAsync<JsonElement>(HttpMethod.Put, RowUrl(client, id), new { name = NameOf(id) })),
             ("update by key", Sql, (client, id) => PostAsync(client, "UPDATE customers SET name = $2 WHERE id = $1", id, NameOf(id))),
         ];
-        var loads = await QueriesAsync(Sql, async (text, value) => RowsOf(await PostAsync(0, text, value)));
+
+        // The first queries compile much code, and REST gives them only five seconds.
+        var loads = await QueriesAsync(SqlPort, (text, value) => QueryAsync(source, text, value));
+        loads.AddRange(await QueriesAsync(Sql, async (text, value) => RowsOf(await PostAsync(0, text, value))));
         var clients = Math.Min(ClientsMax, bench.Clients.Max());
         foreach (var (load, through, send) in byKey)
         {
@@ -105,7 +115,8 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
                 $"| {load} | {through} | {clients} | {result.PerSecond:N0} | {Median(result):F2} "
                 + $"| {result.ServerCpuSeconds * 1e6 / Math.Max(1, result.Operations):N0} | {ofRows:F2} | {ofPostgres:F2} |"));
 
-            LoadResult? Other(string name) => through == Sql ? rows.Find(row => (row.Load, row.Through) == (load, name)).Result : null;
+            LoadResult? Other(string name) =>
+                through is Sql or SqlPort ? rows.Find(row => (row.Load, row.Through) == (load, name)).Result : null;
         }
 
         static double? Median(LoadResult? result) => result?.Micros(0.5) / 1000;

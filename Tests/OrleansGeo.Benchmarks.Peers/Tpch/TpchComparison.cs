@@ -28,6 +28,11 @@ internal sealed class TpchComparison(TpchOptions options)
             await session.ExecuteAsync("VACUUM");
         }
 
+        foreach (var table in new TpchData(options).Tables)
+        {
+            await servers.LeadOnFirstAsync(table.Name, cancellation);
+        }
+
         await new ProcessTimes(servers.Processes).WaitForRestAsync(cancellation);
         await RunAsync(session, writer, servers, new(system, LoadSeconds: 0));
         for (var run = 0; run < options.Runs; run++)
