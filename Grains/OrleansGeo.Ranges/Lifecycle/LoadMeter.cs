@@ -1,3 +1,5 @@
+using OrleansGeo.Transactions;
+
 namespace OrleansGeo.Ranges;
 
 /// <summary>Charges the work of a leader to its range and its node, and tells <see cref="RangeLoad"/> the keys that it samples.</summary>
@@ -17,14 +19,13 @@ internal static class LoadMeter
     public static void CountAnswer(Node node, RangeReplica replica, RangeOperation read, RangeOutcome answer) =>
         Add(node, replica, RangeCosts.OfScan(read, answer, node.Rows.Limits), replica.Load.LastScanned);
 
-    /// <summary>Counts a piece of a long read. A split divides the work of a long scan, so the piece stands for itself.</summary>
-    public static void CountPiece(Node node, LongRead read, MonoTime began)
+    /// <summary>Counts a piece of a long scan, or of a part of one. A split divides its work, so the piece stands for itself.</summary>
+    public static void CountPiece(Node node, RangeId range, RowScan scan, long work)
     {
-        if (node.Replicas.TryGetValue(read.Range, out var replica))
+        if (node.Replicas.TryGetValue(range, out var replica))
         {
-            var edge = read.Scan is not { IsDone: false } scan ? default(Key?) : scan.IsReverse ? scan.Rest.End : scan.Rest.Start;
-            var keys = edge is { } key ? KeySpan.Of(key) : read.Scan?.Read;
-            Add(node, replica, RangeCosts.OfPiece(node.Clock.Mono().MicrosSince(began)), keys);
+            var keys = scan.IsDone ? scan.Read : KeySpan.Of(scan.IsReverse ? scan.Rest.End : scan.Rest.Start);
+            Add(node, replica, RangeCosts.OfPiece(work), keys);
         }
     }
 

@@ -35,12 +35,12 @@ internal static class RangeCosts
     public static long OfScan(RangeOperation operation, RangeOutcome answer, WorkLimits limits) =>
         operation is not (RangeOperation.Scan or RangeOperation.TransactionalScan) ? 0 : ScanMicros + (RowMicros * answer switch
         {
-            RangeOutcome.Scanned scanned => (long)scanned.Rows.Length + (scanned.Result?.Skipped ?? 0),
-            RangeOutcome.TransactionalRows read => (long)read.Rows.Length + (read.Result?.Skipped ?? 0),
+            RangeOutcome.Scanned scanned => (long)scanned.Rows.Length + (scanned.Result?.UnlistedRows ?? 0),
+            RangeOutcome.TransactionalRows read => (long)read.Rows.Length + (read.Result?.UnlistedRows ?? 0),
             { Rest: not null } => limits.FirstWork,
             _ => 0,
         });
 
-    /// <summary>The cost of a piece of a long read that has taken some time, including its wait for a core.</summary>
-    public static long OfPiece(long micros) => micros / CoresBeside;
+    /// <summary>The cost of a piece of a long scan, in which a step to the next row is a unit of work.</summary>
+    public static long OfPiece(long work) => work * RowMicros / CoresBeside;
 }

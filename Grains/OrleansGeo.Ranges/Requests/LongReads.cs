@@ -20,6 +20,9 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
 
     private int _running;
 
+    // The threads that divided scans use besides their first. They give them up for other reads, so admission does not count them.
+    private int _furtherParts;
+
     /// <summary>Call it in the same piece of work as the evaluation, before storage can change.</summary>
     public async Task ContinueAsync(Caller caller, LongRead read)
     {
@@ -114,9 +117,9 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
                 return;
             }
 
-            _running += running.Count - 1;
+            _furtherParts += running.Count - 1;
             var ended = await Task.WhenAny(running);
-            _running -= running.Count - 1;
+            _furtherParts -= running.Count - 1;
             running.Remove(ended);
             failed = ended.Exception is null ? failed : ended;
         }
@@ -125,7 +128,7 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
     // A scan takes further threads only while other reads leave them idle.
     private void BeginWork(DividedScan scan, List<Task> running, ScanReaders readers, MonoTime until)
     {
-        while (running.Count == 0 || _running + running.Count <= scheduler.ScanThreads)
+        while (running.Count == 0 || _running + _furtherParts + running.Count <= scheduler.ScanThreads)
         {
             if (scan.BeginAbsorbing() is { } read)
             {

@@ -37,6 +37,7 @@ internal sealed class ScanReaders : IDisposable
         var (from, workBefore) = (scan.Rest.Start, scan.Work);
         await RunAsync((reader, cursor, work) => reader.Continue(cursor, scan, work));
         _node.Rows.Deleted.Learn(scan, _watch);
+        LoadMeter.CountPiece(_node, _read.Range, scan, scan.Work - workBefore);
         return KeyStride.Of(new(from, scan.Rest.Start), scan.Work - workBefore);
     }
 
@@ -55,11 +56,10 @@ internal sealed class ScanReaders : IDisposable
     private async Task RunAsync(Action<MvccReader, IOrderedCursor, int> piece)
     {
         var (reader, cursor) = _idle.TryPop(out var idle) ? idle : (new(), _view!.OpenDetachedCursor(_bounds.Start, _bounds.End));
-        var (work, began) = (_node.Rows.Limits.PieceWork, _node.Clock.Mono());
+        var work = _node.Rows.Limits.PieceWork;
         try
         {
             await (_read.Scan is not null || _read.IsBulk ? _scheduler.ScanBesideAsync(Read) : _scheduler.RunBesideAsync(Read));
-            LoadMeter.CountPiece(_node, _read, began);
         }
         finally
         {
