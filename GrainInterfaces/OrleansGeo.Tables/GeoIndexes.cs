@@ -57,7 +57,7 @@ public static class GeoIndexes
             }
 
             var existing = found.Value.Spec.Indexes[position];
-            if (existing.Unique != index.Unique || !existing.Columns.AsSpan().SequenceEqual(index.Columns.AsSpan())
+            if (existing.Unique != index.Unique || !HaveSameColumns(existing, index)
                 || !existing.Storing.AsSpan().SequenceEqual(index.Storing.AsSpan()))
             {
                 throw GeoException.Of(
@@ -77,4 +77,9 @@ public static class GeoIndexes
     private static Task<OperationInfo> WorkAsync(GeoDatabase database, string table, IndexWork work, CancellationToken cancellation) =>
         database.Client.Requests.ChangeAsync(
             (store, options, token) => store.WorkOnIndexAsync(new(database.Name, table), work, options, token), cancellation);
+
+    // SQL stores lower(x) in a form of its own. Only a unique index has another effect in that form.
+    private static bool HaveSameColumns(IndexSpec existing, IndexSpec wanted) => existing.Columns.SequenceEqual(
+        wanted.Columns,
+        (one, other) => one == other || (!wanted.Unique && IndexSpec.IsLower(one) && IndexSpec.Lower(IndexSpec.ColumnOf(one)) == other));
 }

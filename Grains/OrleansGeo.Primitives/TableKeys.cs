@@ -90,15 +90,15 @@ public static class TableKeys
 
         for (var rest = after.Span[IndexPrefixLength(after.Span)..]; !rest.IsEmpty;)
         {
-            // In descending order, the first characters of a string come after it.
-            var (start, ascends) = (after.Length - rest.Length, PartOrder.IsPlain(rest));
+            // In descending order, the first characters of a string come after it, so those of the earlier row are taken.
+            var (start, order) = (after.Length - rest.Length, new PartOrder(IsDescending: !PartOrder.IsPlain(rest), HasNullsLast: false));
             PartOrder.Decode(ref rest, out var column);
-            var text = ascends && column.Type == DatumType.String ? column.AsString() : string.Empty;
+            column = order.IsDescending ? ValueAt(before, after.Span[..start]) : column;
+            var text = column.Type == DatumType.String ? column.AsString() : string.Empty;
             for (var length = 1; length < text.Length; length++)
             {
-                if (!char.IsHighSurrogate(text[length - 1])
-                    && new Key([.. after.Span[..start], .. KeyEncoding.EncodeTuple(Datum.FromString(text[..length]))]) is var shorter
-                    && shorter > before)
+                if (!char.IsHighSurrogate(text[length - 1]) && Append(after.Span[..start], order, text[..length]) is var shorter
+                    && shorter > before && shorter <= after)
                 {
                     return shorter;
                 }
@@ -188,6 +188,27 @@ public static class TableKeys
     private static Key End(CodecWriter output)
     {
         s_output = output.Length > KeptBytesMax ? null : output;
+        return new(output.ToArray());
+    }
+
+    // Returns the value of a row that follows a prefix; null if it has another prefix, or no more.
+    private static Datum ValueAt(Key row, ReadOnlySpan<byte> prefix)
+    {
+        if (row.Length <= prefix.Length || !row.Span.StartsWith(prefix) || !TryDecodeRow(row.Span, out _, out _, out _))
+        {
+            return Datum.Null;
+        }
+
+        var rest = row.Span[prefix.Length..];
+        PartOrder.Decode(ref rest, out var value);
+        return value;
+    }
+
+    private static Key Append(ReadOnlySpan<byte> prefix, PartOrder order, string text)
+    {
+        var output = new CodecWriter();
+        output.WriteRaw(prefix);
+        order.Encode(output, Datum.FromString(text));
         return new(output.ToArray());
     }
 }

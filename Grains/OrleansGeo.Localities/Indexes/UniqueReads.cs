@@ -52,7 +52,8 @@ internal sealed class UniqueReads(GatewayServices core)
             return (null, null, default, end.Error ?? CatalogReader.Unexpected(end.Outcome));
         }
 
-        if (readsRow && !HasEntry(index, last, key) && !PlantedBug.Is(BugTrustsEntry))
+        if (readsRow && !PlantedBug.Is(BugTrustsEntry)
+            && !await core.RunAsync(index.IsCostly, (index, last, key), static read => HasEntry(read.index, read.last, read.key)))
         {
             return default;
         }

@@ -3,8 +3,6 @@ namespace OrleansGeo.Localities;
 /// <summary>Keeps the checks and the index expressions of several rows off the node's thread.</summary>
 internal static class CostlyWork
 {
-    private const int CheapRowBytesMax = 4 << 10;
-
     /// <summary>Runs work beside the node's thread if it is costly, else at once. It must use no state that others change.</summary>
     public static async ValueTask<T> RunAsync<T>(this GatewayServices core, bool isCostly, Func<T> work) =>
         isCostly ? await core.Host.RunBesideAsync(work) : work();
@@ -12,6 +10,14 @@ internal static class CostlyWork
     /// <summary>Does the same without a closure.</summary>
     public static ValueTask<T> RunAsync<TState, T>(this GatewayServices core, bool isCostly, TState state, Func<TState, T> work) =>
         isCostly ? new(RunBesideAsync(core, state, work)) : new(work(state));
+
+    /// <summary>Does the same for work without a result or a closure.</summary>
+    public static async ValueTask RunAsync<TState>(this GatewayServices core, bool isCostly, TState state, Action<TState> work) =>
+        await core.RunAsync(isCostly, (state, work), static call =>
+        {
+            call.work(call.state);
+            return true;
+        });
 
     /// <summary>Does the same for work without a result.</summary>
     public static async ValueTask RunAsync(this GatewayServices core, bool isCostly, Action work) => await core.RunAsync(isCostly, () =>
@@ -28,10 +34,9 @@ internal static class CostlyWork
     /// <summary>True if the checks of one row of a table can take milliseconds.</summary>
     public static bool HasCostlyChecks(TableInfo table) => RowLayout.Of(table).Constraints.AreCostly;
 
-    /// <summary>True if the index entries of a single write are costly too, because its row is large before or after it.</summary>
-    public static bool HasCostlyEntries(StepWrite[] writes, IReadOnlyDictionary<Key, FoundValue> found) =>
-        writes is [var only] && RowLayout.Of(only.Row.Table).HasCostlyIndexes
-        && only.Write.Value.Length + (only.Row.FoundIn(found)?.Value?.Length ?? 0) > CheapRowBytesMax;
+    /// <summary>True if the index entries of some writes can take milliseconds, however small their rows are.</summary>
+    public static bool HasCostlyEntries(StepWrite[] writes) =>
+        Array.Exists(writes, static one => RowLayout.Of(one.Row.Table).HasCostlyIndexes);
 
     /// <summary>True if a table has earlier versions, and it can take milliseconds to map a row by each.</summary>
     public static bool HasCostlyHistory(TableInfo table) =>

@@ -118,7 +118,7 @@ internal sealed class PlannedRequest
     public bool IsLarge => Rows.Length > 32 || (Rows.Length > 1 && Array.Exists(_writes, static write => write.IsCostly));
 
     /// <inheritdoc cref="CostlyWork.HasCostlyEntries"/>
-    public bool HasCostlyEntries(IReadOnlyDictionary<Key, FoundValue> found) => CostlyWork.HasCostlyEntries(_writes, found);
+    public bool HasCostlyEntries => CostlyWork.HasCostlyEntries(_writes);
 
     /// <summary>It writes nothing.</summary>
     public bool IsRead => _writes.Length == 0;

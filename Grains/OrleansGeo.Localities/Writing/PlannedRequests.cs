@@ -113,7 +113,7 @@ internal sealed partial class PlannedRequests(
     }
 
     private ValueTask<RequestPlan> PlanAsync(PlannedRequest request, Dictionary<Key, FoundValue> found, RequestOrigin origin) =>
-        core.RunAsync(request.IsLarge || request.HasCostlyEntries(found), () => new RequestPlan(request, found, origin));
+        core.RunAsync(request.IsLarge || request.HasCostlyEntries, () => new RequestPlan(request, found, origin));
 
     /// <summary>Returns the answer to a request that was executed before.</summary>
     private Task<PlannedAnswer> ReplayAsync(RequestState scope, PlannedRequest request, HlcTimestamp at) =>

@@ -26,6 +26,7 @@ internal sealed class KnownValues(EvaluationContext context, ParameterKnowledge 
     private const long WorkBytesMax = 16 << 20;
     private const int NodeWorkBytes = 16;
     private const int FailureWorkBytes = 64 << 10;
+    private const FunctionTraits OfSession = FunctionTraits.ReadsDefinitions | FunctionTraits.ReadsSession;
 
     public ParameterProbes Probes { get; } = new();
 
@@ -40,7 +41,7 @@ internal sealed class KnownValues(EvaluationContext context, ParameterKnowledge 
     public static bool IsComputable(Expression expression) => !expression.Contains(static node =>
         node is ColumnRef { Column: < 0 } or Subquery or WaitingCall or { OwnVolatility: Volatility.Volatile }
         or Call { Arguments.IsEmpty: true, OwnVolatility: Volatility.Stable, Type.IsString: true }
-        || (node is Call call && (call.Function.Traits & (FunctionTraits.ReadsDefinitions | FunctionTraits.ReadsSession)) != 0));
+        || (node is Call call && (call.Function.Traits & OfSession) != FunctionTraits.None));
 
     /// <summary>Returns the value of a computable expression for each row, or null.</summary>
     public SqlValue[]? Evaluate(Expression expression, ImmutableArray<SqlValue[]> rows)

@@ -92,11 +92,14 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
             var excluded = or.Operands[..index].Select(static earlier => new IsDistinct(earlier, Constant.True));
             var choice = new AccessChoice(planner, scan, [.. Conjuncts.Of(branch), .. excluded, .. isShared[true]]);
             return choice.PlanWithSpans();
-        });
-        var union = branches.Aggregate((left, right) => new SetOperationNode(SetOperator.Union, All: true, scan.Output, left, right));
-        return new(Conjuncts.Attach(union, [.. isShared[false]]));
+        }).OfType<PlanNode>().ToList();
+        return branches.Count < or.Operands.Length ? null : new(Conjuncts.Attach(branches.Aggregate(Unite), [.. isShared[false]]));
     }
 
-    private PlanNode PlanWithSpans() => planner.Cheapest(
-        Goal.None, [.. Candidates([]).Where(static one => !one.Path.IsFullScan).Select(access => PlanWith(access, Goal.None))]).Node;
+    private SetOperationNode Unite(PlanNode left, PlanNode right) => new(SetOperator.Union, All: true, scan.Output, left, right);
+
+    // Returns null if the proof for a partial index is too long with the further conjuncts.
+    private PlanNode? PlanWithSpans() => Candidates([]).FindAll(static one => !one.Path.IsFullScan) is [_, ..] ways
+        ? planner.Cheapest(Goal.None, [.. ways.Select(access => PlanWith(access, Goal.None))]).Node
+        : null;
 }

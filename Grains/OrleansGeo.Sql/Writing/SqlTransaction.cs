@@ -261,7 +261,12 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
 
         var fault = error is null ? await new OpenWriter(_core, _reads, _rows.Reads).WriteAsync(_scope, _state, writes, _caller) : null;
         error ??= fault?.Error ?? _state.Limits.Check(_state.Writes) ?? (Locks is null ? null : await Locks.LockEntriesAsync(_scope));
-        (error is null ? Snapshot : null)?.NoteWritten(writes);
+        if (error is null && Snapshot is not null)
+        {
+            var isCostly = RowLayout.Of(writes[0].Row.Table).HasCostlyIndexes;
+            await _core.RunAsync(isCostly, (Snapshot, writes), static step => step.Snapshot.NoteWritten(step.writes));
+        }
+
         return error is null ? true : throw RefusalOf(error, fault?.WriteIn(writes));
     }
 

@@ -128,7 +128,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
             .ToDictionary(static one => one.Place, static one => (one.Row.Table.Spec.Name, one.Row.Key));
 
     private static LockStrength StrengthOf(StepWrite write) =>
-        write.Write.Kind == WriteKind.Delete || write.ChangesUniqueValue ? LockStrength.Update : LockStrength.NoKeyUpdate;
+        write.Write.Kind == WriteKind.Delete || write.ChangesParentKey ? LockStrength.Update : LockStrength.NoKeyUpdate;
 
     private LockStrength StrengthOf(Key written) =>
         state.Writes.Find(written) is { IsEntry: false, Value: null } ? LockStrength.Update : LockStrength.NoKeyUpdate;

@@ -82,12 +82,13 @@ internal sealed class TableWrites(SqlTable described, TableInfo target, Prepared
     private void Add(RowChange.Update update, ImmutableArray<Datum> key, FoundValue before)
     {
         var row = _layout.Decode(key.AsSpan(), before.Key, before.Value);
-        var (changesUnique, changesKey) = (false, false);
+        var (changesUnique, changesParentKey, changesKey) = (false, false, false);
         for (var i = 0; i < update.Columns.Length; i++)
         {
             var (position, after) = (update.Columns[i], Stored(update.Columns[i], update.Values[i]));
             changesKey |= _layout.KeyPositions.Contains(position);
-            changesUnique |= after != row[position] && IsUnique(position);
+            changesUnique |= after != row[position] && IsUnique(position, onlyKeys: false);
+            changesParentKey |= after != row[position] && IsUnique(position, onlyKeys: true);
             row[position] = after;
         }
 
@@ -99,15 +100,15 @@ internal sealed class TableWrites(SqlTable described, TableInfo target, Prepared
         else
         {
             var put = Map(WriteKind.Put, row, namesRegion: _layout.Regions is { } regions && update.Columns.Contains(regions.Position));
-            _rows.Add(changesUnique ? put with { ChangesUniqueValue = true } : put);
+            _rows.Add(changesUnique ? put with { ChangesUniqueValue = true, ChangesParentKey = changesParentKey } : put);
         }
     }
 
-    private bool IsUnique(int position)
+    private bool IsUnique(int position, bool onlyKeys)
     {
         foreach (var index in _layout.Indexes)
         {
-            if (index.Spec.Unique && index.HasColumn(position))
+            if ((onlyKeys ? index.IsKey : index.Spec.Unique) && index.HasColumn(position))
             {
                 return true;
             }

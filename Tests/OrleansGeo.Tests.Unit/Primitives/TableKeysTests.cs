@@ -55,6 +55,14 @@ public sealed class TableKeysTests
     }
 
     [Fact]
+    public void A_key_between_descending_texts_reveals_only_their_beginning()
+    {
+        Assert.Equal(Entry("ma"), TableKeys.Between(Entry("mary@example.com"), Entry("m@example.com")));
+
+        static Key Entry(string text) => TableKeys.Entry(7, 2, [Datum.FromString(text)], [new(IsDescending: true, HasNullsLast: false)]);
+    }
+
+    [Fact]
     [Long]
     public void Entries_have_the_order_of_their_parts_and_round_trip()
     {

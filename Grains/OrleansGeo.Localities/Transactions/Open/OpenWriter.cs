@@ -142,7 +142,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
 
         var planner = new WritePlanner(transaction, writes);
         var step = (planner, found: found!, caller);
-        var isCostly = AreCostly(writes) || CostlyWork.HasCostlyEntries(writes, found!);
+        var isCostly = AreCostly(writes) || CostlyWork.HasCostlyEntries(writes);
         if (await core.RunAsync(isCostly, step, static step => step.planner.ApplyRows(step.found, step.caller)) is { } refused)
         {
             return refused;

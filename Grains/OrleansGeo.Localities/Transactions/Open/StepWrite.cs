@@ -21,6 +21,9 @@ internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite
     /// <summary>For an update of SQL, true if it changes a column of a unique index.</summary>
     public bool ChangesUniqueValue { get; init; }
 
+    /// <summary>The same for the indexes to which a foreign key could refer: those without a predicate or an expression.</summary>
+    public bool ChangesParentKey { get; init; }
+
     /// <summary>True if the table is regional by row, and the key is known to be in no partition.</summary>
     public bool IsNewEverywhere =>
         Regional is not null && (HasRandomKey || (Regional.HasGeneratedKey && PlantedBug.Is(RandomKeys.BugTrustsShown)));

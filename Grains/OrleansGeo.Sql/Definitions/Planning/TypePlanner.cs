@@ -56,6 +56,12 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
             throw SqlException.Unsupported("a change of a checked column that depends on TimeZone, DateStyle or IntervalStyle", Offset);
         }
 
+        if (usesSettings && From.Sql.Kind != _to.Sql.Kind && steps.Table.Spec.Indexes.Any(index => index.Inputs.Contains(_column.Name)))
+        {
+            throw SqlException.Unsupported(
+                "a change of a column in a computed index that depends on TimeZone, DateStyle or IntervalStyle", Offset);
+        }
+
         ForeignKeySteps.Recreate(steps, _column.Name);
         var uncast = FindUncastDefault();
         if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound) && !usesSettings && uncast is null)
