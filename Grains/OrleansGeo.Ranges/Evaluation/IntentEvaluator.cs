@@ -84,6 +84,10 @@ internal sealed class IntentEvaluator(
     private RangeOutcome.CurrentRecord? MadeBy(RangeOperation.WriteIntents operation) =>
         recorded.MadeBy(operation.Writes[0].Key, operation.Transaction, operation.At) is { } made ? new(made, null) : null;
 
+    // The parts of a heavy write are sent side by side, so some are proposed but not yet applied.
+    private long BytesOfOtherParts(RangeOperation.WriteIntents operation) =>
+        data.Intents.BytesOf(operation.Transaction.Id) + (operation.IsHeavy ? view.ProposedBytesOf(operation.Transaction.Id) : 0);
+
     private NextStep WriteOrRefuse(PendingIntentWrite pending)
     {
         var operation = pending.Operation;
@@ -92,7 +96,7 @@ internal sealed class IntentEvaluator(
         var existing = data.Intents.Find(operation.Writes[0].Key, operation.Transaction.Id);
         pending.Result = rows.Evaluate(
             operation.Writes, operation.Checks, isDivisible: true, extraBytesEach: operation.Transaction.Anchor.Length,
-            bytes: existing is null && !operation.IsSizeChecked ? data.Intents.BytesOf(operation.Transaction.Id) : 0);
+            bytes: existing is null && !operation.IsSizeChecked ? BytesOfOtherParts(operation) : 0);
         if (pending.Result.TooHeavy is { } heavy)
         {
             return new NextStep.Answer(heavy);

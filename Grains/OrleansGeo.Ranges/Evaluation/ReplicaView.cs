@@ -1,3 +1,5 @@
+using OrleansGeo.Transactions;
+
 namespace OrleansGeo.Ranges;
 
 /// <summary>The range as an evaluation sees it, besides its data and its lease.</summary>
@@ -29,6 +31,9 @@ internal interface IRangeView
 
     /// <summary>The first key that the request must wait for; null if there is none.</summary>
     Key? LockAgainst(PendingChange request);
+
+    /// <inheritdoc cref="Proposals.BytesOf"/>
+    long ProposedBytesOf(TransactionId id);
 
     /// <summary>True on a follower whose log has writes to a span that it has not applied.</summary>
     bool HasUnappliedWrites(KeySpan span);
@@ -68,6 +73,8 @@ internal sealed class ReplicaView(Node node, RangeReplica replica) : IRangeView
     public RangeOutcome.Refused? RefuseForLostLock(PendingChange request) => replica.Locks.RefuseIfLost(request);
 
     public Key? LockAgainst(PendingChange request) => replica.Sequencer.LockAgainst(request);
+
+    public long ProposedBytesOf(TransactionId id) => replica.Proposals.BytesOf(id);
 
     public bool HasUnappliedWrites(KeySpan span) => !replica.Leads && replica.GlobalReads.HasUnappliedWrites(span);
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using OrleansGeo.Consensus;
+using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Ranges;
 
@@ -16,6 +17,12 @@ internal sealed class Proposals(Node node, RangeReplica replica)
 
     /// <summary>The highest timestamp below every write in flight.</summary>
     public HlcTimestamp ClosedLimit() => EarliestInFlight().Previous;
+
+    /// <summary>The size of the keys and values of a transaction's intents that are proposed but not yet applied.</summary>
+    public long BytesOf(TransactionId id) => _proposed.Values.OfType<PendingIntentWrite>()
+        .Where(pending => pending.Operation.Transaction.Id == id)
+        .Sum(static pending => pending.Writes.Sum(static write => write.Key.Length)
+            + pending.Result.Values.Sum(static value => value?.Length ?? 0));
 
     /// <summary>False if the proposal was refused. The caller then has its answer.</summary>
     public bool TryPropose(LatchedRequest request, byte[] command, params ReadOnlySpan<byte[]> further)

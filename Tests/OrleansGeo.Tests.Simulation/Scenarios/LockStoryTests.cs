@@ -47,8 +47,8 @@ public sealed class LockStoryTests
         RangeOperation read = new RangeOperation.Get([key], null);
         Assert.IsType<RangeOutcome.Overloaded>(_story.Deliver(TransactionStory.Near, [.. Enumerable.Repeat(read, WaitersMax + 1)]));
 
-        // Expired requests free space for others.
-        _story.Host.RunFor(1_000);
+        // Expired requests free space for others. The next read must end before the lock is recovered, after 5 s.
+        _story.Host.RunFor(500);
         Assert.Null(_story.Deliver(TransactionStory.Near, read));
         _story.LoseNothing();
         _story.Host.RunFor(10_000);

@@ -129,6 +129,8 @@ internal sealed class ScriptedRange : IReplicaHost, ILease, IRangeView, IDisposa
 
     public Key? LockAgainst(PendingChange request) => Locked;
 
+    public long ProposedBytesOf(TransactionId id) => 0;
+
     public bool HasUnappliedWrites(KeySpan span) => false;
 
     public RangeOutcome.Scanned ReadChanges(RangeOperation.Scan scan, HlcTimestamp upTo) => throw new NotSupportedException();
