@@ -30,7 +30,8 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
         }
 
         await using var rightSide = new Side(right, frame, memory, isLeft: false);
-        var build = await ChooseBuildAsync(leftSide, rightSide, memory.Space.BytesMax);
+        var isLimited = goal <= BatchRowsMax;
+        var build = await ChooseBuildAsync(leftSide, rightSide, memory.Space.BytesMax, isLimited);
         var probe = build.IsLeft ? rightSide : leftSide;
         if (build.Buffered.Count == 0 && !ReturnsUnmatched(probe))
         {
@@ -48,9 +49,7 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
         memory.Add(matched is null ? 0 : table.Count / 8);
 
         // A small limit ends the join before a sort of the other side would pay, and that side may be endless.
-        var rows = table.IsSorted && probe.Keys.Length > 0 && goal > BatchRowsMax
-            ? SortAsync(frame, probe, memory)
-            : probe.ReadAllAsync();
+        var rows = table.IsSorted && probe.Keys.Length > 0 && !isLimited ? SortAsync(frame, probe, memory) : probe.ReadAllAsync();
         await foreach (var batch in ProbeAsync(frame, probe, rows, table, matched))
         {
             yield return batch;
@@ -68,15 +67,21 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
         }
     }
 
-    // The right side has a head start, so that a small join returns its rows in the order of the left side.
-    private static async ValueTask<Side> ChooseBuildAsync(Side left, Side right, long bytesMax)
+    // The right side has a head start, so that a small join returns its rows in the order of the left side. A limited join
+    // reads on if neither side fits, because it needs only the side that ends first.
+    private static async ValueTask<Side> ChooseBuildAsync(Side left, Side right, long bytesMax, bool isLimited)
     {
         while (true)
         {
             var (leftFits, rightFits) = (left.Buffered.TotalBytes <= bytesMax, right.Buffered.TotalBytes <= bytesMax);
-            var next = !leftFits || (rightFits && right.Buffered.Count <= (RightLead * (long)left.Buffered.Count) + BatchRowsMax)
-                ? right : left;
-            if (!(leftFits || rightFits) || !await next.BufferAsync())
+            if (!(leftFits || rightFits || isLimited))
+            {
+                return right;
+            }
+
+            var isRightBehind = right.Buffered.Count <= (RightLead * (long)left.Buffered.Count) + BatchRowsMax;
+            var next = (leftFits == rightFits ? isRightBehind : rightFits) ? right : left;
+            if (!await next.BufferAsync())
             {
                 return next;
             }
