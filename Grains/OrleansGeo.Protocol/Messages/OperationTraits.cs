@@ -2,7 +2,7 @@ using static OrleansGeo.Protocol.RangeOperation;
 
 namespace OrleansGeo.Protocol;
 
-/// <summary>What several kinds of <see cref="RangeOperation"/> have in common.</summary>
+/// <summary>Properties that several kinds of <see cref="RangeOperation"/> share.</summary>
 internal static class OperationTraits
 {
     extension(RangeOperation operation)

@@ -143,7 +143,7 @@ internal sealed class RowIndex
 
     /// <summary>
     /// Returns the entry of an existing row, given by position, in a partition; null if it has none. An expression can fail only for a row
-    /// that is older than an incomplete index, and that row has no entry.
+    /// written before an index that is still being built. Such a row has no entry.
     /// </summary>
     public IndexEntry? EntryOf(ReadOnlySpan<Datum> row, long partition) =>
         TryEntry(row, partition, IndexExpressions.StoredWorkBytesMax, out var entry) is null ? entry : null;

@@ -15,7 +15,7 @@ internal readonly record struct LoadSums(long Requests, long OwnCalls, long Micr
 {
     public long EntryMicros => Entries * RangeCosts.EntryMicros;
 
-    /// <summary>What the leader saves if another replica leads. It is negative if the leader then has more work.</summary>
+    /// <summary>The processor time that this node saves by moving the lease. It is negative if the move adds work here.</summary>
     public long LeaseMicros => Micros - (OwnCalls * RangeCosts.OwnCallMicros);
 
     public LoadSums Since(LoadSums before) =>

@@ -28,7 +28,7 @@ internal sealed class ScanReaders : IDisposable
     /// <summary>True if several pieces may run at once.</summary>
     public bool AllowsParts => _view is not null;
 
-    /// <summary>Does the next piece of the read, if that is no scan.</summary>
+    /// <summary>Runs the next piece of a read that is not a scan.</summary>
     public Task ContinueAsync() => RunAsync(_read.Continue);
 
     /// <summary>Does the next piece of the scan or of one of its parts, and returns its progress if it goes forward.</summary>

@@ -3,7 +3,7 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Planning.Estimating;
 
-/// <summary>What the optimiser learns about stored rows. The answers change the speed of a plan, and never its result.</summary>
+/// <summary>Gives the optimiser estimates about stored rows. They affect the speed of a plan, but never its result.</summary>
 internal interface IPlanFacts
 {
     /// <summary>Returns null if nothing is known. The optimiser asks only if it has a choice.</summary>

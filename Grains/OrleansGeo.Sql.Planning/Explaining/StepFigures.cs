@@ -15,7 +15,7 @@ internal readonly record struct WorkReading(double Ms, long RowsRead, int RoundT
         new(left.Ms - right.Ms, left.RowsRead - right.RowsRead, left.RoundTrips - right.RoundTrips);
 }
 
-/// <summary>What a step has done in all its runs.</summary>
+/// <summary>The measurements of a step, summed over all its runs.</summary>
 /// <param name="Rows">The rows that it has returned.</param>
 /// <param name="Runs">The number of runs. A correlated step has one for each outer row.</param>
 /// <param name="Work">Its work, with that of its inputs.</param>

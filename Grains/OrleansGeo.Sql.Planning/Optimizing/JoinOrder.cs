@@ -174,8 +174,8 @@ internal sealed class JoinOrder
     }
 
     /// <summary>
-    /// Joins the remaining inputs with each other first, if no conjunct connects them with the joined ones. After a cross product with one
-    /// of them, these joins would be repeated for each row of the other side.
+    /// Joins the remaining inputs with each other first, if no conjunct connects them with the joined ones. Otherwise a cross product
+    /// would come first, and would repeat these joins for each row that is already joined.
     /// </summary>
     private Planned? PlanApart(Planned left, BigInteger joined, int remaining)
     {

@@ -18,7 +18,7 @@ internal sealed record LookupJoinNode(JoinKind Kind, PlanNode Left, ScanNode Rig
 
 /// <summary>The hash join to which a look-up join changes if its left side has more rows than expected.</summary>
 /// <param name="AfterRows">The number of left rows that are looked up first.</param>
-/// <param name="Right">The plan that reads the table. It is no input of the join, so it must have no subqueries.</param>
+/// <param name="Right">The plan that reads the table. It is not an input of the join, so it must not contain subqueries.</param>
 /// <param name="Keys">The keys of the hash table.</param>
 internal sealed record HashFallback(long AfterRows, PlanNode Right, ImmutableArray<EquiJoin> Keys);
 

@@ -13,7 +13,7 @@ internal sealed record KeptLookup(SqlText Sql, ScriptPart Part, PartPlan Plan)
 
 /// <summary>
 /// The lookups of one connection, which hold until any system record changes. It is immutable, because the node's thread replaces it while
-/// that of the connection may read it.
+/// the connection's thread may be reading it.
 /// </summary>
 /// <param name="Applied">The position in the log of the catalog at which they were executed.</param>
 /// <param name="Items">One for each text.</param>
