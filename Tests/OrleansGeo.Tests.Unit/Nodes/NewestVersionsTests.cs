@@ -44,24 +44,26 @@ public sealed class NewestVersionsTests
         }
     }
 
-    [Fact]
-    public void A_row_is_read_from_storage_twice()
+    [Theory]
+    [InlineData(0, 1, true)]
+    [InlineData(10, 1, false)]
+    [InlineData(10, 2, true)]
+    public void A_row_needs_a_second_read_to_enter_a_full_memory(byte otherRows, int reads, bool isKept)
     {
         using var storage = new MemoryDisk().Open(TimeProvider.System);
         var newest = new NewestVersions(storage, new(), 1_000);
         var batch = new WriteBatch();
-        Put(batch, new([1]), new(5), [7]);
+        Key[] keys = [.. Enumerable.Range(0, otherRows + 1).Select(static key => new Key([(byte)key]))];
+        Array.ForEach(keys, key => Put(batch, key, new(5), [7]));
         storage.Write(batch);
-        newest.Apply(batch);
-        Assert.True(newest.TryGet(new([1]), HlcTimestamp.Max, out _));
-        Assert.True(newest.TryGet(new([1]), HlcTimestamp.Max, out _));
+        Assert.All([.. keys[1..], .. Enumerable.Repeat(keys[0], reads)], key => Assert.True(newest.TryGet(key, HlcTimestamp.Max, out _)));
 
         // Storage changes without a call of Apply, so the answer shows where it comes from.
         batch.Clear();
-        Put(batch, new([1]), new(6), [8]);
+        Put(batch, keys[0], new(6), [8]);
         storage.Write(batch);
-        Assert.True(newest.TryGet(new([1]), HlcTimestamp.Max, out var found));
-        Assert.Equal([7], found.Bytes);
+        Assert.True(newest.TryGet(keys[0], HlcTimestamp.Max, out var found));
+        Assert.Equal(isKept ? 7 : 8, found.Bytes[0]);
     }
 
     private static WriteBatch DrawBatch(Prng prng)

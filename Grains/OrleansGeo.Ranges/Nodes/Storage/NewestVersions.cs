@@ -5,7 +5,7 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// The newest versions of rows that were read repeatedly, in memory: reading such a row again needs no search in storage. Every batch that
+/// The newest versions of rows that were read, in memory: reading such a row again needs no search in storage. Every batch that
 /// is written to storage must be passed to <see cref="Apply"/>. Not thread-safe.
 /// </summary>
 /// <param name="storage">The storage engine of the node.</param>
@@ -39,7 +39,7 @@ internal sealed class NewestVersions(IOrderedReader storage, MvccReader reader, 
         if (!_newer.ByKey.TryGetValue(_key.Written, out value))
         {
             var isInMemory = _older.ByKey.TryGetValue(_key.Written, out value);
-            if (!isInMemory && !WasReadBefore(_key.Written))
+            if (!isInMemory && !_older.IsEmpty && !WasReadBefore(_key.Written))
             {
                 return reader.TryGet(storage, key, at, out value);
             }
@@ -81,8 +81,8 @@ internal sealed class NewestVersions(IOrderedReader storage, MvccReader reader, 
         }
     }
 
-    // A row that is read only once would take the place of one that is read often. The hash is the same in every process, because the
-    // simulator gives a search in storage a duration.
+    // Once the memory is full, a row that is read only once would take the place of one that is read often. The hash is the same in every
+    // process, because the simulator gives a search in storage a duration.
     private bool WasReadBefore(ReadOnlySpan<byte> key)
     {
         var hash = (int)Crc32C.Append(0, key);
