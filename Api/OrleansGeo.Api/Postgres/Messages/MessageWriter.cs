@@ -27,11 +27,18 @@ internal sealed class MessageWriter(PipeWriter output, CancellationToken abandon
     /// <summary>Writes a whole message.</summary>
     public void Write(char type, ReadOnlySpan<byte> content = default)
     {
-        var header = output.GetSpan(HeaderBytes);
-        header[0] = (byte)type;
-        BinaryPrimitives.WriteInt32BigEndian(header[1..], content.Length + sizeof(int));
-        output.Advance(HeaderBytes);
-        output.Write(content);
+        // Each call of the pipe takes a lock, and most messages fit into its buffer.
+        var buffer = output.GetSpan(HeaderBytes);
+        var fitting = Math.Min(content.Length, buffer.Length - HeaderBytes);
+        buffer[0] = (byte)type;
+        BinaryPrimitives.WriteInt32BigEndian(buffer[1..], content.Length + sizeof(int));
+        content[..fitting].CopyTo(buffer[HeaderBytes..]);
+        output.Advance(HeaderBytes + fitting);
+        if (fitting < content.Length)
+        {
+            output.Write(content[fitting..]);
+        }
+
         _unflushedBytes += HeaderBytes + content.Length;
     }
 
