@@ -67,9 +67,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     public bool IsKnownAsSmall(object request) => request is ExecuteSql sql && _core.SmallStatements.Contains(sql);
 
     /// <inheritdoc cref="LookupRun.TryCreate"/>
-    public LookupRun? TryCreateLookup(
-        BatchSender send, ExecuteSqlBatch request, RequestOptions options, CancellationToken cancellation) =>
-        LookupRun.TryCreate(_host, send, request, options, cancellation);
+    public LookupRun? TryCreateLookup(ExecuteSqlBatch request, RequestOptions options) => LookupRun.TryCreate(_host, request, options);
 
     public void RunJobs() => _operations.Runner.RunOnLeader();
 

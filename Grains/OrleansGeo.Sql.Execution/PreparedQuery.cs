@@ -216,6 +216,19 @@ internal sealed class PreparedQuery
         }
     }
 
+    /// <summary>Begins a run of a query by key whose parameters are little work. Returns null if it needs other operators.</summary>
+    /// <exception cref="SqlException">Its key cannot be computed.</exception>
+    public FlatRun? TryBeginFlat()
+    {
+        if (_compiled.Take(meters: null) is not { Root: FlatOperator flat } compiled)
+        {
+            return null;
+        }
+
+        compiled.Run.BeginWithoutPauses(_context);
+        return new(_compiled, compiled, flat);
+    }
+
     private List<PlanStep> Explain(Dictionary<PlanNode, StepMeter>? meters) =>
         _explanation!.Describe(Describe, node => meters?.GetValueOrDefault(node)?.Result);
 

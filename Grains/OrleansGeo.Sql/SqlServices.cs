@@ -86,8 +86,7 @@ internal sealed class SqlServices
         handlers.Add<CancelSql, SqlCancelAnswer>("sql-cancel", Connections.CancelAsync);
         SessionQueries.AddTo(handlers, Core, Connections, _pids);
         handlers.Add("sql-batch", running.Limit<ExecuteSqlBatch, SqlBatchAnswer>(
-            (scope, request) => new BatchRun(this, scope, request).RunAsync(),
-            isAdmitted: static request => MayHaveLocks(request.Batch.Session)));
+            new LookupBatches(this).RunAsync, isAdmitted: static request => MayHaveLocks(request.Batch.Session)));
         handlers.Add<FetchSqlRows, SqlResult>("sql-fetch", Streams.FetchAsync);
         handlers.Add("sql-step", running.Limit<StepSqlBlock, SqlStepAnswer>(Blocks.AnswerAsync, static request => request.Step.Number > 0));
         handlers.Add("sql-step", running.Limit<StepSqlBlockWithReads, SqlStepAnswer>(

@@ -76,8 +76,8 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
     TableInfo? ILocalCatalog.FindTable(TableRef table) => gateway.FindTable(table);
 
     Task<GeoResult<T>> IForwardingStore.AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation) =>
-        request is ExecuteSqlBatch batch && gateway.TryCreateLookup(_sendBatch ??= SendAsync, batch, options, cancellation) is { } lookup
-            ? (Task<GeoResult<T>>)(Task)lookup.RunAsync()
+        request is ExecuteSqlBatch batch && gateway.TryCreateLookup(batch, options) is { } lookup
+            ? (Task<GeoResult<T>>)(Task)lookup.RunAsync(_sendBatch ??= SendAsync, options, cancellation)
             : SendAsync(request, options, cancellation);
 
     private Task<GeoResult<T>> SendAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)

@@ -50,9 +50,16 @@ internal sealed class FlatOperator(ReadBuilder reads, FlatStep[] steps) : Operat
         }
     }
 
-    private static bool Waits(Expression expression) => expression.Contains(node => node is Subquery or WaitingCall);
+    /// <summary>Returns the read of the row, in a run without pauses; null if no row can match.</summary>
+    public TableRead? BuildRead(Frame frame)
+    {
+        using var memory = frame.Run.Memory.Reserve();
+        var read = reads.BuildAsync(frame, [], AllRows, memory);
+        return read.IsCompleted ? read.Result : throw new InvalidOperationException("a flat operator has paused");
+    }
 
-    private SqlValue[]? Calculate(Frame frame, SqlValue[] row)
+    /// <summary>Applies the filters and projections. Returns null if a filter removes the row.</summary>
+    public SqlValue[]? Calculate(Frame frame, SqlValue[] row)
     {
         foreach (var (calculation, isFilter) in steps)
         {
@@ -69,4 +76,6 @@ internal sealed class FlatOperator(ReadBuilder reads, FlatStep[] steps) : Operat
 
         return row;
     }
+
+    private static bool Waits(Expression expression) => expression.Contains(node => node is Subquery or WaitingCall);
 }

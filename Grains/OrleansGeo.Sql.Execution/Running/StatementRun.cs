@@ -63,6 +63,13 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
         Memory.Reset();
     }
 
+    /// <summary>Begins an execution that only evaluates a few expressions, and so needs no source, sink or host.</summary>
+    public void BeginWithoutPauses(EvaluationContext context)
+    {
+        (Context, _pauseAt, _sliceEnd) = (context, long.MaxValue, long.MaxValue);
+        Memory.Reset();
+    }
+
     /// <summary>Forgets an execution that is disposed, and returns its changes; null if it has none.</summary>
     public PendingChanges? End()
     {

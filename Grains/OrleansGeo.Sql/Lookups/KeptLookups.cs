@@ -1,22 +1,13 @@
-namespace OrleansGeo.Sql;
+using OrleansGeo.Sql.Planning.Syntax;
 
-/// <summary>A lookup that has succeeded, with the text and the settings of its last execution. It has no parameters.</summary>
-internal sealed record KeptLookup(SqlText Sql, ScriptPart Part, PartPlan Plan)
-{
-    /// <summary>True if a command has the same text and the same formats.</summary>
-    public bool Matches(SqlCommand command) => command.Text == Sql.Text && Sql.Connection is { } kept
-        && command.Parameters.Length == kept.ParameterTypes.Length
-        && command.ParameterTypes.AsSpan().SequenceEqual(kept.ParameterTypes.AsSpan())
-        && command.BinaryColumns.AsSpan().SequenceEqual(kept.BinaryColumns.AsSpan())
-        && command.ResultTypes.AsSpan().SequenceEqual(kept.ResultTypes.AsSpan());
-}
+namespace OrleansGeo.Sql;
 
 /// <summary>
 /// The lookups of one connection, which hold until any system record changes. It is immutable, because the node's thread replaces it while
 /// the connection's thread may be reading it.
 /// </summary>
 /// <param name="Applied">The position in the log of the catalog at which they were executed.</param>
-/// <param name="Items">One for each text.</param>
+/// <param name="Items">One for each template.</param>
 internal sealed record KeptLookups(LogIndex Applied, ImmutableArray<KeptLookup> Items)
 {
     /// <summary>Test builds only: a lookup is used although the catalog has changed.</summary>
@@ -25,14 +16,18 @@ internal sealed record KeptLookups(LogIndex Applied, ImmutableArray<KeptLookup> 
     private const int ItemsMax = 32;
     private const int CharsMax = 4 << 10;
 
-    /// <summary>Returns null unless the connection has executed a command as a lookup in this view. Any thread may call it.</summary>
-    public static KeptLookup? Find(SqlSessionLink link, SystemView view, SqlCommand command)
+    /// <summary>
+    /// Returns a lookup that the connection has executed in this view, and its statement with the literals of a command; or null. Any
+    /// thread may call it.
+    /// </summary>
+    public static (KeptLookup Kept, ScriptPart Part)? Find(SqlSessionLink link, SystemView view, SqlCommand command)
     {
-        foreach (var kept in Of(link, view))
+        LiteralTemplate? template = null;
+        foreach (var kept in command is { Text.Length: <= CharsMax, Skipped: 0 } ? Of(link, view) : [])
         {
-            if (kept.Matches(command))
+            if (kept.Match(command, ref template) is { } part)
             {
-                return kept;
+                return (kept, part);
             }
         }
 
@@ -43,7 +38,7 @@ internal sealed record KeptLookups(LogIndex Applied, ImmutableArray<KeptLookup> 
     public static void Note(PartRequest request, PreparedPart prepared, SystemView view)
     {
         if (prepared is not { Plan: { IsLookup: true, Samples.IsEmpty: true }, Bound: ReadBound.StrongRead }
-            || request is not { Scope.Options.Link: { } link, Part: { Template: null, Cursor: null, Statements.Length: 1 } }
+            || request is not { Scope.Options.Link: { } link, Part: { Cursor: null, Statements.Length: 1 } }
             || request.Whole.Sql is not { Text.Length: <= CharsMax, Connection: { } connection } sql)
         {
             return;
@@ -51,7 +46,7 @@ internal sealed record KeptLookups(LogIndex Applied, ImmutableArray<KeptLookup> 
 
         // The plan of a name may change when a draft is published, and another encoding may lack a character of the row.
         var others = Of(link, view);
-        var place = IndexOf(others, sql.Text);
+        var place = IndexOf(others, request.Part.Template?.Text ?? sql.Text);
         if ((place >= 0 || others.Length < ItemsMax) && view.AnnouncedDraftIn(request.Whole.Database) is null
             && SessionSettings.RecoderOf(connection.Settings, isInput: false) is null)
         {
@@ -63,10 +58,10 @@ internal sealed record KeptLookups(LogIndex Applied, ImmutableArray<KeptLookup> 
     private static ImmutableArray<KeptLookup> Of(SqlSessionLink link, SystemView view) =>
         link.Lookups is KeptLookups kept && (kept.Applied == view.Applied || PlantedBug.Is(BugIgnoresCatalog)) ? kept.Items : [];
 
-    private static int IndexOf(ImmutableArray<KeptLookup> items, string text)
+    private static int IndexOf(ImmutableArray<KeptLookup> items, string template)
     {
         var place = items.Length - 1;
-        while (place >= 0 && items[place].Sql.Text != text)
+        while (place >= 0 && items[place].Template != template)
         {
             place--;
         }

@@ -45,7 +45,8 @@ internal sealed class PartPlan
         BeginsOnNode = IsLight || (!ReadsDefinitions && PlanWeight.AreProbablyShort(Queries));
         IsBlindUpdate = IsLight && BlindUpdate.Fits(Queries)
             && !Tables.Any(table => RowLayout.Of(table).Constraints.DependOn(context.Times));
-        IsLookup = IsLight && Casts is not null && LookupShape.Fits(Queries);
+        IsLookup = IsLight && Casts is not null && Tables is [{ Spec.Locality: not TableLocality.RegionalByRow }]
+            && LookupShape.Fits(Queries);
         LocksFirst = IsLight && !IsBlindUpdate && Queries is [{ Command: "UPDATE" }]
             && Tables is [{ Spec.Locality: TableLocality.Regional }];
         NamedTables = ReadsDefinitions || !Truncated.IsEmpty || catalog.MissesSequence ? null : catalog.Named;

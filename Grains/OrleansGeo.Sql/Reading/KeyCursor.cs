@@ -3,62 +3,43 @@ using OrleansGeo.Sql.Execution;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>
-/// Reads the row with one key or unique value in its stored form, and decodes only the columns that the statement needs. The query of a
-/// <see cref="LookupRun"/> has no <see cref="QueryThread"/>, because its reads change threads themselves.
-/// </summary>
-internal sealed class KeyCursor(TableRead read, RowIndex? index, QueryThread? thread, IStoreReads reads, EvaluationContext context)
+/// <summary>Reads the row with one key or unique value in its stored form, and decodes only the columns that the statement needs.</summary>
+internal sealed class KeyCursor(TableRead read, RowIndex? index, QueryThread thread, IStoreReads reads, EvaluationContext context)
     : IRowCursor
 {
-    private readonly RowLayout _layout = RowLayout.Of(StoreCatalog.InfoOf(read.Table));
     private bool _hasEnded;
 
     /// <summary>Returns null if this cursor cannot execute a read.</summary>
-    public static KeyCursor? TryOpen(TableRead read, bool isOnlyCall, QueryThread? thread, IStoreReads reads, EvaluationContext context)
-    {
-        var length = read.Index is null ? read.Table.PrimaryKey.Length : read.Index.IsUnique ? read.Index.Columns.Length : 0;
-        if (length == 0 || read.Spans is not [{ Prefix: var values }] || values.Length != length
-            || values.Any(static one => one.IsNull))
-        {
-            return null;
-        }
-
-        var layout = RowLayout.Of(StoreCatalog.InfoOf(read.Table));
-        if (!StoreCursor.IsReadByKeys(layout.Table) || !reads.FindsStoredRows(layout.Table, isOnlyCall))
-        {
-            return null;
-        }
-
-        // An index that has all columns is scanned instead, which reads no row.
-        var index = StoreFragments.IndexOf(layout, read.Index);
-        return read.Index is null || (layout is { Regions: null, Expiry: null } && StoreFragments.LooksUpRows(layout, index, read.Columns))
+    public static KeyCursor? TryOpen(TableRead read, bool isOnlyCall, QueryThread thread, IStoreReads reads, EvaluationContext context) =>
+        Fits(read, out var index) && reads.FindsStoredRows(StoreCatalog.InfoOf(read.Table), isOnlyCall)
             ? new(read, index, thread, reads, context)
             : null;
-    }
+
+    /// <summary>Returns the search of such a cursor; null if it cannot execute the read, or if no row can have these values.</summary>
+    public static RowSearch? TryCreateSearch(TableRead read) => Fits(read, out var index) ? CreateSearch(read, index) : null;
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<IReadOnlyList<SqlValue[]>?> NextAsync()
     {
-        if (_hasEnded || CreateSearch(read, _layout, index, read.Spans[0]) is not { } search)
+        if (_hasEnded || CreateSearch(read, index) is not { } search)
         {
             return null;
         }
 
         _hasEnded = true;
-        var found = await (thread?.OnNodeAsync((reads, search), static call => call.reads.FindAsync(call.search))
-            ?? reads.FindAsync(search));
+        var found = await thread.OnNodeAsync((reads, search), static call => call.reads.FindAsync(call.search));
         if (found?.Value is not { } value)
         {
             return null;
         }
 
         context.WorkBytes += value.Length;
-        if (value.Length > StoreCursor.LightBytesMax && thread is not null)
+        if (value.Length > StoreCursor.LightBytesMax)
         {
             await thread.LeaveNodeAsync();
         }
 
-        return new[] { Decode(read, _layout, search.Index is null ? search.Values : RowMapper.KeyOf(found.Key), found, context) };
+        return new[] { Decode(read, search, found, context) };
     }
 
     public void Abandon(int span) => _hasEnded = true;
@@ -92,5 +73,33 @@ internal sealed class KeyCursor(TableRead read, RowIndex? index, QueryThread? th
         }
 
         return values;
+    }
+
+    /// <summary>Does the same for the row that a search has found.</summary>
+    public static SqlValue[] Decode(TableRead read, RowSearch search, FoundValue found, EvaluationContext context) =>
+        Decode(read, RowLayout.Of(search.Table), search.Index is null ? search.Values : RowMapper.KeyOf(found.Key), found, context);
+
+    private static RowSearch? CreateSearch(TableRead read, RowIndex? index) =>
+        CreateSearch(read, RowLayout.Of(StoreCatalog.InfoOf(read.Table)), index, read.Spans[0]);
+
+    private static bool Fits(TableRead read, out RowIndex? index)
+    {
+        index = null;
+        var length = read.Index is null ? read.Table.PrimaryKey.Length : read.Index.IsUnique ? read.Index.Columns.Length : 0;
+        if (length == 0 || read.Spans is not [{ Prefix: var values }] || values.Length != length || values.Any(static one => one.IsNull)
+            || !StoreCursor.IsReadByKeys(StoreCatalog.InfoOf(read.Table)))
+        {
+            return false;
+        }
+
+        if (read.Index is null)
+        {
+            return true;
+        }
+
+        // An index that has all columns is scanned instead, which reads no row.
+        var layout = RowLayout.Of(StoreCatalog.InfoOf(read.Table));
+        index = StoreFragments.IndexOf(layout, read.Index);
+        return layout is { Regions: null, Expiry: null } && StoreFragments.LooksUpRows(layout, index, read.Columns);
     }
 }

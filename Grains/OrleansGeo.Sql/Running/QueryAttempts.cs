@@ -5,9 +5,7 @@ namespace OrleansGeo.Sql;
 /// all ranges of the tables first. If these are many, or in several regions, a <see cref="SqlTransaction"/> is tried before, which asks
 /// only the ranges that it reads. It is given up after a conflict or many rows, so a query never fails because of a writer.
 /// </summary>
-/// <param name="run">The statements.</param>
-/// <param name="lookup">Null unless the thread of their connection runs their operators.</param>
-internal sealed class QueryAttempts(PartRun run, LookupRun? lookup = null)
+internal sealed class QueryAttempts(PartRun run)
 {
     private const int FewRanges = 8;
     private const long TransactionRowsMax = 20_000;
@@ -58,8 +56,7 @@ internal sealed class QueryAttempts(PartRun run, LookupRun? lookup = null)
             MayLeave = run.MayLeave,
             MayAskAllRanges = !isOneCall,
         };
-        var results = (isOneCall && lookup is not null ? await lookup.TryReadAsync(run, snapshot) : null)
-            ?? await new RequestRun(run, snapshot) { IsOnlyRead = isOneCall }.RunAsync();
+        var results = await new RequestRun(run, snapshot) { IsOnlyRead = isOneCall }.RunAsync();
         return snapshot.Taken is var (consistency, at, stalenessMs) ? run.Scope.Ok(results, consistency, at, stalenessMs)
             : run.Scope.Ok(results);
     }

@@ -71,10 +71,9 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
     {
         PreparedPart part;
         var view = core.View;
-        var lookup = LookupRun.TakeFor(request, view);
         try
         {
-            part = lookup?.Prepared ?? await preparer.PrepareAsync(request);
+            part = await preparer.PrepareAsync(request);
         }
         catch (Exception failure) when (request.ErrorOf(failure) is { } error)
         {
@@ -104,8 +103,8 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
 
         try
         {
-            var done = await RunHereAsync(request, part, mayLeave && !part.Plan.HasRegionalTable, lookup);
-            if (done.IsOk && lookup is null && ReferenceEquals(view, core.View))
+            var done = await RunHereAsync(request, part, mayLeave && !part.Plan.HasRegionalTable);
+            if (done.IsOk && ReferenceEquals(view, core.View))
             {
                 KeptLookups.Note(request, part, view);
             }
@@ -149,7 +148,7 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
         }
 
         scope.Prolong(evenIfOver: true);
-        return scope.IsOver ? there : await RunHereAsync(request, part, mayLeave: false, lookup: null);
+        return scope.IsOver ? there : await RunHereAsync(request, part, mayLeave: false);
     }
 
     // Both nodes may execute a write, so it needs a name even without an idempotency key. Its record is then kept where its rows are.
@@ -167,12 +166,12 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
         return core.Forwarder.RunAsync(
             request.Scope, home, request.Whole with { Sql = text }, named.Name,
             [.. part.Plan.Tables.Select(static table => KeyValuePair.Create(new TableRef(table.Database, table.Spec.Name), table))],
-            isOpen => RunHereAsync(isOpen ? named : request, part, mayLeave: false, lookup: null).AsTask(),
+            isOpen => RunHereAsync(isOpen ? named : request, part, mayLeave: false).AsTask(),
             mayBeLarge: request.Part.Changes && !part.Plan.IsLight);
     }
 
     // An error is a result here, because the forwarder may still get an answer from the other node.
-    private async ValueTask<GeoResult<SqlResults>> RunHereAsync(PartRequest request, PreparedPart part, bool mayLeave, LookupRun? lookup)
+    private async ValueTask<GeoResult<SqlResults>> RunHereAsync(PartRequest request, PreparedPart part, bool mayLeave)
     {
         core.Advisory.NoteRunsOn(request.Whole.Sql.Connection?.Advisory, core.Host.Self.Id);
         using var memory = sql.Memory.Open(request.Scope);
@@ -186,7 +185,7 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
 
             var meter = new WorkMeter(core, request.Scope);
             var done = request.Part.FirstWritten is null && !part.Plan.LocksRows && !(request.Name.IsSome && part.Plan.SetsSequences)
-                ? await new QueryAttempts(run, lookup).RunAsync()
+                ? await new QueryAttempts(run).RunAsync()
                 : await new WriteAttempts(run, _records) { Snapshots = sql.Snapshots }.RunAsync(this);
             if (done.IsOk)
             {

@@ -53,14 +53,19 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
         // Only a failed statement leaves such rows. An error of their removal would replace the answer with the session.
         scope.RowsToRemove = null;
-        var answer = _machine.ToAnswer(sql.Core.Host.Self.Id.Value);
+        return Finish(scope, request.Batch, _machine.ToAnswer(sql.Core.Host.Self.Id.Value));
+    }
+
+    /// <summary>Ends the cursors of a block that has ended, and returns the answer with the reason of a cancellation.</summary>
+    public static GeoResult<SqlBatchAnswer> Finish(RequestState scope, SqlBatch batch, SqlBatchAnswer answer)
+    {
         if (answer.Session is { Block: null, Link.Cursors: { } cursors })
         {
-            cursors.EndBlock(isCommitted: answer.Error is null && !request.Batch.EndsWithError);
+            cursors.EndBlock(isCommitted: answer.Error is null && !batch.EndsWithError);
         }
 
         return scope.Ok(scope.IsCancelled && answer.Error is { } late
-            ? answer with { Error = SessionErrors.OfCancelled(late, request.Batch.Session.Link?.Ending) }
+            ? answer with { Error = SessionErrors.OfCancelled(late, batch.Session.Link?.Ending) }
             : answer);
     }
 

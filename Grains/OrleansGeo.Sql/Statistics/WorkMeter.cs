@@ -15,8 +15,11 @@ internal readonly struct WorkMeter(GatewayServices core, RequestState scope)
     private double Ms => core.Host.Time.GetElapsedTime(_began).TotalMilliseconds;
 
     /// <summary>Returns the work of a statement, on the node that executes it. Its retries began before this attempt.</summary>
-    public SqlWork WorkOf(PartRequest request) =>
-        new(Math.Max(1, (long)(Ms * 1_000)), scope.RowsRead - _rowsRead, scope.Retries - request.RetriesBefore);
+    public SqlWork WorkOf(PartRequest request) => WorkSince(request.RetriesBefore);
+
+    /// <summary>Does the same for a statement that began after some retries of its request.</summary>
+    public SqlWork WorkSince(int retriesBefore) =>
+        new(Math.Max(1, (long)(Ms * 1_000)), scope.RowsRead - _rowsRead, scope.Retries - retriesBefore);
 
     /// <summary>Counts the use of tables by statements that have succeeded, on the node that has executed them.</summary>
     /// <param name="request">The statements.</param>
@@ -32,13 +35,17 @@ internal readonly struct WorkMeter(GatewayServices core, RequestState scope)
         var caller = request.Whole.Sql.GatewayRegion ?? core.Host.Self.Region;
         if (block is null)
         {
-            prepared.Plan.UsedTables.AddTo(core.TableUsage, request.Whole.Database, caller, RoundTripsFrom(caller));
+            CountTables(request.Whole.Database, caller, prepared.Plan);
         }
         else
         {
             block.AddStep(caller, prepared.Plan.UsedTables, RoundTripsFrom(caller));
         }
     }
+
+    /// <summary>Does the same for a whole transaction that was sent to a node in a region.</summary>
+    public void CountTables(string database, string caller, PartPlan plan) =>
+        plan.UsedTables.AddTo(core.TableUsage, database, caller, RoundTripsFrom(caller));
 
     /// <summary>Does the same for the commit of a block.</summary>
     public void CountCommit(TransactionUse block) => block.AddCommit(RoundTripsFrom(block.Region ?? core.Host.Self.Region));

@@ -1,6 +1,7 @@
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Simulation.Cluster.SimSqlConnection;
 
@@ -54,6 +55,45 @@ public sealed class LookupTests
 
         Compare(Command(text, usual));
         Assert.Equal(isLookup, Compare(Command(text, usual)));
+    }
+
+    [Theory]
+    [InlineData("SELECT u FROM t WHERE id = {0}", "2")]
+    [InlineData("SELECT n FROM t WHERE u = {0}", "'u2'")]
+    [InlineData("SELECT v FROM pair WHERE a = 1 AND b = {0};", "'x'")]
+    public void A_lookup_with_literals_gives_the_answers_of_the_node(string format, string usual)
+    {
+        string[] literals =
+        [
+            "1", "3", "77", "-1", "3000000000", "2.0", "1.5", "'3'", "'u3'", "'x'", "''", "NULL", "$1", "1 + 1", "1 OR true", "'open",
+            "1; SELECT 7", "3 -- three", $"'{new string('x', 5_000)}'",
+        ];
+        foreach (var literal in literals)
+        {
+            Repeat(With(usual));
+            Compare(With(literal));
+        }
+
+        SqlCommand With(string literal) => Command(format.Replace("{0}", literal, StringComparison.Ordinal)) with { IsSimple = true };
+    }
+
+    [Fact]
+    [ShowsPlantedBug(KeptLookup.BugKeepsLiterals, "Values differ")]
+    public void Lookups_that_differ_in_literals_share_a_plan()
+    {
+        Repeat(Command("SELECT u FROM t WHERE id = 1"));
+        Assert.True(Compare(Command("SELECT u FROM t WHERE id = 2")));
+        Assert.Single(((KeptLookups)Link.Lookups!).Items);
+    }
+
+    [Fact]
+    public void A_lookup_reads_from_another_node_of_its_region()
+    {
+        foreach (var near in (SimSqlConnection[])[Connect(2), Connect(3)])
+        {
+            Assert.All([1, 2, 3], id => Assert.Equal($"u{id}", Send(near, Command("SELECT u FROM t WHERE id = $1", $"{id}")).Text));
+            Assert.Equal(0, near.Session.RoundTrips);
+        }
     }
 
     [Fact]
@@ -180,6 +220,12 @@ public sealed class LookupTests
             + string.Join(' ', result.Columns) + string.Join(' ', (result.Encoded?.Messages ?? []).Select(HexOf))),
     ]);
 
+    private static bool Matches(KeptLookup kept, SqlCommand command)
+    {
+        LiteralTemplate? template = null;
+        return kept.Match(command, ref template) is not null;
+    }
+
     private static string HexOf(ImmutableArray<byte> row) => Convert.ToHexString(row.AsSpan());
 
     private SimSqlConnection Connect(int node) => new(_host.StoreOf(new(node))!, SqlHost.Database)
@@ -201,7 +247,7 @@ public sealed class LookupTests
         var before = Link.Lookups as KeptLookups;
         var (own, expected) = (Describe(Send(_linked, command)), Describe(Send(_plain, command)));
         Assert.Equal((command.Text, expected), (command.Text, own));
-        return ReferenceEquals(before, Link.Lookups) && before?.Items.Any(kept => kept.Matches(command)
+        return ReferenceEquals(before, Link.Lookups) && before?.Items.Any(kept => Matches(kept, command)
             && kept.Sql.Connection!.Settings == new SessionState(_linked.Session).Changed) == true;
     }
 }
