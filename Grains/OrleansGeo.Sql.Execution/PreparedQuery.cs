@@ -216,7 +216,7 @@ internal sealed class PreparedQuery
         }
     }
 
-    /// <summary>Begins a run of a query by key whose parameters are little work. Returns null if it needs other operators.</summary>
+    /// <summary>Begins a run of a query by key with small parameters. Returns null if it needs other operators.</summary>
     /// <exception cref="SqlException">Its key cannot be computed.</exception>
     public FlatRun? TryBeginFlat()
     {

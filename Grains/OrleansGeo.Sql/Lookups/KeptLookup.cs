@@ -2,7 +2,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>A lookup that has succeeded, with the text and the settings of its last execution. It has no parameters.</summary>
+/// <summary>A lookup that has succeeded, with the text and the settings of its last execution. Its values are not kept.</summary>
 internal sealed record KeptLookup(SqlText Sql, ScriptPart Part, PartPlan Plan)
 {
     /// <summary>Test builds only: a lookup reads the row of the literals with which it was kept.</summary>
@@ -35,7 +35,7 @@ internal sealed record KeptLookup(SqlText Sql, ScriptPart Part, PartPlan Plan)
             : null;
     }
 
-    // The node reports a mistake.
+    // The node reports syntax errors.
     private static LiteralTemplate TemplateOf(string text)
     {
         try

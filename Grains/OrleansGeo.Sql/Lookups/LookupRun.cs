@@ -59,11 +59,19 @@ internal sealed class LookupRun
             Samples = ImmutableDictionary<long, TableSample>.Empty,
         };
         var whole = new ExecuteSql(request.Database, kept.Sql with { Parameters = command.Parameters }, ReadBound.Strong);
-        return new PartBinding(whole, part, facts).TryUse(kept.Plan, onlyIfCheap: true) is { IsLight: true } prepared
-            && TryBegin(prepared.Queries[0]) is { Read: { } read } flat && !prepared.Context.HasReadTime
-            && KeyCursor.TryCreateSearch(read) is { } search
-                ? new(request, prepared.Context, flat, read) { Kept = kept, View = view, Search = search }
-                : null;
+        if (new PartBinding(whole, part, facts).TryUse(kept.Plan, onlyIfCheap: true) is not { IsLight: true } prepared
+            || TryBegin(prepared.Queries[0]) is not { } flat)
+        {
+            return null;
+        }
+
+        if (flat.Read is { } read && !prepared.Context.HasReadTime && KeyCursor.TryCreateSearch(read) is { } search)
+        {
+            return new(request, prepared.Context, flat, read) { Kept = kept, View = view, Search = search };
+        }
+
+        flat.End();
+        return null;
     }
 
     /// <summary>Returns the run that has sent a batch, at most once; else null. Call it on the node's thread.</summary>
@@ -78,7 +86,7 @@ internal sealed class LookupRun
         return run;
     }
 
-    /// <summary>Executes the batch. It only reads, so the node can repeat it after anything that its answer has not foreseen.</summary>
+    /// <summary>Executes the batch. If the row cannot be written into the answer, the node executes it again and reports why.</summary>
     public async Task<GeoResult<SqlBatchAnswer>> RunAsync(BatchSender send, RequestOptions options, CancellationToken cancellation)
     {
         options.Link!.Lookup = this;

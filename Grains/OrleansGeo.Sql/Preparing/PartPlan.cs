@@ -47,6 +47,7 @@ internal sealed class PartPlan
             && !Tables.Any(table => RowLayout.Of(table).Constraints.DependOn(context.Times));
         IsLookup = IsLight && Casts is not null && Tables is [{ Spec.Locality: not TableLocality.RegionalByRow }]
             && LookupShape.Fits(Queries);
+        IsOfTemplate = part.Template is not null;
         LocksFirst = IsLight && !IsBlindUpdate && Queries is [{ Command: "UPDATE" }]
             && Tables is [{ Spec.Locality: TableLocality.Regional }];
         NamedTables = ReadsDefinitions || !Truncated.IsEmpty || catalog.MissesSequence ? null : catalog.Named;
@@ -137,6 +138,9 @@ internal sealed class PartPlan
 
     /// <summary>See <see cref="LookupShape"/>. It holds for all values of the parameters.</summary>
     public bool IsLookup { get; }
+
+    /// <summary>True if it takes the literals of its text as parameters.</summary>
+    public bool IsOfTemplate { get; }
 
     /// <summary>See <see cref="BlindUpdate"/>.</summary>
     public bool IsBlindUpdate { get; }

@@ -87,6 +87,19 @@ public sealed class LookupTests
     }
 
     [Fact]
+    public void A_plan_that_needs_its_literals_does_not_serve_other_ones()
+    {
+        Run("CREATE TABLE users (id int PRIMARY KEY, email text, name text); CREATE UNIQUE INDEX ON users (email) WHERE email <> ''");
+        _host.RunFor(20_000);
+        Run("INSERT INTO users VALUES (1, 'a', 'Ann'), (2, 'b', 'Bob')");
+        foreach (var (email, id) in ((string, int)[])[("a", 1), ("b", 2), ("a", 1), ("b", 2)])
+        {
+            Compare(Command($"SELECT name FROM users WHERE email = '{email}'"));
+            Compare(Command($"SELECT u FROM t WHERE id = {id}", "7") with { ParameterTypes = [23] });
+        }
+    }
+
+    [Fact]
     public void A_lookup_reads_from_another_node_of_its_region()
     {
         foreach (var near in (SimSqlConnection[])[Connect(2), Connect(3)])
