@@ -18,6 +18,7 @@ internal sealed class JoinOrder
 
     private readonly PhysicalPlanner _planner;
     private readonly JoinNode _join;
+    private readonly EqualColumns _equal;
     private readonly List<Input> _inputs = [];
     private readonly List<Link> _links = [];
 
@@ -32,10 +33,10 @@ internal sealed class JoinOrder
         (_planner, _join) = (planner, join);
         var conjuncts = new List<Expression>();
         Collect(join, conjuncts);
-        foreach (var conjunct in conjuncts)
+        _equal = new(conjuncts.FindAll(conjunct => InputsOf(conjunct).Count > 1), _inputOfColumn.GetValueOrDefault);
+        foreach (var conjunct in conjuncts.Concat(_equal.Implied))
         {
-            var inputs = conjunct.FindColumns().Select(column => _inputOfColumn.GetValueOrDefault(column.Column)).OfType<Input>()
-                .DistinctBy(static input => input.Bit).ToList();
+            var inputs = InputsOf(conjunct);
             if (inputs.Count < 2)
             {
                 _last.Insert(0, conjunct);
@@ -56,6 +57,12 @@ internal sealed class JoinOrder
         var any = Search([.. _inputs.Select(input => Begin(input, Goal.None, share: 1)!)], onlyLookups: false);
         return _planner.Cheapest(goal, lookups is null ? null : Build(lookups), Build(any!));
     }
+
+    private List<Input> InputsOf(Expression conjunct) =>
+    [
+        .. conjunct.FindColumns().Select(column => _inputOfColumn.GetValueOrDefault(column.Column)).OfType<Input>()
+            .DistinctBy(static input => input.Bit),
+    ];
 
     private void Collect(PlanNode node, List<Expression> conjuncts)
     {
@@ -125,7 +132,8 @@ internal sealed class JoinOrder
 
     private Way? Extend(Way way, Input input, bool onlyLookups)
     {
-        var ready = FindReady(way.Joined, input).ToList();
+        var ready = FindReady(way.Joined, input)
+            .DistinctBy(link => _equal.ClassOf(link.Condition) ?? link, ReferenceEqualityComparer.Instance).ToList();
         var conjuncts = ready.ConvertAll(static item => item.Condition);
         var neighbors = ready.Aggregate(BigInteger.Zero, static (all, item) => all | item.Inputs) & way.Joined;
         if (!_steps.TryGetValue((input.Bit, neighbors, way.IsOneRow), out var step))

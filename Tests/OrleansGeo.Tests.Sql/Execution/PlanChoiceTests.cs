@@ -33,6 +33,13 @@ public sealed class PlanChoiceTests
         + "OR b.id = a.id + 1 AND a.code = 14 AND b.country = 3", "2", 4)]
     public Task Several_indexes_serve_one_statement(string sql, string expected, int rowsMax) => CheckAsync(sql, expected, rowsMax);
 
+    [Theory]
+    [InlineData("JOIN customers b ON b.id = o.customer WHERE a.code = 7 AND b.country = 5", "0", 2)]
+    [InlineData("JOIN customers b ON b.id = o.customer WHERE a.code = 14 AND b.country = 2", "5", 7)]
+    [InlineData("JOIN customers b ON b.id = o.customer AND b.code = o.customer WHERE a.code = 14", "0", 7)]
+    public Task Inputs_can_be_joined_by_an_implied_equality(string rest, string expected, int rowsMax) =>
+        CheckAsync($"SELECT count(o.total) FROM customers a JOIN orders o ON o.customer = a.id {rest}", expected, rowsMax);
+
     [Fact]
     public async Task A_condition_that_most_rows_meet_uses_no_index()
     {
