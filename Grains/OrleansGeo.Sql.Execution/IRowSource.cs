@@ -45,6 +45,9 @@ internal sealed record TableRead(SqlTable Table, SqlIndex? Index, IReadOnlyList<
     /// <summary>How many rows of each span will probably be enough. The cursor must continue if more are asked for.</summary>
     public int? LimitHint { get; init; }
 
+    /// <summary>True if the first rows of all spans are needed. Otherwise the first span may be enough.</summary>
+    public bool NeedsEverySpan { get; init; }
+
     /// <summary>Conditions that each needed row meets. The source may ignore them.</summary>
     public IReadOnlyList<ColumnCondition> Hints { get; init; } = [];
 

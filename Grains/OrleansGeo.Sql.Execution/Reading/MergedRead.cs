@@ -38,6 +38,7 @@ internal sealed class MergedRead : IAsyncDisposable
         _cursor = frame.Source.Open(first with
         {
             Spans = _spans.ConvertAll(shared => shared.Span),
+            NeedsEverySpan = true,
             LimitHint = reads.Exists(read => read.LimitHint is null) || _spans.Exists(shared => shared.IsWidened) ? null
                 : reads.Max(read => read.LimitHint),
             Hints = [.. first.Hints.Where(hint => reads.TrueForAll(read => read.Hints.Any(other => AreEqual(hint, other))))],

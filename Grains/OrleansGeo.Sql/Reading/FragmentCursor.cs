@@ -32,10 +32,9 @@ internal sealed class FragmentCursor
     public static async ValueTask<FragmentCursor?> TryOpenAsync(
         TableRead read, List<ScanRequest> scans, bool isOnlyCall, QueryThread thread, IFragmentReads reads, EvaluationContext context)
     {
-        // A fragment has one limit for all spans, not one for each. And only a page moves its timestamp for the rows of an index.
+        // Only a page moves its timestamp for the rows of an index.
         var plan = new StoreFragments(read);
-        if ((read is { LimitHint: not null, Fragment: null } && scans.Count > 1)
-            || (plan.NeedsRows && (isOnlyCall || reads is not IIndexedRowReads)) || plan.Plan(scans) is not { } partitions)
+        if ((plan.NeedsRows && (isOnlyCall || reads is not IIndexedRowReads)) || plan.Plan(scans) is not { } partitions)
         {
             return null;
         }

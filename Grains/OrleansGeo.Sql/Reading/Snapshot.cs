@@ -30,6 +30,9 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     public bool FindsStoredRows(TableInfo table, bool isOnlyCall) =>
         isOnlyCall && bound is ReadBound.StrongRead && table.Spec.Locality is not TableLocality.RegionalByRow;
 
+    /// <summary>True if this region can serve all rows of a table. Call it on the node's thread.</summary>
+    public bool IsNear(TableInfo table) => table.Spec.Locality is not TableLocality.RegionalByRow && core.Homes.OfTables([table]) is null;
+
     public async ValueTask<FoundValue?> FindAsync(RowSearch search)
     {
         var (table, index, _, name) = search;

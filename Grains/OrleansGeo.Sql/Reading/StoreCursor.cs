@@ -18,6 +18,7 @@ internal sealed class StoreCursor : IRowCursor
 
     private const int FirstScans = 8;
     private const int ScansMax = 64;
+    private const int ShortSpanRows = 16;
     private const int BatchRows = 1_024;
     private const long CallBytes = 8 << 20;
 
@@ -33,6 +34,7 @@ internal sealed class StoreCursor : IRowCursor
     private readonly bool _isOnlyCall;
     private TableRead? _unopened;
     private FragmentCursor? _fragments;
+    private Queue<SqlValue[][]>? _shortSpans;
     private int _atOnce;
 
     /// <summary>Plans the calls of a read, without making one.</summary>
@@ -76,8 +78,21 @@ internal sealed class StoreCursor : IRowCursor
         if (_unopened is { } read && _reads is IFragmentReads reads)
         {
             _unopened = null;
-            _fragments = await FragmentCursor.TryOpenAsync(
-                read, _scans.ConvertAll(static one => one.Scan), _isOnlyCall, _thread, reads, _context);
+            var scans = _scans.ConvertAll(static one => one.Scan);
+            if (read is not { LimitHint: not null, Fragment: null } || scans.Count <= 1)
+            {
+                _fragments = await FragmentCursor.TryOpenAsync(read, scans, _isOnlyCall, _thread, reads, _context);
+            }
+            else if (await TryReadShortSpansAsync(read, scans, reads) is { } rows)
+            {
+                _scans.Clear();
+                _shortSpans = rows;
+            }
+        }
+
+        if (_shortSpans is not null)
+        {
+            return _shortSpans.TryDequeue(out var batch) ? batch : null;
         }
 
         if (_fragments is not null)
@@ -115,6 +130,33 @@ internal sealed class StoreCursor : IRowCursor
         DatumType.Bytes => column.Value.AsBytes().Length,
         _ => (long)sizeof(long),
     });
+
+    // A fragment has one limit for all spans, and a page one for each. But a page costs as much as a hundred rows, and most spans of a join
+    // have only a few. So they are first read whole. A transaction does not try it, because each extra row could cause a conflict. Nor does
+    // a read from another region, because a fragment with a limit asks one range after the other.
+    private async Task<Queue<SqlValue[][]>?> TryReadShortSpansAsync(TableRead read, List<ScanRequest> scans, IFragmentReads reads)
+    {
+        if (!read.NeedsEverySpan || scans.Count is <= FirstScans or > BatchRows || reads is not Snapshot snapshot
+            || new StoreFragments(read).NeedsRows || !await _thread.OnNodeAsync(() => Task.FromResult(snapshot.IsNear(_table))))
+        {
+            return null;
+        }
+
+        var (all, rowsMax, bytesMax) = (new List<SqlValue[]>(), ShortSpanRows * scans.Count, _context.WorkBytes + CallBytes);
+        var whole = read with { LimitHint = rowsMax + 1, Hints = [] };
+        var cursor = await FragmentCursor.TryOpenAsync(whole, scans, isOnlyCall: false, _thread, reads, _context);
+        while (cursor is not null && all.Count <= rowsMax && _context.WorkBytes <= bytesMax)
+        {
+            if (await cursor.NextAsync() is not { } rows)
+            {
+                return new(all.Chunk(BatchRows));
+            }
+
+            all.AddRange(rows);
+        }
+
+        return null;
+    }
 
     private async Task ReadKeysAsync(List<(int? Span, ScanRequest Scan)> asked)
     {
