@@ -17,6 +17,7 @@ using OrleansGeo.Reports;
 using OrleansGeo.Requests;
 using OrleansGeo.Rights;
 using OrleansGeo.Sql;
+using OrleansGeo.Storage.RocksDb;
 
 namespace OrleansGeo.Grains;
 
@@ -103,7 +104,7 @@ public static class GeoSiloBuilderExtensions
             IsFirstStart = settings.IsFolderEmpty,
             MakesCluster = settings.IsFolderEmpty && settings.FirstStart && string.IsNullOrWhiteSpace(settings.ClusterFile),
             HttpAddress = settings.AdvertiseHttp,
-            OpenStorage = () => NodeStorage.Open(settings.Data!, NodeStorage.OptionsFor((long?)settings.MemoryMb << 20)),
+            OpenStorage = () => NodeStorage.Open(settings.Data!, StorageOptionsOf(settings)),
             DrainGrace = drain,
             Settings = settings,
         });
@@ -115,6 +116,14 @@ public static class GeoSiloBuilderExtensions
     /// </summary>
     public static ISiloBuilder AddOrleansGeo(this ISiloBuilder silo, GeoNodeOptions options) =>
         silo.AddNode(options.Node, options.SlowRequestMs, options.NoStreams, _ => options);
+
+    // Without a limit the node may share its machine, so its cache takes only a small part of the memory.
+    private static RocksDbOptions StorageOptionsOf(GeoNodeSettings settings)
+    {
+        var options = NodeStorage.OptionsFor((long?)settings.MemoryMb << 20);
+        var share = Math.Max(options.BlockCacheBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 64);
+        return settings.MemoryMb is null ? options with { BlockCacheBytes = share } : options;
+    }
 
     private static ISiloBuilder AddNode(
         this ISiloBuilder silo, NodeOptions node, int slowRequestMs, bool noStreams, Func<IServiceProvider, GeoNodeOptions> options)

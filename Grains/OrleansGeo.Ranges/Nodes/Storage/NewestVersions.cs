@@ -81,7 +81,7 @@ internal sealed class NewestVersions(IOrderedReader storage, MvccReader reader, 
         }
     }
 
-    // Once the memory is full, a row that is read only once would take the place of one that is read often. The hash is the same in every
+    // When memory runs short, a row that is read only once would take the place of one that is read often. The hash is the same in every
     // process, because the simulator gives a search in storage a duration.
     private bool WasReadBefore(ReadOnlySpan<byte> key)
     {
