@@ -215,7 +215,7 @@ internal sealed class RequestState
     {
         if (MayProlong && !HasOpenWrite && Remaining is var remaining && (evenIfOver || remaining > TimeSpan.Zero))
         {
-            Postpone(TimeSpan.FromTicks(Math.Max(0, Math.Min(Options.Timeout.Ticks, (_whole.AgeMax - Age).Ticks) - remaining.Ticks)));
+            Postpone(TimeSpan.FromTicks(Math.Max(0, Math.Min(Options.Timeout.Ticks, ProlongingLeft.Ticks) - remaining.Ticks)));
         }
     }
 

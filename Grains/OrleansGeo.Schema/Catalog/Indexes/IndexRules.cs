@@ -76,9 +76,17 @@ internal static class IndexRules
             {
                 // A row may move to another region without a write of its client.
                 var inputs = IndexExpressions.WithColumnNames(index, table, static name => name).Inputs;
-                _ = inputs.Contains(region!) ? throw SqlException.Unsupported($"an expression or predicate on the region column {region}")
-                    : !inputs.SequenceEqual(index.Inputs) ? throw SqlException.Unsupported("a change of an index expression")
-                    : new IndexExpressions(index, table);
+                if (inputs.Contains(region!))
+                {
+                    throw SqlException.Unsupported($"an expression or predicate on the region column {region}");
+                }
+
+                if (!inputs.SequenceEqual(index.Inputs))
+                {
+                    throw SqlException.Unsupported("a change of an index expression");
+                }
+
+                _ = new IndexExpressions(index, table);
             }
             catch (SqlException error)
             {
