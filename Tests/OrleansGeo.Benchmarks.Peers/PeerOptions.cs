@@ -27,6 +27,7 @@ internal sealed record PeerOptions(BenchOptions Bench)
                                tpch, which runs only if it is named: 22 queries that are derived from TPC-H (alone, it has one round)
           --silo DIR           a folder with a published geo-silo (the build of the benchmark, which is not precompiled)
           --pgbench-mode M     simple, extended or prepared (prepared)
+          --pgbench-script S   select-only or tpcb-like (both)
           --pgbench-scale N    branches of pgbench, each with 100000 accounts (1)
           --tpcc-warehouses N  warehouses of tpcc (6)
           --tpcc-percent N     the share of TPC-C's items, customers and orders that is loaded (5)
@@ -127,6 +128,8 @@ internal sealed record PeerOptions(BenchOptions Bench)
         "--plot" when value.Length > 0 && Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(value))) => this with { Plot = value },
         "--silo" when GeoServers.IsPublishedIn(value) => this with { Silo = Path.GetFullPath(value) },
         "--pgbench-mode" when value is "simple" or "extended" or "prepared" => this with { Pgbench = Pgbench with { Mode = value } },
+        "--pgbench-script" when value is PgbenchOptions.SelectOnly or PgbenchOptions.TpcB =>
+            this with { Pgbench = Pgbench with { Scripts = [value] } },
         "--pgbench-scale" when int.TryParse(value, out var scale) && scale > 0 => this with { Pgbench = Pgbench with { Scale = scale } },
         "--only" => WithOnly(value.Split(',')),
         _ => Tpcc.With(name, value) is { } tpcc ? this with { Tpcc = tpcc }

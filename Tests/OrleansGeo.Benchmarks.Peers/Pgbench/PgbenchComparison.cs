@@ -10,9 +10,6 @@ internal sealed class PgbenchComparison(BenchOptions bench, PgbenchOptions optio
     /// <summary>The word of <c>--only</c> for these loads.</summary>
     public const string Name = "pgbench";
 
-    private const string SelectOnly = "select-only";
-    private const string TpcB = "tpcb-like";
-
     private static readonly string[] s_tables = ["pgbench_accounts", "pgbench_tellers", "pgbench_branches", "pgbench_history"];
 
     private readonly List<(string System, double FirstSeconds, double SecondSeconds)> _initializations = [];
@@ -29,7 +26,7 @@ internal sealed class PgbenchComparison(BenchOptions bench, PgbenchOptions optio
         }
 
         var written = 0L;
-        foreach (var script in new[] { SelectOnly, TpcB })
+        foreach (var script in options.Scripts)
         {
             foreach (var clients in bench.Clients)
             {
@@ -60,7 +57,7 @@ internal sealed class PgbenchComparison(BenchOptions bench, PgbenchOptions optio
         {
             var run = PgbenchRun.Parse(await program.RunAsync(
                 ["-n", "-b", script, "-M", options.Mode, "-c", $"{clients}", "-T", $"{seconds}"], cancellation));
-            written += script == TpcB ? run.Transactions : 0;
+            written += script == PgbenchOptions.TpcB ? run.Transactions : 0;
             return run;
         }
     }

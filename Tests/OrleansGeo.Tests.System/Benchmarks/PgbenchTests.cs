@@ -13,6 +13,7 @@ public sealed class PgbenchTests
     [InlineData("--only pgbench --clients 101", null)]
     [InlineData("--only pgbench --pgbench-mode fast", null)]
     [InlineData("--only pgbench --pgbench-scale 0", null)]
+    [InlineData("--only pgbench --pgbench-script simple-update", null)]
     [InlineData("--only pgbench,etcd", null)]
     public void Options_have_defaults_or_are_refused(string args, string? expected) => Assert.Equal(
         expected,
