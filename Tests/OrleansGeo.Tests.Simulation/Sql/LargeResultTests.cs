@@ -76,11 +76,11 @@ public sealed class LargeResultTests
     [ShowsPlantedBug(LargeResult.BugSkipsReads, "a commit has relied on an outdated row")]
     public void The_pieces_are_of_one_timestamp_and_the_commit_checks_all()
     {
-        // A replica returns thousands of small rows at once, so the last row must be far behind the first 16 MiB.
-        const int Last = 5 * Rows;
+        // A replica returns tens of thousands of small rows at once, so the last row must be far behind the first 16 MiB.
+        const int Last = 15 * Rows;
         Must($"INSERT INTO items (id) SELECT generate_series({Rows + 1}, {Last})");
         var far = _story.Begin(Europe, Serializable, "UPDATE items SET n = 1 WHERE id = 1");
-        var first = Begin(far, "SELECT id, repeat('x', 3000) FROM items");
+        var first = Begin(far, "SELECT id, repeat('x', 1500) FROM items");
         Must($"DELETE FROM items WHERE id = {Last}");
 
         Assert.Equal(Last, Count(Europe, first));

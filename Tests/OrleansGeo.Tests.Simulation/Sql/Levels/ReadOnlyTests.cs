@@ -1,3 +1,4 @@
+using OrleansGeo.Consensus;
 using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
 using OrleansGeo.Simulation.Scenarios;
@@ -77,11 +78,12 @@ public sealed class ReadOnlyTests
             Ok(host.Ask(Europe, store => store.TransferLeaderAsync(range, next.Self.Name, SqlHost.Patient, default)));
         }
 
-        // Only the writer and one follower learn of its clock.
+        // Only the writer and one follower learn of its clock. The former leaseholder would learn of it from the log.
         var writer = host.LeaseholderOf(StockTable);
         var follower = ScenarioHost.NodesOf("europe-west1").Last(node => node != writer && node != former);
         bool Knows(NodeId node) => node == writer || node == follower;
         host.Cluster.Net.Loses = (envelope, message) => Knows(envelope.From) && !Knows(envelope.To) && message is not RangeReply;
+        host.Cluster.Net.Delays = sent => hasLeaseMoved && sent is Message message && message.To == former ? 1_000_000 : 0;
         host.RunFor(100);
         OlderBuild.JumpClock(host, writer, 5_000);
         Ok(host.Query(writer.Value, "UPDATE stock SET v = 9"));
