@@ -1,8 +1,8 @@
 namespace OrleansGeo.Sql.Planning.Optimizing;
 
 /// <summary>
-/// Finds the columns that the conjuncts of inner joins make equal. From <c>a = b</c> and <c>b = c</c> follows <c>a = c</c>, so the inputs
-/// of <c>a</c> and <c>c</c> can be joined before that of <c>b</c>.
+/// Groups the columns that inner join conditions make equal. Given <c>a.x = b.x</c> and <c>b.x = c.x</c>, it infers <c>a.x = c.x</c>, so
+/// the planner can join <c>a</c> and <c>c</c> first.
 /// </summary>
 internal sealed class EqualColumns
 {
@@ -11,7 +11,7 @@ internal sealed class EqualColumns
 
     private readonly Dictionary<int, List<ColumnRef>> _classes = [];
 
-    /// <summary>Finds the classes of at least three columns, each of another input.</summary>
+    /// <summary>Finds the classes that have at least three columns, all from different inputs.</summary>
     /// <param name="conjuncts">The conjuncts that connect inputs.</param>
     /// <param name="inputOf">Returns the input of a column; null for a column of an outer query.</param>
     public EqualColumns(List<Expression> conjuncts, Func<int, object?> inputOf)

@@ -37,7 +37,7 @@ internal sealed record KeptLookups(LogIndex Applied, ImmutableArray<KeptLookup> 
     /// <summary>Keeps a statement that was prepared in a view and has succeeded, if it is a lookup of a connection of this node.</summary>
     public static void Note(PartRequest request, PreparedPart prepared, SystemView view)
     {
-        // A text with a template may have been planned with its literals, and that plan would not serve other ones.
+        // The preparer may have built the literals into the plan. Such a plan is wrong for other literals.
         if (prepared is not { Plan: { IsLookup: true, Samples.IsEmpty: true }, Bound: ReadBound.StrongRead }
             || request is not { Scope.Options.Link: { } link, Part: { Cursor: null, Statements.Length: 1 } }
             || prepared.Plan.IsOfTemplate != (request.Part.Template is not null)
