@@ -220,8 +220,10 @@ internal sealed class PreparedQuery
     /// <exception cref="SqlException">Its key cannot be computed.</exception>
     public FlatRun? TryBeginFlat()
     {
-        if (_compiled.Take(meters: null) is not { Root: FlatOperator flat } compiled)
+        var compiled = _compiled.Take(meters: null);
+        if (compiled.Root is not FlatOperator flat)
         {
+            _compiled.Return(compiled, _context);
             return null;
         }
 

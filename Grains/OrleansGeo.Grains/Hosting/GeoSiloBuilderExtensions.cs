@@ -117,13 +117,9 @@ public static class GeoSiloBuilderExtensions
     public static ISiloBuilder AddOrleansGeo(this ISiloBuilder silo, GeoNodeOptions options) =>
         silo.AddNode(options.Node, options.SlowRequestMs, options.NoStreams, _ => options);
 
-    // Without a limit the node may share its machine, so its cache takes only a small part of the memory.
-    private static RocksDbOptions StorageOptionsOf(GeoNodeSettings settings)
-    {
-        var options = NodeStorage.OptionsFor((long?)settings.MemoryMb << 20);
-        var share = Math.Max(options.BlockCacheBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 64);
-        return settings.MemoryMb is null ? options with { BlockCacheBytes = share } : options;
-    }
+    private static RocksDbOptions StorageOptionsOf(GeoNodeSettings settings) => settings.MemoryMb is { } limitMb
+        ? NodeStorage.OptionsFor((long)limitMb << 20)
+        : NodeStorage.OptionsWithin(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
     private static ISiloBuilder AddNode(
         this ISiloBuilder silo, NodeOptions node, int slowRequestMs, bool noStreams, Func<IServiceProvider, GeoNodeOptions> options)

@@ -25,7 +25,7 @@ internal static class RequestKinds
         RangeOperation.Write => RequestKind.Write,
         RangeOperation.WriteIntents or RangeOperation.FindIntents or RangeOperation.UpdateTransactionRecord or RangeOperation.Finish
             or RangeOperation.CommitSpans or RangeOperation.ResolveIntents or RangeOperation.CountIntents
-            or RangeOperation.ResolveAnnounced or RangeOperation.RefuseRequest => RequestKind.Transact,
+            or RangeOperation.ResolveAnnounced or RangeOperation.RefuseRequest or RangeOperation.CommitPipeline => RequestKind.Transact,
         RangeOperation.Split => RequestKind.Split,
         RangeOperation.Freeze => RequestKind.Merge,
         RangeOperation.TransferLeader => RequestKind.TransferLease,

@@ -20,7 +20,7 @@ internal sealed class GatewayServices
         TableUsage = new(host.Time);
         SpillQuota = new(host.Spilling);
         (ReadReplicas, Advisory) = (new(this), new(this));
-        (Distances, Locks) = (new(this), new(this));
+        (Distances, Locks, Pipelines) = (new(this), new(this), new(this));
         (Homes, Forwarder) = (new(this), new(this));
         (Sequences, Reservations, Defaults) = (new(this), new(this), new(this));
         (DatabaseUse, Transactions, TableUsers) = (new(this), new(this), new(this));
@@ -50,6 +50,8 @@ internal sealed class GatewayServices
     public MeasuredDistances Distances { get; }
 
     public LockHolders Locks { get; }
+
+    public CommitPipelines Pipelines { get; }
 
     public AdvisorySessions Advisory { get; }
 

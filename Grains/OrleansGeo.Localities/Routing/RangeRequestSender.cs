@@ -73,7 +73,7 @@ internal sealed class RangeRequestSender
 
         // A split has no request record. Executed twice, it would split the range twice under one new id. So an open attempt ends the call.
         _isOnce = operation is RangeOperation.Split;
-        _isWrite = _isOnce || operation is RangeOperation.Write or RangeOperation.WriteIntents;
+        _isWrite = _isOnce || operation.IsWrite;
     }
 
     private IGatewayHost Host => _core.Host;
@@ -273,6 +273,7 @@ internal sealed class RangeRequestSender
         RangeOutcome.Written written => written.QuorumPath,
         RangeOutcome.RunDecided run => run.QuorumPath,
         RangeOutcome.IntentsWritten intents => intents.QuorumPath,
+        RangeOutcome.PipelineCommitted pipeline => pipeline.QuorumPath,
         RangeOutcome.CurrentRecord current => current.QuorumPath,
         _ => null,
     };

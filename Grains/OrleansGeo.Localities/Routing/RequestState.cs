@@ -279,6 +279,7 @@ internal sealed class RequestState
             new RangeOperation.Holding(RangeOperation.Holding.AnyOwner, operation),
         RangeOperation.Write write when Holder is { } holder => holder.Wrap(operation, write.Checks),
         RangeOperation.WriteIntents intents when Holder is { } holder => holder.Wrap(operation, intents.Checks),
+        RangeOperation.CommitPipeline pipeline => new RangeOperation.Holding(pipeline.Commits[0].LockOwner, operation),
         _ => operation,
     };
 
@@ -291,6 +292,28 @@ internal sealed class RequestState
         var result = await work;
         Finish();
         return result;
+    }
+
+    /// <summary>Waits for a task of another request. Returns false if this request is over before.</summary>
+    public async ValueTask<bool> TryWaitAsync(Task other)
+    {
+        try
+        {
+            if (!other.IsCompleted)
+            {
+                using var either = CancellationTokenSource.CreateLinkedTokenSource(Cancellation, _whole.Cancelled);
+                await other.WaitAsync(IsOver ? TimeSpan.Zero : Remaining.Duration(), Host.Time, either.Token);
+
+                // The other request must not have to run this one.
+                await Task.Yield();
+            }
+        }
+        catch (Exception late) when (late is TimeoutException or OperationCanceledException)
+        {
+            // The task may still have ended in time.
+        }
+
+        return other.IsCompleted;
     }
 
     /// <summary>Works on all items at once, each in a part of this request, and joins the parts.</summary>

@@ -10,6 +10,9 @@ internal static class OperationTraits
         /// <summary>True for reads, which replicas with a lease for global reads may answer too.</summary>
         public bool IsRead => operation is Get or Scan or LatestTimestamp or TransactionalGet or TransactionalScan or Refresh;
 
+        /// <summary>True if it writes rows or their intents.</summary>
+        public bool IsWrite => operation is Write or WriteIntents or CommitPipeline;
+
         /// <summary>True if it looks for the intents of a transaction, in order to decide it.</summary>
         public bool IsSearchForIntents => operation is FindIntents or CountIntents;
 
@@ -24,7 +27,7 @@ internal static class OperationTraits
 
         /// <summary>Returns the operation with the generation of its range, if the range requires it.</summary>
         public RangeOperation RoutedTo(RangeDescriptor range) =>
-            range.MergeGeneration > 0 && operation is Write or WriteIntents or Split or LatestTimestamp
+            range.MergeGeneration > 0 && (operation.IsWrite || operation is Split or LatestTimestamp)
                 ? new Routed(range.Generation, operation)
                 : operation;
     }

@@ -24,7 +24,7 @@ internal abstract partial record RangeOutcome
         HlcTimestamp Timestamp, ImmutableArray<KeyWritten> Keys, ImmutableArray<FoundValue> Checked, bool Staged, WanPath? QuorumPath)
         : RangeOutcome
     {
-        /// <summary>The answer to <see cref="RangeOperation.WriteIntents.Cleanup"/>; null if that was not done.</summary>
+        /// <summary>The answer to the cleanup that the operation has carried; null if that was not done.</summary>
         [Since(3)]
         internal Finished? Cleaned { get; init; }
     }
@@ -109,6 +109,21 @@ internal abstract partial record RangeOutcome
     /// <summary>Other transactions have locked these keys. This copy of the operation has read and written nothing.</summary>
     [Encoded(160)]
     public sealed record RowsLocked(ImmutableArray<RowLock> Locks) : RangeOutcome;
+
+    /// <summary>The keys are locked, but not read: an earlier holder of one of them is still committing.</summary>
+    [Encoded(167)]
+    public sealed record LockPassed(LockGrant Grant) : RangeOutcome;
+
+    /// <summary>The answer to <see cref="RangeOperation.CommitPipeline"/>.</summary>
+    /// <param name="CommittedAt">The timestamps of its first transactions. This copy of the operation has not committed the others.</param>
+    /// <param name="QuorumPath">The hops of the acknowledgement that made them durable.</param>
+    [Encoded(212)]
+    public sealed record PipelineCommitted(ImmutableArray<HlcTimestamp> CommittedAt, WanPath? QuorumPath) : RangeOutcome
+    {
+        /// <inheritdoc cref="IntentsWritten.Cleaned"/>
+        [Since(3)]
+        internal Finished? Cleaned { get; init; }
+    }
 
     /// <summary>The answer to <see cref="RangeOperation.FindLockOwners"/>. It leaves out the others.</summary>
     [Encoded(161)]

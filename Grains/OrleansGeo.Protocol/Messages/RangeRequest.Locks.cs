@@ -30,6 +30,10 @@ internal abstract partial record RangeOperation
         /// <summary>The receiving node locks the keys apart from those of its ranges. It reads nothing, and names no grant.</summary>
         [Since(3)]
         internal bool IsForNode { get; init; }
+
+        /// <summary>The owner can take the lock of its only key while the holders are committing; see <see cref="OfferLock"/>.</summary>
+        [Since(3)]
+        internal bool MayFollow { get; init; }
     }
 
     /// <summary>Releases some locks of a transaction on the receiving node, or all of them if no key is given.</summary>

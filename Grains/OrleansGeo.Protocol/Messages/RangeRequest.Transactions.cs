@@ -35,7 +35,7 @@ internal abstract partial record RangeOperation
 
         /// <summary>
         /// The cleanup after earlier transactions, to be done in the same log entry; or null. It is done only if the answer has
-        /// <see cref="RangeOutcome.IntentsWritten.Cleaned"/>.
+        /// its result.
         /// </summary>
         [Since(3)]
         internal Finish? Cleanup { get; init; }

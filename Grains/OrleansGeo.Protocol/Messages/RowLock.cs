@@ -24,6 +24,22 @@ internal sealed record RowLock(Key Key, LockOwner Owner)
     /// <summary>For a lock of <see cref="RangeOperation.LockRows.IsForNode"/>, the node that keeps it; else none.</summary>
     [Since(3)]
     internal NodeId OnNode { get; init; }
+
+    /// <summary>In <see cref="RangeOperation.AdoptLocks"/>, its part in a pipeline of commits.</summary>
+    [Since(3)]
+    internal LockPassing Passing { get; init => field = value == default ? LockPassing.None : value; } = LockPassing.None;
+}
+
+/// <summary>The part of a row lock in a pipeline of commits. See docs/adr/0075.</summary>
+internal enum LockPassing : byte
+{
+    None = 1,
+
+    /// <summary>It was granted beside offered locks.</summary>
+    Follows,
+
+    /// <summary>Its owner is committing, and another transaction of the same node may follow it.</summary>
+    Offered,
 }
 
 /// <summary>The moment at which a leaseholder has granted locks. With it, a leaseholder can tell whether another took them since.</summary>

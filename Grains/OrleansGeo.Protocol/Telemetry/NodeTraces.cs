@@ -95,6 +95,8 @@ internal static class NodeTraces
         RangeOperation.CheckLocks => "check-locks",
         RangeOperation.UnlockRows => "unlock-rows",
         RangeOperation.AdoptLocks => "adopt-locks",
+        RangeOperation.OfferLock => "offer-lock",
+        RangeOperation.CommitPipeline => "commit-pipeline",
         RangeOperation.ConfirmLeases => "confirm-leases",
         RangeOperation.FindLockOwners => "find-lock-owners",
         RangeOperation.FindTableUsers => "find-table-users",
@@ -126,6 +128,7 @@ internal static class NodeTraces
             or RangeOutcome.RowsEstimated or RangeOutcome.Executed
             or RangeOutcome.Rtts or RangeOutcome.TransactionalRows or RangeOutcome.GatewayAnswered or RangeOutcome.IntentsWritten
             or RangeOutcome.CurrentRecord or RangeOutcome.Frozen or RangeOutcome.LockOwnersFound or RangeOutcome.SequenceValues
+            or RangeOutcome.LockPassed or RangeOutcome.PipelineCommitted
             or RangeOutcome.ConditionChecked or RangeOutcome.Finished or RangeOutcome.Survivors => ("ok", false),
         RangeOutcome.AdvisoryAnswer answer => answer.Error is null ? ("ok", false) : ("refused", true),
         RangeOutcome.Claimed => ("claimed", false),

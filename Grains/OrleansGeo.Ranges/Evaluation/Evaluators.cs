@@ -10,6 +10,7 @@ internal sealed class Evaluators
 {
     private readonly WriteEvaluator _writes;
     private readonly IntentEvaluator _intents;
+    private readonly PipelineEvaluator _pipelines;
 
     public Evaluators(IRangeView view, ILease lease, RangeData data, NodeClock clock)
     {
@@ -20,6 +21,7 @@ internal sealed class Evaluators
         Records = new(view, lease, data, clock, Schema, recorded);
         _writes = new(view, lease, data, clock, Schema, recorded, rows);
         _intents = new(view, data, Schema, recorded, rows, Records);
+        _pipelines = new(view, data, clock, Schema, recorded, rows, Records);
     }
 
     public SchemaFence Schema { get; }
@@ -36,6 +38,7 @@ internal sealed class Evaluators
         PendingWrite write => _writes.Evaluate(write),
         PendingRead read => Reads.Evaluate(read),
         PendingIntentWrite intents => _intents.Evaluate(intents),
+        PendingPipeline pipeline => _pipelines.Evaluate(pipeline),
         PendingDecision decision => Records.Evaluate(decision),
         _ => throw new UnreachableException($"{request.GetType().Name} has no evaluator"),
     };

@@ -17,8 +17,8 @@ internal sealed class RecordEvaluator(
 
     public const int ForgetMax = 256;
 
-    // No message arrives later than this; see RequestName.
-    private const long AbortedKeptMs = 10 * 60_000;
+    /// <summary>How long an aborted record is kept. No message arrives later than this; see <see cref="RequestName"/>.</summary>
+    public const long AbortedKeptMs = 10 * 60_000;
 
     // Records that are no longer needed. Their removal joins the next command.
     private readonly List<RecordPlace> _recordsToRemove = [];
@@ -217,8 +217,8 @@ internal sealed class RecordEvaluator(
             || recorded.OutcomeOf(tag.Anchor, update.Request, tag.Id) is not null;
     }
 
-    // Adds the record, the changes of the intents beside it, and the outcome of the request to one entry.
-    private void Add(TransactCommand command, TransactionRecord record)
+    /// <summary>Adds the record, the changes of the intents beside it, and the outcome of the request to one entry.</summary>
+    public void Add(TransactCommand command, TransactionRecord record)
     {
         var tag = record.Tag;
         if (record.Status == TransactionStatus.Staging)

@@ -29,6 +29,9 @@ internal interface IRangeView
     /// <inheritdoc cref="RangeLocks.RefuseIfLost"/>
     RangeOutcome.Refused? RefuseForLostLock(PendingChange request);
 
+    /// <inheritdoc cref="LockGrants.IsLost"/>
+    bool IsLockLost(TransactionId owner, Key key, LockGrant grant);
+
     /// <summary>The first key that the request must wait for; null if there is none.</summary>
     Key? LockAgainst(PendingChange request);
 
@@ -71,6 +74,8 @@ internal sealed class ReplicaView(Node node, RangeReplica replica) : IRangeView
             : null;
 
     public RangeOutcome.Refused? RefuseForLostLock(PendingChange request) => replica.Locks.RefuseIfLost(request);
+
+    public bool IsLockLost(TransactionId owner, Key key, LockGrant grant) => replica.Locks.IsLost(owner, key, grant);
 
     public Key? LockAgainst(PendingChange request) => replica.Sequencer.LockAgainst(request);
 

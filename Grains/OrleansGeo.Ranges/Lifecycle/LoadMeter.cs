@@ -9,7 +9,7 @@ internal static class LoadMeter
     {
         var micros = PlantedBug.Is(NodeLoad.BugCountsRequests) ? RangeCosts.ReadMicros : RangeCosts.OfRequest(operation);
         node.Load.Add(micros);
-        if (leader.Load.Count(micros, caller.From == node.Id, operation is RangeOperation.Write or RangeOperation.WriteIntents))
+        if (leader.Load.Count(micros, caller.From == node.Id, operation.IsWrite))
         {
             leader.Load.Sample(KeysOf(operation, (int)(leader.Load.SumsAt(0).Requests % int.MaxValue)));
         }
@@ -50,6 +50,7 @@ internal static class LoadMeter
         RangeOperation.Write write =>
             Around([.. write.Writes.Select(static one => one.Key), .. write.Checks.Select(static one => one.Key)]),
         RangeOperation.WriteIntents { Writes: { Length: > 0 } writes } => KeySpan.Of(writes[pick % writes.Length].Key),
+        RangeOperation.CommitPipeline pipeline => KeySpan.Of(pipeline.Key),
         _ => null,
     };
 

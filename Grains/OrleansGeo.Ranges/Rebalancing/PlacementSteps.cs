@@ -93,6 +93,7 @@ internal sealed class PlacementSteps(Node node, RangeReplica replica)
         {
             RangeOperation.LockRows rows => rows.Owner.Node,
             RangeOperation.WriteIntents intents when caller.Holding is not null => intents.Transaction.Coordinator,
+            RangeOperation.CommitPipeline pipeline => pipeline.Commits[0].Transaction.Coordinator,
             _ => NodeId.None,
         };
         if (user.IsSome)

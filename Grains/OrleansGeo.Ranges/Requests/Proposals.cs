@@ -56,9 +56,9 @@ internal sealed class Proposals(Node node, RangeReplica replica)
 
             MarkUndecided(write, write.Proposed);
         }
-        else if (request is PendingIntentWrite intents)
+        else if (request is PendingChange change)
         {
-            MarkUndecided(intents, intents.Writes.Length);
+            MarkUndecided(change, change.Writes.Length);
         }
 
         return true;
@@ -112,6 +112,11 @@ internal sealed class Proposals(Node node, RangeReplica replica)
 
                 turn.AfterWrite(
                     replica, intentWrite, intentWrite.Term == entry.Term ? intentWrite.Outcome(path) : replica.Lease.NotLeaseholder());
+                break;
+            case PendingPipeline pipeline:
+                turn.AfterWrite(
+                    replica, pipeline,
+                    pipeline.Term == entry.Term ? pipeline.Outcome(path) : replica.Lease.NotLeaseholder(ambiguous: true));
                 break;
             default:
                 turn.AfterWrite(replica, request, request.Term == entry.Term

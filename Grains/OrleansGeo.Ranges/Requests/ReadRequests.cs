@@ -8,6 +8,9 @@ internal sealed class ReadRequests(Node node, RangeReplica replica)
     /// <summary>Test builds only: a search for intents does not see a shared lock that is on its way into the log.</summary>
     public const string BugLooksPastHolds = "transactions.looks-past-holds";
 
+    /// <summary>Test builds only: a row is read although an earlier holder of its lock is still committing.</summary>
+    public const string BugReadsBehindOffer = "pipelines.reads-behind-offer";
+
     public void Get(Caller caller, RangeOperation.Get get)
     {
         if (get.At is { } at && TryServeLocally(caller, get, at, get.LocalOnly))
@@ -102,7 +105,12 @@ internal sealed class ReadRequests(Node node, RangeReplica replica)
         else if (!replica.Locks.MustLogDrops(caller, request) && node.IncomingRequests.RowLocks.TryLock(replica.Id, caller, request))
         {
             var grant = replica.Locks.Grant(request);
-            if (request.ReadAt is null)
+            if (node.IncomingRequests.RowLocks.IsBehindOffer(request) && !PlantedBug.Is(BugReadsBehindOffer))
+            {
+                node.Reply(caller, replica.Evaluators.Schema.OutdatedReader(caller, get) as RangeOutcome
+                    ?? new RangeOutcome.LockPassed(grant!));
+            }
+            else if (request.ReadAt is null)
             {
                 node.Reply(caller, new RangeOutcome.ConditionChecked(true));
             }

@@ -54,6 +54,9 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
             case RangeOperation.WriteIntents intents:
                 _writes.WriteIntents(caller, intents);
                 break;
+            case RangeOperation.CommitPipeline pipeline:
+                _writes.CommitPipeline(caller, pipeline);
+                break;
             case RangeOperation.LatestTimestamp:
                 _reads.LatestTimestamp(caller, operation);
                 break;
@@ -75,32 +78,8 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
             case RangeOperation.Fence fence:
                 _writes.Fence(caller, fence);
                 break;
-            case RangeOperation.Split split:
-                replica.Splits.Handle(caller, split);
-                break;
-            case RangeOperation.Freeze freeze:
-                replica.MergeOffers.HandleFreeze(caller, freeze);
-                break;
-            case RangeOperation.TransferLeader transfer:
-                replica.Placement.HandleTransfer(caller, transfer);
-                break;
-            case RangeOperation.Reconfigure change:
-                replica.Placement.HandleReconfigure(caller, change);
-                break;
-            case RangeOperation.AwaitApplied wait:
-                replica.AppliedWaiters.Await(caller, wait.Index, null);
-                break;
-            case RangeOperation.EstimateRows or RangeOperation.SampleRows or RangeOperation.OutdateSamples:
-                new EstimateRequests(node, replica).Handle(caller, operation);
-                break;
-            case RangeOperation.Digest digest:
-                node.Reply(caller, DigestRead.Begin(replica, digest, node.Options.WorkLimits));
-                break;
-            case RangeOperation.Status:
-                node.Reply(caller, replica.Describe());
-                break;
             default:
-                node.Reply(caller, new RangeOutcome.Unsuitable($"this node does not know the operation {operation.GetType().Name}"));
+                HandleAboutRange(caller, operation);
                 break;
         }
     }
@@ -215,6 +194,41 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
     }
 
     void IRequestRunner.Push(TransactionTag transaction) => replica.Transactions.Push(transaction);
+
+    // These requests concern the range as a whole, and none of its keys.
+    private void HandleAboutRange(Caller caller, RangeOperation operation)
+    {
+        switch (operation)
+        {
+            case RangeOperation.Split split:
+                replica.Splits.Handle(caller, split);
+                break;
+            case RangeOperation.Freeze freeze:
+                replica.MergeOffers.HandleFreeze(caller, freeze);
+                break;
+            case RangeOperation.TransferLeader transfer:
+                replica.Placement.HandleTransfer(caller, transfer);
+                break;
+            case RangeOperation.Reconfigure change:
+                replica.Placement.HandleReconfigure(caller, change);
+                break;
+            case RangeOperation.AwaitApplied wait:
+                replica.AppliedWaiters.Await(caller, wait.Index, null);
+                break;
+            case RangeOperation.EstimateRows or RangeOperation.SampleRows or RangeOperation.OutdateSamples:
+                new EstimateRequests(node, replica).Handle(caller, operation);
+                break;
+            case RangeOperation.Digest digest:
+                node.Reply(caller, DigestRead.Begin(replica, digest, node.Options.WorkLimits));
+                break;
+            case RangeOperation.Status:
+                node.Reply(caller, replica.Describe());
+                break;
+            default:
+                node.Reply(caller, new RangeOutcome.Unsuitable($"this node does not know the operation {operation.GetType().Name}"));
+                break;
+        }
+    }
 
     private void Perform(LatchedRequest request, NextStep step)
     {

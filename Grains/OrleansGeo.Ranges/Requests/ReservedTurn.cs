@@ -11,7 +11,9 @@ internal sealed class ReservedTurn(WriteThrottle throttle, long bytes, Transacti
     /// <param name="outcome">The answer; null if a copy of the request has taken its place.</param>
     public void Settle(RangeOutcome? outcome)
     {
-        if (!_isSettled && outcome is not (RangeOutcome.Written { Replayed: false } or RangeOutcome.IntentsWritten))
+        var isUsed = outcome is RangeOutcome.Written { Replayed: false } or RangeOutcome.IntentsWritten
+            or RangeOutcome.PipelineCommitted { CommittedAt.IsEmpty: false };
+        if (!_isSettled && !isUsed)
         {
             throttle.NoteUnwritten(bytes, attempt);
         }

@@ -68,9 +68,21 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
             pending.Latch.Add(RecordLatch(operation.Transaction), LatchAccess.Write);
         }
 
-        foreach (var update in operation.Cleanup?.Commits ?? [])
+        Admit(pending);
+    }
+
+    public void CommitPipeline(Caller caller, RangeOperation.CommitPipeline operation)
+    {
+        if (replica.Requests.MustGoElsewhere(caller, operation)
+            || MustWaitForTurn(ref caller, operation, ImmutableArray.CreateRange(operation.Commits, operation.WriteOf)))
         {
-            LatchFor(pending, update);
+            return;
+        }
+
+        var pending = new PendingPipeline(caller, operation);
+        foreach (var commit in operation.Commits)
+        {
+            pending.Latch.Add(RecordLatch(commit.Transaction), LatchAccess.Write);
         }
 
         Admit(pending);
@@ -194,13 +206,17 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
         replica.At(turn, () =>
         {
             _waitingForTurn--;
-            if (operation is RangeOperation.Write write)
+            switch (operation)
             {
-                Write(caller, write);
-            }
-            else
-            {
-                WriteIntents(caller, (RangeOperation.WriteIntents)operation);
+                case RangeOperation.Write write:
+                    Write(caller, write);
+                    break;
+                case RangeOperation.WriteIntents intents:
+                    WriteIntents(caller, intents);
+                    break;
+                default:
+                    CommitPipeline(caller, (RangeOperation.CommitPipeline)operation);
+                    break;
             }
         });
     }
@@ -211,6 +227,11 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
         {
             node.Reply(pending.Caller, new RangeOutcome.Overloaded("proposals of the range"));
             return;
+        }
+
+        foreach (var update in (pending as PendingTransactionWrite)?.Cleanup?.Commits ?? [])
+        {
+            LatchFor(pending, update);
         }
 
         if (!replica.Sequencer.JoinsWaitingCopy(pending))

@@ -56,9 +56,9 @@ internal sealed class AnnouncedCommits(Node node, RangeReplica replica)
     /// <summary>Sends the cleanup of a request that must wait for a lock on its own. The lock may be one that it removes.</summary>
     public void DetachCleanup(LatchedRequest request)
     {
-        if (request is PendingIntentWrite { Cleanup: { } cleanup } intents && !PlantedBug.Is(BugCleanupWaits))
+        if (request is PendingTransactionWrite { Cleanup: { } cleanup } write && !PlantedBug.Is(BugCleanupWaits))
         {
-            intents.Cleanup = null;
+            write.Cleanup = null;
             _ = node.Supervisor.WatchAsync(replica, CallAsync(cleanup));
         }
     }

@@ -95,7 +95,7 @@ internal sealed class RangeLocks(Node node, RangeReplica replica)
     public bool MustAwaitHandover(Caller caller, RangeOperation request)
     {
         if (_awaitsLocksUntil is not { } until || node.Clock.Mono() >= until
-            || request is not (RangeOperation.LockRows or RangeOperation.Write or RangeOperation.WriteIntents or RangeOperation.CheckLocks))
+            || !(request.IsWrite || request is RangeOperation.LockRows or RangeOperation.CheckLocks))
         {
             return false;
         }
@@ -114,6 +114,10 @@ internal sealed class RangeLocks(Node node, RangeReplica replica)
     /// <summary>Sends the locks of the range to the node that is about to get its lease.</summary>
     public void HandOver(NodeId heir) =>
         _ = Locks.HandOverAsync(replica.Descriptor!.Span, heir, _history, Locks.Grants.Now(replica.Id, replica.Applied));
+
+    /// <inheritdoc cref="LockGrants.IsLost"/>
+    public bool IsLost(TransactionId owner, Key key, LockGrant grant) =>
+        Locks.Grants.IsLost(owner, key, grant, _history) && !PlantedBug.Is(BugFindsNoLoss);
 
     /// <summary>Returns the refusal of a write whose transaction has lost the lock of a checked key; else null.</summary>
     public RangeOutcome.Refused? RefuseIfLost(PendingChange request)
@@ -167,7 +171,4 @@ internal sealed class RangeLocks(Node node, RangeReplica replica)
 
         return new RangeOutcome.ConditionChecked(true);
     }
-
-    private bool IsLost(TransactionId owner, Key key, LockGrant grant) =>
-        Locks.Grants.IsLost(owner, key, grant, _history) && !PlantedBug.Is(BugFindsNoLoss);
 }

@@ -6,6 +6,9 @@ namespace OrleansGeo.Ranges;
 /// The row locks of a node, and the transactions that wait for them in the order of their arrival. A transaction waits for one key at a
 /// time. A released lock goes directly to the first waiters that can have it, so no other request can take it in between. As in
 /// PostgreSQL, a request waits only for holders, and not for other waiters. Each strength on a key is a lock of its own. Pure.
+/// <para>
+/// Holders that are committing can offer their locks. One waiter of their node then gets the key beside them. See docs/adr/0075.
+/// </para>
 /// </summary>
 internal sealed class RowLockTable
 {
@@ -15,7 +18,14 @@ internal sealed class RowLockTable
     /// <summary>Test builds only: a late release also ends a lock that its owner has asked for again.</summary>
     public const string BugReleasesLate = "locks.releases-late";
 
+    /// <summary>Test builds only: the transactions of one node can keep an offered lock from the first waiter for ever.</summary>
+    public const string BugAlwaysOvertakes = "pipelines.always-overtakes";
+
     private const int EntryBytes = 200;
+
+    // An offered lock may skip waiters that cannot follow, but only in a long queue, and only so often before its first waiter is served.
+    private const int LongQueue = 4;
+    private const int OvertakenMax = 32;
 
     // The first lock of each key. The others follow it in the order of their grants.
     private readonly Dictionary<Key, Entry> _locks = [];
@@ -57,26 +67,17 @@ internal sealed class RowLockTable
     }
 
     /// <summary>Returns the oldest lock of another transaction that conflicts with a strength; null if there is none.</summary>
-    public Entry? Against(Key key, TransactionId self, LockStrength strength)
-    {
-        var entry = _locks.GetValueOrDefault(key);
-        while (entry is not null && !entry.Stops(self, strength))
-        {
-            entry = entry.Next;
-        }
+    public Entry? Against(Key key, TransactionId self, LockStrength strength) => Against(key, self, strength, passing: null);
 
-        return entry;
-    }
+    /// <summary>True if a transaction has followed another that still has the key.</summary>
+    public bool IsBehindOffer(Key key, TransactionId self) =>
+        PassingOf(key, self) == LockPassing.Follows && EntriesOf(key).Any(static entry => entry.Passing == LockPassing.Offered);
 
     /// <summary>Locks keys in their order. It stops at the first for which it must wait, and joins its queue.</summary>
     /// <returns>The transaction. It has all keys unless it <see cref="Holder.WaitsFor"/> one.</returns>
     public Holder Lock(LockOwner owner, ImmutableArray<Key> keys, LockStrength strength, long serial)
     {
-        if (!_holders.TryGetValue(owner.Id, out var holder))
-        {
-            _holders.Add(owner.Id, holder = new(owner));
-        }
-
+        var holder = HolderOf(owner);
         foreach (var key in keys)
         {
             if (EntryOf(key, owner.Id, strength) is { } own)
@@ -95,6 +96,42 @@ internal sealed class RowLockTable
         }
 
         return holder;
+    }
+
+    /// <summary>Adds a lock of the previous leaseholder. Returns false if another transaction has the key.</summary>
+    public bool TryAdopt(RowLock one)
+    {
+        if (Against(one.Key, one.Owner.Id, one.Strength, one.Passing) is not null)
+        {
+            return false;
+        }
+
+        if (EntryOf(one.Key, one.Owner.Id, one.Strength) is not { } entry)
+        {
+            Add(one.Key, entry = new(HolderOf(one.Owner), one.Strength));
+        }
+
+        (entry.Serial, entry.Passing) = (Math.Max(entry.Serial, one.Serial), one.Passing);
+        return true;
+    }
+
+    /// <summary>Offers the locks of a transaction on a key. Returns the waiters that have got a lock.</summary>
+    public List<Holder> Offer(Key key, TransactionId owner)
+    {
+        foreach (var entry in EntriesOf(key).Where(entry => entry.Holder.Owner.Id == owner))
+        {
+            entry.Passing = LockPassing.Offered;
+        }
+
+        return PassOn(key);
+    }
+
+    /// <summary>Gives a key to the waiters that can have it, and returns them.</summary>
+    public List<Holder> PassOn(Key key)
+    {
+        var granted = new List<Holder>();
+        PassOn(key, granted);
+        return granted;
     }
 
     /// <summary>Releases locks of a transaction, unless it has asked for them after a serial. It also leaves their queues.</summary>
@@ -125,6 +162,39 @@ internal sealed class RowLockTable
         }
 
         return granted;
+    }
+
+    private Holder HolderOf(LockOwner owner)
+    {
+        if (!_holders.TryGetValue(owner.Id, out var holder))
+        {
+            _holders.Add(owner.Id, holder = new(owner));
+        }
+
+        return holder;
+    }
+
+    // Without a given part in a pipeline, the transaction has that of its own locks.
+    private Entry? Against(Key key, TransactionId self, LockStrength strength, LockPassing? passing)
+    {
+        var entry = _locks.GetValueOrDefault(key);
+        while (entry is not null && !(entry.Stops(self, strength) && !entry.SharesPipeline(passing ??= PassingOf(key, self))))
+        {
+            entry = entry.Next;
+        }
+
+        return entry;
+    }
+
+    private LockPassing PassingOf(Key key, TransactionId owner)
+    {
+        var entry = _locks.GetValueOrDefault(key);
+        while (entry is not null && (entry.Passing == LockPassing.None || entry.Holder.Owner.Id != owner))
+        {
+            entry = entry.Next;
+        }
+
+        return entry?.Passing ?? LockPassing.None;
     }
 
     private void Add(Key key, Entry entry)
@@ -207,10 +277,30 @@ internal sealed class RowLockTable
             }
         }
 
+        if (granted.Count == first && ChooseFollower(key, queue) is { } follower)
+        {
+            Add(key, new(follower, follower.Wants) { Passing = LockPassing.Follows });
+            granted.Add(follower);
+        }
+
         for (var i = first; i < granted.Count; i++)
         {
             StopWaiting(granted[i]);
         }
+    }
+
+    // Only the node of the offers knows the version that the follower must change.
+    private Holder? ChooseFollower(Key key, List<Holder> queue)
+    {
+        if (EntriesOf(key).FirstOrDefault(static entry => entry.Passing == LockPassing.Offered)?.Holder.Owner.Node is not { } node
+            || queue.Find(waiter => waiter.MayFollow && waiter.Owner.Node == node) is not { } follower
+            || Against(key, follower.Owner.Id, follower.Wants, LockPassing.Follows) is not null)
+        {
+            return null;
+        }
+
+        return follower == queue[0] || (queue.Count >= LongQueue && queue[0].Overtaken++ < OvertakenMax)
+            || PlantedBug.Is(BugAlwaysOvertakes) ? follower : null;
     }
 
     private void Enqueue(Holder holder, Key key, LockStrength strength)
@@ -227,7 +317,7 @@ internal sealed class RowLockTable
         }
 
         queue.Add(holder);
-        (holder.WaitsFor, holder.Wants) = (key, strength);
+        (holder.WaitsFor, holder.Wants, holder.Overtaken) = (key, strength, 0);
     }
 
     private void StopWaiting(Holder holder)
@@ -252,6 +342,12 @@ internal sealed class RowLockTable
         /// <summary>The strength with which it waits.</summary>
         public LockStrength Wants { get; set; }
 
+        /// <inheritdoc cref="RangeOperation.LockRows.MayFollow"/>
+        public bool MayFollow { get; set; }
+
+        /// <summary>How often an offered lock has skipped it while it was the first waiter.</summary>
+        public int Overtaken { get; set; }
+
         /// <summary>The nodes that have got some of its locks with a lease. Its own node may not know them.</summary>
         public ImmutableSortedSet<NodeId> Heirs { get; set; } = [];
 
@@ -275,11 +371,17 @@ internal sealed class RowLockTable
         /// <summary>Null until the lock is granted.</summary>
         public LockProof? Proof { get; set; }
 
+        public LockPassing Passing { get; set; } = LockPassing.None;
+
         /// <summary>The next lock on the same key.</summary>
         public Entry? Next { get; set; }
 
         /// <summary>True if it keeps a transaction from a lock on its key.</summary>
         public bool Stops(TransactionId other, LockStrength wanted) => holder.Owner.Id != other && strength.ConflictsWith(wanted);
+
+        /// <summary>True if it can be held beside a conflicting lock. Of all locks in a pipeline, only one is not offered.</summary>
+        public bool SharesPipeline(LockPassing other) =>
+            (Passing, other) is (LockPassing.Offered, not LockPassing.None) or (not LockPassing.None, LockPassing.Offered);
 
         public RowLock ToLock(Key key) => new(key, holder.Owner) { Serial = Serial, Strength = strength };
     }

@@ -25,6 +25,9 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
     /// <summary>Test builds only: locks stay behind when a lease is transferred.</summary>
     public const string BugStayBehind = "locks.stay-behind";
 
+    /// <summary>Test builds only: only one of the locks of a pipeline moves with a lease.</summary>
+    public const string BugForgetsPassing = "pipelines.handover-forgets-passing";
+
     private const long BytesMax = 256 << 20;
 
     // Large transactions leave room for small ones.
@@ -86,14 +89,33 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
         }
 
         var holder = _table.Lock(request.Owner, request.Keys, request.Strength, request.Serial);
-        holder.SilentChecks = 0;
+        (holder.SilentChecks, holder.MayFollow) = (0, request.MayFollow);
         ScheduleCheck();
+        if (holder is { MayFollow: true, WaitsFor: { } key })
+        {
+            Wake(_table.PassOn(key));
+        }
+
         if (holder.WaitsFor is not { } awaited || holder.Wants != request.Strength || !request.Keys.Contains(awaited))
         {
             return true;
         }
 
         BeginWait(holder, new(caller.From, range, caller, request), request.WaitMs);
+        return false;
+    }
+
+    /// <summary>True if the owner has a key of a granted request beside an earlier holder that is still committing.</summary>
+    public bool IsBehindOffer(RangeOperation.LockRows request)
+    {
+        foreach (var key in request.Keys)
+        {
+            if (_table.IsBehindOffer(key, request.Owner.Id))
+            {
+                return true;
+            }
+        }
+
         return false;
     }
 
@@ -116,7 +138,11 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
             {
                 holder.Heirs = holder.Heirs.Add(heir);
                 locks.AddRange(keys.SelectMany(key => _table.EntriesOf(key).Where(entry => entry.Holder == holder)
-                    .Select(entry => entry.ToLock(key) with { Grant = LockGrants.UnbrokenSince(key, entry, history) })));
+                    .Select(entry => entry.ToLock(key) with
+                    {
+                        Grant = LockGrants.UnbrokenSince(key, entry, history),
+                        Passing = PlantedBug.Is(BugForgetsPassing) ? LockPassing.None : entry.Passing,
+                    })));
                 if (locks.Count >= KeysPerStep && !await SendAsync(hasMore: true))
                 {
                     return;
@@ -136,12 +162,16 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
 
     public bool FitOneStep(KeySpan span) => Count < KeysPerStep || _table.Holders.Sum(holder => KeysOf(holder, span).Length) < KeysPerStep;
 
-    /// <summary>Executes an <see cref="RangeOperation.AdoptLocks"/> or an <see cref="RangeOperation.UnlockRows"/>.</summary>
+    /// <summary>Adopts, offers or releases locks.</summary>
     public void Receive(RangeOperation operation)
     {
         if (operation is RangeOperation.AdoptLocks adopted)
         {
             Adopt(adopted);
+        }
+        else if (operation is RangeOperation.OfferLock offer)
+        {
+            Wake(_table.Offer(offer.Key, offer.Owner));
         }
         else if (operation is RangeOperation.UnlockRows unlock && _table.Find(unlock.Owner) is { } holder)
         {
@@ -186,13 +216,7 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
     {
         foreach (var one in adopted.Locks)
         {
-            if (_table.Against(one.Key, one.Owner.Id, one.Strength) is not null || !HasRoom(one.Owner, [one.Key]))
-            {
-                continue;
-            }
-
-            _table.Lock(one.Owner, [one.Key], one.Strength, one.Serial);
-            if (one.Grant is { } since && adopted.Until is { } until)
+            if (HasRoom(one.Owner, [one.Key]) && _table.TryAdopt(one) && one.Grant is { } since && adopted.Until is { } until)
             {
                 Grants.Adopt(one, since, until);
             }
@@ -225,10 +249,13 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
         }
     }
 
-    private void Unlock(RowLockTable.Holder holder, ImmutableArray<Key> keys, LockStrength? strength, long serial)
+    private void Unlock(RowLockTable.Holder holder, ImmutableArray<Key> keys, LockStrength? strength, long serial) =>
+        Wake(_table.Unlock(holder, keys, strength, serial));
+
+    private void Wake(List<RowLockTable.Holder> granted)
     {
         // An answer may release the next lock at once, so a long queue would nest too deeply.
-        foreach (var next in _table.Unlock(holder, keys, strength, serial))
+        foreach (var next in granted)
         {
             if (next.Request is { } request)
             {

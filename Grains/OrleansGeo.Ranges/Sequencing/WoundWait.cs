@@ -16,8 +16,6 @@ internal static class WoundWait
 
     /// <summary>True if a transaction that holds a key must give way to a request that waits for it.</summary>
     public static bool Wounds(PendingChange request, TransactionTag held) =>
-        (request is PendingIntentWrite intentWrite
-            ? intentWrite.Operation.Transaction.GoesBefore(held)
-            : request.Position.Since <= held.Priority)
+        (request is PendingTransactionWrite write ? write.Transaction.GoesBefore(held) : request.Position.Since <= held.Priority)
         && !PlantedBug.Is(BugWoundsNone);
 }

@@ -33,18 +33,10 @@ internal sealed class JoinOrder
         (_planner, _join) = (planner, join);
         var conjuncts = new List<Expression>();
         Collect(join, conjuncts);
-        _equal = new(conjuncts.FindAll(conjunct => InputsOf(conjunct).Count > 1), _inputOfColumn.GetValueOrDefault);
-        foreach (var conjunct in conjuncts.Concat(_equal.Implied))
+        _equal = new(conjuncts.FindAll(AddConjunct), _inputOfColumn.GetValueOrDefault);
+        foreach (var implied in _equal.Implied)
         {
-            var inputs = InputsOf(conjunct);
-            if (inputs.Count < 2)
-            {
-                _last.Insert(0, conjunct);
-                continue;
-            }
-
-            _links.Add(new(conjunct, inputs.Aggregate(BigInteger.Zero, static (all, input) => all | input.Bit)));
-            inputs.ForEach(input => input.Links.Add(_links[^1]));
+            AddConjunct(implied);
         }
     }
 
@@ -56,6 +48,21 @@ internal sealed class JoinOrder
             : Search([.. _inputs.Select(input => Begin(input, goal, share)).OfType<Way>()], onlyLookups: true);
         var any = Search([.. _inputs.Select(input => Begin(input, Goal.None, share: 1)!)], onlyLookups: false);
         return _planner.Cheapest(goal, lookups is null ? null : Build(lookups), Build(any!));
+    }
+
+    // Returns true if it links inputs.
+    private bool AddConjunct(Expression conjunct)
+    {
+        var inputs = InputsOf(conjunct);
+        if (inputs.Count < 2)
+        {
+            _last.Insert(0, conjunct);
+            return false;
+        }
+
+        _links.Add(new(conjunct, inputs.Aggregate(BigInteger.Zero, static (all, input) => all | input.Bit)));
+        inputs.ForEach(input => input.Links.Add(_links[^1]));
+        return true;
     }
 
     private List<Input> InputsOf(Expression conjunct) =>

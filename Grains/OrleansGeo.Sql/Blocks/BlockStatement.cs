@@ -12,11 +12,22 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     /// <summary>Test builds only: an error is reported although newer rows would not cause it.</summary>
     public const string BugReportsStaleErrors = "optimistic.reports-stale-errors";
 
+    /// <summary>Test builds only: every statement runs before the commit that its transaction follows.</summary>
+    public const string BugReadsAhead = "pipelines.reads-ahead";
+
+    /// <summary>Test builds only: a statement reports what a version has caused whose commit is not known.</summary>
+    public const string BugReportsAhead = "pipelines.reports-ahead";
+
     // The statement keeps its locks, and others wait while it pauses.
     private const int RoundsWithoutPause = 4;
 
     private BlockDefinition? _definition;
     private DoRun? _code;
+
+    private RowFollower Follower => block.Locks.Transaction.Follower;
+
+    // An error or a missing row is reported only after the followed commit, whose other writes may change the result.
+    private bool MustConfirm => Follower.Followed is not null && !PlantedBug.Is(BugReportsAhead);
 
     /// <summary>True if it may end with a <see cref="RowsElsewhereException"/>.</summary>
     public bool MayLeave { get; init; }
@@ -47,10 +58,12 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<(SqlResult? Result, GeoError? Error)> RunAsync(ScriptPart? parsed)
     {
+        KeptResult? kept = null;
         try
         {
             var part = parsed ?? (await sql.Scripts.ParseAsync(text.Text, isPart: true))[0];
             var request = Check(part, isOfThisNode: parsed is not null);
+            StepErrors.Require(part.Statements[0] is QueryStatement && Large is null ? null : await Follower.AwaitCommitAsync(scope));
             if (part.Statements[0] is DefinitionStatement definition)
             {
                 var meter = new WorkMeter(sql.Core, scope);
@@ -64,12 +77,15 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             }
 
             request = part.Statements[0] is QueryStatement { ExportsSnapshot: true } ? await WithSnapshotAsync(request) : request;
+            kept = request.Kept;
             var running = Large is { } large ? new(RunLargeAsync(request, large))
                 : Began is null ? RunQueryAsync(request) : RunWithinDefinitionAsync(request);
-            return (await running, null);
+            var result = await running;
+            return (kept is { HasMore: true } ? await LargeResult.BeginKeptAsync(sql, block, request, result) : result, null);
         }
         catch (Exception failure) when (SqlErrors.OfFailure(failure, text.Text) is { } error)
         {
+            kept?.Dispose();
             return (null, error);
         }
     }
@@ -151,6 +167,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             Block = kind,
             Advisory = text.Connection?.Advisory is { } claim ? block.BeginAdvisory(claim) : null,
             Now = block.Now,
+            Kept = MayStream && part is { Statements: [QueryStatement], CallsAdvisoryFunctions: false } ? new(sql.Core) : null,
             StatementBegan = Began,
         };
         return EarlierBytes > RequestRun.ResultBytesMax ? throw RequestRun.ResultTooLarge()
@@ -217,6 +234,11 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         var prepared = await sql.Preparer.PrepareAsync(request);
         var plan = prepared.Plan;
         RequireRunnable(request, prepared);
+        if (Follower.Followed is { } followed && (!plan.ShowsOnlyCount || followed.Committed.IsCompleted) && !PlantedBug.Is(BugReadsAhead))
+        {
+            StepErrors.Require(await Follower.AwaitCommitAsync(scope));
+        }
+
         block.HasTriedToChange |= plan.FirstWritten is not null || plan.LocksRows;
         var mayLeave = MayLeave && plan.ReadsRows && !request.Part.CallsAdvisoryFunctions;
         if (mayLeave && sql.Core.Homes.OfTables(plan.Tables) is { } home)
@@ -257,8 +279,15 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             return done;
         }
 
+        return await RunPlanAsync(request, prepared, mayLeave && !plan.HasRegionalTable);
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<SqlResult> RunPlanAsync(PartRequest request, PreparedPart prepared, bool mayLeave)
+    {
+        var plan = prepared.Plan;
         using var memory = sql.Memory.Open(scope);
-        var run = new PartRun(sql.Core, sql.Rows, request, prepared, memory) { MayLeave = mayLeave && !plan.HasRegionalTable };
+        var run = new PartRun(sql.Core, sql.Rows, request, prepared, memory) { MayLeave = mayLeave };
         if (Large is { } large)
         {
             run.Taken.Import(large.Unused);
@@ -266,12 +295,22 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
 
         try
         {
-            return await ExecuteAsync(run);
+            Follower.IsAllowed = plan is { UpdatesOneRow: true, ShowsOnlyCount: true } && block.Snapshot.Queries is null;
+            var result = await ExecuteAsync(run);
+            return result.RowCount == 0 && MustConfirm ? throw Unconfirmed() : result;
+        }
+        catch (Exception failure) when (MustConfirm && IsCausedByRows(request.ErrorOf(failure)))
+        {
+            throw Unconfirmed();
         }
         catch (Exception failure) when ((plan.ReadsRows || plan.SetsConstraints) && MayComeFromStaleRows(request.ErrorOf(failure)))
         {
             block.State.Nearby!.HasEnded = true;
             throw new StoreFailedException(OpenTransactionErrors.Conflict("a statement has failed on rows that may be outdated"));
+        }
+        finally
+        {
+            Follower.IsAllowed = false;
         }
     }
 
@@ -321,9 +360,16 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     private static bool AsksForFreeRows(PlanNode plan) =>
         plan.Descendants().Any(static node => node is LockNode { Locking: RowLocking.NoWait or RowLocking.SkipLocked });
 
-    // These classes are errors of cardinalities, values and constraints. The statement runs again on the newest rows.
-    private bool MayComeFromStaleRows(GeoError? error) => block.State.Nearby is { HasEnded: false } && error is { Code: SqlErrors.Code }
-        && SqlErrors.State(error) is ['2', '1' or '2' or '3', ..] && !PlantedBug.Is(BugReportsStaleErrors);
+    // These classes are errors of cardinalities, values and constraints.
+    private static bool IsCausedByRows(GeoError? error) =>
+        error is { Code: SqlErrors.Code } && SqlErrors.State(error) is ['2', '1' or '2' or '3', ..];
+
+    private static StoreFailedException Unconfirmed() =>
+        new(OpenTransactionErrors.Conflict("a statement has run before the commit that it follows"));
+
+    // The statement runs again on the newest rows.
+    private bool MayComeFromStaleRows(GeoError? error) =>
+        block.State.Nearby is { HasEnded: false } && IsCausedByRows(error) && !PlantedBug.Is(BugReportsStaleErrors);
 
     private async ValueTask RemoveExpiredAsync()
     {

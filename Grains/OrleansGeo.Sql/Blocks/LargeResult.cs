@@ -6,6 +6,7 @@ namespace OrleansGeo.Sql;
 /// <summary>
 /// Returns the result of a query of a block in pieces. The query first runs to its end in the block, which drops its rows. So its reads
 /// are checked and locked like any others, and it can still begin again or fail. It then runs as a stream on a copy of the transaction.
+/// A statement that cannot run twice sends a <see cref="KeptResult"/> instead.
 /// </summary>
 internal static class LargeResult
 {
@@ -55,8 +56,18 @@ internal static class LargeResult
         var readAt = await block.Snapshot.FindTimeOfRepetitionAsync(run.Scope, plan);
         (copy.ReadAt, copy.Writes, copy.Stamp, copy.Draft) = (readAt, state.Writes, state.Stamp, state.Draft);
         copy.Nearby = new(sql.Core, sql.Rows, state.Nearby?.Kept ?? KeptWrites.None) { IsRepetition = true };
-        var timeout = SessionSettings.DurationOf(run.Request.Whole.Sql.Connection!.Settings, SessionSettings.StatementTimeout);
+        var timeout = SessionSettings.StatementTimeoutOf(run.Request.Whole.Sql.Connection!.Settings);
         var first = await sql.Streams.BeginAsync(run.Request, run.Prepared, timeout, new(copy, block.OnUsed, locked));
+        return first.Value ?? throw new StoreFailedException(first.Error!);
+    }
+
+    /// <summary>Does the same for a statement that has ended with its last rows, and has kept the others.</summary>
+    /// <inheritdoc cref="BeginAsync" path="/exception"/>
+    public static async Task<SqlResult> BeginKeptAsync(SqlServices sql, OpenBlock block, PartRequest request, SqlResult last)
+    {
+        var timeout = SessionSettings.StatementTimeoutOf(request.Whole.Sql.Connection!.Settings);
+        await sql.Core.Host.ScanBesideAsync(() => request.Kept!.Finish(last));
+        var first = await sql.Streams.BeginAsync(request.Scope, block, timeout, request.Kept!);
         return first.Value ?? throw new StoreFailedException(first.Error!);
     }
 

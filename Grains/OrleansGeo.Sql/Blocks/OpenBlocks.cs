@@ -159,7 +159,7 @@ internal sealed class OpenBlocks(SqlServices sql)
     private async ValueTask<SqlStepAnswer> StepProlongedAsync(RequestState scope, StepSqlBlock request)
     {
         var settings = request.Statements.FirstOrDefault()?.Connection?.Settings ?? SqlSession.NoSettings;
-        scope.AllowProlonging(SessionSettings.DurationOf(settings, SessionSettings.StatementTimeout));
+        scope.AllowProlonging(SessionSettings.StatementTimeoutOf(settings));
         var running = StepAsync(scope, new(request, Parts: null, MayLeave: false)).AsTask();
         try
         {

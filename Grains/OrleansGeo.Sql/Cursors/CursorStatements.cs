@@ -68,7 +68,7 @@ internal sealed class CursorStatements(SqlServices sql, ExecuteSqlBatch request,
         {
             if (bytes > RequestRun.ResultBytesMax)
             {
-                var timeout = SessionSettings.DurationOf(state.Changed, SessionSettings.StatementTimeout);
+                var timeout = SessionSettings.StatementTimeoutOf(state.Changed);
                 var first = request.Batch.MayPause ? await sql.Streams.BeginAsync(scope, request.Database, timeout, rows)
                     : throw RequestRun.ResultTooLarge();
                 return first.Value ?? throw new StoreFailedException(first.Error!);

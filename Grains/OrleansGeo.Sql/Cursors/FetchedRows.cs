@@ -1,7 +1,7 @@
 namespace OrleansGeo.Sql;
 
 /// <summary>Encodes the rows of one FETCH for its client, piece by piece.</summary>
-internal sealed class FetchedRows
+internal sealed class FetchedRows : IStoredResult
 {
     private const long PieceBytes = 1L << 20;
 
@@ -30,8 +30,6 @@ internal sealed class FetchedRows
     /// <summary>Sets the rows to encode.</summary>
     public void Begin(CursorRange range) => (_left, _empty) = (range, _empty with { RowCount = range.Count });
 
-    /// <summary>Encodes further rows, and returns their memory. Call it beside the node's thread.</summary>
-    /// <exception cref="SqlException">They could not be read or encoded.</exception>
     public long Advance()
     {
         var bytes = 0L;
@@ -45,7 +43,6 @@ internal sealed class FetchedRows
         return bytes;
     }
 
-    /// <summary>Returns and removes the encoded rows.</summary>
     public SqlResult TakePiece() => _empty with { Encoded = _rows.TakePiece().Encoded };
 
     /// <summary>Records that the connection gets the last piece, so that the cursor can continue. Call it on the node's thread.</summary>

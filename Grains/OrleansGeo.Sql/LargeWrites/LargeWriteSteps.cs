@@ -23,8 +23,13 @@ internal sealed class LargeWriteSteps(GatewayServices core, RequestState scope, 
 
         var outcomes = After(before, await transaction.RunLargeAsync(run.Queries[next], LargeWriteRules.AskedBy(before.Error)!));
         var rest = run with { Queries = run.Queries[(next + 1)..] };
-        return outcomes.Error is not null || rest is { Queries: [], Commit: CommitCause.None } ? outcomes
-            : After(outcomes, await transaction.RunAsync(rest));
+        var isLast = rest is { Queries: [], Commit: CommitCause.None };
+        if (outcomes is { Error: null, Results: [.., var result] } && LargeResult.HasRest(result))
+        {
+            return outcomes with { IsPaused = !(isLast && run.MayStream) };
+        }
+
+        return outcomes.Error is not null || isLast ? outcomes : After(outcomes, await transaction.RunAsync(rest));
     }
 
     /// <summary>Executes a COPY with one piece of its data. The batch pauses unless that is the last.</summary>

@@ -23,7 +23,7 @@ internal sealed class OpenCopy(long began)
             throw new SqlException(SqlStates.ProtocolViolation, "the data does not continue a COPY");
         }
 
-        if (SessionSettings.DurationOf(connection.Settings, SessionSettings.StatementTimeout) - time.GetElapsedTime(copy._began) is { } left
+        if (SessionSettings.StatementTimeoutOf(connection.Settings) - time.GetElapsedTime(copy._began) is { } left
             && left < request.Scope.Remaining)
         {
             request.Scope.SetRemaining(left);

@@ -26,7 +26,7 @@ internal static class ReadBeforeLoad
             return done.Value?.Items[0] ?? throw new StoreFailedException(done.Error!);
         }
 
-        var timeout = SessionSettings.DurationOf(request.Whole.Sql.Connection!.Settings, SessionSettings.StatementTimeout);
+        var timeout = SessionSettings.StatementTimeoutOf(request.Whole.Sql.Connection!.Settings);
         var first = await sql.Streams.BeginAsync(past, await sql.Preparer.PrepareAsync(past), timeout, block: null);
         return first.Value ?? throw new StoreFailedException(first.Error!);
     }

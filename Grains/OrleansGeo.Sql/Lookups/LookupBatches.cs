@@ -34,7 +34,7 @@ internal sealed class LookupBatches(SqlServices sql)
     private async ValueTask<GeoResult<SqlBatchAnswer>> LookUpAsync(RequestState scope, ExecuteSqlBatch request, LookupRun run)
     {
         var (state, meter, plan) = (new SessionState(request.Batch.Session), new WorkMeter(_core, scope), run.Kept.Plan);
-        if (SessionSettings.DurationOf(state.Changed, SessionSettings.StatementTimeout) is { } timeout && timeout < scope.Remaining)
+        if (SessionSettings.StatementTimeoutOf(state.Changed) is { } timeout && timeout < scope.Remaining)
         {
             scope.SetRemaining(timeout);
         }
@@ -82,7 +82,7 @@ internal sealed class LookupBatches(SqlServices sql)
             results.Add(0, ParserNotices.AddTo(result, statement), state.Changed);
         }
 
-        state.NoteSeen(_core.View.Version < ClusterVersion.Third ? HlcTimestamp.Later(scope.Seen, _core.Host.Clock) : scope.Seen);
+        state.NoteSeen(SessionTransaction.SeenBy(_core, scope, hasWritten: false));
         state.NoteQueries(hasQueried: false, scope.RoundTrips);
         state.End(isCommitted: error is null);
         return BatchRun.Finish(scope, request.Batch, results.ToAnswer(state, _core.Host.Self.Id.Value));

@@ -50,6 +50,8 @@ internal sealed class PartPlan
         IsOfTemplate = part.Template is not null;
         LocksFirst = IsLight && !IsBlindUpdate && Queries is [{ Command: "UPDATE" }]
             && Tables is [{ Spec.Locality: TableLocality.Regional }];
+        UpdatesOneRow = IsLight && PipelinedWrites.UpdateOneRow(Queries);
+        ShowsOnlyCount = (UpdatesOneRow || (IsLight && PipelinedWrites.InsertValues(Queries))) && !Queries[0].ReturnsRows;
         NamedTables = ReadsDefinitions || !Truncated.IsEmpty || catalog.MissesSequence ? null : catalog.Named;
         NamedCollations = catalog.NamedCollations;
         HasRegionalTable = Tables.Any(static table => table.Spec.Locality is TableLocality.Regional);
@@ -135,6 +137,12 @@ internal sealed class PartPlan
     /// concurrent updates would all read the same version, and all but one would begin again.
     /// </summary>
     public bool LocksFirst { get; }
+
+    /// <inheritdoc cref="PipelinedWrites.UpdateOneRow"/>
+    public bool UpdatesOneRow { get; }
+
+    /// <summary>True for such an update, or an insert of values, without RETURNING. It need not wait for a followed commit.</summary>
+    public bool ShowsOnlyCount { get; }
 
     /// <summary>See <see cref="LookupShape"/>. It holds for all values of the parameters.</summary>
     public bool IsLookup { get; }

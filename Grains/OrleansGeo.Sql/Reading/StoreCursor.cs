@@ -83,10 +83,9 @@ internal sealed class StoreCursor : IRowCursor
             {
                 _fragments = await FragmentCursor.TryOpenAsync(read, scans, _isOnlyCall, _thread, reads, _context);
             }
-            else if (await TryReadShortSpansAsync(read, scans, reads) is { } rows)
+            else
             {
-                _scans.Clear();
-                _shortSpans = rows;
+                _shortSpans = await TryReadShortSpansAsync(read, scans, reads);
             }
         }
 

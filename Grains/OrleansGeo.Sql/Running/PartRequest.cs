@@ -48,6 +48,9 @@ internal sealed record PartRequest(RequestState Scope, ExecuteSql Whole, ScriptP
     /// <summary>The result of statement_timestamp() for a statement within another; else null.</summary>
     public HlcTimestamp? StatementBegan { get; init; }
 
+    /// <summary>Takes a large result if its statement cannot run twice; null if that result is limited.</summary>
+    public KeptResult? Kept { get; init; }
+
     /// <summary>The plans use no index that is younger than this timestamp; null for all indexes.</summary>
     public HlcTimestamp? IndexedAt { get; init; }
 

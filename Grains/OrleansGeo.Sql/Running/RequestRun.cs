@@ -109,6 +109,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         }
 
         run.Taken.BeginAttempt();
+        run.Request.Kept?.Dispose();
         _context.OwnRowVersion = _transaction is null ? null : this;
         var results = new SqlResult[run.Prepared.Queries.Length];
         for (var i = 0; i < results.Length; i++)
@@ -157,9 +158,9 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
                 {
                     await EmitAsync(divisible.TakePiece());
                 }
-                else if (ResultBytes > ResultBytesMax)
+                else if (ResultBytes > (run.Request.Kept is { HasMore: true } ? PieceBytes : ResultBytesMax))
                 {
-                    throw ResultTooLarge();
+                    await KeepAsync(rows);
                 }
             }
         }
@@ -192,6 +193,19 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         (_, { } connection) => ConnectionRows.Create(shape, connection.BinaryColumns, _context, connection.Settings),
         _ => new RequestRows(shape, _context),
     };
+
+    private async Task KeepAsync(IResultRows rows)
+    {
+        if (run.Request.Kept is not { } kept || rows is not IDivisibleRows divisible
+            || (!kept.HasMore && LargeResult.CanRunTwice(run.Prepared.Plan)))
+        {
+            throw ResultTooLarge();
+        }
+
+        await _thread.LeaveNodeAsync();
+        kept.Add(divisible.TakePiece());
+        ResultBytes = 0;
+    }
 
     private async Task EmitAsync(SqlResult piece) =>
         ResultBytes = await _thread.OnNodeAsync(() => run.Emit!(piece)) is { } error ? throw new StoreFailedException(error) : 0;

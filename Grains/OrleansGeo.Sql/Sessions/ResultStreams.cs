@@ -32,12 +32,22 @@ internal sealed class ResultStreams(SqlServices sql)
     /// <param name="block">Its block; null if it has none.</param>
     public Task<GeoResult<SqlResult>> BeginAsync(PartRequest request, PreparedPart prepared, TimeSpan? timeout, StreamedBlock? block) =>
         StartAsync(
-            request.Scope, request.Whole.Database, timeout, block,
-            (stream, own) => RunAsync(stream, request with { Scope = own }, prepared));
+            request.Scope, request.Whole.Database, timeout, block?.OnPiece,
+            (stream, own) => RunAsync(stream, request with { Scope = own, Kept = null }, prepared, block));
 
     /// <summary>Does the same for a FETCH. The rows that it has encoded so far are the first piece.</summary>
     public Task<GeoResult<SqlResult>> BeginAsync(RequestState scope, string database, TimeSpan? timeout, FetchedRows rows) =>
-        StartAsync(scope, database, timeout, block: null, (stream, own) => RunAsync(stream, own, rows));
+        StartAsync(scope, database, timeout, onPiece: null, (stream, own) => RunAsync(stream, own, rows, rows.Complete));
+
+    /// <summary>Does the same for a statement of a block that has ended. It disposes of the rows, unless it returns an error.</summary>
+    public Task<GeoResult<SqlResult>> BeginAsync(RequestState scope, OpenBlock block, TimeSpan? timeout, KeptResult rows) =>
+        StartAsync(scope, block.Database, timeout, block.OnUsed, async (stream, own) =>
+        {
+            using (rows)
+            {
+                await RunAsync(stream, own, rows, onLastPiece: null);
+            }
+        });
 
     /// <summary>Returns the next piece of a result, or ends its query.</summary>
     public async Task<GeoResult<SqlResult>> FetchAsync(RequestState scope, FetchSqlRows request)
@@ -63,7 +73,7 @@ internal sealed class ResultStreams(SqlServices sql)
     }
 
     private async Task<GeoResult<SqlResult>> StartAsync(
-        RequestState scope, string database, TimeSpan? timeout, StreamedBlock? block, Func<Stream, RequestState, Task> run)
+        RequestState scope, string database, TimeSpan? timeout, Action? onPiece, Func<Stream, RequestState, Task> run)
     {
         var share = _limit.Open(scope);
         if (share.Set(1) is { } refusal)
@@ -76,7 +86,7 @@ internal sealed class ResultStreams(SqlServices sql)
         BinaryPrimitives.WriteInt32BigEndian(node, sql.Core.Host.Self.Id.Value);
         var stream = new Stream([.. node, .. sql.Core.RandomId()], database, share)
         {
-            Block = block,
+            OnPiece = onPiece,
             RunsLong = scope.MayProlong,
             TimeLeft = scope.MayProlong ? scope.ProlongingLeft : timeout ?? GeoLimits.KeepVersionsMin,
         };
@@ -124,19 +134,19 @@ internal sealed class ResultStreams(SqlServices sql)
     {
         while (true)
         {
-            var slice = stream.Block?.OnPiece is null || left < s_markPeriod ? left : s_markPeriod;
+            var slice = stream.OnPiece is null || left < s_markPeriod ? left : s_markPeriod;
             try
             {
                 return await stream.Piece.Task.WaitAsync(slice, sql.Core.Host.Time, scope.Cancellation);
             }
             catch (TimeoutException) when ((left -= slice) > TimeSpan.Zero)
             {
-                stream.Block!.OnPiece!();
+                stream.OnPiece!();
             }
         }
     }
 
-    private async Task RunAsync(Stream stream, PartRequest request, PreparedPart prepared)
+    private async Task RunAsync(Stream stream, PartRequest request, PreparedPart prepared, StreamedBlock? block)
     {
         (SqlResult?, GeoError?) last = (null, SqlErrors.OutOfTime);
         using var memory = sql.Memory.Open(request.Scope);
@@ -144,7 +154,7 @@ internal sealed class ResultStreams(SqlServices sql)
         {
             var run =
                 new PartRun(sql.Core, sql.Rows, request, prepared, memory) { Emit = piece => EmitAsync(stream, request.Scope, piece) };
-            var results = stream.Block is { } block
+            var results = block is not null
                 ? await new RequestRun(run, new SqlTransaction(run, block.Copy) { LockedRows = block.LockedRows }).RunAsync()
                 : (await new QueryAttempts(run).ReadAsync(isOneCall: false)).Value!;
             last = (results.Items[0], null);
@@ -161,7 +171,7 @@ internal sealed class ResultStreams(SqlServices sql)
         }
     }
 
-    private async Task RunAsync(Stream stream, RequestState scope, FetchedRows rows)
+    private async Task RunAsync(Stream stream, RequestState scope, IStoredResult rows, Action? onLastPiece)
     {
         (SqlResult?, GeoError?) last = (null, SqlErrors.OutOfTime);
         try
@@ -172,7 +182,7 @@ internal sealed class ResultStreams(SqlServices sql)
                 await sql.Core.Host.ScanBesideAsync(rows.Advance);
             }
 
-            (last, stream.OnLastPiece) = ((rows.TakePiece(), null), rows.Complete);
+            (last, stream.OnLastPiece) = ((rows.TakePiece(), null), onLastPiece);
         }
         catch (Exception failure) when (SqlErrors.OfFailure(failure, "") is { } error)
         {
@@ -208,7 +218,7 @@ internal sealed class ResultStreams(SqlServices sql)
             return error;
         }
 
-        stream.Block?.OnPiece?.Invoke();
+        stream.OnPiece?.Invoke();
         stream.Asked = new();
         stream.Piece.SetResult((piece with { Encoded = piece.Encoded! with { Rest = stream.Id } }, null));
         try
@@ -229,7 +239,8 @@ internal sealed class ResultStreams(SqlServices sql)
 
         public SharedLimit.Share Share => share;
 
-        public StreamedBlock? Block { get; init; }
+        /// <summary>Keeps the block of its statement from counting as idle.</summary>
+        public Action? OnPiece { get; init; }
 
         /// <summary>Called if the connection gets the last piece. It may have stopped waiting for it.</summary>
         public Action? OnLastPiece { get; set; }

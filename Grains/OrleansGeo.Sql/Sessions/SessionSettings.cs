@@ -96,6 +96,9 @@ internal static class SessionSettings
             _ => ByName.GetValueOrDefault(name)?.Default,
         };
 
+    /// <summary>Returns the time that a statement may take; null for no limit.</summary>
+    public static TimeSpan? StatementTimeoutOf(ImmutableSortedDictionary<string, string> changed) => DurationOf(changed, StatementTimeout);
+
     /// <summary>Returns a setting that is a time; null for zero, which means no limit.</summary>
     public static TimeSpan? DurationOf(ImmutableSortedDictionary<string, string> changed, string name) =>
         MillisecondsOf(ValueOf(changed, name)!) is > 0 and var ms ? TimeSpan.FromMilliseconds(ms) : null;

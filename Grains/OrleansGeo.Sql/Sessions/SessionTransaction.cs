@@ -30,9 +30,17 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     // Null unless the running step is a large write.
     private SqlLargeWrite? _large;
 
-    private TimeSpan? StatementTimeout => SessionSettings.DurationOf(state.Changed, SessionSettings.StatementTimeout);
+    private TimeSpan? StatementTimeout => SessionSettings.StatementTimeoutOf(state.Changed);
 
     private bool MayPause => request.Batch.MayPause;
+
+    /// <summary>Returns the timestamp that later statements of a session must see after a request.</summary>
+    public static HlcTimestamp SeenBy(GatewayServices core, RequestState part, bool hasWritten)
+    {
+        // Older nodes do not tell their timestamps, but their answers move the clock.
+        var needsClock = hasWritten || core.View.Version < ClusterVersion.Third;
+        return needsClock ? HlcTimestamp.Later(part.Seen, core.Host.Clock) : part.Seen;
+    }
 
     /// <summary>Executes statements in the block, and then perhaps commits it.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -93,9 +101,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         scope.Join(part == scope ? [] : [part]);
         if (!wasOptimistic && !state.Block.IsOptimistic)
         {
-            // Older nodes do not tell their timestamps, but their answers move the clock.
-            var needsClock = commitsWrites || _core.View.Version < ClusterVersion.Third;
-            state.NoteSeen(needsClock ? HlcTimestamp.Later(part.Seen, _core.Host.Clock) : part.Seen);
+            state.NoteSeen(SeenBy(_core, part, commitsWrites));
         }
 
         if (outcomes.Error is { } failure)
@@ -112,7 +118,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     /// <summary>Executes a large write as a step of its own, with the time of a change of the schema.</summary>
     public async Task<QueryOutcomes> RunLargeAsync(SessionQuery query, SqlLargeWrite large)
     {
-        _large = large;
+        // Only a pause keeps the commit behind a result in pieces.
+        (_large, _mayStream) = (large, false);
         var outcomes = await DefineAndAuditAsync([query]);
         _large = null;
         return outcomes;
@@ -215,7 +222,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     }
 
     // Only a query that has met a limit runs again as a stream, because that is neither forwarded nor repeated after a conflict.
-    // Returns null if the query needs a block, which keeps its locks until the client has all rows.
+    // Returns null if the statement needs a block, which keeps its locks and its writes until the client has all rows.
     private async ValueTask<QueryOutcomes?> TryAloneAsync(RequestState part, SessionQuery query)
     {
         var bound = state.SystemTime is { } at ? new ReadBound.At(at) : ReadBound.Strong;
@@ -227,8 +234,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             return new QueryOutcomes(done.Value.Items, null);
         }
 
-        var mayBeLarge = (_mayStream || MayPause) && query is { Writes: false, Part.CallsAdvisoryFunctions: false }
-            && SqlErrors.State(done.Error) == SqlStates.LimitExceeded;
+        var mayBeLarge = (_mayStream || MayPause) && !query.Part.CallsAdvisoryFunctions
+            && SqlErrors.State(done.Error) == SqlStates.LimitExceeded && LargeWriteRules.AskedBy(done.Error) is null;
         var prepared = mayBeLarge ? await TryPrepareAsync(alone) : null;
         if (prepared is { Plan.NeedsPresent: false })
         {
@@ -239,7 +246,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             return new QueryOutcomes(first.IsOk ? [first.Value] : [], first.Error) { IsPaused = first.IsOk && !_mayStream };
         }
 
-        return MayPause && prepared is not null && LargeResult.CanRunTwice(prepared.Plan) ? null
+        return MayPause && prepared is { Queries: [{ ReturnsRows: true }] } ? null
             : new QueryOutcomes([], SqlErrors.InText(done.Error, query.Sql.Text, query.Part.Offset));
     }
 

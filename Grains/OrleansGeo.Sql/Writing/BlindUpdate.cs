@@ -16,7 +16,7 @@ internal static class BlindUpdate
 
     /// <summary>True if light plans, whose scans read one row each, are such an UPDATE and nothing else.</summary>
     public static bool Fits(ImmutableArray<PreparedQuery> queries) => queries is [{ Command: "UPDATE", UsesSequences: false } query]
-        && query.Plan.Descendants().Where(static node => node is ScanNode or WriteNode).ToArray() is [UpdateNode update, ScanNode scan]
+        && PipelinedWrites.AccessesOf(query) is [UpdateNode update, ScanNode scan]
         && scan.IsByKey && scan.Positions.All(position => position == scan.Table.RowHandle || scan.Table.PrimaryKey.Contains(position))
         && CanPatch(RowLayout.Of(StoreCatalog.InfoOf(update.Table)), update.Update.Columns) && !ShowsRowVersion(query.Plan);
 
@@ -32,7 +32,5 @@ internal static class BlindUpdate
         layout is { Regions: null, Expiry: null }
         && layout.KeyPositions.All(position => layout.Column(position).Type is DatumType.Int64 or DatumType.String or DatumType.Uuid)
         && !columns.Any(position => layout.KeyPositions.Contains(position) || layout.Column(position).Type == DatumType.Json)
-        && (PlantedBug.Is(BugPatchesAnyColumn) || !layout.DependsOnStoredRow(new(
-            WriteKind.Merge, [], [.. columns.Select(position => KeyValuePair.Create(layout.Column(position).Name, Datum.Null))],
-            Precondition.None)));
+        && (PlantedBug.Is(BugPatchesAnyColumn) || !layout.DependsOnStoredRow(PipelinedWrites.ChangeOf(layout, columns)));
 }

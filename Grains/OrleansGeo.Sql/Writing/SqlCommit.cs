@@ -6,6 +6,9 @@ namespace OrleansGeo.Sql;
 /// <summary>Commits the transaction of a request or of a block.</summary>
 internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestState scope, OpenTransaction state)
 {
+    /// <summary>Test builds only: a client can cancel a commit that other transactions follow.</summary>
+    public const string BugCancelsMember = "pipelines.cancels-member";
+
     // The plan of a larger commit is made beside the node's thread.
     private const int KeysOnThreadMax = 256;
 
@@ -24,12 +27,56 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
         RequestName name, Key? anchor, HlcTimestamp? notBefore = null)
     {
         scope.UseTablesOf(state);
-        var (locked, error) = Locks is null ? ([], null) : await Locks.PrepareCommitAsync(scope);
+        if (Locks?.Follower is { Followed.Committed.IsCompleted: true } follower && await follower.AwaitCommitAsync(scope) is { } failed)
+        {
+            return (default, [], failed);
+        }
+
+        var member = Locks is null || name.IsSome || notBefore is not null ? null : core.Pipelines.TryEnter(state, Locks, rows.Resolver);
+        return await (member is var (version, plan)
+            ? CommitInPipelineAsync(version, plan)
+            : CommitAloneAsync(scope, name, anchor, notBefore));
+    }
+
+    // The first member of a pipeline commits like any other transaction. So does one whose attempt in the pipeline has failed.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> CommitInPipelineAsync(
+        PendingVersion version, WritePlan plan)
+    {
+        // A client that cancels must not fail the transactions that follow.
+        var part = PlantedBug.Is(BugCancelsMember) ? scope.Fork() : scope.Fork(CancellationToken.None);
+        HlcTimestamp? at = null;
+        try
+        {
+            (at, var error) = Locks!.Follower.Followed is null ? default
+                : await new PipelinedAttempt(core, rows.Resolver, part, version).RunAsync(plan, Locks.Holder);
+            if (at is null && error is null)
+            {
+                (var committedAt, _, error) = await CommitAloneAsync(part, RequestName.None, anchor: null, notBefore: null);
+                at = error is null ? committedAt : null;
+            }
+
+            scope.Join([part]);
+            scope.HasOpenWrite |= part.HasOpenWrite;
+            return (at ?? default, [], error);
+        }
+        finally
+        {
+            version.Pipeline.End(version, at);
+        }
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> CommitAloneAsync(
+        RequestState part, RequestName name, Key? anchor, HlcTimestamp? notBefore)
+    {
+        var error = Locks is null ? null : await Locks.Follower.AwaitCommitAsync(part);
+        (var locked, error) = Locks is null || error is not null ? ([], error) : await Locks.PrepareCommitAsync(part);
         error ??= notBefore is { } lowest && lowest > (state.ReadAt ?? HlcTimestamp.Zero)
-            ? await new OpenReads(core, rows.TransactionReads).MoveTimestampAsync(scope, state, lowest)
+            ? await new OpenReads(core, rows.TransactionReads).MoveTimestampAsync(part, state, lowest)
             : null;
         error ??= state.RandomKeys is { HasShown: true } random
-            ? await random.ReadShownAsync(core, new(core, rows.TransactionReads), scope, state)
+            ? await random.ReadShownAsync(core, new(core, rows.TransactionReads), part, state)
             : null;
         if (error is not null)
         {
@@ -39,15 +86,15 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
         var open = state.Writes.Count + state.Rows.Count <= KeysOnThreadMax ? MakeBody() : await core.Host.ScanBesideAsync(MakeBody);
         if (open.Plan.Writes.IsEmpty)
         {
-            error = state.Nearby is null ? null : await open.ConfirmNearbyReadsAsync(scope, HasTriedToChange);
-            error ??= locked.IsEmpty ? null : await Locks!.ConfirmAsync(scope, locked);
-            error ??= state is { Draft: not null, Fence: { } fence } ? await fence(scope) : null;
+            error = state.Nearby is null ? null : await open.ConfirmNearbyReadsAsync(part, HasTriedToChange);
+            error ??= locked.IsEmpty ? null : await Locks!.ConfirmAsync(part, locked);
+            error ??= state is { Draft: not null, Fence: { } fence } ? await fence(part) : null;
             return (state.ReadAt ?? core.Host.Clock, [], error);
         }
 
         var body = new RequestBody(open) { Fence = state.Fence };
         var named = name.IsSome ? name : RowWrites.Unnamed(core);
-        var made = await new TransactionCoordinator(core, rows.Resolver, rows.TransactionReads, scope, body, named, name.IsSome).RunAsync();
+        var made = await new TransactionCoordinator(core, rows.Resolver, rows.TransactionReads, part, body, named, name.IsSome).RunAsync();
         return (made.Value?.CommitTimestamp ?? default, body.EarlierAnswer, made.Error);
 
         OpenBody MakeBody() => new(core, new(core, rows.TransactionReads), state, anchor) { LockedKeys = locked };

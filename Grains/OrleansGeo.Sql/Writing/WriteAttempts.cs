@@ -18,6 +18,9 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     /// <summary>Test builds only: the error of a named request is reported without asking for its record.</summary>
     public const string BugFailsUnrecorded = "sql.fails-unrecorded";
 
+    /// <summary>Test builds only: the next attempt relies on a lock that the last one has offered.</summary>
+    public const string BugKeepsOffer = "pipelines.keeps-offer";
+
     private const int RoundsWithoutLocks = 2;
 
     private readonly LockHolder _holder = new(run.Core, run.Scope.Began)
@@ -109,6 +112,11 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
             return ended;
         }
 
+        if (_holder.HasOffered && !PlantedBug.Is(BugKeepsOffer))
+        {
+            _holder.ReleaseAll();
+        }
+
         _mayAssume = false;
         return await run.Rows.Removal.RemoveFoundAsync(run.Scope) is { } unremoved ? run.Scope.Fail<SqlResults>(unremoved) : null;
     }
@@ -132,11 +140,17 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         var locking = transaction.Locks?.Transaction;
         locking?.BeginStatement(ForgetsQueries);
         locking?.AdoptLocks();
+        locking?.Follower.IsAllowed = run.Prepared.Plan.UpdatesOneRow && _mayAssume && !_name.IsSome;
         var statements = new RequestRun(run, transaction);
         SqlResults results;
         try
         {
             results = await statements.RunAsync();
+            if (locking is { Follower.Followed: not null } && transaction.Writes.Count == 0)
+            {
+                return await RepeatAfterAsync(locking.Follower);
+            }
+
             await (transaction.Deferred.Pending.IsEmpty || run.Request.Part.IsRolledBack
                 ? default(ValueTask)
                 : new(transaction.SetModeAsync(keys: null, isDeferred: false)));
@@ -152,6 +166,10 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
             _conflict = failure.Error;
             return null;
         }
+        catch (Exception failure) when (locking is { Follower.Followed: not null } && run.Request.ErrorOf(failure) is not null)
+        {
+            return await RepeatAfterAsync(locking.Follower);
+        }
         catch (Exception failure) when (run.Request.ErrorOf(failure) is { Code: SqlErrors.Code } error)
         {
             // An open transaction may be about to delete the child. Only an attempt with locks waits for it.
@@ -162,6 +180,13 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
 
         return run.Request.Part.IsRolledBack ? transaction.Ok(results)
             : await CommitAsync(transaction, new(results, null, []), statements.ResultBytes);
+    }
+
+    // An attempt that has not changed its row has no commit that would check the version which it has followed.
+    private async Task<GeoResult<SqlResults>?> RepeatAfterAsync(RowFollower follower)
+    {
+        await run.Scope.TryWaitAsync(follower.Followed!.Committed);
+        return null;
     }
 
     // Ends an attempt that is the victim of a deadlock.

@@ -171,13 +171,18 @@ internal sealed class Scenario
     public static Scenario Swarm { get; } = OfTables(
         "swarm", "each seed draws a random subset of all features and of all faults", SwarmFeatures.Draw, [.. SwarmFeatures.Events]);
 
+    /// <summary>Pipelined commits beside the features that disturb ranges and nodes.</summary>
+    public static Scenario HotRows { get; } = OfTables(
+        "hot-rows", "many connections update the same rows, while ranges and nodes change", SwarmFeatures.DrawHotRows,
+        HotCounters.Pipelined);
+
     /// <summary>All scenarios.</summary>
     public static ImmutableArray<Scenario> All { get; } =
     [
         Rows, Transactions, Global, GlobalTransactions, ByRow, ByRowTransactions, SuperRegions, Witness, WitnessTransactions, Indexes,
         ChangingIndexes, ChangingColumns, Busy, Operations, LostRegions, Fleet, Sleeps, RepeatedRequests, CatchUp, Overtaken,
         ChangeFeeds, MillionChanges,
-        FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges, Growth, Swarm,
+        FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges, Growth, Swarm, HotRows,
     ];
 
     /// <summary>Its name on the command line.</summary>

@@ -21,21 +21,38 @@ internal static class SwarmFeatures
         new SqlSequences(), new SqlTransfers(), new ForeignKeys(), new SharedColumnCascades(), new TruncatedExpiry(), new LostCleanups(),
         new SqlAggregates(), new Migrations(), new Rewrites(), new SchemaMoves(), new SnapshotLists(), new AdvisoryBookings(),
         new SessionCancellations(), new Loads(), new ChangedGroups(), new TemporaryLoads(), new SpillingStatements(), new DeclaredIndexes(),
-        new LateUpgrade(), new Settling(),
+        new HotCounters(), new LateUpgrade(), new Settling(),
     ];
 
     /// <summary>The counters that many seeds must raise: each feature was drawn, and did its work.</summary>
     public static IEnumerable<string> Events => Create().SelectMany(static feature => feature.Events.Prepend(feature.Name));
 
     /// <summary>The options of a seed.</summary>
-    public static SimRunOptions Draw(ulong seed)
+    public static SimRunOptions Draw(ulong seed) => Draw(seed, static feature => feature.Chance);
+
+    /// <summary>The options of a seed that always has <see cref="HotCounters"/>, and no other tables of a feature.</summary>
+    public static SimRunOptions DrawHotRows(ulong seed) => Draw(seed, static feature => feature switch
+    {
+        HotCounters => 1,
+        Witnesses or ShortRetention or RangeChanges or Merges or SplitsByLoad or OvertakenMessages or FailingReplicas or WrongClock
+            or DeadNodes or JoiningNodes or LeavingNode or HalvedLogs or LostCleanups or ComparedReplicas or Settling => feature.Chance,
+        _ => 0,
+    });
+
+    /// <summary>Lists what a seed drew; null for a run of another scenario.</summary>
+    public static string? Describe(SimRunOptions options) => options.Features.IsEmpty ? null
+        : $"features: {string.Join(", ", options.Features.Select(static feature => feature.Name))}\n"
+            + $"settings: {(options.ThreeRegions ? "three regions" : "one region")}, {options.Locality.GetType().Name} tables, "
+            + $"{options.Clients} clients, {options.Transactions?.Invoke().Name ?? "single rows"}, logs of {options.LogKeepBytes} bytes";
+
+    private static SimRunOptions Draw(ulong seed, Func<SwarmFeature, double> chanceOf)
     {
         var options = DrawBase(new(seed ^ 0x5A4A3));
         foreach (var feature in Create())
         {
             // The generator depends on the name, so that a new feature does not change which other features a seed draws.
             feature.Prng = new(feature.Name.Aggregate(seed, static (hash, letter) => (hash * 1099511628211UL) ^ letter));
-            if (feature.Prng.Chance(feature.Chance) && feature.Configure(options) is { } changed)
+            if (feature.Prng.Chance(chanceOf(feature)) && feature.Configure(options) is { } changed)
             {
                 options = changed with { Features = changed.Features.Add(feature) };
             }
@@ -43,12 +60,6 @@ internal static class SwarmFeatures
 
         return options;
     }
-
-    /// <summary>Lists what a seed drew; null for a run of another scenario.</summary>
-    public static string? Describe(SimRunOptions options) => options.Features.IsEmpty ? null
-        : $"features: {string.Join(", ", options.Features.Select(static feature => feature.Name))}\n"
-            + $"settings: {(options.ThreeRegions ? "three regions" : "one region")}, {options.Locality.GetType().Name} tables, "
-            + $"{options.Clients} clients, {options.Transactions?.Invoke().Name ?? "single rows"}, logs of {options.LogKeepBytes} bytes";
 
     private static SimRunOptions DrawBase(Prng prng) => new()
     {

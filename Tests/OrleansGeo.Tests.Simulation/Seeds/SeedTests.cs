@@ -44,6 +44,7 @@ public sealed partial class SeedTests(ITestOutputHelper output)
         ("changes", 1, 32),
         ("lost-merges", 1, 6),
         ("swarm", 1, 120),
+        ("hot-rows", 1, 40),
     ];
 
     public static TheoryData<string, int, int> Series => [.. s_series];

@@ -21,7 +21,7 @@ public sealed class CommitCostTests
     [Theory]
     [InlineData(1)]
     [InlineData(8)]
-    public void A_transaction_costs_one_log_entry_and_one_grain_call_in_each_range(int clients)
+    public void A_transaction_costs_at_most_one_log_entry_and_one_grain_call_in_each_range(int clients)
     {
         const int Transactions = 40;
         CreateTables("ZONE");
@@ -44,7 +44,8 @@ public sealed class CommitCostTests
 
         Run(clients, Transactions, static _ => 2);
 
-        Assert.Equal((4 * Transactions, 4 * Transactions), (CountEntries() - entries, calls));
+        Assert.Equal(4 * Transactions, CountEntries() - entries);
+        Assert.InRange(calls, 3 * Transactions, 4 * Transactions);
         AssertTotals(clients + Transactions);
     }
 
@@ -57,7 +58,21 @@ public sealed class CommitCostTests
 
         var ms = Run(clients: 4, Transactions, static client => 1 + (client % 3));
 
+        TestContext.Current.TestOutputHelper?.WriteLine($"{Transactions * 1_000 / ms:F0} commits a second");
         Assert.InRange(Transactions * 1_000 / ms, 12, 16);
+        AssertTotals(Transactions);
+    }
+
+    [Fact]
+    public void Transactions_of_one_node_share_the_rounds_of_a_hot_row()
+    {
+        const int Transactions = 160;
+        CreateTables("REGION");
+
+        var ms = Run(clients: 16, Transactions, static _ => 2);
+
+        TestContext.Current.TestOutputHelper?.WriteLine($"{Transactions * 1_000 / ms:F0} commits a second");
+        Assert.InRange(Transactions * 1_000 / ms, 30, 200);
         AssertTotals(Transactions);
     }
 

@@ -143,8 +143,25 @@ public sealed class LargeResultTests
     [InlineData("WHERE random() < 0.9 FOR UPDATE")]
     [InlineData("WHERE id IN (SELECT id FROM items LIMIT 3000) FOR UPDATE")]
     [InlineData("WHERE id IN (SELECT id FROM items FOR UPDATE SKIP LOCKED)")]
-    public void A_result_is_limited_if_it_might_need_rows_that_are_not_locked(string clauses) =>
-        Assert.Equal("54000", _story.Send(_story.Begin(Europe, Serializable), $"{Large} {clauses}"));
+    public void A_query_that_might_need_other_rows_again_keeps_its_result(string clauses) =>
+        Assert.InRange(Count(Europe, Begin(_story.Begin(Europe, Serializable), $"{Large} {clauses}")), 3_000, Rows);
+
+    [Theory]
+    [InlineData(1, "")]
+    [InlineData(Europe, "")]
+    [InlineData(Europe, $"SET {LargeWriteRules.AlwaysSetting} = on")]
+    public void A_write_returns_any_amount_and_commits_after_its_last_piece(int node, string setting)
+    {
+        const string Text = "UPDATE items SET n = 1 WHERE id <= 400 RETURNING id, repeat('x', 50000)";
+        var connection = _story.Connect(node);
+        _story.Send(connection, setting);
+        var paused = SendPausing(connection, Text, skipped: 0);
+
+        Assert.Equal((true, 400), (paused.Batch.IsPaused, Count(node, paused.Results.Single())));
+        Assert.NotNull(connection.Session.Block);
+        Assert.Null(SendPausing(connection, Text, skipped: 1).Error);
+        Assert.Equal("400", _story.Host.Query(1, "SELECT sum(n) FROM items").Text());
+    }
 
     [Fact]
     public void A_step_on_another_node_pauses_before_its_later_statements_and_commit()

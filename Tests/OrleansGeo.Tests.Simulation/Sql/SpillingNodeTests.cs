@@ -1,5 +1,6 @@
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation;
+using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
@@ -49,6 +50,17 @@ public sealed class SpillingNodeTests
             1, store => store.ExecuteSqlAsync(SqlHost.Database, query, ReadBound.Strong, new(TimeSpan.FromSeconds(9)), default));
 
         Assert.Equal(("57014", 1), (answer.State(), _disk.FilesCreated));
+        Assert.Empty(_disk.Open);
+    }
+
+    [Fact]
+    public void A_write_whose_result_exceeds_the_quota_changes_nothing()
+    {
+        var connection = new SimSqlConnection(_host.StoreOf(new(1))!, SqlHost.Database);
+
+        var answer = _host.Ask(1, _ => connection.QueryAsync("BEGIN; DELETE FROM items WHERE id <= 20 RETURNING repeat('x', 1000000)"));
+
+        Assert.Equal(("53400", "2000 2000 6"), (answer.State, _host.Query(1, Groups).Text()));
         Assert.Empty(_disk.Open);
     }
 

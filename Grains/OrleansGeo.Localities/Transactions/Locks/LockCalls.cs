@@ -18,13 +18,20 @@ internal readonly record struct LockRequest(LockStrength Strength, LockWaiting W
 
     /// <summary>True if the commit does not check the locks, because they only put transactions into an order.</summary>
     public bool OnlyOrders { get; init; }
+
+    /// <inheritdoc cref="RangeOperation.LockRows.MayFollow"/>
+    public bool MayFollow { get; init; }
 }
 
 /// <summary>The result of a request for row locks.</summary>
 /// <param name="Answers">The rows that were locked and read, by range.</param>
 /// <param name="Skipped">The keys that other transactions have locked; null for none.</param>
 /// <param name="Error">The reason why the other keys are not all locked.</param>
-internal readonly record struct LockResult(List<RangeOutcome.TransactionalRows> Answers, HashSet<Key>? Skipped, GeoError? Error);
+internal readonly record struct LockResult(List<RangeOutcome.TransactionalRows> Answers, HashSet<Key>? Skipped, GeoError? Error)
+{
+    /// <summary>The version that takes the place of an answer, if the only key was locked while its last holder is committing.</summary>
+    public PendingVersion? Followed { get; init; }
+}
 
 /// <summary>The calls with which a transaction takes row locks. It waits for one lock at a time, and searches for a deadlock.</summary>
 internal readonly struct LockCalls(GatewayServices core, LockHolder holder, LockRequest request)
@@ -38,7 +45,7 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<LockResult> LockAsync(RequestState scope, IEnumerable<Key> keys)
     {
-        var (left, result) = (keys.ToList(), new LockResult(new(1), null, null));
+        var (left, result, passes, started) = (keys.ToList(), new LockResult(new(1), null, null), 0, core.Host.Time.GetTimestamp());
         left.Sort();
         while (left.Count > 0)
         {
@@ -60,6 +67,15 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
                 case RangeOutcome.TransactionalRows or RangeOutcome.ConditionChecked:
                     NoteGranted(asked, end.Outcome, result);
                     left.RemoveAll(asked.Length == left.Count ? static _ => true : asked.ToHashSet().Contains);
+                    break;
+                case RangeOutcome.LockPassed passed when request.MayFollow && core.Pipelines.LastOf(asked[0]) is { } followed:
+                    holder.Locks.NoteGranted(new(asked[0], request.Strength), passed.Grant);
+                    return result with { Followed = followed };
+                case RangeOutcome.LockPassed when core.Host.Time.GetElapsedTime(started) >= holder.Timeout:
+                    return result with { Error = LockErrors.TimedOut(core.View, asked[0]) };
+                case RangeOutcome.LockPassed when !scope.IsOver:
+                    // The release of an earlier holder is on its way, or will follow its commit.
+                    await (passes++ == 0 ? Task.CompletedTask : core.BackOffAsync(scope, passes));
                     break;
                 default:
                     return result with { Error = ErrorOf(end) };
@@ -91,7 +107,7 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
                 case RangeOutcome.TransactionalRows or RangeOutcome.ConditionChecked:
                     NoteGranted(part.Of(keys), end.Outcome, first);
                     break;
-                case RangeOutcome.Moved or RangeOutcome.RowsLocked:
+                case RangeOutcome.Moved or RangeOutcome.RowsLocked or RangeOutcome.LockPassed:
                     left.AddRange(part.Of(keys));
                     break;
                 default:
@@ -162,9 +178,12 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
         return parts is null ? (default, [], error) : (parts[0].Range.Id, parts[0].Of(keys), null);
     }
 
-    private GeoError ErrorOf(CallEnd end) => end.Outcome is RangeOutcome.RowsLocked locked
-        ? LockErrors.NotFree(core.View, locked.Locks[0].Key)
-        : end.Error ?? CatalogReader.Unexpected(end.Outcome);
+    private GeoError ErrorOf(CallEnd end) => end.Outcome switch
+    {
+        RangeOutcome.RowsLocked locked => LockErrors.NotFree(core.View, locked.Locks[0].Key),
+        RangeOutcome.LockPassed => GatewayServices.Deadline("an earlier writer of a row has not committed in time; nothing was written"),
+        _ => end.Error ?? CatalogReader.Unexpected(end.Outcome),
+    };
 
     private HashSet<Key> Skip(RangeOutcome.RowsLocked locked, HashSet<Key> skipped)
     {

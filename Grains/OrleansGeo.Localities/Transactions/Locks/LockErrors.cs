@@ -24,6 +24,9 @@ internal static class LockErrors
         return table is null ? conflict : conflict with { Facts = ImmutableSortedDictionary<string, string>.Empty.Add("table", table) };
     }
 
+    public static GeoError FollowedFailure(SystemView view, Key key) => OpenTransactionErrors.Conflict(
+        $"the transaction has changed {Describe(TableOf(view, key))} after another one, whose commit has then failed");
+
     public static GeoError NotFree(SystemView view, Key key) => Make(
         GeoErrorKind.Unprocessable, UnavailableCode, SqlStates.LockNotAvailable, view, key, row => $"could not obtain lock on {row}");
 

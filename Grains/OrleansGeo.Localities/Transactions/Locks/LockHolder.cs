@@ -52,6 +52,9 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
     /// <summary>Its name if it waits for a lock; else null.</summary>
     public LockOwner? Waiter => _waitsFor is null ? null : Owner;
 
+    /// <summary>True from an <see cref="Offer"/> until <see cref="ReleaseAll"/>. Others may have the offered lock too.</summary>
+    public bool HasOffered { get; private set; }
+
     public HeldLocks Locks { get; } = new();
 
     public int Count => Locks.Count;
@@ -98,7 +101,12 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
             Locks.NoteAsked(new(key, request.Strength));
         }
 
-        return new(Owner, keys, waitMs, request.ReadAt) { Serial = ++_serial, Strength = request.Strength };
+        return new(Owner, keys, waitMs, request.ReadAt)
+        {
+            Serial = ++_serial,
+            Strength = request.Strength,
+            MayFollow = request.MayFollow,
+        };
     }
 
     /// <summary>Records a node that may have some of its locks.</summary>
@@ -153,6 +161,14 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
         return new RangeOperation.Holding(Owner.Id, write) { Locks = locks.DrainToImmutable() };
     }
 
+    /// <inheritdoc cref="RangeOperation.OfferLock"/>
+    public void Offer(Key key, NodeId leaseholder)
+    {
+        HasOffered = true;
+        var offer = new RangeOperation.OfferLock(Owner!.Id, key);
+        _ = core.Host.CallAsync(leaseholder, SystemKeys.RangeId, offer, s_unlockTimeout, CancellationToken.None);
+    }
+
     public void Release(ImmutableArray<KeyLock> locks)
     {
         ImmutableArray<KeyLock> released = locks.IsEmpty ? [] : [.. locks.Where(Locks.Remove)];
@@ -173,7 +189,7 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
         {
             NodeId[] nodes = [.. _nodes];
             core.Locks.Remove(owner.Id);
-            (Owner, _waitsFor, Obstacles, _keepsName) = (null, null, [], false);
+            (Owner, _waitsFor, Obstacles, _keepsName, HasOffered) = (null, null, [], false, false);
             Locks.Clear();
             _nodes.Clear();
             _ = UnlockAsync(new(owner.Id, []), nodes);

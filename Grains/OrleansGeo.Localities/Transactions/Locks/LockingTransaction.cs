@@ -39,6 +39,10 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
 
     public KeyLocks Keys => field ??= new(core, reads, transaction, holder, this, _locks);
 
+    public LockHolder Holder => holder;
+
+    public RowFollower Follower { get; } = new(core, reads, transaction, holder);
+
     /// <summary>Begins a statement.</summary>
     /// <param name="isReadCommitted">It sees all that is committed now, and its plain reads are forgotten afterwards.</param>
     public void BeginStatement(bool isReadCommitted)
@@ -113,6 +117,10 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         transaction.ReturnTo(_before);
         _statement.Begin(_isReadCommitted);
         _locks.Restart(holder.Locks);
+        if (await Follower.AwaitCommitAsync(scope) is { } failed)
+        {
+            return failed;
+        }
 
         // The clock is above all that the statement has met.
         var now = HlcTimestamp.Later(core.Host.Clock, transaction.ReadAt ?? HlcTimestamp.Zero);
@@ -271,7 +279,10 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         }
 
         var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Session);
-        var (answers, locked, error) = await new LockCalls(core, holder, request with { ReadAt = at }).LockAsync(scope, keys);
+        request = request with { ReadAt = at };
+        var (answers, locked, error) = await (Follower.TryBegin(keys, request)
+            ? Follower.LockAsync(scope, keys, rows[keys[0]], request)
+            : new LockCalls(core, holder, request).LockAsync(scope, keys));
         foreach (var key in locked ?? Enumerable.Empty<Key>())
         {
             _locks.Skip(new(key, request.Strength));

@@ -216,6 +216,9 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         }
     }
 
+    /// <summary>Sets the version of a row that was read before it had one.</summary>
+    public void SetVersion(Key key, HlcTimestamp version) => _rows[key] = _rows[key] with { Version = version };
+
     /// <summary>Removes a row from the reads.</summary>
     public void ForgetRow(Key key)
     {

@@ -82,7 +82,8 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         {
             Reply(caller, NodeTimestamps.Confirm(node, leases.Parts));
         }
-        else if (operation is RangeOperation.LockRows { IsForNode: true } or RangeOperation.UnlockRows or RangeOperation.AdoptLocks)
+        else if (operation is RangeOperation.LockRows { IsForNode: true } or RangeOperation.UnlockRows or RangeOperation.AdoptLocks
+            or RangeOperation.OfferLock)
         {
             HandleLocks(range, caller, operation);
         }

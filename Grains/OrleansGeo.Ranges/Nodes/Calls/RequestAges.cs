@@ -82,7 +82,7 @@ internal sealed class RequestAges
     {
         var isChange = request.Operation.Unwrapped is RangeOperation.Write or RangeOperation.WriteIntents
             or RangeOperation.UpdateTransactionRecord or RangeOperation.Finish or RangeOperation.CommitSpans
-            or RangeOperation.ResolveIntents
+            or RangeOperation.ResolveIntents or RangeOperation.CommitPipeline
             or RangeOperation.RefuseRequest or RangeOperation.AskGateway or RangeOperation.Forward { Name.IsSome: true };
         var lag = _peers.GetValueOrDefault(from);
         var behindMs = request.Observed >= lag.Since ? lag.BehindMs : 0;
