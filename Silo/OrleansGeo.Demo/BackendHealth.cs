@@ -53,7 +53,6 @@ internal sealed class Backend(DemoNode node, double rttMs) : IDisposable
 /// <summary>Checks the readiness of every node periodically and ranks the nodes: ready nodes first, then by distance.</summary>
 internal sealed class BackendHealth : IAsyncDisposable
 {
-    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
 
     // A node waits for missing leaseholders until this deadline. Its answer "not ready" must arrive before it counts as silent.
@@ -68,6 +67,9 @@ internal sealed class BackendHealth : IAsyncDisposable
         Backends = [.. cluster.Nodes.Select(node => new Backend(node, RttMs(region, node))).OrderBy(backend => backend.RttMs).ThenBy(Id)];
         _running = RunAsync();
     }
+
+    /// <summary>The time between two checks of a node.</summary>
+    public static TimeSpan Interval => TimeSpan.FromMilliseconds(500);
 
     /// <summary>All nodes, nearest first.</summary>
     public ImmutableArray<Backend> Backends { get; }
@@ -118,7 +120,7 @@ internal sealed class BackendHealth : IAsyncDisposable
 
     private async Task RunAsync()
     {
-        using var timer = new PeriodicTimer(s_interval);
+        using var timer = new PeriodicTimer(Interval);
         try
         {
             do

@@ -83,20 +83,40 @@ internal sealed class DemoLoadBalancer(BackendHealth health) : IAsyncDisposable
         }
 
         var body = await ForwardedBody.ReadAsync(http.Request);
+
+        // The nodes share one process, so a busy machine makes all of them miss a health check.
+        while (!await TryAllAsync(http, body))
+        {
+            await Task.Delay(BackendHealth.Interval, http.RequestAborted);
+        }
+    }
+
+    // Returns false, without a response, if the only nodes that are left are silent.
+    private async Task<bool> TryAllAsync(HttpContext http, ForwardedBody body)
+    {
+        var isAnySilent = false;
         foreach (var backend in health.Ranked().ToArray())
         {
             switch (await TryAsync(http, backend, body))
             {
                 case Attempt.Answered:
-                    return;
-                case Attempt.Sent when !body.MayRepeat:
+                    return true;
+                case Attempt.Sent or Attempt.Silent when !body.MayRepeat:
                     await Problem(GeoErrorKind.OutcomeUnknown, "node-lost", $"{backend.Node.Record.Name} failed before it answered.")
                         .ExecuteAsync(http);
-                    return;
+                    return true;
+                case Attempt.Silent:
+                    isAnySilent = true;
+                    break;
             }
         }
 
-        await Problem(GeoErrorKind.RegionUnavailable, "no-node", "No node accepts requests now.").ExecuteAsync(http);
+        if (!isAnySilent)
+        {
+            await Problem(GeoErrorKind.RegionUnavailable, "no-node", "No node accepts requests now.").ExecuteAsync(http);
+        }
+
+        return !isAnySilent;
     }
 
     private async Task<Attempt> TryAsync(HttpContext http, Backend backend, ForwardedBody body)
@@ -116,7 +136,7 @@ internal sealed class DemoLoadBalancer(BackendHealth health) : IAsyncDisposable
         catch (Exception failed) when (failed is HttpRequestException or OperationCanceledException
             && !http.RequestAborted.IsCancellationRequested)
         {
-            return Attempt.Sent;
+            return failed is OperationCanceledException ? Attempt.Silent : Attempt.Sent;
         }
 
         using (response)
@@ -177,5 +197,6 @@ internal sealed class DemoLoadBalancer(BackendHealth health) : IAsyncDisposable
         Answered,
         NotSent,
         Sent,
+        Silent,
     }
 }

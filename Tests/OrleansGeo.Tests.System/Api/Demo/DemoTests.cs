@@ -220,6 +220,24 @@ public sealed class DemoTests(DemoFixture demo)
     }
 
     [Fact]
+    public async Task Load_balancer_waits_while_all_nodes_miss_their_health_checks()
+    {
+        foreach (var node in demo.Host.Cluster.Nodes)
+        {
+            using var paused = await demo.FaultAsync($$$"""{"pause":{"node":"{{{node.Record.Name}}}","ms":600000}}""");
+            paused.EnsureSuccessStatusCode();
+        }
+
+        await Eventually.HoldsAsync("no node answers", () => demo.Host.Backends.All(static node => node.Lost.IsCancellationRequested));
+        var asked = demo.Http.GetAsync(demo.At("/openapi/v1.json"), TestContext.Current.CancellationToken);
+        await demo.UntilAsync(demo.At("/readyz"), static reply => reply.StatusCode == HttpStatusCode.ServiceUnavailable);
+        await demo.HealAsync();
+
+        using var answer = await asked;
+        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+    }
+
+    [Fact]
     public async Task Load_balancer_does_not_change_path_body_and_headers()
     {
         await CreateTableAsync("paths");

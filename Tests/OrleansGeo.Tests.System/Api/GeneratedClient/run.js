@@ -6,7 +6,9 @@ import openapiTS, { astToString } from 'openapi-typescript';
 
 const url = process.argv[2];
 process.chdir(import.meta.url.replace(/^file:\/\/|run\.js$/g, ''));
-const source = await (await fetch(`${url}/openapi/v1.json`)).text();
+const response = await fetch(`${url}/openapi/v1.json`);
+const source = await response.text();
+if (!response.ok) throw new Error(`${response.status}: ${source}`);
 const problems = await lintFromString({ source, absoluteRef: 'openapi.json', config: await createConfig({ extends: ['recommended'] }) });
 if (problems.length) throw new Error(problems.map(({ ruleId, location }) => `${ruleId} at ${location[0].pointer}`).join('\n'));
 
