@@ -294,7 +294,7 @@ internal sealed class RequestState
         return result;
     }
 
-    /// <summary>Waits for a task of another request. Returns false if this request is over before.</summary>
+    /// <summary>Waits for another request's task. Returns false if this request times out or is cancelled first.</summary>
     public async ValueTask<bool> TryWaitAsync(Task other)
     {
         try

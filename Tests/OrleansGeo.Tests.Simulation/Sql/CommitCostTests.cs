@@ -19,9 +19,9 @@ public sealed class CommitCostTests
     private ScenarioHost Host => _story.Host;
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(8)]
-    public void A_transaction_costs_at_most_one_log_entry_and_one_grain_call_in_each_range(int clients)
+    [InlineData(1, 4)]
+    [InlineData(8, 3)]
+    public void A_transaction_costs_at_most_one_log_entry_and_one_grain_call_in_each_range(int clients, int callsMin)
     {
         const int Transactions = 40;
         CreateTables("ZONE");
@@ -45,7 +45,7 @@ public sealed class CommitCostTests
         Run(clients, Transactions, static _ => 2);
 
         Assert.Equal(4 * Transactions, CountEntries() - entries);
-        Assert.InRange(calls, 3 * Transactions, 4 * Transactions);
+        Assert.InRange(calls, callsMin * Transactions, 4 * Transactions);
         AssertTotals(clients + Transactions);
     }
 

@@ -80,7 +80,7 @@ internal sealed class CommitPipelines(GatewayServices core)
 
     public void Remove(Key key) => _pipelines.Remove(key);
 
-    // Of several rows, the one that was changed last probably has the most waiters.
+    // Prefers the most recently changed row, because it probably has the most waiters.
     private Key? FindAwaited(OpenTransaction transaction) => _waiters.Count == 0 || transaction.LockedRows.Count > KeysMax ? null
         : transaction.LockedRows.Where(_waiters.ContainsKey).Select(static key => (Key?)key)
             .MaxBy(key => (transaction.Rows[key!.Value].Version, transaction.Writes.Find(key.Value)?.Order, key.Value));

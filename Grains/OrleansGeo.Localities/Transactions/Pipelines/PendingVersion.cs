@@ -42,7 +42,7 @@ internal sealed class PendingVersion(RowPipeline pipeline, TableInfo table, byte
         return _answer.Task;
     }
 
-    /// <summary>Takes its commit out of the queue, and ends the task of <see cref="QueueAsync"/>.</summary>
+    /// <summary>Removes the queued commit and completes the task that <see cref="QueueAsync"/> returned.</summary>
     public void Dequeue(RequestState? committedBy)
     {
         Queued = null;

@@ -80,9 +80,8 @@ internal sealed class RequestAges
     /// <summary>True if a request must not be executed any more. Reads change nothing and are always served.</summary>
     public bool IsTooOld(NodeId from, RangeRequest request, HlcTimestamp now)
     {
-        var isChange = request.Operation.Unwrapped is RangeOperation.Write or RangeOperation.WriteIntents
-            or RangeOperation.UpdateTransactionRecord or RangeOperation.Finish or RangeOperation.CommitSpans
-            or RangeOperation.ResolveIntents or RangeOperation.CommitPipeline
+        var isChange = request.Operation.Unwrapped is { IsWrite: true } or RangeOperation.UpdateTransactionRecord
+            or RangeOperation.Finish or RangeOperation.CommitSpans or RangeOperation.ResolveIntents
             or RangeOperation.RefuseRequest or RangeOperation.AskGateway or RangeOperation.Forward { Name.IsSome: true };
         var lag = _peers.GetValueOrDefault(from);
         var behindMs = request.Observed >= lag.Since ? lag.BehindMs : 0;
