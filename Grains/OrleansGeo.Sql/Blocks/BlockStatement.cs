@@ -18,6 +18,9 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     /// <summary>Test builds only: a statement reports what a version has caused whose commit is not known.</summary>
     public const string BugReportsAhead = "pipelines.reports-ahead";
 
+    /// <summary>Test builds only: a statement begins again although the changes of the schema before it were rolled back.</summary>
+    public const string BugRepeatsInLostDraft = "drafts.repeats-after-loss";
+
     // The statement keeps its locks, and others wait while it pauses.
     private const int RoundsWithoutPause = 4;
 
@@ -209,6 +212,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             if (isRepeatable ? !scope.IsOver
                 : await sql.Core.FollowSchemaAsync(scope, error) && block.State.Tables.All.Take(tables).All(IsCurrent))
             {
+                StepErrors.Require(PlantedBug.Is(BugRepeatsInLostDraft) ? null : block.Draft?.FindLoss());
                 scope.AddRetry();
                 block.Snapshot.NoteRestart();
                 block.State.Tables.KeepFirst(tables);

@@ -29,7 +29,7 @@ internal sealed class SimRun : ISimulation, ITransactionSite
     private readonly TransactionWorkload? _workload;
     private readonly List<string> _tables = [];
     private readonly List<string> _notes = [];
-    private int _working;
+    private readonly List<string> _working = [];
 
     /// <summary>Creates a run without starting it.</summary>
     public SimRun(SimWorld world, SimRunOptions options)
@@ -198,8 +198,7 @@ internal sealed class SimRun : ISimulation, ITransactionSite
         var nodes = Cluster.Cluster.Nodes.Keys.ToArray();
         for (var i = 0; i < Options.Clients; i++)
         {
-            var work = ClientAsync(i, nodes[i % nodes.Length]);
-            Cluster.Driver.Post(_ => _ = Guard(work()), null);
+            Begin(true, ClientAsync(i, nodes[i % nodes.Length]));
         }
 
         var feed = !Options.ReadsChanges ? null : new FeedReader(Cluster, Time, new(Database, null, ChangeStart.Rows), 0)
@@ -214,9 +213,9 @@ internal sealed class SimRun : ISimulation, ITransactionSite
 
         // Running requests end at their own deadlines.
         var waitMicros = Options.Fleet ? 1_800_000_000 : Options.Features.IsEmpty ? 70_000_000 : 300_000_000;
-        if (!World.RunUntil(() => _working == 0, World.NowMicros + waitMicros))
+        if (!World.RunUntil(() => _working.Count == 0, World.NowMicros + waitMicros))
         {
-            return "a client still waits for an answer long after its deadline";
+            return $"a client still waits for an answer long after its deadline: {string.Join(", ", _working)}";
         }
 
         ForEachFeature(static feature => feature.AfterFaultsAsync());
@@ -239,8 +238,7 @@ internal sealed class SimRun : ISimulation, ITransactionSite
         Begin(Options.SleepMicros > 0, () => new LongSleep(this).RunAsync());
         for (var i = 1; i <= Options.Joins; i++)
         {
-            var joiner = new NodeJoiner(this, i);
-            Cluster.Driver.Post(_ => _ = Guard(joiner.RunAsync()), null);
+            Begin(true, new NodeJoiner(this, i).RunAsync);
         }
 
         foreach (var feature in Options.Features)
@@ -361,13 +359,13 @@ internal sealed class SimRun : ISimulation, ITransactionSite
     {
         if (isWanted)
         {
-            Cluster.Driver.Post(_ => _ = Guard(work()), null);
+            Cluster.Driver.Post(_ => _ = Guard(work(), $"{work.Method.DeclaringType?.Name}.{work.Method.Name}"), null);
         }
     }
 
-    private async Task Guard(Task work)
+    private async Task Guard(Task work, string name)
     {
-        _working++;
+        _working.Add(name);
         try
         {
             await work;
@@ -377,7 +375,7 @@ internal sealed class SimRun : ISimulation, ITransactionSite
             World.Fail("a client threw an exception", exception);
         }
 
-        _working--;
+        _working.Remove(name);
     }
 
     private async Task<bool> SetUpAsync()

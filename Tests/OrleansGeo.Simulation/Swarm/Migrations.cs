@@ -27,6 +27,9 @@ internal sealed class Migrations : SwarmFeature
 
     public override IEnumerable<string> Events => [Committed, Requested];
 
+    // A whole migration of a table that is regional by row takes about 30 round trips.
+    protected override bool HasLongRequests => true;
+
     public override async Task SetUpAsync()
     {
         await MustAsync((store, options) => store.CreateDatabaseAsync(new(Database, Run.Regions[0], [.. Run.Regions]), options, default));

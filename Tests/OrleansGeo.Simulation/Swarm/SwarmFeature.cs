@@ -44,9 +44,11 @@ internal abstract class SwarmFeature
     /// <summary>True if the answer to a repeated write may say only that it was committed.</summary>
     protected virtual bool RepetitionsMayLackResults => CollectsVersions;
 
-    // With these features, a scan or a commit takes a round trip for every row or two. So a timeout that passes is doubled.
-    private TimeSpan TimeoutMax =>
-        s_firstTimeout * (Run.Options.Features.Any(static one => one is LongScansAndCounts or DividedTransactions) ? 8 : 1);
+    /// <summary>True if a request may need more round trips than fit into its first timeout. A timeout that passes is then doubled.</summary>
+    /// <remarks>With these features, a scan or a commit takes a round trip for every row or two.</remarks>
+    protected virtual bool HasLongRequests => Run.Options.Features.Any(static one => one is LongScansAndCounts or DividedTransactions);
+
+    private TimeSpan TimeoutMax => s_firstTimeout * (HasLongRequests ? 8 : 1);
 
     /// <summary>Changes the options of the run. Returns null if the feature cannot be combined with those before it in the list.</summary>
     public virtual SimRunOptions? Configure(SimRunOptions options) => options;

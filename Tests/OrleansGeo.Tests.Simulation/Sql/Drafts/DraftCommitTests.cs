@@ -96,6 +96,23 @@ public sealed class DraftCommitTests
     }
 
     [Theory]
+    [InlineData("INSERT INTO fresh VALUES (2)")]
+    [InlineData("DO $$ BEGIN INSERT INTO fresh VALUES (2); END $$")]
+    [ShowsPlantedBug(BlockStatement.BugRepeatsInLostDraft, "the statement keeps beginning again", "INSERT INTO fresh VALUES (2)")]
+    public void A_statement_fails_at_once_after_its_draft_was_rolled_back(string statement)
+    {
+        var block = _story.Begin(Owner, Serializable, Migration);
+        Host.Cluster.Pause(new(Owner), 8_000_000);
+        Host.RunUntil(() => Host.Cluster.View.Drafts.IsEmpty, 7_000, "the draft stays");
+        Host.RunFor(10_000);
+
+        var answer = _story.Start(block, statement);
+
+        Host.RunUntil(() => answer.IsCompleted, 2_000, "the statement keeps beginning again");
+        Assert.Equal("40001", _story.Finish(answer).Text);
+    }
+
+    [Theory]
     [InlineData("SELECT id FROM fresh", "1")]
     [InlineData("SELECT cents FROM items WHERE id = 1", "500")]
     [InlineData("SELECT count(*) FROM pg_tables WHERE tablename = 'fresh'", "1")]
