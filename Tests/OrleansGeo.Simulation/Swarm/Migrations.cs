@@ -30,6 +30,9 @@ internal sealed class Migrations : SwarmFeature
     // A whole migration of a table that is regional by row takes about 30 round trips.
     protected override bool HasLongRequests => true;
 
+    // A request is repeated until it is executed. It never is if it outlasts its versions, which the swarm may keep for only a second.
+    private bool FitsIntoRequest => !CollectsVersions || Run.Regions.Length == 1;
+
     public override async Task SetUpAsync()
     {
         await MustAsync((store, options) => store.CreateDatabaseAsync(new(Database, Run.Regions[0], [.. Run.Regions]), options, default));
@@ -121,7 +124,7 @@ internal sealed class Migrations : SwarmFeature
         }
 
         var from = _generation;
-        if (Prng.Chance(0.4))
+        if (Prng.Chance(0.4) && FitsIntoRequest)
         {
             await RequestAsync(from);
             return;
