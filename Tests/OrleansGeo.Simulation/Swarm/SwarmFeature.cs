@@ -44,7 +44,7 @@ internal abstract class SwarmFeature
     /// <summary>True if the answer to a repeated write may say only that it was committed.</summary>
     protected virtual bool RepetitionsMayLackResults => CollectsVersions;
 
-    /// <summary>True if a request may need more round trips than fit into its first timeout. A timeout that passes is then doubled.</summary>
+    /// <summary>True if a request may need more round trips than fit into its first timeout, which is then doubled.</summary>
     /// <remarks>With these features, a scan or a commit takes a round trip for every row or two.</remarks>
     protected virtual bool HasLongRequests => Run.Options.Features.Any(static one => one is LongScansAndCounts or DividedTransactions);
 
