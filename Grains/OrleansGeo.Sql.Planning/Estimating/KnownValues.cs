@@ -30,6 +30,9 @@ internal sealed class KnownValues(EvaluationContext context, ParameterKnowledge 
 
     public ParameterProbes Probes { get; } = new();
 
+    /// <summary>The values of the parameters if the plan serves only these; otherwise empty.</summary>
+    public IReadOnlyList<SqlValue> ExactParameters => parameters == ParameterKnowledge.Exact ? context.Parameters : [];
+
     /// <summary>True if an expression has no parameter, or the plan may depend on their values without a probe.</summary>
     public bool NeedsNoProbe(Expression expression) =>
         parameters == ParameterKnowledge.Exact || !expression.Contains(static node => node is Parameter);

@@ -14,6 +14,9 @@ internal sealed class ConstantFolding(TimeSettings times)
 
     private readonly EvaluationContext _context = new() { Times = times };
 
+    /// <summary>The values of some parameters, by their index. The plan then serves only these values.</summary>
+    public IReadOnlyDictionary<int, SqlValue>? Parameters { get; init; }
+
     public PlanNode Apply(PlanNode node)
     {
         PlanTraversal.CheckStack();
@@ -45,6 +48,11 @@ internal sealed class ConstantFolding(TimeSettings times)
 
     public Expression Fold(Expression expression)
     {
+        if (expression is Parameter parameter && Parameters?.TryGetValue(parameter.Index, out var value) == true)
+        {
+            return new Constant(value, parameter.Type);
+        }
+
         if (expression is Subquery query)
         {
             expression = query.WithPlan(Apply(query.Plan));

@@ -25,12 +25,22 @@ internal static class Optimizer
             throw new SqlException(SqlStates.TooComplex, "the statement is too complex to plan; make it shorter, or nest it less deeply");
         }
 
-        plan = new ConstantFolding(times).Apply(plan);
+        var rewritten = Rewrite(plan, new(times));
+        if (values.ExactParameters is [_, ..] parameters && IndexLiterals.Find([.. rewritten.Descendants()]) is [_, ..] needed)
+        {
+            rewritten = Rewrite(plan, new(times) { Parameters = needed.ToDictionary(static index => index, index => parameters[index]) });
+        }
+
+        return new PhysicalPlanner(rewritten, facts, values).PlanStatement();
+    }
+
+    private static PlanNode Rewrite(PlanNode plan, ConstantFolding folding)
+    {
+        plan = folding.Apply(plan);
         plan = RewriteBottomUp(plan, node => LateProjection.Apply(SemiJoins.Apply(JoinForms.Apply(CompositeTypeJoins.Apply(node)))));
         plan = RewriteBottomUp(plan, OrFactors.Apply);
         plan = RewriteBottomUp(plan, FilterPushdown.Apply);
-        plan = new ColumnPruning().Apply(plan);
-        return new PhysicalPlanner(plan, facts, values).PlanStatement();
+        return new ColumnPruning().Apply(plan);
     }
 
     private static PlanNode RewriteBottomUp(PlanNode node, Func<PlanNode, PlanNode> rule) =>

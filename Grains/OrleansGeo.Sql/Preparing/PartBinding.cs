@@ -156,10 +156,9 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
 
         var nodes = plan.Queries.SelectMany(static query => query.Plan.Descendants()).ToList();
         NeededByIndexes = [.. IndexLiterals.Find(nodes).Select(context.ParameterCasts.OriginOf).Distinct()];
-        var needsValues = part.Template is null
-            ? (ParameterTypes.Contains(SqlType.Unknown) && nodes.Exists(MayGainFromValues))
-                || NeededByIndexes.Any(index => ParameterTypes[index] == SqlType.Unknown)
-            : nodes.Exists(MayGainFromValues) || !NeededByIndexes.IsEmpty || MayMatchVolatileExpressions(nodes);
+        var needsValues = !NeededByIndexes.IsEmpty || (part.Template is null
+            ? ParameterTypes.Contains(SqlType.Unknown) && nodes.Exists(MayGainFromValues)
+            : nodes.Exists(MayGainFromValues) || MayMatchVolatileExpressions(nodes));
         return context.HasReadTime || plan.Parts > PlanWeight.KeptPartsMax || (needsValues && typical is null) ? null : plan;
     }
 

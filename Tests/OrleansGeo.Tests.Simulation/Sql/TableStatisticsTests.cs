@@ -1,4 +1,5 @@
 using System.Text.Json;
+using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
 using OrleansGeo.Tests.Simulation.Seeds;
@@ -37,6 +38,27 @@ public sealed class TableStatisticsTests
         for (var round = 0; round < 2; round++)
         {
             Assert.Equal((2, 2), (RowsRead(Europe, shop: 0, customer: 8), RowsRead(Europe, shop: 9, customer: 0)));
+        }
+    }
+
+    [Fact]
+    public void A_typed_parameter_lets_a_query_use_a_partial_index()
+    {
+        CreateOrders("SELECT g, 1, g, CASE WHEN g % 100 = 0 THEN 'open' ELSE 'done' END FROM generate_series(1, 600) g");
+        Ok(_host.Query(1, "CREATE INDEX ON orders (id) WHERE note = 'open'"));
+
+        for (var round = 0; round < 2; round++)
+        {
+            var (open, done) = (Find("open"), Find("done"));
+            Assert.Equal((6L, 594L), (open.RowCount, done.RowCount));
+            Assert.InRange(open.Work.RowsRead, 6, 12);
+        }
+
+        SqlResult Find(string note)
+        {
+            var connection = new SimSqlConnection(_host.StoreOf(new(1))!, SqlHost.Database);
+            var select = SimSqlConnection.Command("SELECT id FROM orders WHERE note = $1 ORDER BY id", note) with { ParameterTypes = [25] };
+            return _host.Ask(1, _ => connection.SendAsync(new(connection.Session, [select]))).Results.Single();
         }
     }
 
