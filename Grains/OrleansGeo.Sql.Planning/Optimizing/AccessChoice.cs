@@ -10,6 +10,9 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
 
     private readonly AccessPaths _paths = new(scan, conjuncts);
 
+    /// <summary>True if the branches of an OR may be read one after the other.</summary>
+    public static bool MayUnite(Or or) => or.Operands.Length <= BranchesMax && or.IsMovable() && or.IsRepeatable();
+
     public Planned Plan(Goal goal)
     {
         var candidates = Candidates(goal.Order);
@@ -73,7 +76,7 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
     // Each branch leaves out the rows of the earlier ones, so no row comes twice, and nothing is held in memory.
     private Planned? PlanUnion(Or or)
     {
-        if (or.Operands.Length > BranchesMax || !or.IsMovable() || !or.IsRepeatable()
+        if (!MayUnite(or)
             || !or.Operands.All(branch => new AccessPaths(scan, Conjuncts.Of(branch)).Find([]).Any(static one => !one.Path.IsFullScan)))
         {
             return null;

@@ -3,8 +3,8 @@ using OrleansGeo.Sql.Planning.Plans;
 namespace OrleansGeo.Sql.Planning.Optimizing;
 
 /// <summary>
-/// Removes the columns that nothing reads, unless they have <see cref="Effects"/>. It visits each reader of a column before the node that
-/// produces the column.
+/// Removes the columns that nothing reads, unless they have <see cref="Effects"/>, and the left joins that only add such columns. It visits
+/// each reader of a column before the node that produces the column.
 /// </summary>
 internal sealed class ColumnPruning
 {
@@ -25,6 +25,11 @@ internal sealed class ColumnPruning
     private PlanNode Prune(PlanNode node)
     {
         PlanTraversal.CheckStack();
+        if (node is JoinNode join && IsNeedless(join))
+        {
+            return Prune(join.Left);
+        }
+
         node = DropOwnColumns(node).Map(input => input, Visit);
         switch (node)
         {
@@ -63,6 +68,11 @@ internal sealed class ColumnPruning
         WindowNode window => window with { Functions = [.. window.Functions.Where(item => IsNeeded(item.Column) || HasEffects(item))] },
         _ => node,
     };
+
+    // Such a join returns each left row exactly once.
+    private bool IsNeedless(JoinNode join) => join.Kind == JoinKind.Left && !join.Right.Columns.Any(IsNeeded)
+        && join.Right.AsTable() is var (scan, own) && (List<Expression>)[.. own, .. Conjuncts.Of(join.Condition)] is var all
+        && !all.Exists(Effects.HasEffects) && new AccessPaths(scan, all).Find([]).Any(static access => access.IsOneRow);
 
     private bool IsNeeded(PlanColumn column) => _needed.Contains(column.Id);
 

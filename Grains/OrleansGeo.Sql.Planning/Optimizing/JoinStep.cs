@@ -48,6 +48,10 @@ internal sealed class JoinStep
                 // The write of a row reads it by its key in any case. A scan of its table would also conflict with all other writers.
                 MustLookUp = scan.PrefersLookup && access.IsOneRow;
             }
+            else if (!planner.IsHurried && conjuncts.OfType<Or>().Any(or => CanLookUpEach(or, scan, left)))
+            {
+                _correlated = planner.Plan(FilterPushdown.Place(right, conjuncts), Goal.None).Node;
+            }
         }
         else if (!planner.IsHurried && FilterPushdown.Place(right, conjuncts) is var placed && CanLookUp(placed, left, isOneRow))
         {
@@ -98,6 +102,10 @@ internal sealed class JoinStep
         placed.Descendants(entersSubqueries: false).OfType<FilterNode>().Any(filter => filter.AsTable() is var (scan, all)
             ? new AccessChoice(_planner, scan, all).FindLookup(left, isOneRow) is not null
             : SystemLookups.Find(filter)?.Value.Reads(left) == true);
+
+    // A union of indexes can then serve each left row.
+    private bool CanLookUpEach(Or or, ScanNode scan, HashSet<int> left) => AccessChoice.MayUnite(or)
+        && or.Operands.All(branch => new AccessChoice(_planner, scan, Conjuncts.Of(branch)).FindLookup(left, isOneRow: false) is not null);
 
     // The join changes its method when its look-ups have cost as much as the whole table. So it costs at most twice the better method.
     private HashFallback? FindFallback()

@@ -26,11 +26,44 @@ public sealed class PlanChoiceTests
     public Task A_limit_counts_in_the_choice(string sql, string expected, int rowsMax) => CheckAsync(sql, expected, rowsMax);
 
     [Theory]
+    [InlineData("SELECT id FROM orders UNION ALL SELECT id FROM customers ORDER BY id LIMIT 3", "0 0 1", 6)]
+    [InlineData("SELECT * FROM (SELECT id FROM orders UNION ALL SELECT id FROM customers) u ORDER BY 1 LIMIT 2 OFFSET 3", "1 2", 10)]
+    [InlineData("SELECT id FROM orders UNION ALL SELECT 7 UNION ALL SELECT id FROM orders ORDER BY 1 DESC LIMIT 2", "19999 19999", 4)]
+    [InlineData("SELECT id, row_number() OVER (ORDER BY id DESC) FROM orders ORDER BY id DESC LIMIT 2", "19999,1 19998,2", 2)]
+    [InlineData("SELECT rank() OVER (ORDER BY customer) r FROM orders ORDER BY r LIMIT 2 OFFSET 4", "1 6", 6)]
+    [InlineData("SELECT id FROM (SELECT id, row_number() OVER (ORDER BY id) r FROM orders) x WHERE r > 3 AND r <= 5", "3 4", 5)]
+    public Task A_limit_reaches_below_unions_and_numbered_rows(string sql, string expected, int rowsMax) =>
+        CheckAsync(sql, expected, rowsMax);
+
+    [Theory]
+    [InlineData("SELECT id, row_number() OVER (ORDER BY id) FROM customers ORDER BY id DESC LIMIT 1", "3999,4000")]
+    [InlineData("SELECT row_number() OVER w, count(*) OVER w FROM orders WINDOW w AS (ORDER BY customer) LIMIT 1", "1,5")]
+    [InlineData("SELECT row_number() OVER (ORDER BY id), count(*) OVER () FROM customers LIMIT 1", "1,4000")]
+    [InlineData("SELECT count(*) OVER (), row_number() OVER (ORDER BY id) FROM customers LIMIT 1", "4000,1")]
+    [InlineData("SELECT id, rank() OVER (ORDER BY customer) r FROM orders ORDER BY r, id DESC LIMIT 1", "16000,1")]
+    [InlineData("SELECT count(*) FROM (SELECT rank() OVER (ORDER BY customer) r FROM orders) x WHERE r <= 2", "5")]
+    [InlineData("SELECT id FROM orders UNION SELECT customer FROM orders ORDER BY id LIMIT 3", "0 1 2")]
+    [InlineData("SELECT -id FROM (SELECT id FROM orders UNION ALL SELECT id FROM customers) u ORDER BY 1 LIMIT 1", "-19999")]
+    public async Task A_limit_stays_above_steps_that_need_later_rows(string sql, string expected) =>
+        Assert.Equal(expected, await _engine.QueryAsync(sql));
+
+    [Theory]
+    [InlineData("LEFT JOIN orders o ON o.id = c.id", "3", 3)]
+    [InlineData("LEFT JOIN orders o ON o.id = c.id LEFT JOIN customers d ON d.id = o.customer AND d.country = 1", "3", 3)]
+    [InlineData("LEFT JOIN orders o ON o.customer = c.id", "15", 18)]
+    [InlineData("LEFT JOIN orders o ON o.id IN (c.id, c.id + 1)", "6", 9)]
+    [InlineData("JOIN orders o ON o.id = c.id - 1", "2", 6)]
+    public Task A_left_join_is_skipped_only_if_it_changes_nothing(string join, string expected, int rowsMax) =>
+        CheckAsync($"SELECT count(*) FROM customers c {join} WHERE c.id < 3", expected, rowsMax);
+
+    [Theory]
     [InlineData("SELECT count(*) FROM orders WHERE id = 18 OR customer = 18 OR placed < 20", "7", 9)]
     [InlineData("SELECT min(id), max(id), max(customer) FROM orders", "0,19999,3999", 3)]
     [InlineData(
         "SELECT count(*) FROM customers a, customers b WHERE b.id = a.id + 1 AND a.code = 7 AND b.country = 2 "
         + "OR b.id = a.id + 1 AND a.code = 14 AND b.country = 3", "2", 4)]
+    [InlineData("SELECT count(*) FROM customers c JOIN orders o ON o.customer = c.id OR o.id = c.code WHERE c.code = 14", "6", 7)]
+    [InlineData("SELECT count(*) FROM customers c LEFT JOIN orders o ON o.customer = c.id OR o.id = c.id WHERE c.id < 2", "10", 14)]
     public Task Several_indexes_serve_one_statement(string sql, string expected, int rowsMax) => CheckAsync(sql, expected, rowsMax);
 
     [Theory]
@@ -54,7 +87,7 @@ public sealed class PlanChoiceTests
 
     [Theory]
     [InlineData("JOIN orders o ON o.id = g", "20000")]
-    [InlineData("LEFT JOIN orders o ON o.id = g AND o.open = 1", "50000")]
+    [InlineData("LEFT JOIN orders o ON o.id = g AND o.open = 1 WHERE coalesce(o.total, 0) >= 0", "50000")]
     [InlineData("WHERE NOT EXISTS (SELECT FROM orders o WHERE o.id = g)", "30000")]
     public async Task A_look_up_join_that_grows_becomes_a_hash_join(string join, string expected)
     {

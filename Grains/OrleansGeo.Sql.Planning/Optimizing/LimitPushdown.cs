@@ -1,0 +1,89 @@
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Planning.Optimizing;
+
+/// <summary>
+/// Copies a limit below the nodes that would read all their rows although only the first are needed: the branches of a sorted UNION ALL,
+/// and windows that only number their rows. An index can then give these rows.
+/// </summary>
+internal static class LimitPushdown
+{
+    /// <summary>Rewrites a node whose conditions are placed.</summary>
+    public static PlanNode Apply(PlanNode node) => node switch
+    {
+        LimitNode limit when RowsOf(limit) is { } rows => limit with { Input = KeepFirst(limit.Input, rows, []) },
+        FilterNode { Input: WindowNode window } filter when !filter.Condition.HasEffects()
+            && Conjuncts.Of(filter.Condition).Min(conjunct => LastRowOf(conjunct, window)) is { } last =>
+            filter with { Input = KeepFirst(window, NumberOf(Math.Max(last, 0)), []) },
+        _ => node,
+    };
+
+    private static Constant NumberOf(long rows) => new(SqlValue.Int64(rows), SqlType.BigInt);
+
+    // A sum of parameters could overflow.
+    private static Expression? RowsOf(LimitNode limit) => (limit.Count, limit.Offset) switch
+    {
+        (Constant { Value.IsNull: false } or Parameter or Cast { Operand: Parameter }, null) => limit.Count,
+        (Constant { Value: { IsNull: false, AsInt64: >= 0 and var count } }, Constant { Value: { IsNull: false, AsInt64: var offset } })
+            when offset >= 0 && offset <= long.MaxValue - count => NumberOf(count + offset),
+        _ => null,
+    };
+
+    private static long? LastRowOf(Expression conjunct, WindowNode window) =>
+        conjunct is Comparison
+        {
+            Operator: ComparisonOperator.Less or ComparisonOperator.LessOrEqual or ComparisonOperator.Equal,
+            Left: ColumnRef column,
+            Right: Constant { Type.IsInteger: true, Value.IsNull: false } last,
+        }
+        && window.Functions.Any(function => function.Column.Id == column.Column && function.Kind == WindowKind.RowNumber)
+            ? last.Value.AsInt64
+            : null;
+
+    /// <summary>Returns a plan with the same first rows in an order. It may lack later ones.</summary>
+    private static PlanNode KeepFirst(PlanNode node, Expression rows, ImmutableArray<SortKey> order)
+    {
+        PlanTraversal.CheckStack();
+        return node switch
+        {
+            SortNode sort when order.IsEmpty && AreColumns(sort.Keys) => sort with { Input = KeepFirst(sort.Input, rows, sort.Keys) },
+            ProjectNode project when !project.Expressions().Exists(Effects.HasEffects) && Rename(order, project.Items) is { } below =>
+                project with { Input = KeepFirst(project.Input, rows, below) },
+            SetOperationNode { Operator: SetOperator.Union, All: true } set when !order.IsEmpty && MaySkipRows(set) =>
+                set with { Left = LimitBranch(set, set.Left, rows, order), Right = LimitBranch(set, set.Right, rows, order) },
+            WindowNode window when OnlyNumbersRows(window) && Follows(window, order) && MaySkipRows(window) =>
+                window with { Input = Limit(window.Input, rows, window.Order) },
+            _ => node,
+        };
+    }
+
+    private static PlanNode LimitBranch(SetOperationNode set, PlanNode branch, Expression rows, ImmutableArray<SortKey> order) =>
+        Rename(order, set.Output.Zip(branch.Columns, static (own, given) => new Projection(own, given.Reference))) is { } keys
+            ? Limit(branch, rows, keys)
+            : branch;
+
+    private static PlanNode Limit(PlanNode node, Expression rows, ImmutableArray<SortKey> order) =>
+        Apply(new LimitNode(order.IsEmpty ? node : new SortNode(node, order), rows, Offset: null));
+
+    // Returns null if a key is computed there, or has another collation.
+    private static ImmutableArray<SortKey>? Rename(ImmutableArray<SortKey> order, IEnumerable<Projection> items)
+    {
+        ImmutableArray<SortKey> renamed =
+        [
+            .. order.Select(key => items.FirstOrDefault(item => key.Value is ColumnRef column && column.Column == item.Column.Id)
+                is { Value: ColumnRef source } && source.Type == key.Value.Type ? key with { Value = source } : null).OfType<SortKey>(),
+        ];
+        return renamed.Length == order.Length ? renamed : null;
+    }
+
+    private static bool AreColumns(ImmutableArray<SortKey> order) => order.All(static key => key.Value is ColumnRef);
+
+    // These functions do not depend on later rows.
+    private static bool OnlyNumbersRows(WindowNode window) => window.Partition.IsEmpty && AreColumns(window.Order)
+        && window.Functions.All(static function => function.Kind is WindowKind.RowNumber or WindowKind.Rank or WindowKind.DenseRank);
+
+    private static bool Follows(WindowNode window, ImmutableArray<SortKey> order) => window.Order.Take(order.Length).SequenceEqual(order)
+        || (order is [{ Descending: false, Value: ColumnRef column }] && window.Functions.Any(one => one.Column.Id == column.Column));
+
+    private static bool MaySkipRows(PlanNode node) => !node.HasEffects() && !node.Descendants().Any(static part => part is LockNode);
+}
