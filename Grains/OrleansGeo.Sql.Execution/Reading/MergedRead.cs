@@ -8,38 +8,32 @@ internal sealed class MergedRead : IAsyncDisposable
     private readonly Frame _frame;
     private readonly IRowCursor _cursor;
     private readonly Evaluator[] _keyParts;
+    private readonly Evaluator? _boundedPart;
     private readonly SqlValue[] _key;
-    private readonly Dictionary<SqlValue[], SharedSpan> _byPrefix;
-    private readonly List<SharedSpan> _spans = [];
+    private readonly Dictionary<SqlValue[], SharedSpan[]> _byPrefix;
     private readonly List<SharedSpan>?[] _spansOfRequests;
+    private readonly List<int> _found = [];
     private int _neededSpans;
 
-    /// <summary>Opens the cursor. Requests with the same prefix share a span that covers all their bounds.</summary>
+    /// <summary>Opens the cursor. Requests whose spans overlap share one that covers them all.</summary>
     /// <param name="requests">At least one is not null.</param>
     public MergedRead(Frame frame, IReadOnlyList<TableRead?> requests)
     {
         var reads = requests.OfType<TableRead>().ToList();
         var (first, length) = (reads[0], reads.Min(read => read.Spans[0].Prefix.Length));
-        var columns = first.Table.KeyOf(first.Index);
-        var types = columns.Select(column => column.TypeIn(first.Table)).ToList();
+        var (columns, whole) = (first.Table.KeyOf(first.Index), MergeByPrefix(requests, first, length));
         (_frame, _key, _spansOfRequests) = (frame, new SqlValue[length], new List<SharedSpan>?[requests.Count]);
         _keyParts = [.. columns.Take(length).Select(column => CompileKeyPart(first, column))];
-        _byPrefix = new(new KeyComparer(types.Take(length)));
-        for (var request = 0; request < requests.Count; request++)
-        {
-            foreach (var span in requests[request]?.Spans ?? [])
-            {
-                var cut = span.Prefix.Length == length ? span : new(span.Prefix[..length]);
-                Add(request, cut, columns, types.ElementAtOrDefault(length)?.WithCollation(null));
-            }
-        }
+        _boundedPart = whole.Values.Any(static shared => shared.IsWidened) ? CompileKeyPart(first, columns[length]) : null;
+        _byPrefix = whole.ToDictionary(static entry => entry.Key, static entry => entry.Value.Divide(), whole.Comparer);
 
-        _neededSpans = _spans.Count;
+        List<SharedSpan> spans = [.. _byPrefix.Values.SelectMany(static pieces => pieces)];
+        spans.ForEach(Register);
         _cursor = frame.Source.Open(first with
         {
-            Spans = _spans.ConvertAll(shared => shared.Span),
+            Spans = spans.ConvertAll(shared => shared.Span),
             NeedsEverySpan = true,
-            LimitHint = reads.Exists(read => read.LimitHint is null) || _spans.Exists(shared => shared.IsWidened) ? null
+            LimitHint = reads.Exists(read => read.LimitHint is null) || spans.Exists(shared => shared.IsWidened) ? null
                 : reads.Max(read => read.LimitHint),
             Hints = [.. first.Hints.Where(hint => reads.TrueForAll(read => read.Hints.Any(other => AreEqual(hint, other))))],
         });
@@ -54,7 +48,7 @@ internal sealed class MergedRead : IAsyncDisposable
         return await _cursor.NextAsync();
     }
 
-    /// <summary>Returns the requests that have a span with the row's prefix. Some may be finished.</summary>
+    /// <summary>Returns the requests whose spans may have the row. Some may be finished. The next call changes the list.</summary>
     public IReadOnlyList<int> FindRequests(SqlValue[] row)
     {
         for (var i = 0; i < _key.Length; i++)
@@ -62,9 +56,17 @@ internal sealed class MergedRead : IAsyncDisposable
             _key[i] = _frame.Evaluate(_keyParts[i], row);
         }
 
-        var requests = _byPrefix.TryGetValue(_key, out var shared) && shared.OpenRequests > 0 ? shared.Requests : null;
-        _frame.Run.Spend(StatementRun.RowWorkBytes + (8L * (requests?.Count ?? 0)));
-        return requests ?? (IReadOnlyList<int>)[];
+        _found.Clear();
+        var tested = 0;
+        if (_byPrefix.TryGetValue(_key, out var pieces))
+        {
+            var value = _boundedPart is null ? default(SqlValue?) : _frame.Evaluate(_boundedPart, row);
+            var shared = value is { } given ? FindPiece(pieces, given) : pieces[0];
+            tested = shared.OpenRequests > 0 ? shared.FindRequests(_found, value) : 0;
+        }
+
+        _frame.Run.Spend(StatementRun.RowWorkBytes + (8L * tested));
+        return _found;
     }
 
     /// <summary>Notes that a request needs no more rows.</summary>
@@ -89,46 +91,53 @@ internal sealed class MergedRead : IAsyncDisposable
     private static Evaluator CompileKeyPart(TableRead read, SqlIndexColumn column) =>
         ExpressionCompiler.Compile(column.KeyOf(column.ValueIn(read.Table)), position => read.Columns.IndexOf(position));
 
-    private static SpanBound? Widen(SpanBound? x, SpanBound? y, SqlType? type, int direction) =>
-        x is not { } a || y is not { } b ? null
-        : (direction * Math.Sign(type!.Compare(a.Value, b.Value))) switch { > 0 => a, < 0 => b, _ => a.Inclusive ? a : b };
-
-    private void Add(int request, IndexSpan span, ImmutableArray<SqlIndexColumn> columns, SqlType? boundType)
+    // A longer prefix is cut to the given length, and loses its bounds.
+    private static Dictionary<SqlValue[], SharedSpan> MergeByPrefix(IReadOnlyList<TableRead?> requests, TableRead first, int length)
     {
-        SqlValue[] prefix = [.. span.Prefix];
-        for (var i = 0; i < prefix.Length; i++)
+        var columns = first.Table.KeyOf(first.Index);
+        var types = columns.Select(column => column.TypeIn(first.Table)).ToList();
+        var boundType = types.ElementAtOrDefault(length)?.WithCollation(null);
+        var merged = new Dictionary<SqlValue[], SharedSpan>(new KeyComparer(types.Take(length)));
+        for (var request = 0; request < requests.Count; request++)
         {
-            prefix[i] = columns[i].KeyOf(prefix[i]);
+            foreach (var span in requests[request]?.Spans ?? [])
+            {
+                var prefix = new SqlValue[length];
+                for (var i = 0; i < length; i++)
+                {
+                    prefix[i] = columns[i].KeyOf(span.Prefix[i]);
+                }
+
+                var own = span.Prefix.Length == length ? span : IndexSpan.All;
+                var shared = merged.GetValueOrDefault(prefix) ?? (merged[prefix] = new(own with { Prefix = [.. prefix] }, boundType));
+                shared.Add(request, own);
+            }
         }
 
-        if (!_byPrefix.TryGetValue(prefix, out var shared))
-        {
-            _spans.Add(_byPrefix[prefix] = shared = new() { Index = _spans.Count, Span = span with { Prefix = [.. prefix] } });
-        }
-        else if (shared.Span.Lower != span.Lower || shared.Span.Upper != span.Upper)
-        {
-            var (lower, upper) = (Widen(shared.Span.Lower, span.Lower, boundType, -1), Widen(shared.Span.Upper, span.Upper, boundType, 1));
-            (shared.Span, shared.IsWidened) = (new(shared.Span.Prefix, lower, upper), true);
-        }
-
-        if (shared.Requests.Count == 0 || shared.Requests[^1] != request)
-        {
-            shared.Requests.Add(request);
-            shared.OpenRequests++;
-            (_spansOfRequests[request] ??= []).Add(shared);
-        }
+        return merged;
     }
 
-    private sealed class SharedSpan
+    // Returns the last piece that does not begin after the value, or else the first.
+    private static SharedSpan FindPiece(SharedSpan[] pieces, SqlValue value)
     {
-        public required int Index { get; init; }
+        var (low, high) = (0, pieces.Length - 1);
+        while (low < high)
+        {
+            var middle = (low + high + 1) / 2;
+            (low, high) = pieces[middle].BeginsAtOrBefore(value) ? (middle, high) : (low, middle - 1);
+        }
 
-        public required IndexSpan Span { get; set; }
+        return pieces[low];
+    }
 
-        public bool IsWidened { get; set; }
-
-        public List<int> Requests { get; } = [];
-
-        public int OpenRequests { get; set; }
+    private void Register(SharedSpan shared)
+    {
+        shared.Index = _neededSpans++;
+        _found.Clear();
+        shared.FindRequests(_found, value: null);
+        foreach (var request in _found)
+        {
+            (_spansOfRequests[request] ??= []).Add(shared);
+        }
     }
 }

@@ -113,7 +113,7 @@ internal sealed class PlanEstimates(PlanNode root, IPlanFacts facts, KnownValues
 
     // A unique value needs no statistics.
     private double RowsOf(ScanNode scan, List<Expression> conjuncts) =>
-        new AccessPaths(scan, conjuncts).Find([]).Any(static access => access.IsOneRow) ? 1
+        new AccessPaths(scan, conjuncts).HasOneRow ? 1
             : Of(scan.Table).RowsWhere(scan, conjuncts.Count == 0 ? scan.Access.SpanConditions(scan) : conjuncts);
 
     private double Join(LookupJoinNode join)

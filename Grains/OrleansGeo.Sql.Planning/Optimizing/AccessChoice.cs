@@ -42,10 +42,10 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
 
     /// <summary>Returns the cheapest way whose spans depend on the row of another input, or null.</summary>
     /// <param name="left">The columns of that input.</param>
-    /// <param name="isOneRow">Whether it has at most one row. Then it may also give bounds, because no range is read twice.</param>
-    public Access? FindLookup(HashSet<int> left, bool isOneRow)
+    /// <param name="acceptsBounds">Whether it is enough that the row gives a bound.</param>
+    public Access? FindLookup(HashSet<int> left, bool acceptsBounds)
     {
-        var lookups = Candidates([]).FindAll(access => access.Path.Prefix.Concat(isOneRow ? access.Path.Bounds : [])
+        var lookups = Candidates([]).FindAll(access => access.Path.Prefix.Concat(acceptsBounds ? access.Path.Bounds : [])
             .Any(condition => condition.Values.Any(value => value.Reads(left))));
         if (lookups is [] or [_] or [{ IsUniqueMatch: true }, ..] || !planner.Estimates.Of(scan.Table).HasSample)
         {

@@ -32,6 +32,9 @@ internal sealed class AccessPaths
 
     public IReadOnlyList<KeyCondition> Conditions => _conditions;
 
+    /// <summary>True if a unique value leaves at most one row.</summary>
+    public bool HasOneRow => Find([]).Any(static access => access.IsOneRow);
+
     private Implication Known => field ??= new(_conjuncts);
 
     /// <summary>Returns each way that finds all rows which meet the conditions. The primary key comes first.</summary>

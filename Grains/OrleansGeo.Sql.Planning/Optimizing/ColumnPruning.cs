@@ -72,7 +72,7 @@ internal sealed class ColumnPruning
     // Such a join returns each left row exactly once.
     private bool IsNeedless(JoinNode join) => join.Kind == JoinKind.Left && !join.Right.Columns.Any(IsNeeded)
         && join.Right.AsTable() is var (scan, own) && (List<Expression>)[.. own, .. Conjuncts.Of(join.Condition)] is var all
-        && !all.Exists(Effects.HasEffects) && new AccessPaths(scan, all).Find([]).Any(static access => access.IsOneRow);
+        && !all.Exists(Effects.HasEffects) && new AccessPaths(scan, all).HasOneRow;
 
     private bool IsNeeded(PlanColumn column) => _needed.Contains(column.Id);
 

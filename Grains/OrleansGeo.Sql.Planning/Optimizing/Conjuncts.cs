@@ -74,9 +74,11 @@ internal static class Conjuncts
             .Where(key => key.Left.FindColumns().Count > 0).Distinct(),
     ];
 
-    private static bool IsNullFor(Expression value, HashSet<int> columns) => value switch
+    /// <summary>Tells if the value is null for a row in which all these columns are null.</summary>
+    public static bool IsNullFor(this Expression value, HashSet<int> columns) => value switch
     {
         ColumnRef column => columns.Contains(column.Column),
+        Coalesce => value.Children.All(child => IsNullFor(child, columns)),
         InList list => IsNullFor(list.Operand, columns),
         Comparison or Cast or Not or Call { Function.IsStrict: true } => value.Children.Any(child => IsNullFor(child, columns)),
         _ => false,

@@ -45,6 +45,13 @@ internal static class FilterPushdown
             };
     }
 
+    /// <summary>True if a condition may differ for equal values, as for the texts of 1.0 and 1.00. It could then divide a group.</summary>
+    public static bool TellsEqualValuesApart(Expression condition) =>
+        condition.Contains(node => node is Call or Cast or Subquery or Case { Operand.Type.Collation: not null })
+        && condition.FindColumns().Exists(column => column.Type is { IsFloat: true } or { IsJson: true }
+            or { Collation.IsDeterministic: false }
+            || column.Type.Kind is TypeKind.Numeric or TypeKind.Char or TypeKind.Interval or TypeKind.Array or TypeKind.Record);
+
     // The filter's own conjuncts have gone as far as they can. Those that can fail must stay last.
     private static PlanNode SinkThroughFilter(FilterNode filter, List<Expression> conjuncts)
     {
@@ -93,13 +100,6 @@ internal static class FilterPushdown
         conjunct.Contains(part => part is Subquery { Test: not null }) && node.HasEffects();
 
     private static bool IsSubstitutable(Expression value) => !value.Descendants().Skip(SubstitutedNodesMax).Any() && value.IsRepeatable();
-
-    // 1.0 and 1.00 are one group, but their texts differ. A condition that sees the difference could remove a part of a group.
-    private static bool TellsEqualValuesApart(Expression condition) =>
-        condition.Contains(node => node is Call or Cast or Subquery or Case { Operand.Type.Collation: not null })
-        && condition.FindColumns().Exists(column => column.Type is { IsFloat: true } or { IsJson: true }
-            or { Collation.IsDeterministic: false }
-            || column.Type.Kind is TypeKind.Numeric or TypeKind.Char or TypeKind.Interval or TypeKind.Array or TypeKind.Record);
 
     private static PlanNode SinkIntoBoth(SetOperationNode set, List<Expression> conjuncts)
     {

@@ -34,7 +34,7 @@ internal static class JoinPushdown
         };
         if (stricter is not null || join.Kind == JoinKind.Full)
         {
-            return stricter is null ? Conjuncts.Attach(join, conjuncts) : FilterPushdown.Sink(PlaceCondition(stricter), conjuncts);
+            return stricter is null ? SinkIntoFull(join, conjuncts) : FilterPushdown.Sink(PlaceCondition(stricter), conjuncts);
         }
 
         var own = Conjuncts.Of(join.Condition);
@@ -64,6 +64,30 @@ internal static class JoinPushdown
         return apply.Kind == JoinKind.Inner || (apply.Kind == JoinKind.Left && Rejects(forRight, right))
             ? apply with { Kind = JoinKind.Inner, Right = FilterPushdown.Sink(apply.Right, forRight) }
             : Conjuncts.Attach(apply, forRight);
+    }
+
+    /// <summary>Moves a condition on <c>coalesce(a, b)</c> to both sides of a full join by <c>a = b</c>, as USING writes it.</summary>
+    private static PlanNode SinkIntoFull(JoinNode join, List<Expression> conjuncts)
+    {
+        var (left, right) = (join.Left.ColumnIds(), join.Right.ColumnIds());
+        var keys = Conjuncts.FindKeys(Conjuncts.Of(join.Condition), left.Contains, right.Contains)
+            .Where(key => key.Left.IsNullFor(left) && key.Right.IsNullFor(right) && key.Left.Type.Collation?.IsDeterministic != false)
+            .ToList();
+        var sides = conjuncts.ConvertAll(item =>
+            (Whole: item, Left: ForSide(item, static key => key.Left), Right: ForSide(item, static key => key.Right)));
+        var moves = sides.ToLookup(item => !item.Left.Reads(right) && !item.Right.Reads(left) && item.Whole.IsRepeatable()
+            && item.Left.IsMovable() && item.Right.IsMovable() && !FilterPushdown.TellsEqualValuesApart(item.Whole));
+        var filtered = join with
+        {
+            Left = FilterPushdown.Sink(join.Left, [.. moves[true].Select(static item => item.Left)]),
+            Right = FilterPushdown.Sink(join.Right, [.. moves[true].Select(static item => item.Right)]),
+        };
+        return Conjuncts.Attach(filtered, [.. moves[false].Select(static item => item.Whole)]);
+
+        Expression ForSide(Expression condition, Func<EquiJoin, Expression> side) => condition.Rewrite(node =>
+            node is Coalesce { Children: [var a, var b] }
+                ? keys.Where(key => (key.Left, key.Right) == (a, b) || (key.Left, key.Right) == (b, a)).Select(side).FirstOrDefault()
+                : null);
     }
 
     private static bool Rejects(List<Expression> conjuncts, HashSet<int> columns) => conjuncts.Exists(item => item.RejectsNulls(columns));

@@ -14,8 +14,7 @@ internal sealed class JoinStep
     private readonly PlanNode _right;
     private readonly List<Expression> _conjuncts;
     private readonly ImmutableArray<EquiJoin> _keys;
-    private readonly PlanNode? _correlated;
-    private readonly Expression? _lookupCondition;
+    private readonly Lookup? _lookup;
     private Cost? _costOfWhole;
     private Cost? _costOfLookup;
 
@@ -35,35 +34,14 @@ internal sealed class JoinStep
             return;
         }
 
-        if (right.AsTable() is var (scan, own) && !own.Exists(Conjuncts.HasCorrelatedSubquery))
-        {
-            List<Expression> all = [.. own, .. conjuncts];
-            if (new AccessChoice(planner, scan, all).FindLookup(left, isOneRow) is { Path: var path } access)
-            {
-                path = path with { Hints = [.. path.Hints.Where(hint => !hint.Values.Any(value => value.Reads(left)))] };
-
-                // The source may return other rows, so the keys must be tested before a condition that can fail.
-                (_correlated, _lookupCondition) = (scan with { Access = path }, And.Of(all.OrderBy(item => !item.IsMovable())));
-
-                // The write of a row reads it by its key in any case. A scan of its table would also conflict with all other writers.
-                MustLookUp = scan.PrefersLookup && access.IsOneRow;
-            }
-            else if (!planner.IsHurried && conjuncts.OfType<Or>().Any(or => CanLookUpEach(or, scan, left)))
-            {
-                _correlated = planner.Plan(FilterPushdown.Place(right, conjuncts), Goal.None).Node;
-            }
-        }
-        else if (!planner.IsHurried && FilterPushdown.Place(right, conjuncts) is var placed && CanLookUp(placed, left, isOneRow))
-        {
-            // The keys go below GROUP BY, PARTITION BY and other joins, so that only the groups of the left rows are computed.
-            _correlated = planner.Plan(placed, Goal.None).Node;
-        }
+        // The ranges of several left rows may overlap, so bounds come last.
+        _lookup = FindSpans(left, acceptsBounds: isOneRow) ?? FindRun(left, isOneRow) ?? FindSpans(left, acceptsBounds: true);
     }
 
-    public bool HasLookup => _correlated is not null;
+    public bool HasLookup => _lookup is not null;
 
     /// <summary>True if the hash join is ruled out.</summary>
-    public bool MustLookUp { get; }
+    public bool MustLookUp => _lookup is { IsRequired: true };
 
     private PlanNode Whole => _planner.Plan(_right, Goal.None).Node;
 
@@ -71,15 +49,15 @@ internal sealed class JoinStep
     public static bool HasOneRow(PlanNode node)
     {
         PlanTraversal.CheckStack();
-        return node.AsTable() is var (scan, conjuncts) ? new AccessPaths(scan, conjuncts).Find([]).Any(static one => one.IsOneRow)
+        return node.AsTable() is var (scan, conjuncts) ? new AccessPaths(scan, conjuncts).HasOneRow
             : node is ValuesNode { Rows.Length: <= 1 } or AggregateNode { Keys.IsEmpty: true }
                 || (node is UnaryNode unary && HasOneRow(unary.Input));
     }
 
     public Cost CostOfLookups(double leftRows) => PlanCosts.Repeat(
-        _costOfLookup ??= _lookupCondition is null
-            ? _planner.Costs.OfRun(_correlated!, _kind)
-            : _planner.Costs.OfLookup((ScanNode)_correlated!, Conjuncts.Of(_lookupCondition)),
+        _costOfLookup ??= _lookup is { Plan: ScanNode scan, Condition: { } condition }
+            ? _planner.Costs.OfLookup(scan, Conjuncts.Of(condition))
+            : _planner.Costs.OfRun(_lookup!.Plan, _kind),
         leftRows);
 
     public Cost CostOfHashJoin(double leftRows) => (_costOfWhole ??= _planner.Costs.Of(Whole)) + PlanCosts.HashJoinRisk
@@ -91,33 +69,76 @@ internal sealed class JoinStep
     /// <summary>Returns the join that looks up rows. It keeps the order of the left side.</summary>
     public Planned LookUp(Planned left) => left with
     {
-        Node = _lookupCondition is null ? new ApplyNode(_kind, left.Node, _correlated!, null)
-            : new LookupJoinNode(_kind, left.Node, (ScanNode)_correlated!, _lookupCondition, KeepsOrder: left.Sorted > 0)
+        Node = _lookup is { Plan: ScanNode scan, Condition: { } condition }
+            ? new LookupJoinNode(_kind, left.Node, scan, condition, KeepsOrder: left.Sorted > 0)
             {
-                Fallback = left.Sorted > 0 ? null : FindFallback(),
-            },
+                Fallback = left.Sorted > 0 ? null : FindFallback(scan, condition),
+            }
+            : new ApplyNode(_kind, left.Node, _lookup!.Plan, null),
     };
 
-    private bool CanLookUp(PlanNode placed, HashSet<int> left, bool isOneRow) =>
-        placed.Descendants(entersSubqueries: false).OfType<FilterNode>().Any(filter => filter.AsTable() is var (scan, all)
-            ? new AccessChoice(_planner, scan, all).FindLookup(left, isOneRow) is not null
-            : SystemLookups.Find(filter)?.Value.Reads(left) == true);
+    private Lookup? FindSpans(HashSet<int> left, bool acceptsBounds)
+    {
+        if (_right.AsTable() is not var (scan, own) || own.Exists(Conjuncts.HasCorrelatedSubquery))
+        {
+            return null;
+        }
 
-    // A union of indexes can then serve each left row.
-    private bool CanLookUpEach(Or or, ScanNode scan, HashSet<int> left) => AccessChoice.MayUnite(or)
-        && or.Operands.All(branch => new AccessChoice(_planner, scan, Conjuncts.Of(branch)).FindLookup(left, isOneRow: false) is not null);
+        List<Expression> all = [.. own, .. _conjuncts];
+        if (new AccessChoice(_planner, scan, all).FindLookup(left, acceptsBounds) is not { Path: var path } access)
+        {
+            return null;
+        }
+
+        path = path with { Hints = [.. path.Hints.Where(hint => !hint.Values.Any(value => value.Reads(left)))] };
+
+        // The source may return other rows, so the keys must be tested before a condition that can fail.
+        return new(scan with { Access = path }, And.Of(all.OrderBy(item => !item.IsMovable())))
+        {
+            // The write of a row reads it by its key in any case. A scan of its table would also conflict with all other writers.
+            IsRequired = scan.PrefersLookup && access.IsOneRow,
+        };
+    }
+
+    // The keys go below GROUP BY, PARTITION BY and other joins, so that only the groups of the left rows are computed.
+    private Lookup? FindRun(HashSet<int> left, bool isOneRow) =>
+        !_planner.IsHurried && FilterPushdown.Place(_right, _conjuncts) is var placed
+        && placed.Descendants(entersSubqueries: false).OfType<FilterNode>().Any(filter => CanLookUp(filter, left, isOneRow))
+            ? new(_planner.Plan(placed, Goal.None).Node, Condition: null)
+            : null;
+
+    private bool CanLookUp(FilterNode filter, HashSet<int> left, bool isOneRow)
+    {
+        if (filter.AsTable() is not var (scan, all))
+        {
+            return SystemLookups.Find(filter)?.Value.Reads(left) == true;
+        }
+
+        // A union of indexes serves an OR whose branches all have a look-up.
+        return HasSpans(all, acceptsBounds: isOneRow) || all.OfType<Or>().Where(AccessChoice.MayUnite)
+            .Any(or => or.Operands.All(branch => HasSpans(Conjuncts.Of(branch), acceptsBounds: false)));
+
+        bool HasSpans(List<Expression> conjuncts, bool acceptsBounds) =>
+            new AccessChoice(_planner, scan, conjuncts).FindLookup(left, acceptsBounds) is not null;
+    }
 
     // The join changes its method when its look-ups have cost as much as the whole table. So it costs at most twice the better method.
-    private HashFallback? FindFallback()
+    private HashFallback? FindFallback(ScanNode scan, Expression condition)
     {
-        var scan = (ScanNode)_correlated!;
-        if (MustLookUp || scan.IsArbiter || _keys.IsEmpty || _lookupCondition!.HasSubquery()
-            || !_planner.Estimates.Of(scan.Table).IsSizeKnown)
+        if (MustLookUp || scan.IsArbiter || _keys.IsEmpty || condition.HasSubquery() || !_planner.Estimates.Of(scan.Table).IsSizeKnown)
         {
             return null;
         }
 
         var rows = LookupsMin * CostOfHashJoin(0).Total / CostOfLookups(LookupsMin).Total;
         return new((long)Math.Max(rows, LookupsMin), Whole, _keys);
+    }
+
+    /// <summary>The way to the rows for one left row.</summary>
+    /// <param name="Plan">A scan whose spans depend on the left row, or a correlated plan.</param>
+    /// <param name="Condition">The condition for the rows of a scan; null if the plan tests it.</param>
+    private sealed record Lookup(PlanNode Plan, Expression? Condition)
+    {
+        public bool IsRequired { get; init; }
     }
 }

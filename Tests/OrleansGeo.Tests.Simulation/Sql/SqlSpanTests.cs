@@ -25,6 +25,9 @@ public sealed class SqlSpanTests
         ("y", DatumType.Bytes, ["", "AA==", "/w=="], ["''", @"'\x00'", @"'\xff'"]),
     ];
 
+    // The first has gaps between the ranges of the rows, and the ranges of the second touch each other.
+    private static readonly string[] s_ranges = ["# BETWEEN a.? AND a.?", "# > a.? AND # <= b.?"];
+
     private readonly ScenarioHost _host = new(880_001, syncMicros: 200);
 
     [Theory]
@@ -49,6 +52,8 @@ public sealed class SqlSpanTests
             AssertEqual(name, tests.Select(static test => $"SELECT id FROM t WHERE id > 0 AND {test} ORDER BY # DESC, id DESC LIMIT 3"));
             AssertEqual(name,
                 ["SELECT id FROM t ORDER BY #, id LIMIT 9", "SELECT id FROM t WHERE # IN (SELECT ? FROM t WHERE id < 13) ORDER BY id"]);
+            AssertEqual(name, s_ranges.Select(static range =>
+                $"SELECT a.id, ARRAY(SELECT id FROM t WHERE {range} ORDER BY id)::text FROM t a JOIN t b ON b.id = a.id + 1 ORDER BY 1"));
         }
 
         AssertEqual(
@@ -74,6 +79,23 @@ public sealed class SqlSpanTests
         string[] conditions = ["x IN (0, '5e-324'::float8)", "x > 0.1::float8", "x < '5e-324'::float8"];
         Assert.Equal(["1", "1", "1"], conditions.Select(condition => _host.Query(1, $"SELECT count(*) FROM r WHERE {condition}").Text()));
         Assert.Equal("0.1", _host.Query(1, "UPDATE r SET y = y WHERE y > 0.1::float8 RETURNING y::text").Text());
+    }
+
+    [Theory]
+    [InlineData("int", "x")]
+    [InlineData("int", "x DESC")]
+    [InlineData("real", "x")]
+    public void A_join_by_ranges_finds_each_row_once(string type, string index)
+    {
+        var bound = type == "real" ? "g * 50 + 0.1::float8" : "g * 50";
+        var join = $"SELECT g, count(n), sum(n) FROM generate_series(0, 3) g LEFT JOIN r ON x > {bound} AND x <= {bound} + 2 GROUP BY 1";
+        Answers.Ok(_host.Query(1, $"CREATE TABLE r (id int PRIMARY KEY, x {type}, n int); CREATE INDEX ON r ({index})"));
+        Answers.Ok(_host.Query(1, "INSERT INTO r SELECT g, g, 1 FROM generate_series(1, 120) g"));
+
+        Assert.Contains("Look-up join", _host.Query(1, $"EXPLAIN {join}").Text(), StringComparison.Ordinal);
+        Assert.Equal("0,2,2; 1,2,2; 2,2,2; 3,0,", _host.Query(1, $"{join} ORDER BY 1").Text());
+        Assert.Equal(
+            "0,2,2; 1,1,1; 2,2,2; 3,1,1", _host.Query(1, $"UPDATE r SET x = 151 WHERE id = 51; {join} ORDER BY 1").Text());
     }
 
     [Fact]

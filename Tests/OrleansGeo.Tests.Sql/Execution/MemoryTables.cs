@@ -90,8 +90,8 @@ internal sealed class MemoryTables : NoPlanFacts, ISqlCatalog, IRowSource
     {
         var (table, key, length) = (read.Table, read.Table.KeyOf(read.Index), read.Spans[0].Prefix.Length);
         var (types, keyOf) = (key.Select(column => column.TypeIn(table)).ToList(), MemoryIndexes.KeysOf(table, read.Index));
-        var spans = new Dictionary<SqlValue[], int>(new KeyComparer(types.Take(length)));
-        Assert.True(read.Spans.Index().All(span => span.Item.Prefix.Length == length && spans.TryAdd([.. span.Item.Prefix], span.Index)));
+        Assert.All(read.Spans, span => Assert.Equal(length, span.Prefix.Length));
+        var spans = read.Spans.Index().ToLookup(static span => span.Item.Prefix.ToArray(), new KeyComparer(types.Take(length)));
 
         var found = read.Spans.Select(_ => new List<(SqlValue[] Key, SqlValue[] Row)>()).ToList();
         var others = new List<SqlValue[]>();
@@ -102,9 +102,11 @@ internal sealed class MemoryTables : NoPlanFacts, ISqlCatalog, IRowSource
                 continue;
             }
 
-            if (spans.TryGetValue(values, out var index)
-                && (length == key.Length || (IsWithin(types[length], values[length], read.Spans[index].Lower, 1)
-                    && IsWithin(types[length], values[length], read.Spans[index].Upper, -1)))
+            // This fails if two spans overlap at the row.
+            var (index, holder) = spans[values].SingleOrDefault(span => length == key.Length
+                || (IsWithin(types[length], values[length], span.Item.Lower, 1)
+                    && IsWithin(types[length], values[length], span.Item.Upper, -1)));
+            if (holder is not null
                 && (!AppliesHints || read.Hints.All(hint => Holds(table.Columns[hint.Column].Type, row[hint.Column], hint))))
             {
                 found[index].Add((values, row));

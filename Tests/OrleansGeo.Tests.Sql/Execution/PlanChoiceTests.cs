@@ -67,6 +67,27 @@ public sealed class PlanChoiceTests
     public Task Several_indexes_serve_one_statement(string sql, string expected, int rowsMax) => CheckAsync(sql, expected, rowsMax);
 
     [Theory]
+    [InlineData("JOIN orders o ON o.placed >= g * 1000 AND o.placed < g * 1000 + 30", "9", 9)]
+    [InlineData("LEFT JOIN orders o ON o.id BETWEEN g * 5000 AND g * 5000 + 1", "6", 6)]
+    [InlineData("JOIN orders o ON o.id > g AND o.id <= g + 2", "6", 4)]
+    [InlineData("WHERE EXISTS (SELECT FROM orders WHERE placed > g * 70000 AND placed < g * 70000 + 20)", "2", 2)]
+    [InlineData("WHERE (SELECT count(*) FROM orders WHERE placed >= g * 50000 AND placed < g * 50000 + 20) = 2", "3", 6)]
+    public Task A_join_by_a_range_reads_only_the_ranges_of_its_left_rows(string join, string expected, int rowsMax) =>
+        CheckAsync($"SELECT count(*) FROM generate_series(1, 3) g {join}", expected, rowsMax);
+
+    [Theory]
+    [InlineData("SELECT id, country FROM orders FULL JOIN customers USING (id) WHERE id = 17", "17,5", 2)]
+    [InlineData("SELECT count(*), count(code) FROM orders FULL JOIN customers USING (id) WHERE id BETWEEN 3999 AND 4001", "3,1", 4)]
+    [InlineData("SELECT id FROM customers a FULL JOIN orders USING (id) FULL JOIN customers b USING (id) WHERE id = 5000", "5000", 1)]
+    [InlineData("SELECT count(*) FROM customers FULL JOIN orders USING (id) WHERE id = 7 OR code IS NULL", "16001", 24_000)]
+    [InlineData("SELECT count(*) FROM customers c FULL JOIN orders o ON c.id = o.id WHERE coalesce(c.code, o.id) = 7", "1", 24_000)]
+    [InlineData(
+        "SELECT count(*) FROM customers c FULL JOIN orders o ON coalesce(c.id, 0) = o.id WHERE coalesce(coalesce(c.id, 0), o.id) = 0",
+        "16001", 24_000)]
+    public Task A_condition_on_the_shared_key_reaches_both_sides_of_a_full_join(string sql, string expected, int rowsMax) =>
+        CheckAsync(sql, expected, rowsMax);
+
+    [Theory]
     [InlineData("JOIN customers b ON b.id = o.customer WHERE a.code = 7 AND b.country = 5", "0", 2)]
     [InlineData("JOIN customers b ON b.id = o.customer WHERE a.code = 14 AND b.country = 2", "5", 7)]
     [InlineData("JOIN customers b ON b.id = o.customer AND b.code = o.customer WHERE a.code = 14", "0", 7)]
