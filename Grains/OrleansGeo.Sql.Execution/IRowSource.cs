@@ -61,6 +61,9 @@ internal sealed record TableRead(SqlTable Table, SqlIndex? Index, IReadOnlyList<
 
     /// <inheritdoc cref="ScanNode.IsArbiter"/>
     public bool IsArbiter { get; init; }
+
+    /// <summary>Returns a comparer for the first values of the keys.</summary>
+    public KeyComparer PrefixComparer(int length) => new(Table.KeyOf(Index).Take(length).Select(column => column.TypeIn(Table)));
 }
 
 /// <summary>
@@ -71,6 +74,9 @@ internal sealed record TableRead(SqlTable Table, SqlIndex? Index, IReadOnlyList<
 internal sealed record IndexSpan(ImmutableArray<SqlValue> Prefix, SpanBound? Lower = null, SpanBound? Upper = null)
 {
     public static IndexSpan All { get; } = new([]);
+
+    /// <summary>True if no entries are needed whose next column is null, also without a bound.</summary>
+    public bool SkipsNulls { get; init; }
 }
 
 /// <summary>An end of a span. The lower one has the lesser value, also in a descending part.</summary>

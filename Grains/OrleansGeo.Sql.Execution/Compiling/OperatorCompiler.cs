@@ -213,7 +213,7 @@ internal sealed class OperatorCompiler
     {
         var input = CompileInput(node, outer);
         var filters = BuildFilters(input, node.Functions.Select(function => function.Filter));
-        var keys = input.SlotsOf([.. node.Partition.Select(value => new SortKey(value, false, false)), .. node.Order]);
+        var keys = input.SlotsOf([.. node.InputOrder, .. node.Partition.Select(value => new SortKey(value, false, false)), .. node.Order]);
         var order = new RowOrder(keys);
         var frames = node.Functions.Select(function => function.Frame).Distinct().ToDictionary(frame => frame, CompileFrame);
         WindowSlots[] functions = [.. node.Functions.Select((function, index) =>
@@ -223,8 +223,9 @@ internal sealed class OperatorCompiler
             var aggregate = call is null ? null : new AggregateSlots(call, slots, filters[index], null, null);
             return new WindowSlots(function.Kind, slots, aggregate, frames[function.Frame]);
         })];
-        var sorted = order.KeyCount == 0 ? input.Build() : new SortOperator(input.Build(), order, order.Take(0), isBounded: false);
-        return new(sorted, node.Input.Columns.Length, order.Take(node.Partition.Length), order, functions);
+        var presorted = order.Take(node.InputOrder.Length);
+        var sorted = order.KeyCount == 0 ? input.Build() : new SortOperator(input.Build(), order, presorted, isBounded: false);
+        return new(sorted, node.Input.Columns.Length, order.Take(presorted.KeyCount + node.Partition.Length), order, functions);
 
         CompiledFrame CompileFrame(BoundFrame bound) => (bound.Start ?? bound.End) is null ? new(bound.Frame, null, null) : new(
             bound.Frame,

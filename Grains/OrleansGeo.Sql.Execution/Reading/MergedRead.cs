@@ -24,7 +24,7 @@ internal sealed class MergedRead : IAsyncDisposable
         var (columns, whole) = (first.Table.KeyOf(first.Index), MergeByPrefix(requests, first, length));
         (_frame, _key, _spansOfRequests) = (frame, new SqlValue[length], new List<SharedSpan>?[requests.Count]);
         _keyParts = [.. columns.Take(length).Select(column => CompileKeyPart(first, column))];
-        _boundedPart = whole.Values.Any(static shared => shared.IsWidened) ? CompileKeyPart(first, columns[length]) : null;
+        _boundedPart = whole.Values.Any(static shared => shared.HasBounds) ? CompileKeyPart(first, columns[length]) : null;
         _byPrefix = whole.ToDictionary(static entry => entry.Key, static entry => entry.Value.Divide(), whole.Comparer);
 
         List<SharedSpan> spans = [.. _byPrefix.Values.SelectMany(static pieces => pieces)];
@@ -48,7 +48,7 @@ internal sealed class MergedRead : IAsyncDisposable
         return await _cursor.NextAsync();
     }
 
-    /// <summary>Returns the requests whose spans may have the row. Some may be finished. The next call changes the list.</summary>
+    /// <summary>Returns the requests whose spans have the row. Some may be finished. The next call changes the list.</summary>
     public IReadOnlyList<int> FindRequests(SqlValue[] row)
     {
         for (var i = 0; i < _key.Length; i++)
@@ -95,9 +95,8 @@ internal sealed class MergedRead : IAsyncDisposable
     private static Dictionary<SqlValue[], SharedSpan> MergeByPrefix(IReadOnlyList<TableRead?> requests, TableRead first, int length)
     {
         var columns = first.Table.KeyOf(first.Index);
-        var types = columns.Select(column => column.TypeIn(first.Table)).ToList();
-        var boundType = types.ElementAtOrDefault(length)?.WithCollation(null);
-        var merged = new Dictionary<SqlValue[], SharedSpan>(new KeyComparer(types.Take(length)));
+        var order = length < columns.Length ? new BoundOrder(first.Table, columns[length]) : null;
+        var merged = new Dictionary<SqlValue[], SharedSpan>(first.PrefixComparer(length));
         for (var request = 0; request < requests.Count; request++)
         {
             foreach (var span in requests[request]?.Spans ?? [])
@@ -109,7 +108,7 @@ internal sealed class MergedRead : IAsyncDisposable
                 }
 
                 var own = span.Prefix.Length == length ? span : IndexSpan.All;
-                var shared = merged.GetValueOrDefault(prefix) ?? (merged[prefix] = new(own with { Prefix = [.. prefix] }, boundType));
+                var shared = merged.GetValueOrDefault(prefix) ?? (merged[prefix] = new(own with { Prefix = [.. prefix] }, order));
                 shared.Add(request, own);
             }
         }

@@ -54,12 +54,7 @@ internal sealed class ReadBatcher : IAsyncDisposable
         var unopened = _members.Select(member => member.Awaited!).Where(cursor => cursor.Feed is null);
         foreach (var group in unopened.GroupBy(cursor => (cursor.Read.Columns, cursor.Shape)))
         {
-            var cursors = group.ToList();
-            _feeds.Add(new(new(_frame, cursors.ConvertAll(cursor => cursor.Read)), cursors));
-            for (var i = 0; i < cursors.Count; i++)
-            {
-                (cursors[i].Feed, cursors[i].Request) = (_feeds[^1], i);
-            }
+            Open([.. group]);
         }
 
         // The newest read goes first. Otherwise rows of older reads would pile up for the runs that wait for it.
@@ -75,6 +70,19 @@ internal sealed class ReadBatcher : IAsyncDisposable
             feed.HasEnded = true;
             _feeds.Remove(feed);
             await feed.Read.DisposeAsync();
+        }
+    }
+
+    // A read is cut only once. Otherwise it could need a call for each other read.
+    private void Open(List<Cursor> cursors)
+    {
+        var reads = cursors.ConvertAll(static cursor => cursor.Read);
+        (TableRead Head, TableRead? Tail)[] parts =
+            cursors[0].IsContinued ? [.. reads.Select(static read => (read, default(TableRead)))] : ReadHeads.Cut(reads);
+        _feeds.Add(new(new(_frame, Array.ConvertAll(parts, static part => part.Head)), cursors));
+        for (var i = 0; i < cursors.Count; i++)
+        {
+            (cursors[i].Feed, cursors[i].Request, cursors[i].Tail) = (_feeds[^1], i, parts[i].Tail);
         }
     }
 
@@ -159,10 +167,16 @@ internal sealed class ReadBatcher : IAsyncDisposable
         private long _bytes;
         private bool _isClosed;
 
-        public TableRead Read => read;
+        public TableRead Read { get; private set; } = read;
+
+        /// <summary>The read that follows when the feed has ended, or null.</summary>
+        public TableRead? Tail { get; set; }
+
+        /// <summary>True if <see cref="Read"/> is such a tail.</summary>
+        public bool IsContinued { get; private set; }
 
         /// <summary>Tells reads apart that have no columns, or other spans for the same columns.</summary>
-        public object Shape => (read.Table.Name, read.Index?.Name, read.Order, read.Spans[0].Prefix.Length);
+        public object Shape => (Read.Table.Name, Read.Index?.Name, Read.Order, Read.Spans[0].Prefix.Length, IsContinued);
 
         public Feed? Feed { get; set; }
 
@@ -184,6 +198,12 @@ internal sealed class ReadBatcher : IAsyncDisposable
         {
             if (!IsReady)
             {
+                await member.PauseAsync(this);
+            }
+
+            if (_rows.Count == 0 && Tail is not null)
+            {
+                (Read, Tail, Feed, IsContinued) = (Tail, null, null, true);
                 await member.PauseAsync(this);
             }
 

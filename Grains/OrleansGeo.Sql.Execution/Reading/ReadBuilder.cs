@@ -45,6 +45,11 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
             return null;
         }
 
+        if (isComplete && scan.Access.NotNull is not null)
+        {
+            narrowed = Array.ConvertAll(narrowed, static span => span with { SkipsNulls = true });
+        }
+
         return new(scan.Table, scan.Access.Index, narrowed, scan.Positions)
         {
             Order = scan.Access.Order,

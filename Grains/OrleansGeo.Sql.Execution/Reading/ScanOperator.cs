@@ -46,7 +46,8 @@ internal sealed class ScanOperator(ReadBuilder reads, Calculation? movedNulls, F
         }
 
         var nulls = read with { Spans = [new([.. span.Prefix, SqlValue.Null])] };
+        var values = read with { Spans = [span with { SkipsNulls = true }] };
         var readsNullsFirst = (read.Index?.OrderAt(span.Prefix.Length).HasNullsLast ?? false) == (read.Order == ReadOrder.Backward);
-        return readsNullsFirst ? [(read, false), (nulls, true)] : [(nulls, true), (read, false)];
+        return readsNullsFirst ? [(values, false), (nulls, true)] : [(nulls, true), (values, false)];
     }
 }

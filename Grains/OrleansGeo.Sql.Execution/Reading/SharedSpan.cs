@@ -2,18 +2,18 @@ namespace OrleansGeo.Sql.Execution;
 
 /// <summary>A span that covers the spans of several requests, which all have one prefix.</summary>
 /// <param name="span">The span of the first request.</param>
-/// <param name="boundType">The type of the column after the prefix; null if there is none.</param>
-internal sealed class SharedSpan(IndexSpan span, SqlType? boundType)
+/// <param name="order">The order of the column after the prefix; null if there is none.</param>
+internal sealed class SharedSpan(IndexSpan span, BoundOrder? order)
 {
-    private const int Down = -1;
-    private const int Up = 1;
-
     private readonly List<(int Request, IndexSpan Span)> _members = [];
 
     public IndexSpan Span { get; private set; } = span;
 
     /// <summary>True if the requests have different bounds.</summary>
     public bool IsWidened { get; private set; }
+
+    /// <summary>True if a request needs only some values of the column after the prefix.</summary>
+    public bool HasBounds => IsWidened || Span is not { Lower: null, Upper: null };
 
     /// <summary>The position among the spans of the read.</summary>
     public int Index { get; set; }
@@ -23,9 +23,10 @@ internal sealed class SharedSpan(IndexSpan span, SqlType? boundType)
 
     public void Add(int request, IndexSpan own)
     {
-        if (Span.Lower != own.Lower || Span.Upper != own.Upper)
+        if (Span.Lower != own.Lower || Span.Upper != own.Upper || Span.SkipsNulls != own.SkipsNulls)
         {
-            (Span, IsWidened) = (new(Span.Prefix, Widen(Span.Lower, own.Lower, Down), Widen(Span.Upper, own.Upper, Up)), true);
+            var (lower, upper) = (order!.Wider(Span.Lower, own.Lower, SpanEnd.Lower), order.Wider(Span.Upper, own.Upper, SpanEnd.Upper));
+            (Span, IsWidened) = (new(Span.Prefix, lower, upper), true);
         }
 
         if (_members.Count == 0 || _members[^1].Request != request)
@@ -44,11 +45,11 @@ internal sealed class SharedSpan(IndexSpan span, SqlType? boundType)
         }
 
         var pieces = new List<SharedSpan>();
-        foreach (var (request, own) in _members.OrderBy(static member => member.Span.Lower, Comparer<SpanBound?>.Create(CompareStarts)))
+        foreach (var (request, own) in _members.OrderBy(static member => member.Span.Lower, order!.WidestFirst(SpanEnd.Lower)))
         {
-            if (pieces.Count == 0 || EndsBefore(pieces[^1].Span.Upper, own.Lower))
+            if (pieces.Count == 0 || order.AreApart(pieces[^1].Span.Upper, own.Lower))
             {
-                pieces.Add(new(Span with { Lower = own.Lower, Upper = own.Upper }, boundType));
+                pieces.Add(new(own with { Prefix = Span.Prefix }, order));
             }
 
             pieces[^1].Add(request, own);
@@ -58,7 +59,7 @@ internal sealed class SharedSpan(IndexSpan span, SqlType? boundType)
     }
 
     /// <summary>True if a value of the column after the prefix is not below the span.</summary>
-    public bool BeginsAtOrBefore(SqlValue value) => Admits(Span.Lower, value, Down);
+    public bool BeginsAtOrBefore(SqlValue value) => order!.Admits(Span.Lower, SpanEnd.Lower, value);
 
     /// <summary>Adds requests to a list, and returns how many it has tested.</summary>
     /// <param name="found">The list.</param>
@@ -67,7 +68,8 @@ internal sealed class SharedSpan(IndexSpan span, SqlType? boundType)
     {
         foreach (var (request, own) in _members)
         {
-            if (value is not { } given || (Admits(own.Lower, given, Down) && Admits(own.Upper, given, Up)))
+            if (value is not { } given
+                || (order!.Admits(own.Lower, SpanEnd.Lower, given) && order.Admits(own.Upper, SpanEnd.Upper, given)))
             {
                 found.Add(request);
             }
@@ -75,25 +77,4 @@ internal sealed class SharedSpan(IndexSpan span, SqlType? boundType)
 
         return _members.Count;
     }
-
-    private bool Admits(SpanBound? bound, SqlValue value, int outward) => bound is not { } limit
-        || (!value.IsNull && outward * Math.Sign(boundType!.Compare(limit.Value, value)) >= (limit.Inclusive ? 0 : 1));
-
-    private bool EndsBefore(SpanBound? upper, SpanBound? lower) => upper is { } end && lower is { } start
-        && Math.Sign(boundType!.Compare(start.Value, end.Value)) >= (end.Inclusive && start.Inclusive ? 1 : 0);
-
-    private int CompareStarts(SpanBound? x, SpanBound? y)
-    {
-        if (x is not { } a || y is not { } b)
-        {
-            return x.HasValue.CompareTo(y.HasValue);
-        }
-
-        var order = boundType!.Compare(a.Value, b.Value);
-        return order != 0 ? order : b.Inclusive.CompareTo(a.Inclusive);
-    }
-
-    private SpanBound? Widen(SpanBound? x, SpanBound? y, int outward) =>
-        x is not { } a || y is not { } b ? null
-        : (outward * Math.Sign(boundType!.Compare(a.Value, b.Value))) switch { > 0 => a, < 0 => b, _ => a.Inclusive ? a : b };
 }

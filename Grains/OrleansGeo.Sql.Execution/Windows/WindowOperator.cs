@@ -51,7 +51,7 @@ internal sealed class WindowOperator(Operator input, int width, RowOrder partiti
         using var memory = new OperatorMemory(frame);
         using var partition = new WindowPartition(peers, memory, readers: 4 * (functions.Length + 1));
         var running = Array.ConvertAll(functions, function => new WindowFunction(function, partition, offsets[function.Frame]));
-        await foreach (var rows in ReadPartitionsAsync(frame, partition))
+        await foreach (var rows in ReadPartitionsAsync(frame, partition, goal))
         {
             Array.ForEach(running, static function => function.Reset());
             for (var (index, group) = (0, 0); index < rows.Count; index++)
@@ -65,7 +65,7 @@ internal sealed class WindowOperator(Operator input, int width, RowOrder partiti
                 }
 
                 output.Add(row);
-                if (frame.Run.Spend(MemoryBudget.BytesOf(row)) || output.Count == BatchRowsMax)
+                if (frame.Run.Spend(MemoryBudget.BytesOf(row)) || output.Count == Math.Min(goal, BatchRowsMax))
                 {
                     await frame.Run.SpendAsync(0);
                     yield return output;
@@ -92,9 +92,10 @@ internal sealed class WindowOperator(Operator input, int width, RowOrder partiti
     }
 
     // Fills the partition, and returns its rows each time that it is complete.
-    private async IAsyncEnumerable<RowBuffer> ReadPartitionsAsync(Frame frame, WindowPartition partition)
+    private async IAsyncEnumerable<RowBuffer> ReadPartitionsAsync(Frame frame, WindowPartition partition, int goal)
     {
-        await foreach (var batch in input.RunAsync(frame, AllRows))
+        // One more row shows that a partition has ended.
+        await foreach (var batch in input.RunAsync(frame, partitions.KeyCount == 0 || goal == AllRows ? AllRows : goal + 1))
         {
             foreach (var row in batch)
             {

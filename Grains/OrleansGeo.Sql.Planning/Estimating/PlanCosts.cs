@@ -74,13 +74,15 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
             SystemScanNode => new(0, rows * SystemRow),
             LimitNode limit => Of(limit.Input, share * estimates.RowsTakenBy(limit)),
             SortNode sort => OfSort(sort, rows, share),
-            AggregateNode { InputOrder.IsEmpty: true } or WindowNode => OfShare(node.Inputs[0], 1) + (RowsOfInput(node) * HashRow),
+            AggregateNode { InputOrder.IsEmpty: true } or WindowNode { InputOrder.IsEmpty: true } =>
+                OfShare(node.Inputs[0], 1) + (RowsOfInput(node) * HashRow),
             UnaryNode unary => OfShare(unary.Input, share) + (share * RowsOfInput(node) * CompareRows),
             JoinNode join => OfHashJoin(join, share) + OutputWork(share * rows) + HashJoinRisk,
             LookupJoinNode join => OfShare(join.Left, share) + OutputWork(share * rows)
                 + Repeat(OfLookup(join.Right, Conjuncts.Of(join.Condition)), share * estimates.RowsOf(join.Left)),
             ApplyNode apply => OfShare(apply.Left, share) + OutputWork(share * rows)
                 + Repeat(OfRun(apply.Right, apply.Kind), share * estimates.RowsOf(apply.Left)),
+            SetOperationNode { Operator: SetOperator.Union, All: true } union when share < 1 => OfFirstRows(union, wanted),
             _ => node.Inputs.Aggregate(new Cost(0, share * rows * CompareRows), (sum, input) => sum + Of(input)),
         };
     }
@@ -89,7 +91,12 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
     public Cost OfLookup(ScanNode scan, List<Expression> conjuncts) =>
         OfTable(scan, conjuncts, estimates.Of(scan.Table).RowsWhere(scan, conjuncts), share: 1);
 
+    /// <summary>True if it is cheaper to make one more call than to read some more rows of a scan.</summary>
+    public bool IsWorthACall(ScanNode scan, double rows) => rows * (facts.LooksUpRows(scan) ? ReadRow + FindKey : ReadRow) > CallOf(scan);
+
     private static double SpillWork(double heldRows) => heldRows > RowsInMemory ? SpillRow : 0;
+
+    private double CallOf(ScanNode scan) => facts.IsFar(scan) ? FarCall : NearCall;
 
     private double RowsOfInput(PlanNode node) => estimates.RowsOf(node.Inputs[0]);
 
@@ -105,9 +112,12 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
         var calls = (looksUp ? 2 + (read / LookUpsPerCall) : 1 + (share * rows / RowsPerCall)) + (path.MovesNulls ? 1 : 0);
         var work = (path.Prefix.Aggregate(1.0, static (count, one) => count * Math.Max(1, one.Values.Length)) * FindKey)
             + (read * (looksUp ? ReadRow + FindKey : ReadRow)) + ((looksUp ? read : share * rows) * SendRow);
-        var call = facts.IsFar(scan) ? FarCall : NearCall;
+        var call = CallOf(scan);
         return new((calls * call) + (path.IsFullScan ? (call + FullScanRisk) * read / inSpans : 0), work);
     }
+
+    private Cost OfFirstRows(SetOperationNode union, double wanted) =>
+        Of(union.Left, wanted) + (wanted - estimates.RowsOf(union.Left) is > 0 and var missing ? Of(union.Right, missing) : default);
 
     // A sort whose input has its first keys in order ends with the group of the last wanted row.
     private Cost OfSort(SortNode sort, double rows, double share)

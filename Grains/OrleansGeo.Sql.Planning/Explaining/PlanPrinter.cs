@@ -31,7 +31,7 @@ internal sealed class PlanPrinter
         return roots;
     }
 
-    public static bool ReadsAllRows(ScanNode scan) => scan.Access is { IsFullScan: true, EndsEarly: false };
+    public static bool ReadsAllRows(ScanNode scan) => scan.Access is { IsFullScan: true, EndsEarly: false, NotNull: null };
 
     private PlanStep StepOf(PlanNode node)
     {
@@ -105,6 +105,7 @@ internal sealed class PlanPrinter
         WindowNode window => [
             .. List("Partition by", window.Partition.Select(_text.Print)),
             .. List("Order by", window.Order.Select(_text.Print)),
+            .. List("Already sorted by", window.InputOrder.Select(_text.Print)),
             .. List("Functions", window.Functions.Select(_text.Print))],
         SortNode sort => [
             .. List("Order by", sort.Keys.Select(_text.Print)),

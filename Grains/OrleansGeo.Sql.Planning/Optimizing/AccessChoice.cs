@@ -11,7 +11,7 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
     private readonly AccessPaths _paths = new(scan, conjuncts);
 
     /// <summary>True if the branches of an OR may be read one after the other.</summary>
-    public static bool MayUnite(Or or) => or.Operands.Length <= BranchesMax && or.IsMovable() && or.IsRepeatable();
+    public static bool MayUnite(Or or) => or.Operands.Length <= BranchesMax && or.MayBeCopied();
 
     public Planned Plan(Goal goal)
     {
@@ -37,7 +37,18 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
             candidates.RemoveAll(access => !IsCorrelated(access) && (goal.IsLimited || access.Path.IsFullScan));
         }
 
-        return planner.Cheapest(goal, [.. candidates.Select(access => PlanWith(access, goal)), .. unions]);
+        return planner.Cheapest(goal, [.. candidates.Select(access => PlanThrough(access, goal)), .. unions]);
+    }
+
+    /// <summary>Returns the plan for one way, with the conjuncts as its filter.</summary>
+    public Planned PlanThrough(Access access, Goal goal) =>
+        new BoundSplit(planner, scan, conjuncts).TryPlan(access, goal) ?? PlanWith(access, goal);
+
+    /// <summary>Returns the plan that reads a way with one scan.</summary>
+    public Planned PlanWith(Access access, Goal goal)
+    {
+        var endsEarly = goal.EndsEarly(access.Sorted) && conjuncts.TrueForAll(item => item is Not { Operand: IsNull });
+        return new(Conjuncts.Attach(scan with { Access = access.Path with { EndsEarly = endsEarly } }, conjuncts), access.Sorted);
     }
 
     /// <summary>Returns the cheapest way whose spans depend on the row of another input, or null.</summary>
@@ -62,22 +73,17 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
     // The order of the list decides between ways of about the same cost: the more a way fixes, the better it will age.
     private List<Access> Candidates(ImmutableArray<SortKey> order) =>
     [
-        .. _paths.Find(order).Where(static access => access.Path.Index is null || !access.Path.IsFullScan || access.Sorted > 0)
+        .. _paths.Find(order)
+            .Where(static access => access.Path is { Index: null } or { IsFullScan: false } or { NotNull: not null } || access.Sorted > 0)
             .OrderByDescending(static access =>
                 (access.IsOneRow, access.IsUniqueMatch, access.Path.Prefix.Length, !access.Path.Bounds.IsEmpty, access.Sorted)),
     ];
 
-    private Planned PlanWith(Access access, Goal goal)
-    {
-        var endsEarly = goal.EndsEarly(access.Sorted) && conjuncts.TrueForAll(item => item is Not { Operand: IsNull });
-        return new(Conjuncts.Attach(scan with { Access = access.Path with { EndsEarly = endsEarly } }, conjuncts), access.Sorted);
-    }
-
     // Each branch leaves out the rows of the earlier ones, so no row comes twice, and nothing is held in memory.
     private Planned? PlanUnion(Or or)
     {
-        if (!MayUnite(or)
-            || !or.Operands.All(branch => new AccessPaths(scan, Conjuncts.Of(branch)).Find([]).Any(static one => !one.Path.IsFullScan)))
+        var isShared = conjuncts.Where(item => !ReferenceEquals(item, or)).ToLookup(Conjuncts.MayBeCopied);
+        if (!MayUnite(or) || !or.Operands.All(branch => NarrowsSpans(Conjuncts.Of(branch), [.. isShared[true]])))
         {
             return null;
         }
@@ -89,17 +95,24 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
             return null;
         }
 
-        var isShared = conjuncts.Where(item => !ReferenceEquals(item, or)).ToLookup(item => item.IsMovable() && item.IsRepeatable());
         var branches = or.Operands.Select((branch, index) =>
         {
             var excluded = or.Operands[..index].Select(static earlier => new IsDistinct(earlier, Constant.True));
             var choice = new AccessChoice(planner, scan, [.. Conjuncts.Of(branch), .. excluded, .. isShared[true]]);
             return choice.PlanWithSpans();
         }).OfType<PlanNode>().ToList();
-        return branches.Count < or.Operands.Length ? null : new(Conjuncts.Attach(branches.Aggregate(Unite), [.. isShared[false]]));
+        return branches.Count < or.Operands.Length ? null : new(Conjuncts.Attach(branches.Aggregate(scan.Unite), [.. isShared[false]]));
     }
 
-    private SetOperationNode Unite(PlanNode left, PlanNode right) => new(SetOperator.Union, All: true, scan.Output, left, right);
+    // The other conjuncts may fix the first columns of the branch's index, such as a tenant.
+    private bool NarrowsSpans(List<Expression> branch, List<Expression> others)
+    {
+        var own = new AccessPaths(scan, branch);
+        return own.Find([]).Any(static one => !one.Path.IsFullScan)
+            || (own.Conditions.Count > 0 && new AccessPaths(scan, [.. branch, .. others]).Find([])
+                .SelectMany(static one => one.Path.Prefix.Concat(one.Path.Bounds))
+                .Any(used => own.Conditions.Any(condition => condition.Column == used.Column)));
+    }
 
     // Returns null if the proof for a partial index is too long with the further conjuncts.
     private PlanNode? PlanWithSpans() => Candidates([]).FindAll(static one => !one.Path.IsFullScan) is [_, ..] ways

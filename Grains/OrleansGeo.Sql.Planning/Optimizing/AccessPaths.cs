@@ -39,15 +39,10 @@ internal sealed class AccessPaths
 
     /// <summary>Returns each way that finds all rows which meet the conditions. The primary key comes first.</summary>
     public IEnumerable<Access> Find(ImmutableArray<SortKey> order) =>
-        _table.Indexes.Where(HasAllRows).Prepend(null).Select(index => Try(index, order));
+        _table.Indexes.Where(HasAllRows).Prepend(null).Select(index => Through(index, order));
 
-    private bool HasAllRows(SqlIndex index) => index.Predicate is null || Known.Proves(_scan.WithOwnColumns(index.Predicate));
-
-    private bool IsUniqueMatch(AccessPath path) => path.Index?.IsUnique != false && !path.Prefix.IsEmpty
-        && path.Prefix.Length == _table.KeyOf(path.Index).Length
-        && (path.Index is { NullsNotDistinct: true } || !path.Prefix.Any(condition => condition.MatchesNull));
-
-    private Access Try(SqlIndex? index, ImmutableArray<SortKey> order)
+    /// <summary>Returns the way through an index that has all needed rows, or for null through the primary key.</summary>
+    public Access Through(SqlIndex? index, ImmutableArray<SortKey> order)
     {
         var key = _table.KeyOf(index);
         ImmutableArray<KeyCondition> prefix =
@@ -57,15 +52,27 @@ internal sealed class AccessPaths
         // A subquery in a hint would run although no row may need it.
         var hints = _conditions.Except([.. prefix, .. bounds])
             .Where(item => item.Column.IsPlain && !item.MatchesNull && !item.Values.Any(value => value.HasSubquery()));
-        var path = new AccessPath(index, prefix, [.. bounds], [.. hints.Take(HintsMax)], ReadOrder.Any);
+        var path = new AccessPath(index, prefix, [.. bounds], [.. hints.Take(HintsMax)], ReadOrder.Any)
+        {
+            NotNull = prefix.Length < key.Length && !bounds.Any() ? FindNotNull(key[prefix.Length]) : null,
+        };
         var access = new Access(path, Sorted: 0) { IsUniqueMatch = IsUniqueMatch(path) };
         return access.IsOneRow ? access with { Sorted = order.Length }
             : prefix.All(condition => condition.IsSingleValue) && !key.Any(column => column.IsDerived) ? MatchOrder(access, key, order)
             : access;
     }
 
+    private bool HasAllRows(SqlIndex index) => index.Predicate is null || Known.Proves(_scan.WithOwnColumns(index.Predicate));
+
+    private bool IsUniqueMatch(AccessPath path) => path.Index?.IsUnique != false && !path.Prefix.IsEmpty
+        && path.Prefix.Length == _table.KeyOf(path.Index).Length
+        && (path.Index is { NullsNotDistinct: true } || !path.Prefix.Any(condition => condition.MatchesNull));
+
     private KeyCondition? FindEquality(SqlIndexColumn column) =>
         _conditions.Where(item => item.Column == column && item.Comparison == KeyComparison.Equal).MinBy(item => !item.IsSingleValue);
+
+    private Expression? FindNotNull(SqlIndexColumn part) => !part.IsNullableIn(_table) || part.IsDerived ? null
+        : _conjuncts.Find(item => item is Not { Operand: IsNull { Operand: var value } } && _finder.PartsOf(value).Contains(part));
 
     private Access MatchOrder(Access access, ImmutableArray<SqlIndexColumn> key, ImmutableArray<SortKey> order)
     {

@@ -62,7 +62,7 @@ internal sealed class AggregateChoice(PhysicalPlanner planner, AggregateNode nod
             }
 
             var first = new LimitNode(sorted.Node, new Constant(SqlValue.Int64(1), SqlType.BigInt), null);
-            all = all is null ? first : new SetOperationNode(SetOperator.Union, All: true, scan.Output, all, first);
+            all = all is null ? first : scan.Unite(all, first);
         }
 
         return all;

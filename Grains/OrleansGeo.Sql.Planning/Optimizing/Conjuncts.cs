@@ -51,6 +51,9 @@ internal static class Conjuncts
     /// <summary>Tells if a second evaluation is cheap and gives the same value.</summary>
     public static bool IsRepeatable(this Expression expression) => !expression.IsVolatile && !expression.HasSubquery();
 
+    /// <summary>Tells if each branch of a union may test the condition for itself.</summary>
+    public static bool MayBeCopied(this Expression condition) => condition.IsMovable() && condition.IsRepeatable();
+
     public static bool HasCorrelatedSubquery(this Expression expression) =>
         expression.Contains(node => node is Subquery { OuterColumns.IsEmpty: false });
 

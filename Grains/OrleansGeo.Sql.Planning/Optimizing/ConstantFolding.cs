@@ -23,16 +23,40 @@ internal sealed class ConstantFolding(TimeSettings times)
         return node.Map(Apply, Fold);
     }
 
-    private static Expression Simplify(Expression expression) => expression switch
+    /// <summary>Simplifies the logic of a node whose children are folded.</summary>
+    public static Expression Simplify(Expression expression) => expression switch
     {
         And and => and.Operands.Contains(Constant.False) ? Constant.False : And.Of(and.Operands.Where(item => item != Constant.True)),
         Or or => or.Operands.Contains(Constant.True) ? Constant.True : Or.Of(or.Operands.Where(item => item != Constant.False)),
         Not { Operand: Not twice } => twice.Operand,
+        Not { Operand: And and } => Or.Of(and.Operands.Select(Opposite)),
+        Not { Operand: Or or } => And.Of(or.Operands.Select(Opposite)),
         Not { Operand: Comparison comparison } => comparison with { Operator = Negate(comparison.Operator) },
+        Comparison
+        {
+            Operator: ComparisonOperator.Equal,
+            Left: Comparison or Junction or InList or Not,
+            Right: Constant { Value.IsNull: false } truth,
+        } test => truth.Value.IsTrue ? test.Left : Opposite(test.Left),
+        Case { Operand: null } choice => DropDecidedBranches(choice),
+        Coalesce coalesce => DropDecidedOperands(coalesce),
         Comparison or Call { Function.IsStrict: true } when expression.Children.Any(IsNull) && expression.HasEffects() =>
             new Constant(SqlValue.Null, expression.Type),
         _ => expression,
     };
+
+    private static Expression Opposite(Expression condition) => Simplify(new Not(condition));
+
+    private static Expression DropDecidedBranches(Case choice)
+    {
+        var open = choice.Branches.Where(static branch => branch.When is not Constant { Value.IsTrue: false }).ToList();
+        var result = open is [] ? choice.Else : open[0].When == Constant.True ? open[0].Then : null;
+        return result?.Type == choice.Type ? result : choice;
+    }
+
+    private static Expression DropDecidedOperands(Coalesce coalesce) =>
+        coalesce.Operands.SkipWhile(IsNull).ToList() is [var first, .. var others] && (first is Constant || others.Count == 0)
+        && first.Type == coalesce.Type ? first : coalesce;
 
     private static bool IsNull(Expression operand) => operand is Constant { Value.IsNull: true };
 

@@ -3,12 +3,15 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Planning.Optimizing;
 
-/// <summary>Finds the parameters of a plan that stand where an index has a constant. Only a plan for their values can use it.</summary>
+/// <summary>Finds the parameters of a plan that hide an index from it. Only a plan for their values can use that index.</summary>
 internal static class IndexLiterals
 {
     /// <summary>Returns the indexes of the parameters whose values could let a scan of some plans use another index.</summary>
     /// <param name="nodes">All nodes of the plans.</param>
-    public static List<int> Find(List<PlanNode> nodes)
+    public static List<int> Find(List<PlanNode> nodes) => [.. FindForConstants(nodes).Union(OptionalConditions.FindSwitches(nodes))];
+
+    // These parameters stand where an index has a constant.
+    private static IEnumerable<int> FindForConstants(List<PlanNode> nodes)
     {
         var indexes = nodes.OfType<ScanNode>().Where(static scan => !scan.IsByKey && !scan.IsByUniqueValue)
             .SelectMany(static scan => scan.Table.Indexes.Select(index => CandidateOf(scan, index)))
@@ -21,7 +24,7 @@ internal static class IndexLiterals
         var uses = nodes.SelectMany(static node => node.Expressions()).SelectMany(static value => value.Descendants())
             .Where(static node => node.Children.Any(static child => ParameterOf(child) is not null));
         var needed = uses.Where(use => indexes.Exists(one => MayProve(one, use) || MayMatch(one, use)));
-        return [.. needed.SelectMany(static use => use.Children).Select(ParameterOf).OfType<int>().Distinct()];
+        return needed.SelectMany(static use => use.Children).Select(ParameterOf).OfType<int>();
     }
 
     private static int? ParameterOf(Expression value) =>

@@ -1,10 +1,11 @@
 using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Optimizing;
 
 /// <summary>
 /// Copies a limit below the nodes that would read all their rows although only the first are needed: the branches of a sorted UNION ALL,
-/// and windows that only number their rows. An index can then give these rows.
+/// and windows that need no later rows. An index can then give these rows.
 /// </summary>
 internal static class LimitPushdown
 {
@@ -51,7 +52,7 @@ internal static class LimitPushdown
                 project with { Input = KeepFirst(project.Input, rows, below) },
             SetOperationNode { Operator: SetOperator.Union, All: true } set when !order.IsEmpty && MaySkipRows(set) =>
                 set with { Left = LimitBranch(set, set.Left, rows, order), Right = LimitBranch(set, set.Right, rows, order) },
-            WindowNode window when OnlyNumbersRows(window) && Follows(window, order) && MaySkipRows(window) =>
+            WindowNode window when NeedsNoLaterRows(window) && Follows(window, order) && MaySkipRows(window) =>
                 window with { Input = Limit(window.Input, rows, window.Order) },
             _ => node,
         };
@@ -78,12 +79,24 @@ internal static class LimitPushdown
 
     private static bool AreColumns(ImmutableArray<SortKey> order) => order.All(static key => key.Value is ColumnRef);
 
-    // These functions do not depend on later rows.
-    private static bool OnlyNumbersRows(WindowNode window) => window.Partition.IsEmpty && AreColumns(window.Order)
-        && window.Functions.All(static function => function.Kind is WindowKind.RowNumber or WindowKind.Rank or WindowKind.DenseRank);
+    private static bool NeedsNoLaterRows(WindowNode window) => window.Partition.IsEmpty && AreColumns(window.Order)
+        && window.Functions.All(function => function.Kind switch
+        {
+            WindowKind.Lag => function.Arguments is [_] or [_, Constant { Value: { IsNull: false, AsInt64: >= 0 } }, ..],
+            WindowKind.Aggregate or WindowKind.FirstValue or WindowKind.LastValue or WindowKind.NthValue =>
+                function.Frame.Frame is { End: <= FrameBound.CurrentRow } frame && (frame.Unit == FrameUnit.Rows || HasNoPeers(window)),
+            _ => NumbersRows(function),
+        });
+
+    private static bool NumbersRows(WindowColumn function) =>
+        function.Kind is WindowKind.RowNumber or WindowKind.Rank or WindowKind.DenseRank;
+
+    private static bool HasNoPeers(WindowNode window) => window.Input.AsTable() is var (scan, _) && !scan.Table.PrimaryKey.IsEmpty
+        && scan.Table.KeyOf(null).All(part => window.Order.Any(key => key.Value == scan.WithOwnColumns(part.ValueIn(scan.Table))));
 
     private static bool Follows(WindowNode window, ImmutableArray<SortKey> order) => window.Order.Take(order.Length).SequenceEqual(order)
-        || (order is [{ Descending: false, Value: ColumnRef column }] && window.Functions.Any(one => one.Column.Id == column.Column));
+        || (order is [{ Descending: false, Value: ColumnRef column }]
+            && window.Functions.Any(one => one.Column.Id == column.Column && NumbersRows(one)));
 
     private static bool MaySkipRows(PlanNode node) => !node.HasEffects() && !node.Descendants().Any(static part => part is LockNode);
 }

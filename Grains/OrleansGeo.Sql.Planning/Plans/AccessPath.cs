@@ -91,6 +91,9 @@ internal sealed record AccessPath(
     /// <summary>Whether the nulls of the column after the prefix are read separately, to come at the other end than in the index.</summary>
     public bool MovesNulls { get; init; }
 
+    /// <summary>The condition that the column after the prefix is not null, if it has no bounds. Its nulls are then not read.</summary>
+    public Expression? NotNull { get; init; }
+
     /// <summary>Whether a limit ends the scan, and no filter or sort stands between them.</summary>
     public bool EndsEarly { get; init; }
 
@@ -101,6 +104,7 @@ internal sealed record AccessPath(
     public List<Expression> SpanConditions(ScanNode scan) =>
     [
         .. Prefix.Concat(Bounds).Select(static condition => condition.ToExpression()),
+        .. NotNull is null ? [] : new[] { NotNull },
         .. Index?.Predicate is { } predicate ? new[] { scan.WithOwnColumns(predicate) } : [],
     ];
 

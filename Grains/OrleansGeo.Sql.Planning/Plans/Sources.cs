@@ -42,6 +42,9 @@ internal sealed record ScanNode(SqlTable Table, string Alias, ImmutableArray<Pla
     public Expression WithOwnColumns(Expression value) => value.ReplaceColumns(column =>
         column with { Column = Positions.IndexOf(column.Column) is >= 0 and var slot ? Output[slot].Id : -1 - column.Column });
 
+    /// <summary>Returns the plan that gives the rows of two plans in turn. Both have the columns of this scan.</summary>
+    public PlanNode Unite(PlanNode first, PlanNode second) => new SetOperationNode(SetOperator.Union, All: true, Output, first, second);
+
     /// <summary>Returns the index in <see cref="Output"/> of the column with an id, or -1.</summary>
     public int SlotOf(int column)
     {

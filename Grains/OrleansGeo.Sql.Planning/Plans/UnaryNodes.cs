@@ -59,6 +59,9 @@ internal sealed record WindowNode(
     PlanNode Input, ImmutableArray<Expression> Partition, ImmutableArray<SortKey> Order, ImmutableArray<WindowColumn> Functions)
     : UnaryNode(Input)
 {
+    /// <summary>Keys of the partition by which the input is sorted. The result has that order too, and comes as these change.</summary>
+    public ImmutableArray<SortKey> InputOrder { get; init; } = [];
+
     public override ImmutableArray<PlanColumn> Columns => [.. Input.Columns, .. Functions.Select(call => call.Column)];
 
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
@@ -69,7 +72,10 @@ internal sealed record WindowNode(
                 Frame = new(call.Frame.Frame, MapOptional(call.Frame.Start, expression), MapOptional(call.Frame.End, expression)),
                 Filter = MapOptional(call.Filter, expression),
             }),
-        ]);
+        ])
+        {
+            InputOrder = MapKeys(InputOrder, expression),
+        };
 }
 
 internal enum WindowKind

@@ -109,7 +109,7 @@ internal sealed class StoreScans
         var from = BoundOf(span.Lower, isLast: span.Lower is { Inclusive: false });
         var to = BoundOf(span.Upper, isLast: span.Upper is { Inclusive: true });
         isWidened |= (span.Lower is not null && from is null) || (span.Upper is not null && to is null);
-        return _pattern with
+        var scan = _pattern with
         {
             Prefix = prefix,
             From = from,
@@ -117,10 +117,29 @@ internal sealed class StoreScans
             ExcludesFrom = span.Lower is { Inclusive: false },
             IncludesTo = span.Upper is { Inclusive: true },
         };
+        return span is { SkipsNulls: false, Lower: null, Upper: null } ? scan : WithoutNulls(scan);
 
         ImmutableArray<Datum>? BoundOf(SpanBound? bound, bool isLast) =>
             bound is { } given && TypeAt(prefix.Length) is var next && Exactly(next, given.Value) is { } stored
             && prefix.Add(isLast ? next.LastOf(stored) : stored) is var values && !IsTooLong(values) ? values : null;
+    }
+
+    // Nulls count as the least or the greatest value, as the order of their part says.
+    private ScanRequest WithoutNulls(ScanRequest scan)
+    {
+        var nulls = scan.Prefix.Add(Datum.Null);
+        if (!_columns[scan.Prefix.Length].IsNullableIn(_read.Table) || IsTooLong(nulls))
+        {
+            return scan;
+        }
+
+        var order = _read.Index!.OrderAt(scan.Prefix.Length);
+        return (AreLeast: order.IsDescending == order.HasNullsLast, scan) switch
+        {
+            (AreLeast: true, { From: null }) => scan with { From = nulls, ExcludesFrom = true },
+            (AreLeast: false, { To: null }) => scan with { To = nulls, IncludesTo = false },
+            _ => scan,
+        };
     }
 
     private ScanCondition? ConditionOf(ColumnCondition hint)

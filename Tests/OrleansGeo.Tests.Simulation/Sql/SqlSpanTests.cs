@@ -93,9 +93,34 @@ public sealed class SqlSpanTests
         Answers.Ok(_host.Query(1, "INSERT INTO r SELECT g, g, 1 FROM generate_series(1, 120) g"));
 
         Assert.Contains("Look-up join", _host.Query(1, $"EXPLAIN {join}").Text(), StringComparison.Ordinal);
-        Assert.Equal("0,2,2; 1,2,2; 2,2,2; 3,0,", _host.Query(1, $"{join} ORDER BY 1").Text());
+        Assert.Equal("0 2 2; 1 2 2; 2 2 2; 3 0 null", _host.Query(1, $"{join} ORDER BY 1").Text());
         Assert.Equal(
-            "0,2,2; 1,1,1; 2,2,2; 3,1,1", _host.Query(1, $"UPDATE r SET x = 151 WHERE id = 51; {join} ORDER BY 1").Text());
+            "0 2 2; 1 1 1; 2 2 2; 3 1 1", _host.Query(1, $"UPDATE r SET x = 151 WHERE id = 51; {join} ORDER BY 1").Text());
+    }
+
+    [Theory]
+    [InlineData("x")]
+    [InlineData("x NULLS FIRST")]
+    [InlineData("x DESC")]
+    [InlineData("x DESC NULLS LAST")]
+    [InlineData("x NULLS LAST, id DESC")]
+    public void Nulls_that_are_not_needed_are_not_read(string parts)
+    {
+        Answers.Ok(_host.Query(1, $"CREATE TABLE r (id int PRIMARY KEY, k int, x int); CREATE INDEX ON r (k, {parts})"));
+        Answers.Ok(_host.Query(1, "INSERT INTO r SELECT g, 1, CASE WHEN g <= 3 THEN g END FROM generate_series(1, 200) g"));
+        (string Query, string Rows)[] cases =
+        [
+            ("id FROM r WHERE k = 1 AND x < 3 ORDER BY 1", "1; 2"), ("id FROM r WHERE k = 1 AND x > 1 ORDER BY 1", "2; 3"),
+            ("id FROM r WHERE k = 1 AND x IS NOT NULL ORDER BY 1", "1; 2; 3"), ("min(x), max(x) FROM r WHERE k = 1", "1 3"),
+            ("id FROM r WHERE k = 1 ORDER BY x LIMIT 2", "1; 2"), ("id FROM r WHERE k = 1 ORDER BY x DESC NULLS LAST LIMIT 2", "3; 2"),
+        ];
+
+        Assert.All(cases, test =>
+        {
+            Assert.Equal(test.Rows, _host.Query(1, $"SELECT {test.Query}").Text());
+            Assert.Matches(@"^[^;]*\(read: \d,", _host.Query(1, $"EXPLAIN ANALYZE SELECT {test.Query}").Text());
+        });
+        Assert.Equal("200", _host.Query(1, "SELECT count(*) FROM (SELECT FROM r WHERE k = 1 ORDER BY x LIMIT 300) s").Text());
     }
 
     [Fact]

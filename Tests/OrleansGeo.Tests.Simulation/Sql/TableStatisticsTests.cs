@@ -41,11 +41,14 @@ public sealed class TableStatisticsTests
         }
     }
 
-    [Fact]
-    public void A_typed_parameter_lets_a_query_use_a_partial_index()
+    [Theory]
+    [InlineData("(id) WHERE note = 'open'", "note = $1")]
+    [InlineData("(note)", "$1 IS NULL OR note = $1")]
+    [InlineData("(note)", "note = coalesce($1, note)")]
+    public void The_value_of_a_typed_parameter_lets_a_query_use_an_index(string index, string condition)
     {
         CreateOrders("SELECT g, 1, g, CASE WHEN g % 100 = 0 THEN 'open' ELSE 'done' END FROM generate_series(1, 600) g");
-        Ok(_host.Query(1, "CREATE INDEX ON orders (id) WHERE note = 'open'"));
+        Ok(_host.Query(1, $"CREATE INDEX ON orders {index}"));
 
         for (var round = 0; round < 2; round++)
         {
@@ -57,7 +60,7 @@ public sealed class TableStatisticsTests
         SqlResult Find(string note)
         {
             var connection = new SimSqlConnection(_host.StoreOf(new(1))!, SqlHost.Database);
-            var select = SimSqlConnection.Command("SELECT id FROM orders WHERE note = $1 ORDER BY id", note) with { ParameterTypes = [25] };
+            var select = SimSqlConnection.Command($"SELECT id FROM orders WHERE {condition}", note) with { ParameterTypes = [25] };
             return _host.Ask(1, _ => connection.SendAsync(new(connection.Session, [select]))).Results.Single();
         }
     }

@@ -104,7 +104,7 @@ internal sealed class MemoryTables : NoPlanFacts, ISqlCatalog, IRowSource
 
             // This fails if two spans overlap at the row.
             var (index, holder) = spans[values].SingleOrDefault(span => length == key.Length
-                || (IsWithin(types[length], values[length], span.Item.Lower, 1)
+                || (!(span.Item.SkipsNulls && values[length].IsNull) && IsWithin(types[length], values[length], span.Item.Lower, 1)
                     && IsWithin(types[length], values[length], span.Item.Upper, -1)));
             if (holder is not null
                 && (!AppliesHints || read.Hints.All(hint => Holds(table.Columns[hint.Column].Type, row[hint.Column], hint))))

@@ -32,8 +32,13 @@ public sealed class PlanChoiceTests
     [InlineData("SELECT id, row_number() OVER (ORDER BY id DESC) FROM orders ORDER BY id DESC LIMIT 2", "19999,1 19998,2", 2)]
     [InlineData("SELECT rank() OVER (ORDER BY customer) r FROM orders ORDER BY r LIMIT 2 OFFSET 4", "1 6", 6)]
     [InlineData("SELECT id FROM (SELECT id, row_number() OVER (ORDER BY id) r FROM orders) x WHERE r > 3 AND r <= 5", "3 4", 5)]
-    public Task A_limit_reaches_below_unions_and_numbered_rows(string sql, string expected, int rowsMax) =>
-        CheckAsync(sql, expected, rowsMax);
+    [InlineData("SELECT id - lag(id, 2, 9) OVER w, sum(id) OVER w FROM orders WINDOW w AS (ORDER BY id) LIMIT 3", "-9,0 -8,1 2,3", 3)]
+    [InlineData("SELECT sum(placed) OVER (ORDER BY placed ROWS 1 PRECEDING) FROM orders ORDER BY placed LIMIT 3", "0 10 30", 3)]
+    [InlineData(
+        "SELECT id FROM (SELECT id, customer, row_number() OVER (PARTITION BY customer ORDER BY id DESC) r FROM orders) x "
+        + "WHERE r = 1 ORDER BY customer DESC LIMIT 2", "19999 19998", 100)]
+    [InlineData("SELECT count(*) OVER (PARTITION BY customer, open) FROM orders ORDER BY customer DESC, id LIMIT 6", "4 4 4 4 1 4", 100)]
+    public Task A_limit_reaches_below_unions_and_windows(string sql, string expected, int rowsMax) => CheckAsync(sql, expected, rowsMax);
 
     [Theory]
     [InlineData("SELECT id, row_number() OVER (ORDER BY id) FROM customers ORDER BY id DESC LIMIT 1", "3999,4000")]
@@ -44,6 +49,10 @@ public sealed class PlanChoiceTests
     [InlineData("SELECT count(*) FROM (SELECT rank() OVER (ORDER BY customer) r FROM orders) x WHERE r <= 2", "5")]
     [InlineData("SELECT id FROM orders UNION SELECT customer FROM orders ORDER BY id LIMIT 3", "0 1 2")]
     [InlineData("SELECT -id FROM (SELECT id FROM orders UNION ALL SELECT id FROM customers) u ORDER BY 1 LIMIT 1", "-19999")]
+    [InlineData("SELECT count(*) OVER (ORDER BY customer) FROM orders ORDER BY customer LIMIT 1", "5")]
+    [InlineData("SELECT lag(id, -1) OVER (ORDER BY id) FROM orders ORDER BY id LIMIT 1", "1")]
+    [InlineData("SELECT sum(id) OVER (ORDER BY id ROWS BETWEEN 1 PRECEDING AND 2 FOLLOWING) FROM orders ORDER BY id LIMIT 1", "3")]
+    [InlineData("SELECT sum(-id) OVER (ORDER BY id) s FROM customers ORDER BY s LIMIT 1", "-7998000")]
     public async Task A_limit_stays_above_steps_that_need_later_rows(string sql, string expected) =>
         Assert.Equal(expected, await _engine.QueryAsync(sql));
 
@@ -74,6 +83,23 @@ public sealed class PlanChoiceTests
     [InlineData("WHERE (SELECT count(*) FROM orders WHERE placed >= g * 50000 AND placed < g * 50000 + 20) = 2", "3", 6)]
     public Task A_join_by_a_range_reads_only_the_ranges_of_its_left_rows(string join, string expected, int rowsMax) =>
         CheckAsync($"SELECT count(*) FROM generate_series(1, 3) g {join}", expected, rowsMax);
+
+    [Theory]
+    [InlineData("SELECT (SELECT id FROM orders WHERE id > g * 5000 ORDER BY id LIMIT 1)", "5001 10001 15001", 3)]
+    [InlineData("SELECT (SELECT id FROM orders WHERE placed <= g * 50000 ORDER BY placed DESC LIMIT 1)", "5000 10000 15000", 3)]
+    [InlineData("SELECT (SELECT min(placed) FROM orders WHERE placed > g * g * g * g)", "10 20 90", 3)]
+    [InlineData("SELECT (SELECT min(placed) FROM orders WHERE placed > g)", "10 10 10", 1_025)]
+    public Task A_search_for_the_nearest_row_skips_the_rows_between_its_outer_values(string sql, string expected, int rowsMax) =>
+        CheckAsync($"{sql} FROM generate_series(1, 3) g", expected, rowsMax);
+
+    [Theory]
+    [InlineData("NOT (id < 5 OR id > 6)")]
+    [InlineData("(id BETWEEN 5 AND 6) = true")]
+    [InlineData("(id < 5 OR id > 6) = false")]
+    [InlineData("CASE WHEN 1 = 2 THEN true WHEN 2 = 2 THEN id IN (5, 6) ELSE true END")]
+    [InlineData("id >= coalesce(NULL, 5, id) AND coalesce(NULL, id) < 7")]
+    public Task Logic_does_not_hide_a_condition_from_its_index(string condition) =>
+        CheckAsync($"SELECT id FROM orders WHERE {condition} ORDER BY id", "5 6", rowsMax: 2);
 
     [Theory]
     [InlineData("SELECT id, country FROM orders FULL JOIN customers USING (id) WHERE id = 17", "17,5", 2)]

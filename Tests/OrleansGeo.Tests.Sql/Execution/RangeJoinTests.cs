@@ -11,6 +11,8 @@ public sealed class RangeJoinTests
     [InlineData("SELECT l.id, r.id FROM l LEFT JOIN r ON # ORDER BY 1, 2")]
     [InlineData("SELECT id FROM l WHERE EXISTS (SELECT FROM r WHERE #) ORDER BY 1")]
     [InlineData("SELECT id, (SELECT x FROM r WHERE # ORDER BY x DESC LIMIT 1) FROM l ORDER BY 1")]
+    [InlineData("SELECT id, ARRAY(SELECT x FROM r WHERE x > l.above AND x >= l.least ORDER BY x LIMIT 3) FROM l ORDER BY 1")]
+    [InlineData("SELECT id, ARRAY(SELECT x FROM r WHERE x < l.below AND x <= l.most ORDER BY x DESC LIMIT 3) FROM l ORDER BY 1")]
     public async Task Ranges_that_overlap_touch_or_have_gaps_find_the_same_rows_as_without_an_index(string query)
     {
         // At each end one of two bounds counts, so the rows differ in whether their range includes that end.
@@ -31,11 +33,15 @@ public sealed class RangeJoinTests
     private static MemoryEngine CreateEngine(ulong seed, bool hasIndex)
     {
         var (random, tables) = (new Prng(seed), new MemoryTables { ReturnsSupersets = true });
+        var index = new SqlIndex("r_x", [new(1)], IsUnique: false)
+        {
+            Orders = [new(IsDescending: seed % 2 == 0, HasNullsLast: seed % 4 < 2)],
+        };
         tables.Add(
             new("l", [Number("id"), Number("above"), Number("least"), Number("below"), Number("most")], [0], []),
             [.. Enumerable.Range(0, 8).Select(id => CreateRange(id, random))]);
         tables.Add(
-            new("r", [Number("id"), Number("x")], [0], hasIndex ? [new("r_x", [new(1)], IsUnique: false)] : []),
+            new("r", [Number("id"), Number("x")], [0], hasIndex ? [index] : []),
             Enumerable.Range(0, 2 * Values).Select(static id => new[] { SqlValue.Int64(id), id == 0 ? default : SqlValue.Int64(id / 2) }));
         return new(tables);
     }

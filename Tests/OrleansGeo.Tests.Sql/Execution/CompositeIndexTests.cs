@@ -1,0 +1,72 @@
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Tests.Sql.Execution;
+
+/// <summary>Tests that a query reads few rows although the first column of its index has one value in many, or is mostly null.</summary>
+public sealed class CompositeIndexTests
+{
+    private const int Rows = 6_000;
+
+    private readonly MemoryEngine _indexed = CreateEngine(
+        [Index("by_day", 1, 2, 0), Index("by_author", 1, 3), Index("by_reader", 1, 4), Index("by_end", 5)]);
+
+    private readonly MemoryEngine _plain = CreateEngine([]);
+
+    [Theory]
+    [InlineData("(tenant, day) > (1, 1) ORDER BY tenant, day, id")]
+    [InlineData("(tenant, day, id) > (1, 1, 3500) ORDER BY tenant, day, id")]
+    [InlineData("(tenant, day, id) >= (1, 1, 3998) ORDER BY tenant, day, id")]
+    [InlineData("(tenant, day, id) < (1, 0, 2002) ORDER BY tenant DESC, day DESC, id DESC")]
+    [InlineData("(tenant, day, id) <= (1, 1, 3001) ORDER BY tenant DESC, day DESC, id DESC")]
+    [InlineData("(tenant, day, id) > (2, 1, 5996) ORDER BY tenant DESC, day DESC, id DESC")]
+    [InlineData("(tenant, day, id) > (1, 1, 3996) ORDER BY tenant DESC, day DESC, id DESC")]
+    [InlineData("(tenant, day, id) < (1, 0, 2002) ORDER BY tenant, day, id")]
+    [InlineData("tenant = 1 AND (day, id) > (0, 2997) ORDER BY day, id")]
+    [InlineData("tenant = 1 AND (day > 0 OR day = 0 AND id > 2997) ORDER BY day, id")]
+    [InlineData("tenant = 1 AND (0 = day AND id > 2900 OR 0 < day) ORDER BY day, id")]
+    [InlineData("tenant > 1 OR tenant = 1 AND day > 1 OR tenant = 1 AND day = 1 AND id > 3997 ORDER BY tenant, day, id")]
+    public Task A_page_begins_at_its_whole_key(string rest) => CheckAsync($"SELECT id FROM t WHERE {rest} LIMIT 5");
+
+    [Theory]
+    [InlineData("tenant = 1 AND (author = 7 OR reader = 7)")]
+    [InlineData("tenant = 1 AND (author < 2 OR author > 497)")]
+    public Task The_branches_of_an_or_use_indexes_that_begin_with_a_shared_column(string condition) =>
+        CheckAsync($"SELECT id FROM t WHERE {condition} ORDER BY id");
+
+    [Theory]
+    [InlineData("SELECT id FROM t WHERE ends IS NOT NULL ORDER BY id + 0")]
+    [InlineData("SELECT min(ends), max(ends) FROM t")]
+    [InlineData("SELECT id FROM t ORDER BY ends LIMIT 5")]
+    public Task Nulls_that_are_not_needed_are_not_read(string sql) => CheckAsync(sql);
+
+    [Theory]
+    [InlineData("tenant = 1 AND ($1 IS NULL OR author = $1)")]
+    [InlineData("tenant = 1 AND author = coalesce($1, author)")]
+    [InlineData("tenant = 1 AND CASE WHEN $1 > 0 THEN author = $1 ELSE true END")]
+    public Task A_parameter_can_switch_a_condition_on(string condition) =>
+        CheckAsync($"SELECT id FROM t WHERE {condition} ORDER BY id", (SqlType.Integer, SqlValue.Int64(7)));
+
+    private static SqlIndex Index(string name, params int[] columns) => new(name, [.. columns.Select(c => new SqlIndexColumn(c))], false);
+
+    // Three tenants have two days each, with a thousand rows a day.
+    private static MemoryEngine CreateEngine(ImmutableArray<SqlIndex> indexes)
+    {
+        var tables = new MemoryTables { SampledRowsMax = 2_048, AppliesHints = false, BatchRowsMax = 8 };
+        string[] columns = ["id", "tenant", "day", "author", "reader", "ends"];
+        tables.Add(
+            new("t", [.. columns.Select(static name => new SqlColumn(name, SqlType.Integer, IsNullable: name == "ends"))], [0], indexes),
+            Enumerable.Range(0, Rows).Select(static id => (SqlValue[])
+            [
+                .. new[] { id, id / 2_000, id / 1_000 % 2, id % 500, id * 3 % 500 }.Select(static value => SqlValue.Int64(value)),
+                id % 300 == 1 ? SqlValue.Int64(-id) : default,
+            ]));
+        return new(tables);
+    }
+
+    private async Task CheckAsync(string sql, params (SqlType, SqlValue)[] parameters)
+    {
+        Assert.Equal(await _plain.QueryAsync(sql, parameters), await _indexed.QueryAsync(sql, parameters));
+        var rows = _indexed.Tables.RowsRead;
+        Assert.True(rows <= 40, $"{rows} rows were read: {await _indexed.QueryAsync($"EXPLAIN {sql}", parameters)}");
+    }
+}
