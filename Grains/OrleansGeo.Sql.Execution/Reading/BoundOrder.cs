@@ -25,6 +25,9 @@ internal sealed class BoundOrder(SqlTable table, SqlIndexColumn column)
     /// <summary>Returns the bound that admits more values.</summary>
     public SpanBound? Wider(SpanBound? x, SpanBound? y, SpanEnd end) => Compare(x, y, end) <= 0 ? x : y;
 
+    /// <summary>Returns the bound that admits fewer values.</summary>
+    public SpanBound? Narrower(SpanBound? x, SpanBound? y, SpanEnd end) => Compare(x, y, end) >= 0 ? x : y;
+
     /// <summary>Returns the order in which the bound that admits most values comes first.</summary>
     public Comparer<SpanBound?> WidestFirst(SpanEnd end) => Comparer<SpanBound?>.Create((x, y) => Compare(x, y, end));
 

@@ -26,7 +26,7 @@ internal sealed class KeyValues : IRunState
         column = column.Collation is { IsDeterministic: true } ? column.WithCollation(null) : column;
         (_condition, _values, _order) = (condition, values, new([new(0, column.Behavior, Descending: false, NullsFirst: true)]));
         _isConstant = !condition.Values.Any(value => value.Contains(node => node is ColumnRef or Subquery));
-        (_isDate, Behavior) = (column.Kind == TypeKind.Date, column.WithCollation(null).Behavior);
+        _isDate = column.Kind == TypeKind.Date;
         _valueType = condition.Form switch
         {
             KeyForm.Values or KeyForm.ValueOrNull => condition.Values[0].Type.WithoutModifiers,
@@ -39,9 +39,6 @@ internal sealed class KeyValues : IRunState
             _fromColumn = Conversions.Create(column.WithoutModifiers, _valueType, truncates: false);
         }
     }
-
-    /// <summary>The order of the values in their index.</summary>
-    public TypeBehavior Behavior { get; }
 
     public void Reset() => _constant = null;
 

@@ -14,6 +14,8 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
 
     public int PrefixLength => prefix.Length;
 
+    private BoundOrder Order => field ??= new(scan.Table, scan.Table.KeyOf(scan.Access.Index)[prefix.Length]);
+
     /// <summary>Returns null if no row can match.</summary>
     public async ValueTask<TableRead?> BuildAsync(Frame frame, SqlValue[] row, int goal, MemoryBudget.Reservation memory)
     {
@@ -91,24 +93,20 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
     /// <summary>Gives the tightest bounds to all spans. Returns null if no value lies between them.</summary>
     private IndexSpan[]? Narrow(IndexSpan[] spans, ColumnCondition[] limits)
     {
-        var behavior = bounds[0].Behavior;
         SpanBound? lower = null, upper = null;
         foreach (var limit in limits)
         {
             var bound = new SpanBound(limit.Values[0], limit.Comparison is KeyComparison.LessOrEqual or KeyComparison.GreaterOrEqual);
-            var tie = bound.Inclusive ? 0 : 1;
             if (limit.Comparison is KeyComparison.Greater or KeyComparison.GreaterOrEqual)
             {
-                lower = lower is { } other && Math.Sign(behavior.Compare(other.Value, bound.Value)) >= tie ? other : bound;
+                lower = Order.Narrower(lower, bound, SpanEnd.Lower);
             }
             else
             {
-                upper = upper is { } other && Math.Sign(behavior.Compare(bound.Value, other.Value)) >= tie ? other : bound;
+                upper = Order.Narrower(upper, bound, SpanEnd.Upper);
             }
         }
 
-        var isEmpty = lower is { } from && upper is { } to
-            && behavior.Compare(from.Value, to.Value) >= (from.Inclusive && to.Inclusive ? 1 : 0);
-        return isEmpty ? null : Array.ConvertAll(spans, span => span with { Lower = lower, Upper = upper });
+        return Order.AreApart(upper, lower) ? null : Array.ConvertAll(spans, span => span with { Lower = lower, Upper = upper });
     }
 }

@@ -18,7 +18,7 @@ internal sealed class SharedSpan(IndexSpan span, BoundOrder? order)
     /// <summary>The position among the spans of the read.</summary>
     public int Index { get; set; }
 
-    /// <summary>The number of requests that still need rows.</summary>
+    /// <summary>The number of the spans whose requests still need rows.</summary>
     public int OpenRequests { get; set; }
 
     public void Add(int request, IndexSpan own)
@@ -29,7 +29,8 @@ internal sealed class SharedSpan(IndexSpan span, BoundOrder? order)
             (Span, IsWidened) = (new(Span.Prefix, lower, upper), true);
         }
 
-        if (_members.Count == 0 || _members[^1].Request != request)
+        // A request has several spans with one prefix if it is itself a merged read.
+        if (_members is not [.., var last] || (last.Request, last.Span.Lower, last.Span.Upper) != (request, own.Lower, own.Upper))
         {
             _members.Add((request, own));
             OpenRequests++;

@@ -47,7 +47,7 @@ internal sealed class WindowOperator(Operator input, int width, RowOrder partiti
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
         var offsets = await EvaluateOffsetsAsync(frame);
-        var output = new Batch();
+        var (output, size) = (new Batch(), Math.Min(goal, BatchRowsMax));
         using var memory = new OperatorMemory(frame);
         using var partition = new WindowPartition(peers, memory, readers: 4 * (functions.Length + 1));
         var running = Array.ConvertAll(functions, function => new WindowFunction(function, partition, offsets[function.Frame]));
@@ -65,11 +65,11 @@ internal sealed class WindowOperator(Operator input, int width, RowOrder partiti
                 }
 
                 output.Add(row);
-                if (frame.Run.Spend(MemoryBudget.BytesOf(row)) || output.Count == Math.Min(goal, BatchRowsMax))
+                if (frame.Run.Spend(MemoryBudget.BytesOf(row)) || output.Count == size)
                 {
                     await frame.Run.SpendAsync(0);
                     yield return output;
-                    output = [];
+                    (output, size) = ([], Math.Min(2 * size, BatchRowsMax));
                 }
             }
         }

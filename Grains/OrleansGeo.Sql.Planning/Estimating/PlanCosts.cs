@@ -74,8 +74,9 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
             SystemScanNode => new(0, rows * SystemRow),
             LimitNode limit => Of(limit.Input, share * estimates.RowsTakenBy(limit)),
             SortNode sort => OfSort(sort, rows, share),
-            AggregateNode { InputOrder.IsEmpty: true } or WindowNode { InputOrder.IsEmpty: true } =>
-                OfShare(node.Inputs[0], 1) + (RowsOfInput(node) * HashRow),
+            AggregateNode { InputOrder.IsEmpty: true } => OfShare(node.Inputs[0], 1) + (RowsOfInput(node) * HashRow),
+            WindowNode window when Math.Min(rows, wanted + estimates.RowsOfGroup(window.Input, window.InputOrder)) is var taken =>
+                OfShare(window.Input, taken / rows) + (taken * HashRow),
             UnaryNode unary => OfShare(unary.Input, share) + (share * RowsOfInput(node) * CompareRows),
             JoinNode join => OfHashJoin(join, share) + OutputWork(share * rows) + HashJoinRisk,
             LookupJoinNode join => OfShare(join.Left, share) + OutputWork(share * rows)
@@ -122,7 +123,7 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
     // A sort whose input has its first keys in order ends with the group of the last wanted row.
     private Cost OfSort(SortNode sort, double rows, double share)
     {
-        var group = rows / (sort.Presorted == 0 ? 1 : estimates.GroupsOf(sort.Input, sort.Keys[..sort.Presorted].Select(key => key.Value)));
+        var group = estimates.RowsOfGroup(sort.Input, sort.Keys[..sort.Presorted]);
         var (taken, held) = (Math.Min(rows, (share * rows) + group), Math.Min(group, share * rows));
         return OfShare(sort.Input, taken / rows) + (taken * ((Math.Log2(2 + held) * CompareRows) + SpillWork(held)));
     }

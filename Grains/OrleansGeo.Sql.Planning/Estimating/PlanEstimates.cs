@@ -73,6 +73,10 @@ internal sealed class PlanEstimates(PlanNode root, IPlanFacts facts, KnownValues
     /// <summary>Returns the number of groups into which some keys divide the rows of a node.</summary>
     public double GroupsOf(PlanNode input, IEnumerable<Expression> keys) => Math.Min(RowsOf(input), DistinctOf(keys, RowsOf(input)));
 
+    /// <summary>Returns the rows of a node that are equal in some sort keys.</summary>
+    public double RowsOfGroup(PlanNode input, ImmutableArray<SortKey> keys) =>
+        RowsOf(input) / (keys.IsEmpty ? 1 : GroupsOf(input, keys.Select(static key => key.Value)));
+
     private static double RowsOfJoin(JoinKind kind, double left, double right, double pairs) => kind switch
     {
         JoinKind.Inner => pairs,

@@ -8,12 +8,15 @@ namespace OrleansGeo.Sql.Planning.Optimizing;
 /// </summary>
 internal sealed class BoundSplit(PhysicalPlanner planner, ScanNode scan, List<Expression> conjuncts)
 {
+    // Replicas do not aggregate or sort the rows of a union, so without a limit all its rows are sent.
+    private const int SkippedPerMatchMin = 4;
+
     /// <summary>Returns null if a split would skip too few rows to pay for its second read.</summary>
     public Planned? TryPlan(Access access, Goal goal)
     {
         var path = access.Path;
         return path.Prefix.Length + 1 >= scan.Table.KeyOf(path.Index).Length || !conjuncts.Exists(static item => item is Or) ? null
-            : path.Bounds.Where(IsInclusive).Select(bound => TrySplit(path, bound, goal)).FirstOrDefault(static plan => plan is not null);
+            : path.Bounds.Where(IsInclusive).Select(bound => TrySplit(access, bound, goal)).FirstOrDefault(static plan => plan is not null);
     }
 
     private static bool IsInclusive(KeyCondition bound) =>
@@ -28,14 +31,14 @@ internal sealed class BoundSplit(PhysicalPlanner planner, ScanNode scan, List<Ex
         _ => condition,
     };
 
-    private Planned? TrySplit(AccessPath path, KeyCondition bound, Goal goal)
+    private Planned? TrySplit(Access access, KeyCondition bound, Goal goal)
     {
-        var equality = new Comparison(ComparisonOperator.Equal, bound.Operand, bound.Values[0]);
+        var (path, equality) = (access.Path, new Comparison(ComparisonOperator.Equal, bound.Operand, bound.Values[0]));
         var isShared = conjuncts.ToLookup(Conjuncts.MayBeCopied);
         List<Expression> atBound = [equality, .. isShared[true].SelectMany(item => Conjuncts.Of(Assume(item, equality)))];
         var narrowed = new AccessPaths(scan, atBound).Through(path.Index, goal.Order);
         if (!equality.MayBeCopied() || narrowed.Path.Prefix.Length + (narrowed.Path.Bounds.IsEmpty ? 0 : 1) < path.Prefix.Length + 2
-            || !SkipsEnough(path, equality))
+            || !SkipsEnough(path, equality, goal.EndsEarly(access.Sorted)))
         {
             return null;
         }
@@ -52,8 +55,12 @@ internal sealed class BoundSplit(PhysicalPlanner planner, ScanNode scan, List<Ex
         return new(Conjuncts.Attach(both, [.. isShared[false]]), Math.Min(first.Sorted, second.Sorted));
     }
 
-    // On average, a page begins in the middle of the rows at its bound.
-    private bool SkipsEnough(AccessPath path, Comparison equality) => planner.Costs.IsWorthACall(
-        scan with { Access = path },
-        planner.Estimates.Of(scan.Table).RowsWhere(scan, [.. path.Prefix.Select(static one => one.ToExpression()), equality]) / 2);
+    private bool SkipsEnough(AccessPath path, Comparison equality, bool endsEarly)
+    {
+        // On average, a page begins in the middle of the rows at its bound.
+        var table = planner.Estimates.Of(scan.Table);
+        var skipped = table.RowsWhere(scan, [.. path.Prefix.Select(static one => one.ToExpression()), equality]) / 2;
+        return planner.Costs.IsWorthACall(scan with { Access = path }, skipped)
+            && (endsEarly || skipped > SkippedPerMatchMin * table.RowsWhere(scan, conjuncts));
+    }
 }

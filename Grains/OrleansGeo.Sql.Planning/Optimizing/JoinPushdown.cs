@@ -85,7 +85,7 @@ internal static class JoinPushdown
         return Conjuncts.Attach(filtered, [.. moves[false].Select(static item => item.Whole)]);
 
         Expression ForSide(Expression condition, Func<EquiJoin, Expression> side) => condition.Rewrite(node =>
-            node is Coalesce { Children: [var a, var b] }
+            node is Coalesce { Children: [var a, var b] } && a.Type.Collation == node.Type.Collation && b.Type.Collation == a.Type.Collation
                 ? keys.Where(key => (key.Left, key.Right) == (a, b) || (key.Left, key.Right) == (b, a)).Select(side).FirstOrDefault()
                 : null);
     }

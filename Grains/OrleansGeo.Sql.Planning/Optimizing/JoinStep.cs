@@ -35,7 +35,8 @@ internal sealed class JoinStep
         }
 
         // The ranges of several left rows may overlap, so bounds come last.
-        _lookup = FindSpans(left, acceptsBounds: isOneRow) ?? FindRun(left, isOneRow) ?? FindSpans(left, acceptsBounds: true);
+        _lookup = FindSpans(left, acceptsBounds: isOneRow) ?? FindRun(left, isOneRow)
+            ?? (isOneRow ? null : FindSpans(left, acceptsBounds: true));
     }
 
     public bool HasLookup => _lookup is not null;

@@ -117,7 +117,8 @@ internal sealed class PhysicalPlanner
 
         var wanted = goal.Order.IsEmpty ? [new(window.Partition[0], Descending: false, NullsFirst: true)] : goal.Order;
         ImmutableArray<SortKey> order = [.. wanted.TakeWhile(key => key.Value is ColumnRef && window.Partition.Contains(key.Value))];
-        return !order.IsEmpty && Plan(window.Input, goal with { Order = order }) is { Sorted: > 0 } input
+        var forInput = new Goal(order, goal.Rows + Estimates.RowsOfGroup(window.Input, order));
+        return !order.IsEmpty && Plan(window.Input, forInput) is { Sorted: > 0 } input
             ? new(window with { Input = input.Node, InputOrder = order[..input.Sorted] }, goal.Order.IsEmpty ? 0 : input.Sorted)
             : null;
     }

@@ -63,7 +63,7 @@ internal sealed class StoreScans
     public List<(int? Span, ScanRequest Scan)> All()
     {
         var exact = new List<(int? Span, ScanRequest Scan)>();
-        var isWidened = HasDerivedKeys;
+        var isWidened = false;
         foreach (var (position, span) in _read.Spans.Index())
         {
             if (PrefixOf(_read, RowLayout.Of(_table), span) is { } prefix && !IsTooLong(prefix))
@@ -73,12 +73,14 @@ internal sealed class StoreScans
         }
 
         // Scans that read more than their spans could return a row twice.
-        return !isWidened ? exact :
+        return !isWidened && !HasDerivedKeys ? exact :
         [
-            .. exact.GroupBy(one => KeyOf(Folded(one.Scan.Prefix))).Select(static same => same.Skip(1).Any()
-                ? (null, same.First().Scan with { From = null, To = null })
-                : same.First()),
+            .. exact.GroupBy(one => KeyOf(Folded(one.Scan.Prefix))).Select(static same => same.ToList())
+                .SelectMany(same => MayOverlap(same) ? [(null, same[0].Scan with { From = null, To = null })] : same),
         ];
+
+        bool MayOverlap(List<(int? Span, ScanRequest Scan)> same) =>
+            same.Count > 1 && (isWidened || same.Exists(one => !one.Scan.Prefix.SequenceEqual(same[0].Scan.Prefix)));
     }
 
     private static Key KeyOf(ImmutableArray<Datum> values) => TableKeys.Row(long.MaxValue, long.MaxValue, values.AsSpan());

@@ -124,6 +124,15 @@ public sealed class SqlSpanTests
     }
 
     [Fact]
+    public void A_condition_on_the_key_of_a_full_join_keeps_the_collation_of_that_key()
+    {
+        Answers.Ok(_host.Query(1, """CREATE TABLE a (n text COLLATE "en-x-icu"); CREATE TABLE b (n text); INSERT INTO b VALUES ('C')"""));
+
+        Assert.Equal("C", _host.Query(1, "SELECT b.n FROM a FULL JOIN b ON a.n = b.n WHERE coalesce(a.n, b.n) > 'b'").Text());
+        Assert.Equal("C", _host.Query(1, "SELECT n FROM a FULL JOIN b USING (n) WHERE n > 'b'").Text());
+    }
+
+    [Fact]
     public void A_key_with_an_unknown_region_finds_no_row()
     {
         _host.Create(new("r", [new("region", DatumType.String), new("n", DatumType.Int64)], ["region", "n"], SqlHost.LocalityOf("by row")));

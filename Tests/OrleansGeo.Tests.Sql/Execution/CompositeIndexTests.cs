@@ -46,6 +46,14 @@ public sealed class CompositeIndexTests
     public Task A_parameter_can_switch_a_condition_on(string condition) =>
         CheckAsync($"SELECT id FROM t WHERE {condition} ORDER BY id", (SqlType.Integer, SqlValue.Int64(7)));
 
+    [Fact]
+    public async Task Replicas_still_count_the_rows_after_a_key()
+    {
+        var plan = await _indexed.QueryAsync("EXPLAIN SELECT count(*) FROM t WHERE (tenant, day) > (0, 0)");
+
+        Assert.Contains("partial aggregates", plan, StringComparison.Ordinal);
+    }
+
     private static SqlIndex Index(string name, params int[] columns) => new(name, [.. columns.Select(c => new SqlIndexColumn(c))], false);
 
     // Three tenants have two days each, with a thousand rows a day.

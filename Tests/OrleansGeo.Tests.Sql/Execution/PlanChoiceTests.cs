@@ -120,10 +120,12 @@ public sealed class PlanChoiceTests
     public Task Inputs_can_be_joined_by_an_implied_equality(string rest, string expected, int rowsMax) =>
         CheckAsync($"SELECT count(o.total) FROM customers a JOIN orders o ON o.customer = a.id {rest}", expected, rowsMax);
 
-    [Fact]
-    public async Task A_condition_that_most_rows_meet_uses_no_index()
+    [Theory]
+    [InlineData("SELECT sum(total) FROM orders WHERE shop = 1")]
+    [InlineData("SELECT total, row_number() OVER (PARTITION BY shop ORDER BY placed) FROM orders LIMIT 5")]
+    public async Task A_query_that_needs_most_rows_uses_no_index(string sql)
     {
-        await _engine.RunAsync("SELECT sum(total) FROM orders WHERE shop = 1");
+        await _engine.RunAsync(sql);
 
         Assert.Null(Assert.Single(_engine.Tables.Reads).Index);
     }

@@ -13,6 +13,10 @@ public sealed class RangeJoinTests
     [InlineData("SELECT id, (SELECT x FROM r WHERE # ORDER BY x DESC LIMIT 1) FROM l ORDER BY 1")]
     [InlineData("SELECT id, ARRAY(SELECT x FROM r WHERE x > l.above AND x >= l.least ORDER BY x LIMIT 3) FROM l ORDER BY 1")]
     [InlineData("SELECT id, ARRAY(SELECT x FROM r WHERE x < l.below AND x <= l.most ORDER BY x DESC LIMIT 3) FROM l ORDER BY 1")]
+    [InlineData("SELECT x, (SELECT sum(r.id) FROM l JOIN r ON # WHERE l.id >= o.x) FROM r o WHERE id IN (2, 4, 8) ORDER BY 1")]
+    [InlineData(
+        "SELECT ARRAY(SELECT (SELECT min(x) FROM r WHERE x > l.above + l.least) FROM l WHERE id > g ORDER BY id) "
+        + "FROM generate_series(0, 2) g ORDER BY g")]
     public async Task Ranges_that_overlap_touch_or_have_gaps_find_the_same_rows_as_without_an_index(string query)
     {
         // At each end one of two bounds counts, so the rows differ in whether their range includes that end.
