@@ -52,7 +52,7 @@ public sealed class PeerBenchTests : IDisposable
         {
             Assert.Contains($"| select-only | 8 | {system} | ", bench.Output, StringComparison.Ordinal);
             Assert.Contains($"| tpcb-like | 8 | {system} | ", bench.Output, StringComparison.Ordinal);
-            Assert.Contains($" s on {system}.", bench.Output, StringComparison.Ordinal);
+            Assert.Matches($@"pgbench -i took [\d.]+ s on {system}, and [\d.]+ s when it was repeated\.", bench.Output);
         }
 
         Assert.Matches(@"\| select-only \| 8 \| OrleansGeo \|.* \d+% \|", bench.Output);
