@@ -1,5 +1,6 @@
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
+using OrleansGeo.Requests;
 using OrleansGeo.Sql;
 
 namespace OrleansGeo.Simulation.Swarm;
@@ -117,12 +118,13 @@ internal abstract class SwarmFeature
     protected async Task<GeoResult<T>> AskAsync<T>(Func<IGeoStore, RequestOptions, Task<GeoResult<T>>> ask, string? key = null)
         where T : class
     {
-        var options = new RequestOptions(s_firstTimeout, key ?? NewKey());
+        var (options, isOpen) = (new RequestOptions(s_firstTimeout, key ?? NewKey()), false);
         for (var until = Run.World.NowMicros + PatienceMicros; ; await DelayAsync(20, 200))
         {
             var began = Run.Time.GetTimestamp();
             var result = Pick([.. Cluster.Cluster.Nodes.Values]).Store is { } store ? await ask(store, options) : null;
-            if (result is not null && (IsFinal(result.Error) || (RepetitionsMayLackResults && TookEffect(result))))
+            isOpen |= RetryPolicy.IsUnknown(result?.Error);
+            if (result is not null && (IsFinal(result.Error, isOpen) || (RepetitionsMayLackResults && TookEffect(result))))
             {
                 return result;
             }
@@ -208,6 +210,7 @@ internal abstract class SwarmFeature
     /// <summary>A scan of a whole table.</summary>
     protected static ScanRequest Scan(int limit = GeoLimits.PageRowsMax) => new([], null, null, [], false, limit, null);
 
-    private static bool IsFinal(GeoError? error) => error?.Kind
-        is null or GeoErrorKind.TooOld or GeoErrorKind.StorageFull or (< GeoErrorKind.IdempotencyInFlight and not GeoErrorKind.Conflict);
+    // A full disk refuses only one attempt. An earlier one with an unknown outcome may still arrive, and find space.
+    private static bool IsFinal(GeoError? error, bool isOpen) => error?.Kind == GeoErrorKind.StorageFull ? !isOpen
+        : error?.Kind is null or GeoErrorKind.TooOld or (< GeoErrorKind.IdempotencyInFlight and not GeoErrorKind.Conflict);
 }
