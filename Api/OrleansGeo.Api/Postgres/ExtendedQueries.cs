@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using OrleansGeo.Api.Postgres.Messages;
+using OrleansGeo.Pooling;
 using OrleansGeo.Sql;
 
 namespace OrleansGeo.Api.Postgres;
@@ -31,7 +32,7 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
     private SqlDescription? _fetch;
 
     /// <summary>Runs and removes all steps.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<QueryOutcome> RunAsync(bool endsImplicitBlock)
     {
         var outcome = default(QueryOutcome);
@@ -152,7 +153,7 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         return described.IsOk ? default : await RefuseAsync(described.Error);
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<QueryOutcome> RunUntilAsync(int end, bool endsImplicitBlock)
     {
         var answer = await SendAsync(end, endsImplicitBlock);
@@ -189,7 +190,7 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
     }
 
     // Returns null if the store has nothing to do.
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlBatchAnswer?> SendAsync(int end, bool endsImplicitBlock)
     {
         _batch.Clear();

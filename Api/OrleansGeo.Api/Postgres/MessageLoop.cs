@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using OrleansGeo.Api.Files;
 using OrleansGeo.Api.Postgres.Messages;
+using OrleansGeo.Pooling;
 using OrleansGeo.Sql;
 
 namespace OrleansGeo.Api.Postgres;
@@ -108,7 +109,7 @@ internal sealed class MessageLoop : IDisposable
         };
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(PooledBuilder))]
     private async ValueTask SyncAsync()
     {
         // After an error no step is left, but the store may still have to end the failed block.
@@ -173,7 +174,7 @@ internal sealed class MessageLoop : IDisposable
         }
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(PooledBuilder))]
     private async ValueTask QueryAsync(FrontendMessage message)
     {
         if (_steps.Count > 0 && !await RunStepsBeforeAsync(message))
@@ -193,7 +194,7 @@ internal sealed class MessageLoop : IDisposable
         }
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(PooledBuilder))]
     private async ValueTask ExecuteSimpleAsync(SqlCommand command)
     {
         while (await ExecuteUntilPauseAsync(command) is { } rest)
@@ -203,7 +204,7 @@ internal sealed class MessageLoop : IDisposable
     }
 
     // Returns the rest of the query after a pause; else null.
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlCommand?> ExecuteUntilPauseAsync(SqlCommand command)
     {
         var answer = await _session.ExecuteAsync([command], endsImplicitBlock: true);

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using OrleansGeo.Api.Postgres.Messages;
+using OrleansGeo.Pooling;
 using OrleansGeo.Sql;
 
 namespace OrleansGeo.Api.Postgres;
@@ -49,7 +50,7 @@ internal sealed class ResultCursor(StoreSession session, SqlResult first)
     /// <summary>Writes the next rows, and the message that ends them. The caller must write an error instead of that message.</summary>
     /// <param name="writer">The connection.</param>
     /// <param name="rowsMax">The number of rows after which the portal is suspended; 0 for no limit.</param>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<GeoError?> WriteAsync(MessageWriter writer, int rowsMax = 0)
     {
         var sentBefore = _sent;

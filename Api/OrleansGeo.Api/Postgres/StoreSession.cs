@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using OrleansGeo.Api.Requests;
+using OrleansGeo.Pooling;
 using OrleansGeo.Primitives;
 using OrleansGeo.Sql;
 
@@ -56,7 +57,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
 
     /// <summary>Executes commands. If the request fails as a whole, the answer has its error and no results.</summary>
     /// <exception cref="ConnectionEndedException">The credential is no longer valid, or the state of the session is unknown.</exception>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<SqlBatchAnswer> ExecuteAsync(ImmutableArray<SqlCommand> commands, bool endsImplicitBlock)
     {
         // A node in another process does not see the link, so it would not stop at the end of the transaction.
@@ -217,7 +218,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
         }
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlBatchAnswer> SendAsync(SqlBatch batch)
     {
         Link.ForgetCancel();

@@ -44,8 +44,18 @@ internal static class Domicile
     }
 
     /// <summary>Returns the super region of a region; null when it has none.</summary>
-    public static SuperRegion? GroupOf(DatabaseSpec spec, string region) =>
-        spec.SuperRegions.FirstOrDefault(group => group.Regions.Contains(region));
+    public static SuperRegion? GroupOf(DatabaseSpec spec, string region)
+    {
+        foreach (var group in spec.SuperRegions)
+        {
+            if (group.Regions.Contains(region))
+            {
+                return group;
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>Returns the regions that data with a home must not leave; none if it may be stored everywhere.</summary>
     public static ImmutableArray<string> RegionsOf(DatabaseSpec spec, string home) =>

@@ -71,7 +71,7 @@ internal sealed class RowLockTable
 
     /// <summary>True if a transaction has followed another that still has the key.</summary>
     public bool IsBehindOffer(Key key, TransactionId self) =>
-        PassingOf(key, self) == LockPassing.Follows && EntriesOf(key).Any(static entry => entry.Passing == LockPassing.Offered);
+        PassingOf(key, self) == LockPassing.Follows && OfferOf(key) is not null;
 
     /// <summary>Locks keys in their order. It stops at the first for which it must wait, and joins its queue.</summary>
     /// <returns>The transaction. It has all keys unless it <see cref="Holder.WaitsFor"/> one.</returns>
@@ -118,9 +118,9 @@ internal sealed class RowLockTable
     /// <summary>Offers the locks of a transaction on a key. Returns the waiters that have got a lock.</summary>
     public List<Holder> Offer(Key key, TransactionId owner)
     {
-        foreach (var entry in EntriesOf(key).Where(entry => entry.Holder.Owner.Id == owner))
+        for (var entry = _locks.GetValueOrDefault(key); entry is not null; entry = entry.Next)
         {
-            entry.Passing = LockPassing.Offered;
+            entry.Passing = entry.Holder.Owner.Id == owner ? LockPassing.Offered : entry.Passing;
         }
 
         return PassOn(key);
@@ -268,7 +268,7 @@ internal sealed class RowLockTable
         }
 
         var first = granted.Count;
-        foreach (var waiter in PlantedBug.Is(BugServesLast) ? Enumerable.Reverse(queue) : queue)
+        foreach (var waiter in PlantedBug.Is(BugServesLast) ? [.. Enumerable.Reverse(queue)] : queue)
         {
             if (Against(key, waiter.Owner.Id, waiter.Wants) is null)
             {
@@ -289,10 +289,21 @@ internal sealed class RowLockTable
         }
     }
 
+    private Entry? OfferOf(Key key)
+    {
+        var entry = _locks.GetValueOrDefault(key);
+        while (entry is { Passing: not LockPassing.Offered })
+        {
+            entry = entry.Next;
+        }
+
+        return entry;
+    }
+
     // Only the node of the offers knows the version that the follower must change.
     private Holder? ChooseFollower(Key key, List<Holder> queue)
     {
-        if (EntriesOf(key).FirstOrDefault(static entry => entry.Passing == LockPassing.Offered)?.Holder.Owner.Node is not { } node
+        if (OfferOf(key)?.Holder.Owner.Node is not { } node
             || queue.Find(waiter => waiter.MayFollow && waiter.Owner.Node == node) is not { } follower
             || Against(key, follower.Owner.Id, follower.Wants, LockPassing.Follows) is not null)
         {

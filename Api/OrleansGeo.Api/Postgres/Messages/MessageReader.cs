@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Text;
+using OrleansGeo.Pooling;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Postgres.Messages;
@@ -25,7 +26,7 @@ internal sealed class MessageReader(PipeReader input)
     public ClientEncoding? ClientEncoding { get; set; }
 
     /// <summary>Waits for more bytes. Returns false if the client has closed the connection.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<bool> FillAsync(CancellationToken cancellation)
     {
         if (_isCompleted)

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Tasks.Sources;
 
-namespace OrleansGeo.Localities;
+namespace OrleansGeo.Pooling;
 
 /// <summary>The outcome of a call of a method with a <see cref="PooledBuilder{T}"/>, which has waited or has failed.</summary>
 /// <typeparam name="T">The type of the result.</typeparam>

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using OrleansGeo.Localities;
+using OrleansGeo.Pooling;
 
-namespace OrleansGeo.Tests.Unit.Localities;
+namespace OrleansGeo.Tests.Unit.Pooling;
 
 public sealed class PooledBuilderTests
 {

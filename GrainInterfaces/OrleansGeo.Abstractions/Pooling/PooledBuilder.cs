@@ -1,12 +1,13 @@
 using System.Runtime.CompilerServices;
 
-namespace OrleansGeo.Localities;
+namespace OrleansGeo.Pooling;
 
 /// <summary>
 /// Builds an async method that reuses the object for its state when it waits. A statement that waits for a row lock suspends more than
 /// twenty methods, which would allocate 7 kB. The caller must await the result exactly once.
 /// <para>
-/// The pooling builder of .NET posts each continuation to the scheduler. This one continues in the same order as a <see cref="Task"/>.
+/// The pooling builder of .NET keeps one object for each thread and core, too few for many waiting connections. It also posts each
+/// continuation to the scheduler. This one continues in the same order as a <see cref="Task"/>.
 /// </para>
 /// </summary>
 /// <typeparam name="T">The type of the result.</typeparam>
