@@ -162,8 +162,9 @@ public sealed class SplitTests
         var load = new BusyTable(writes, static prng => $"{(char)('a' + prng.Below(26))}");
         load.Host.RunUntil(() => load.Leaders().Distinct().Count() >= 2, 60_000, "one node leads all parts of the busy table");
 
-        // The leases stay where they are.
+        // The next round of balancing keeps them spread. A lease that is on its way has no leader.
         load.Host.RunFor(10_000);
+        load.Host.RunUntil(() => load.Leaders().Count == load.Replicas.DistinctBy(static one => one.Replica.Id).Count(), 100, "no leader");
         Assert.InRange(load.Leaders().Distinct().Count(), 2, 3);
     }
 
@@ -343,12 +344,18 @@ public sealed class SplitTests
         public ScenarioHost Host { get; } = new(
             44, static options => options with { SplitReadsPerSecond = ReadsPerSecondMax }, syncMicros: 200);
 
-        /// <summary>The leader of each range of the table.</summary>
-        public IReadOnlyList<NodeId> Leaders()
+        /// <summary>The replicas of all ranges of the table.</summary>
+        public IEnumerable<(NodeId Node, RangeReplica Replica)> Replicas
         {
-            var table = Host.RangeOf(ScenarioHost.Zonal).PartitionId;
-            return [.. Host.Nodes.SelectMany(node => Host.NodeOf(node).Replicas.Values
-                .Where(replica => replica.Descriptor?.PartitionId == table && replica.MayServe()).Select(_ => node))];
+            get
+            {
+                var table = Host.RangeOf(ScenarioHost.Zonal).PartitionId;
+                return Host.Nodes.SelectMany(node => Host.NodeOf(node).Replicas.Values
+                    .Where(replica => replica.Descriptor?.PartitionId == table).Select(replica => (node, replica)));
+            }
         }
+
+        /// <summary>The leader of each range of the table.</summary>
+        public IReadOnlyList<NodeId> Leaders() => [.. Replicas.Where(static one => one.Replica.MayServe()).Select(static one => one.Node)];
     }
 }

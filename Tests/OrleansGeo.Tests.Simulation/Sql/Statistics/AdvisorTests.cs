@@ -82,8 +82,9 @@ public sealed class AdvisorTests
     {
         var spec = s_table.Spec with { ForeignKeys = [new("k", ["p"], "t", ["id"])], Indexes = [new("i", [indexed])] };
         var evidence = new Evidence([new(s_hour, [], [new(1, "k", searches, read, found)])], IsComplete: false);
+        var table = s_table with { Spec = spec, IndexStates = [new(2, IndexPhase.Ready)] };
 
-        Assert.Equal(count, Advisor.Advise(s_database, [s_table with { Spec = spec }], evidence).Length);
+        Assert.Equal(count, Advisor.Advise(s_database, [table], evidence).Length);
     }
 
     private static TableCalls Reads(string region, int calls) => new(region, [1], [], calls, RoundTrips: calls);
