@@ -160,7 +160,14 @@ internal abstract class SwarmFeature
     protected async Task<T> MustAsync<T>(Func<IGeoStore, RequestOptions, Task<GeoResult<T>>> ask)
         where T : class
     {
-        var result = await AskAsync(ask);
+        var key = NewKey();
+        var result = await AskAsync(ask, key);
+        if (CollectsVersions && result.Error?.Kind == GeoErrorKind.TooOld)
+        {
+            // A new leader moves the clocks ahead by more than the shortest retention of the swarm, also while a query runs.
+            result = await AskAsync(ask, key);
+        }
+
         if (!result.IsOk)
         {
             Fail($"a request for a {typeof(T).Name} was refused: {result.Error}");
