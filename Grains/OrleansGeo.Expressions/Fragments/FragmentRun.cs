@@ -92,6 +92,9 @@ internal sealed class FragmentRun<TRow>
     /// <summary>The work for all rows so far, as <see cref="EvaluationContext.WorkBytes"/> counts it.</summary>
     public long WorkBytes => _context.WorkBytes;
 
+    /// <summary>True if it has built the automaton of a regular expression.</summary>
+    public bool HasBuiltPattern => _context.SetupBytes > 0;
+
     /// <summary>An estimate of the memory of the groups and top rows.</summary>
     public long Bytes { get; private set; }
 

@@ -93,11 +93,28 @@ internal sealed record ArrayConstructor(ImmutableArray<Expression> Elements, Sql
     public override Evaluator CreateEvaluator(ExpressionCompiler compiler)
     {
         var elements = compiler.Compile(Elements);
+        if (!Elements.Any(Parameter.Underlies) || !Elements.All(static element => element is Constant || Parameter.Underlies(element)))
+        {
+            return Build;
+        }
+
+        // Drivers send IN with thousands of parameters. The rows of one execution share their array, which Quantified then sorts.
+        var (array, builtFor) = (SqlValue.Null, default(IReadOnlyList<SqlValue>));
         return (row, context) =>
+        {
+            if (!ReferenceEquals(builtFor, context.Parameters))
+            {
+                (array, builtFor) = (Build(row, context), context.Parameters);
+            }
+
+            return array;
+        };
+
+        SqlValue Build(SqlValue[] row, EvaluationContext context)
         {
             var values = new SqlValue[elements.Length];
             Call.EvaluateAll(elements, values, row, context);
             return SqlValue.Array(values);
-        };
+        }
     }
 }

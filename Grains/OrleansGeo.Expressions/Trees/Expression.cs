@@ -99,5 +99,8 @@ internal sealed record Parameter(int Index, SqlType Type) : Expression(Type)
 {
     public override Volatility OwnVolatility => Volatility.Stable;
 
+    /// <summary>True for a parameter, also under casts.</summary>
+    public static bool Underlies(Expression value) => value is Parameter || (value is Cast cast && Underlies(cast.Operand));
+
     public override Evaluator CreateEvaluator(ExpressionCompiler compiler) => (_, context) => context.Parameters[Index];
 }

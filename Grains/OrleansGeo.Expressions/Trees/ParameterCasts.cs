@@ -11,23 +11,19 @@ internal sealed class ParameterCasts(int given)
 {
     private static readonly SearchValues<char> s_plainChars = SearchValues.Create("0123456789+-.: TZ");
 
-    private readonly List<(int Index, SqlType Type)> _casts = [];
+    private readonly OrderedDictionary<(int Index, SqlType Type), Parameter> _casts = [];
     private readonly List<Evaluator> _checks = [];
     private bool _padsText;
 
     /// <summary>Returns the parameter that has the value of another in a type without modifiers.</summary>
     public Parameter Add(Parameter unknown, SqlType type)
     {
-        if (!_casts.Contains((unknown.Index, type)))
-        {
-            _casts.Add((unknown.Index, type));
-        }
-
-        return new(given + _casts.IndexOf((unknown.Index, type)), type);
+        _casts.TryAdd((unknown.Index, type), new(given + _casts.Count, type));
+        return _casts[(unknown.Index, type)];
     }
 
     /// <summary>Returns the index of the parameter of the statement from which a parameter has its value.</summary>
-    public int OriginOf(int index) => index < given ? index : _casts[index - given].Index;
+    public int OriginOf(int index) => index < given ? index : _casts.GetAt(index - given).Key.Index;
 
     /// <summary>Lets <see cref="Apply"/> fail if a cast of a parameter does. A cast has no state, so executions can share it.</summary>
     public void AddCheck(Cast ofParameter)
@@ -45,7 +41,7 @@ internal sealed class ParameterCasts(int given)
     /// <summary>True if <see cref="Apply"/> is little work for these values, provided that they are small.</summary>
     public bool AreCheap(IReadOnlyList<SqlValue> values)
     {
-        foreach (var (index, type) in _casts)
+        foreach (var ((index, type), _) in _casts)
         {
             if (!values[index].IsNull && !IsCheap(values[index].AsText, type))
             {
@@ -70,10 +66,14 @@ internal sealed class ParameterCasts(int given)
     private SqlValue[] WithCasts(EvaluationContext context)
     {
         var values = new SqlValue[given + _casts.Count];
-        for (var i = 0; i < values.Length; i++)
+        for (var i = 0; i < given; i++)
         {
-            values[i] = i < given ? context.Parameters[i]
-                : Constant.OfParameter(_casts[i - given].Index, context).ReadAs(_casts[i - given].Type, context);
+            values[i] = context.Parameters[i];
+        }
+
+        foreach (var ((index, type), added) in _casts)
+        {
+            values[added.Index] = Constant.OfParameter(index, context).ReadAs(type, context);
         }
 
         return values;

@@ -11,6 +11,7 @@ internal sealed class FragmentSelector : IRowSelector
 
     // The work of expressions that takes as long as a step to the next key.
     private const int WorkBytesPerKey = 128;
+    private const int ShortProgramBytes = 2 << 10;
 
     private readonly ScanFragment _fragment;
     private readonly HlcTimestamp _at;
@@ -51,6 +52,9 @@ internal sealed class FragmentSelector : IRowSelector
 
     /// <summary>True if <see cref="Absorb"/> may add later rows.</summary>
     public bool CanAbsorb => _fragment.InBatches && _run?.HasEndedGroups != true;
+
+    /// <summary>True if a part of the scan would spend more time on compiling the program than on its rows.</summary>
+    public bool IsSlowToCompile => _fragment.Program?.Length > ShortProgramBytes || _run is { HasBuiltPattern: true };
 
     public bool Reduces => _fragment.Reduces;
 

@@ -51,7 +51,8 @@ internal sealed class DividedScan
     private bool TakesParts => _selector.CanAbsorb && Fill < 2;
 
     /// <summary>True if a scan can be divided. A backward scan is seldom long.</summary>
-    public static bool Fits(RowScan? scan) => scan is { IsReverse: false, IsDone: false, Selector: FragmentSelector { CanAbsorb: true } };
+    public static bool Fits(RowScan? scan) =>
+        scan is { IsReverse: false, IsDone: false, Selector: FragmentSelector { CanAbsorb: true, IsSlowToCompile: false } };
 
     /// <summary>Returns the next part to read; null if there is none, or if the answer may have no room for it.</summary>
     public ScanShare? BeginPart()

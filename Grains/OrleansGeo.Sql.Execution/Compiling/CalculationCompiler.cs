@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Optimizing;
 using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Execution;
@@ -19,7 +20,7 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
         var (evaluators, effects) = (new List<Evaluator>(), new List<Expression>());
         foreach (var expression in expressions)
         {
-            nodes += expression.Descendants().Count(node => node is not Constant) + 1;
+            nodes += expression.Descendants().Count(static node => node is not Constant && !Parameter.Underlies(node)) + 1;
             var waits = expression.Contains(node => node is Subquery or WaitingCall);
             effects.AddRange(waits ? expression.Descendants().Where(IsEffect) : []);
             evaluators.Add(ExpressionCompiler.Compile(Lower(expression, scope, waits ? () => slots++ : null), scope.SlotOf));
@@ -97,17 +98,46 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
     private Repetition RepetitionOf(Subquery query) => query.OwnVolatility == Volatility.Volatile ? Repetition.PerRow
         : invariance.ReadsFixedTables(query.Plan) ? Repetition.PerArguments : Repetition.PerBatch;
 
+    // The rows of the subquery are the same for all outer rows, so it is reduced once. Returns null if the test needs each of its rows.
+    private Expression? TryLowerInvariantAny(Subquery query, Scope scope, Func<int> takeSlot)
+    {
+        var (own, conjuncts) = (query.Plan.ColumnIds(), Conjuncts.Of(query.Test));
+        var keys = conjuncts.Select(item => EquiJoin.Split(item, id => !own.Contains(id), own.Contains)).OfType<EquiJoin>().ToList();
+        if (keys.Count == conjuncts.Count && keys.Count is > 0 and <= ValueSet.FieldsMax)
+        {
+            return new InValueSet(
+                [.. keys.Select(key => Lower(key.Left, scope, takeSlot))],
+                Reduce(keys.Select(static key => key.Right), ValueSet.Collect(keys.Select(static key => key.Right.Type))));
+        }
+
+        var isAll = query.Test is Not;
+        if ((isAll ? query.Test!.Children[0] : query.Test) is not Comparison { Left: { Type.HasRecords: false } operand } test
+            || test.Operator == (isAll ? ComparisonOperator.NotEqual : ComparisonOperator.Equal)
+            || operand.Reads(own) || !test.Right.FindColumns().TrueForAll(column => own.Contains(column.Column)))
+        {
+            return null;
+        }
+
+        var extremes = Reduce([test.Right], Reductions.Extremes(operand.Type.Behavior));
+        var compared = new Quantified(test.Operator, Lower(operand, scope, takeSlot), extremes, isAll);
+        return isAll ? new Not(compared) : compared;
+
+        SubqueryValue Reduce(IEnumerable<Expression> values, Reduction reduce)
+        {
+            var plan = new ProjectNode(query.Plan, [.. values.Select(value => new Projection(CreateColumn(value.Type), value))]);
+            return new(run, CreateRunner(operators.Compile(plan, []), reduce, Repetition.Once), [], takeSlot(), SqlType.Boolean);
+        }
+    }
+
     private Expression LowerAny(Subquery query, bool isInvariant, Scope scope, Func<int> takeSlot)
     {
-        var own = query.Plan.ColumnIds();
-        if (isInvariant && EquiJoin.Split(query.Test!, id => !own.Contains(id), own.Contains) is var (operand, element))
+        if (isInvariant && TryLowerInvariantAny(query, scope, takeSlot) is { } lowered)
         {
-            var elements = operators.Compile(new ProjectNode(query.Plan, [new(CreateColumn(element.Type), element)]), []);
-            var collector = CreateRunner(elements, ValueSet.Collect(element.Type), Repetition.Once);
-            return new InValueSet(Lower(operand, scope, takeSlot), new(run, collector, [], takeSlot(), SqlType.Boolean));
+            return lowered;
         }
 
         // The operands from the outer row are evaluated once, and become outer values of the test.
+        var own = query.Plan.ColumnIds();
         var arguments = query.OuterColumns.Select(column => (Id: column.Column, Value: (Expression)column)).ToList();
         var test = query.Test!.Rewrite(node =>
         {

@@ -35,13 +35,22 @@ internal sealed record SubqueryValue(StatementRun Run, IDeferredValues Runner, I
 }
 
 /// <summary>IN over the <see cref="ValueSet"/> of a subquery.</summary>
-internal sealed record InValueSet(Expression Operand, SubqueryValue Set) : Expression(SqlType.Boolean)
+internal sealed record InValueSet(ImmutableArray<Expression> Fields, SubqueryValue Set) : Expression(SqlType.Boolean)
 {
     public override Evaluator CreateEvaluator(ExpressionCompiler compiler)
     {
-        var (operand, set) = (compiler.Compile(Operand), compiler.Compile(Set));
+        var (fields, set) = (compiler.Compile(Fields), compiler.Compile(Set));
         return (row, context) =>
-            set(row, context).Reference is ValueSet { IsEmpty: false } values ? values.Contains(operand(row, context)) : SqlValue.False;
+        {
+            if (set(row, context).Reference is not ValueSet { IsEmpty: false } rows)
+            {
+                return SqlValue.False;
+            }
+
+            var values = new SqlValue[fields.Length];
+            Call.EvaluateAll(fields, values, row, context);
+            return rows.Contains(values);
+        };
     }
 }
 

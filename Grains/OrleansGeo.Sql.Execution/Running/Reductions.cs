@@ -51,37 +51,25 @@ internal static class Reductions
 
         return result;
     }
-}
 
-/// <summary>The values of an uncorrelated subquery of IN or NOT IN. They are kept until the statement ends.</summary>
-internal sealed class ValueSet(FirstRows values, bool isEmpty)
-{
-    private readonly bool _hasNull = values.Contains([SqlValue.Null]);
-
-    public static Reduction Collect(SqlType type) => async (plan, frame) =>
+    /// <summary>
+    /// Returns an array with the least and the greatest value of a column, and a null if it has one. These decide each comparison with ANY
+    /// or ALL, except the search for an equal value.
+    /// </summary>
+    public static Reduction Extremes(TypeBehavior order) => async (plan, frame) =>
     {
-        var (values, isEmpty) = (new FirstRows([0], new([type]), new(frame)) { KeepsOrder = false }, true);
+        var (least, greatest, hasNull) = (SqlValue.Null, SqlValue.Null, false);
         await foreach (var batch in plan.RunAsync(frame, Operator.AllRows))
         {
-            isEmpty = false;
-            foreach (var row in batch)
+            hasNull |= batch.Exists(static row => row[0].IsNull);
+            foreach (var value in batch.Select(static row => row[0]).Where(static value => !value.IsNull))
             {
-                values.Add(row);
-                await frame.Run.SpendAsync(0);
+                least = least.IsNull || order.Compare(value, least) < 0 ? value : least;
+                greatest = greatest.IsNull || order.Compare(value, greatest) > 0 ? value : greatest;
+                await frame.Run.SpendAsync(value.Bytes);
             }
         }
 
-        await foreach (var _ in values.FlushAsync(isLast: false))
-        {
-            // Only the keys are needed.
-        }
-
-        return SqlValue.Object(new ValueSet(values, isEmpty));
+        return SqlValue.Array(hasNull ? [least, greatest, SqlValue.Null] : least.IsNull ? [] : [least, greatest]);
     };
-
-    public bool IsEmpty => isEmpty;
-
-    /// <summary>Returns <c>value IN (set)</c>. It is null if there is no match and either side has a null.</summary>
-    public SqlValue Contains(SqlValue value) =>
-        value.IsNull ? default : values.Contains([value]) ? SqlValue.True : _hasNull ? default : SqlValue.False;
 }

@@ -22,6 +22,10 @@ internal sealed class FirstRows(int[] slots, KeyComparer comparer, OperatorMemor
     /// <summary>The rows that wait for <see cref="FlushAsync"/>.</summary>
     public long Deferred { get; private set; }
 
+    /// <summary>The keys of all rows. No rows may be deferred.</summary>
+    public IEnumerable<SqlValue[]> Keys =>
+        _seen.Concat((_flushed ?? []).SelectMany(static keys => Enumerable.Range(0, keys.Rows.Count).Select(index => keys.Rows[index])));
+
     /// <summary>Returns true for the first row of a key, and false for a repetition or a deferred row.</summary>
     public bool Add(SqlValue[] row)
     {

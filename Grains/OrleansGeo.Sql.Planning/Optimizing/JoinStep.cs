@@ -35,8 +35,8 @@ internal sealed class JoinStep
         }
 
         // The ranges of several left rows may overlap, so bounds come last.
-        _lookup = FindSpans(left, acceptsBounds: isOneRow) ?? FindRun(left, isOneRow)
-            ?? (isOneRow ? null : FindSpans(left, acceptsBounds: true));
+        _lookup = FindSpans(left, acceptsBounds: isOneRow) is { } spans ? FindUnion(left, isOneRow, spans) ?? spans
+            : FindRun(left, isOneRow) ?? (isOneRow ? null : FindSpans(left, acceptsBounds: true));
     }
 
     public bool HasLookup => _lookup is not null;
@@ -55,11 +55,7 @@ internal sealed class JoinStep
                 || (node is UnaryNode unary && HasOneRow(unary.Input));
     }
 
-    public Cost CostOfLookups(double leftRows) => PlanCosts.Repeat(
-        _costOfLookup ??= _lookup is { Plan: ScanNode scan, Condition: { } condition }
-            ? _planner.Costs.OfLookup(scan, Conjuncts.Of(condition))
-            : _planner.Costs.OfRun(_lookup!.Plan, _kind),
-        leftRows);
+    public Cost CostOfLookups(double leftRows) => PlanCosts.Repeat(_costOfLookup ??= CostOf(_lookup!), leftRows);
 
     public Cost CostOfHashJoin(double leftRows) => (_costOfWhole ??= _planner.Costs.Of(Whole)) + PlanCosts.HashJoinRisk
         + PlanCosts.JoinWork(leftRows, _planner.Estimates.RowsOf(_right), hasKeys: !_keys.IsEmpty);
@@ -77,6 +73,15 @@ internal sealed class JoinStep
             }
             : new ApplyNode(_kind, left.Node, _lookup!.Plan, null),
     };
+
+    private Cost CostOf(Lookup lookup) => lookup is { Plan: ScanNode scan, Condition: { } condition }
+        ? _planner.Costs.OfLookup(scan, Conjuncts.Of(condition))
+        : _planner.Costs.OfRun(lookup.Plan, _kind);
+
+    // An equality such as that of a tenant has spans, but the branches of an OR may have much narrower ones.
+    private Lookup? FindUnion(HashSet<int> left, bool isOneRow, Lookup spans) =>
+        !spans.IsRequired && _conjuncts.OfType<Or>().Any(AccessChoice.MayUnite) && FindRun(left, isOneRow) is { } run
+        && CostOf(run).IsClearlyBelow(CostOf(spans)) ? run : null;
 
     private Lookup? FindSpans(HashSet<int> left, bool acceptsBounds)
     {

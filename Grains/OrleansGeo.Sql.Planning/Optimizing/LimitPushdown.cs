@@ -5,7 +5,7 @@ namespace OrleansGeo.Sql.Planning.Optimizing;
 
 /// <summary>
 /// Copies a limit below the nodes that would read all their rows although only the first are needed: the branches of a sorted UNION ALL,
-/// and windows that need no later rows. An index can then give these rows.
+/// windows that need no later rows, and the inputs of a cross join. An index can then give these rows.
 /// </summary>
 internal static class LimitPushdown
 {
@@ -19,16 +19,27 @@ internal static class LimitPushdown
         _ => node,
     };
 
-    private static Constant NumberOf(long rows) => new(SqlValue.Int64(rows), SqlType.BigInt);
-
-    // A sum of parameters could overflow.
-    private static Expression? RowsOf(LimitNode limit) => (limit.Count, limit.Offset) switch
+    /// <summary>Returns the rows that a limit takes from its input, or null. A sum of parameters could overflow.</summary>
+    public static Expression? RowsOf(LimitNode limit) => (limit.Count, limit.Offset) switch
     {
         (Constant { Value.IsNull: false } or Parameter or Cast { Operand: Parameter }, null) => limit.Count,
         (Constant { Value: { IsNull: false, AsInt64: >= 0 and var count } }, Constant { Value: { IsNull: false, AsInt64: var offset } })
             when offset >= 0 && offset <= long.MaxValue - count => NumberOf(count + offset),
         _ => null,
     };
+
+    /// <summary>Returns an order for the input of a projection; null if a key is computed there, or has another collation.</summary>
+    public static ImmutableArray<SortKey>? Rename(ImmutableArray<SortKey> order, IEnumerable<Projection> items)
+    {
+        ImmutableArray<SortKey> renamed =
+        [
+            .. order.Select(key => items.FirstOrDefault(item => key.Value is ColumnRef column && column.Column == item.Column.Id)
+                is { Value: ColumnRef source } && source.Type == key.Value.Type ? key with { Value = source } : null).OfType<SortKey>(),
+        ];
+        return renamed.Length == order.Length ? renamed : null;
+    }
+
+    private static Constant NumberOf(long rows) => new(SqlValue.Int64(rows), SqlType.BigInt);
 
     private static long? LastRowOf(Expression conjunct, WindowNode window) =>
         conjunct is Comparison
@@ -54,6 +65,8 @@ internal static class LimitPushdown
                 set with { Left = LimitBranch(set, set.Left, rows, order), Right = LimitBranch(set, set.Right, rows, order) },
             WindowNode window when NeedsNoLaterRows(window) && Follows(window, order) && MaySkipRows(window) =>
                 window with { Input = Limit(window.Input, rows, window.Order) },
+            JoinNode { Kind: JoinKind.Inner, Condition: null } join when order.IsEmpty && MaySkipRows(join) =>
+                join with { Left = Limit(join.Left, rows, []), Right = Limit(join.Right, rows, []) },
             _ => node,
         };
     }
@@ -65,17 +78,6 @@ internal static class LimitPushdown
 
     private static PlanNode Limit(PlanNode node, Expression rows, ImmutableArray<SortKey> order) =>
         Apply(new LimitNode(order.IsEmpty ? node : new SortNode(node, order), rows, Offset: null));
-
-    // Returns null if a key is computed there, or has another collation.
-    private static ImmutableArray<SortKey>? Rename(ImmutableArray<SortKey> order, IEnumerable<Projection> items)
-    {
-        ImmutableArray<SortKey> renamed =
-        [
-            .. order.Select(key => items.FirstOrDefault(item => key.Value is ColumnRef column && column.Column == item.Column.Id)
-                is { Value: ColumnRef source } && source.Type == key.Value.Type ? key with { Value = source } : null).OfType<SortKey>(),
-        ];
-        return renamed.Length == order.Length ? renamed : null;
-    }
 
     private static bool AreColumns(ImmutableArray<SortKey> order) => order.All(static key => key.Value is ColumnRef);
 

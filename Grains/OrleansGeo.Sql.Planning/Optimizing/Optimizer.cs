@@ -31,7 +31,7 @@ internal static class Optimizer
             rewritten = Rewrite(plan, new(times) { Parameters = needed.ToDictionary(static index => index, index => parameters[index]) });
         }
 
-        return new PhysicalPlanner(rewritten, facts, values).PlanStatement();
+        return new PhysicalPlanner(rewritten, query.ColumnCount + query.Columns.Length, facts, values).PlanStatement();
     }
 
     private static PlanNode Rewrite(PlanNode plan, ConstantFolding folding)

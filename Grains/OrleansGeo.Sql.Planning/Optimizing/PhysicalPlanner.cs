@@ -15,9 +15,11 @@ internal sealed class PhysicalPlanner
     private readonly CachePlacement _caches;
     private readonly Dictionary<PlanNode, Dictionary<Goal, Planned>> _planned = new(ReferenceEqualityComparer.Instance);
     private int _steps;
+    private int _nextColumnId;
 
-    public PhysicalPlanner(PlanNode root, IPlanFacts facts, KnownValues values)
+    public PhysicalPlanner(PlanNode root, int firstFreeColumnId, IPlanFacts facts, KnownValues values)
     {
+        _nextColumnId = firstFreeColumnId;
         (_root, _caches, Estimates) = (root, new(new(root)), new(root, facts, values));
         Costs = new(Estimates, facts);
     }
@@ -30,6 +32,8 @@ internal sealed class PhysicalPlanner
     public bool IsHurried => _steps > ThoroughStepsMax;
 
     public PlanNode PlanStatement() => _caches.Apply(PlanQuery(_root, Goal.None), isRepeated: false);
+
+    public PlanColumn CreateColumn(SqlType type, string name) => new(_nextColumnId++, type, name);
 
     public Planned Plan(PlanNode node, Goal goal)
     {
@@ -86,7 +90,8 @@ internal sealed class PhysicalPlanner
             // A reader that sorts a WITH query with FOR UPDATE locks all its rows, so no index may replace that sort.
             LimitNode { Count: null, Offset: null } fence when goal.Order.IsEmpty => PlanInput(fence, goal),
             ProjectNode project => PlanInput(project, goal.For(project.Items)),
-            LimitNode limit => new(PlanInput(limit, new([], Math.Max(1, Estimates.RowsTakenBy(limit)))).Node),
+            LimitNode limit =>
+                Cheapest(Goal.None, PlanLimit(limit), ListSplit.TryRewrite(this, limit) is { } split ? PlanLimit(split) : null),
             SortNode sort => PlanSort(sort, goal),
             AggregateNode aggregate => new AggregateChoice(this, aggregate).Plan(goal),
             WindowNode window => Cheapest(goal, new Planned(PlanInput(window, Goal.None).Node), PlanStreaming(window, goal)),
@@ -102,6 +107,8 @@ internal sealed class PhysicalPlanner
         var input = Plan(node.Input, goal);
         return input with { Node = node with { Input = input.Node } };
     }
+
+    private Planned PlanLimit(LimitNode limit) => new(PlanInput(limit, new([], Math.Max(1, Estimates.RowsTakenBy(limit)))).Node);
 
     private Planned PlanSort(SortNode sort, Goal goal) => new(
         WithSort(Plan(sort.Input, new(sort.Keys, goal.Order.IsEmpty ? goal.Rows : double.PositiveInfinity)), sort.Keys),

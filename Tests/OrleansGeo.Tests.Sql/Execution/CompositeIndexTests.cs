@@ -34,6 +34,19 @@ public sealed class CompositeIndexTests
         CheckAsync($"SELECT id FROM t WHERE {condition} ORDER BY id");
 
     [Theory]
+    [InlineData("JOIN t ON t.tenant = o.tenant AND (t.author = o.reader OR t.reader = o.author)")]
+    [InlineData("LEFT JOIN t ON t.tenant = o.tenant AND (t.author = o.id OR t.reader = o.author)")]
+    public Task A_join_by_a_shared_column_uses_the_branches_of_its_or(string join) =>
+        CheckAsync($"SELECT o.id, t.id FROM t o {join} WHERE o.id = 2007 ORDER BY 1, 2");
+
+    [Theory]
+    [InlineData("tenant IN (2, 0, 2, 9) ORDER BY tenant, day, id LIMIT 5")]
+    [InlineData("tenant IN (0, 1) ORDER BY day DESC, id DESC LIMIT 3 OFFSET 2")]
+    [InlineData("tenant = ANY ('{1,NULL,2}') AND id % 2 = 0 ORDER BY day, id LIMIT 4")]
+    [InlineData("tenant = 1 AND day IN (0, 1) ORDER BY id DESC LIMIT 5")]
+    public Task Each_value_of_a_list_gives_only_its_first_rows(string rest) => CheckAsync($"SELECT id, author FROM t WHERE {rest}");
+
+    [Theory]
     [InlineData("SELECT id FROM t WHERE ends IS NOT NULL ORDER BY id + 0")]
     [InlineData("SELECT min(ends), max(ends) FROM t")]
     [InlineData("SELECT id FROM t ORDER BY ends LIMIT 5")]

@@ -41,6 +41,12 @@ public sealed class PlanChoiceTests
     public Task A_limit_reaches_below_unions_and_windows(string sql, string expected, int rowsMax) => CheckAsync(sql, expected, rowsMax);
 
     [Theory]
+    [InlineData("orders, customers LIMIT 5", "5", 10)]
+    [InlineData("orders, customers a, customers b WHERE a.id < 2 LIMIT 7 OFFSET 1", "7", 18)]
+    public Task A_limit_reaches_the_inputs_of_a_cross_join(string rest, string expected, int rowsMax) =>
+        CheckAsync($"SELECT count(*) FROM (SELECT FROM {rest}) x", expected, rowsMax);
+
+    [Theory]
     [InlineData("SELECT id, row_number() OVER (ORDER BY id) FROM customers ORDER BY id DESC LIMIT 1", "3999,4000")]
     [InlineData("SELECT row_number() OVER w, count(*) OVER w FROM orders WINDOW w AS (ORDER BY customer) LIMIT 1", "1,5")]
     [InlineData("SELECT row_number() OVER (ORDER BY id), count(*) OVER () FROM customers LIMIT 1", "1,4000")]

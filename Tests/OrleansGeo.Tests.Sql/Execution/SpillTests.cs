@@ -37,6 +37,7 @@ public sealed class SpillTests
     [InlineData("SELECT n, row_number() OVER (PARTITION BY s ORDER BY m), count(*) OVER () FROM t")]
     [InlineData(", u AS MATERIALIZED (TABLE t) TABLE u UNION ALL TABLE u")]
     [InlineData("SELECT n, k + 20000 IN (SELECT s FROM t), k NOT IN (SELECT n * 2 FROM t) FROM t WHERE n % 50 = 0")]
+    [InlineData("SELECT n, (s, k) IN (SELECT k, s FROM t), (nullif(n, 100), m) IN (SELECT n + 1, m FROM t) FROM t WHERE n % 50 = 0")]
     [InlineData("SELECT n, (SELECT max(m) FROM t i WHERE i.s = o.k) FROM t o WHERE n % 50 = 0")]
     public Task Spilled_rows_keep_their_order(string query) => CompareAsync(query, isOrdered: true);
 

@@ -79,6 +79,24 @@ public sealed class DividedScanTests
     }
 
     [Fact]
+    public void A_scan_whose_parts_would_each_build_an_automaton_is_not_divided()
+    {
+        var storage = new SortedReader();
+        KeysOf("numbers", 3).ForEach(key => Put(storage, key, s_at, Datum.FromString("x")));
+        Assert.Equal([true, false], [FitsWith("~~"), FitsWith("~")]);
+
+        bool FitsWith(string symbol)
+        {
+            var matches = FunctionCatalog.BuiltIn.Find(symbol).OfType<ScalarFunction>().First();
+            ImmutableArray<Expression> arguments = [new ColumnRef(0, SqlType.Text), new Constant(SqlValue.Text("y"), SqlType.Text)];
+            var filter = new Call(matches, arguments, SqlType.Boolean);
+            var scan = ScanOf(s_table, s_plain.With(new([SqlType.Text]) { Filter = filter })!, s_unlimited);
+            _reader.Continue(storage, scan, 1);
+            return DividedScan.Fits(scan);
+        }
+    }
+
+    [Fact]
     public void Groups_take_no_row_after_one_that_was_returned()
     {
         var (keys, storage) = (KeysOf("numbers", 300), new SortedReader());

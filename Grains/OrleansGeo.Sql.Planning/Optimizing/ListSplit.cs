@@ -1,0 +1,81 @@
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Optimizing;
+
+/// <summary>
+/// Plans <c>WHERE a IN (…) ORDER BY b LIMIT n</c> as the first n rows for each value of the list, which an index on (a, b) has in order.
+/// Only those rows are then sorted.
+/// </summary>
+/// <param name="planner">The planner.</param>
+/// <param name="rows">The number of rows that the limit takes.</param>
+/// <param name="estimatedRows">Its estimate.</param>
+internal sealed class ListSplit(PhysicalPlanner planner, Expression rows, double estimatedRows)
+{
+    // The search for the first rows of one value takes about as long as reading so many more.
+    private const int SkippedPerValueMin = 100;
+
+    private static readonly TableFunction s_unnest = (TableFunction)FunctionCatalog.BuiltIn.Find("unnest")[0];
+
+    /// <summary>Returns a logical plan with the same result, or null.</summary>
+    public static LimitNode? TryRewrite(PhysicalPlanner planner, LimitNode limit) =>
+        !planner.IsHurried && LimitPushdown.RowsOf(limit) is { } rows
+        && new ListSplit(planner, rows, planner.Estimates.RowsTakenBy(limit)).Below(limit.Input, []) is { } input
+            ? limit with { Input = input }
+            : null;
+
+    // The spans convert a value by its type, so all values must have the same.
+    private static (ColumnRef Operand, Expression Array)? ListOf(Expression conjunct) => conjunct switch
+    {
+        InList { Operand: ColumnRef operand, Items: [var first, _, ..] items } when items.All(item => item.Type == first.Type) =>
+            (operand, ArrayConstructor.Of(items, first.Type)),
+        Quantified { Operator: ComparisonOperator.Equal, IsAll: false, Left: ColumnRef operand } any => (operand, any.Array),
+        _ => null,
+    };
+
+    private PlanNode? Below(PlanNode node, ImmutableArray<SortKey> order) => node switch
+    {
+        SortNode sort when order.IsEmpty && sort.Keys.All(static key => key.Value.MayBeCopied()) =>
+            Below(sort.Input, sort.Keys) is { } input ? sort with { Input = input } : null,
+        ProjectNode project when !project.Expressions().Exists(Effects.HasEffects)
+            && LimitPushdown.Rename(order, project.Items) is { } below =>
+            Below(project.Input, below) is { } input ? project with { Input = input } : null,
+        _ when !order.IsEmpty && node.AsTable() is ({ Locking: RowLocking.None } scan, var conjuncts)
+            && conjuncts.TrueForAll(Conjuncts.IsRepeatable) =>
+            conjuncts.Select(list => Split(scan, conjuncts, list, order)).FirstOrDefault(static plan => plan is not null),
+        _ => null,
+    };
+
+    private ProjectNode? Split(ScanNode scan, List<Expression> conjuncts, Expression list, ImmutableArray<SortKey> order)
+    {
+        if (ListOf(list) is not ({ Type.Collation: null } operand, { Type.Element: { } type } array)
+            || array.Reads(scan.ColumnIds()) || !array.IsMovable())
+        {
+            return null;
+        }
+
+        var value = planner.CreateColumn(type, "value");
+        var equality = new Comparison(ComparisonOperator.Equal, operand, value.Reference);
+        var ofOneValue = conjuncts.ConvertAll(item => ReferenceEquals(item, list) ? equality : item);
+        var hasIndex = new AccessPaths(scan, ofOneValue).Find(order).Any(access =>
+            access is { IsOneRow: false, Path.Order: not ReadOrder.Any }
+            && access.Path.Prefix.Any(condition => condition.Values.Contains(value.Reference)));
+        if (!hasIndex || !SkipsEnough(scan, conjuncts, ofOneValue))
+        {
+            return null;
+        }
+
+        var values = new DistinctNode(new TableFunctionNode([new(value, new(s_unnest, [array], type))], null), [value.Reference]);
+        var first = new LimitNode(new SortNode(Conjuncts.Attach(scan, ofOneValue), order), rows, Offset: null);
+        return new(
+            new ApplyNode(JoinKind.Inner, values, first, null),
+            [.. scan.Output.Select(static column => new Projection(column, column.Reference))]);
+    }
+
+    private bool SkipsEnough(ScanNode scan, List<Expression> conjuncts, List<Expression> ofOneValue)
+    {
+        var table = planner.Estimates.Of(scan.Table);
+        return table.HasSample && table.RowsWhere(scan, ofOneValue) > estimatedRows + SkippedPerValueMin
+            && planner.Costs.IsWorthACall(scan, table.RowsWhere(scan, conjuncts));
+    }
+}
