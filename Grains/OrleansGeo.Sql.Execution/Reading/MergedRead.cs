@@ -20,14 +20,13 @@ internal sealed class MergedRead : IAsyncDisposable
     public MergedRead(Frame frame, IReadOnlyList<TableRead?> requests)
     {
         var reads = requests.OfType<TableRead>().ToList();
-        var (first, length) = (reads[0], reads.Min(read => read.Spans[0].Prefix.Length));
-        var (columns, whole) = (first.Table.KeyOf(first.Index), MergeByPrefix(requests, first, length));
+        _byPrefix = SharedSpan.Merge(requests);
+        List<SharedSpan> spans = [.. _byPrefix.Values.SelectMany(static pieces => pieces)];
+        var (first, length) = (reads[0], spans[0].Span.Prefix.Length);
+        var columns = first.Table.KeyOf(first.Index);
         (_frame, _key, _spansOfRequests) = (frame, new SqlValue[length], new List<SharedSpan>?[requests.Count]);
         _keyParts = [.. columns.Take(length).Select(column => CompileKeyPart(first, column))];
-        _boundedPart = whole.Values.Any(static shared => shared.HasBounds) ? CompileKeyPart(first, columns[length]) : null;
-        _byPrefix = whole.ToDictionary(static entry => entry.Key, static entry => entry.Value.Divide(), whole.Comparer);
-
-        List<SharedSpan> spans = [.. _byPrefix.Values.SelectMany(static pieces => pieces)];
+        _boundedPart = spans.Exists(static shared => shared.HasBounds) ? CompileKeyPart(first, columns[length]) : null;
         spans.ForEach(Register);
         _cursor = frame.Source.Open(first with
         {
@@ -90,31 +89,6 @@ internal sealed class MergedRead : IAsyncDisposable
 
     private static Evaluator CompileKeyPart(TableRead read, SqlIndexColumn column) =>
         ExpressionCompiler.Compile(column.KeyOf(column.ValueIn(read.Table)), position => read.Columns.IndexOf(position));
-
-    // A longer prefix is cut to the given length, and loses its bounds.
-    private static Dictionary<SqlValue[], SharedSpan> MergeByPrefix(IReadOnlyList<TableRead?> requests, TableRead first, int length)
-    {
-        var columns = first.Table.KeyOf(first.Index);
-        var order = length < columns.Length ? new BoundOrder(first.Table, columns[length]) : null;
-        var merged = new Dictionary<SqlValue[], SharedSpan>(first.PrefixComparer(length));
-        for (var request = 0; request < requests.Count; request++)
-        {
-            foreach (var span in requests[request]?.Spans ?? [])
-            {
-                var prefix = new SqlValue[length];
-                for (var i = 0; i < length; i++)
-                {
-                    prefix[i] = columns[i].KeyOf(span.Prefix[i]);
-                }
-
-                var own = span.Prefix.Length == length ? span : IndexSpan.All;
-                var shared = merged.GetValueOrDefault(prefix) ?? (merged[prefix] = new(own with { Prefix = [.. prefix] }, order));
-                shared.Add(request, own);
-            }
-        }
-
-        return merged;
-    }
 
     // Returns the last piece that does not begin after the value, or else the first.
     private static SharedSpan FindPiece(SharedSpan[] pieces, SqlValue value)

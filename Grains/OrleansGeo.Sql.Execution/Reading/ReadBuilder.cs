@@ -14,10 +14,30 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
 
     public int PrefixLength => prefix.Length;
 
+    /// <summary>The builders of <see cref="AccessPath.Branches"/>.</summary>
+    public ReadBuilder[] Branches { get; init; } = [];
+
     private BoundOrder Order => field ??= new(scan.Table, scan.Table.KeyOf(scan.Access.Index)[prefix.Length]);
 
     /// <summary>Returns null if no row can match.</summary>
-    public async ValueTask<TableRead?> BuildAsync(Frame frame, SqlValue[] row, int goal, MemoryBudget.Reservation memory)
+    public ValueTask<TableRead?> BuildAsync(Frame frame, SqlValue[] row, int goal, MemoryBudget.Reservation memory) =>
+        Branches.Length > 0 ? UniteAsync(frame, row, goal, memory) : BuildOneAsync(frame, row, goal, memory);
+
+    private async ValueTask<TableRead?> UniteAsync(Frame frame, SqlValue[] row, int goal, MemoryBudget.Reservation memory)
+    {
+        var reads = new List<TableRead?>();
+        foreach (var branch in Branches)
+        {
+            reads.Add(await branch.BuildOneAsync(frame, row, goal, memory));
+            await frame.Run.SpendAsync();
+        }
+
+        return reads.Find(static read => read is not null) is { } first
+            ? first with { Spans = [.. SharedSpan.Merge(reads).Values.SelectMany(static pieces => pieces).Select(static one => one.Span)] }
+            : null;
+    }
+
+    private async ValueTask<TableRead?> BuildOneAsync(Frame frame, SqlValue[] row, int goal, MemoryBudget.Reservation memory)
     {
         var spans = s_all;
         var isComplete = true;

@@ -21,6 +21,34 @@ internal sealed class SharedSpan(IndexSpan span, BoundOrder? order)
     /// <summary>The number of the spans whose requests still need rows.</summary>
     public int OpenRequests { get; set; }
 
+    /// <summary>Returns the spans of some reads of one scan by their prefixes. A longer prefix is cut, and loses its bounds.</summary>
+    /// <param name="requests">At least one is not null.</param>
+    public static Dictionary<SqlValue[], SharedSpan[]> Merge(IReadOnlyList<TableRead?> requests)
+    {
+        var reads = requests.OfType<TableRead>().ToList();
+        var (first, length) = (reads[0], reads.Min(static read => read.Spans[0].Prefix.Length));
+        var columns = first.Table.KeyOf(first.Index);
+        var order = length < columns.Length ? new BoundOrder(first.Table, columns[length]) : null;
+        var merged = new Dictionary<SqlValue[], SharedSpan>(first.PrefixComparer(length));
+        for (var request = 0; request < requests.Count; request++)
+        {
+            foreach (var span in requests[request]?.Spans ?? [])
+            {
+                var prefix = new SqlValue[length];
+                for (var i = 0; i < length; i++)
+                {
+                    prefix[i] = columns[i].KeyOf(span.Prefix[i]);
+                }
+
+                var own = span.Prefix.Length == length ? span : IndexSpan.All;
+                var shared = merged.GetValueOrDefault(prefix) ?? (merged[prefix] = new(own with { Prefix = [.. prefix] }, order));
+                shared.Add(request, own);
+            }
+        }
+
+        return merged.ToDictionary(static entry => entry.Key, static entry => entry.Value.Divide(), merged.Comparer);
+    }
+
     public void Add(int request, IndexSpan own)
     {
         if (Span.Lower != own.Lower || Span.Upper != own.Upper || Span.SkipsNulls != own.SkipsNulls)

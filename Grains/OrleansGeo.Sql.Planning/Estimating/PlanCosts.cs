@@ -111,7 +111,7 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
         var passed = share < 1 && path.FirstSortKey(scan.Table) is { } order ? table.RowsBeforeFirst(scan, spans, conjuncts, order) : 0;
         var read = Math.Min(inSpans, (share * inSpans) + passed);
         var calls = (looksUp ? 2 + (read / LookUpsPerCall) : 1 + (share * rows / RowsPerCall)) + (path.MovesNulls ? 1 : 0);
-        var work = (path.Prefix.Aggregate(1.0, static (count, one) => count * Math.Max(1, one.Values.Length)) * FindKey)
+        var work = (path.SpanCount * FindKey)
             + (read * (looksUp ? ReadRow + FindKey : ReadRow)) + ((looksUp ? read : share * rows) * SendRow);
         var call = CallOf(scan);
         return new((calls * call) + (path.IsFullScan ? (call + FullScanRisk) * read / inSpans : 0), work);

@@ -149,11 +149,15 @@ internal sealed class PlanPrinter
             : (access.Order == ReadOrder.Backward) == (access.Index?.OrderAt(access.Prefix.Length).IsDescending ?? false) ? "ascending"
             : "descending";
         return [
-            .. List("Spans", access.Prefix.Concat(access.Bounds).Select(condition => Describe(scan, condition)), " AND "),
+            .. access.Branches is [var first, .. var others]
+                ? List("Spans", [string.Join(" AND ", Spans(first)), $"and those of {others.Length} more branches"], ", ")
+                : List("Spans", Spans(access), " AND "),
             .. List("Order", order is null ? [] : [$"{order}{(access.MovesNulls ? ", with a second read for nulls" : "")}"]),
             .. _describeScan(scan),
             .. ReadsAllRows(scan) ? new PlanDetail[] { new(null, $"Warning: full scan of {scan.Table.Name}") } : [],
         ];
+
+        IEnumerable<string> Spans(AccessPath path) => path.Prefix.Concat(path.Bounds).Select(condition => Describe(scan, condition));
     }
 
     private string Describe(ScanNode scan, KeyCondition condition)

@@ -15,7 +15,7 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
 
     public Planned Plan(Goal goal)
     {
-        var candidates = Candidates(goal.Order);
+        var candidates = Candidates(goal.Order, planner.IsHurried ? null : BranchSpans.Find(scan, conjuncts));
 
         // The plan decides for which rows a condition has its effects, so it must not change with the data.
         if (candidates[0].IsUniqueMatch || conjuncts.Exists(Effects.HasEffects))
@@ -70,13 +70,15 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
     private static bool IsCorrelated(Access access) =>
         access.Path.Prefix.Any(static condition => condition.Values.Any(static value => value.FindColumns().Count > 0));
 
+    private static (int Fixed, bool HasBounds) NarrownessOf(AccessPath path) =>
+        path.Branches is [var first, ..] ? NarrownessOf(first) : (path.Prefix.Length, !path.Bounds.IsEmpty);
+
     // The order of the list decides between ways of about the same cost: the more a way fixes, the better it will age.
-    private List<Access> Candidates(ImmutableArray<SortKey> order) =>
+    private List<Access> Candidates(ImmutableArray<SortKey> order, BranchSpans? branches = null) =>
     [
-        .. _paths.Find(order)
+        .. (branches is null ? [] : _paths.Find([]).Select(branches.Narrow).OfType<Access>()).Concat(_paths.Find(order))
             .Where(static access => access.Path is { Index: null } or { IsFullScan: false } or { NotNull: not null } || access.Sorted > 0)
-            .OrderByDescending(static access =>
-                (access.IsOneRow, access.IsUniqueMatch, access.Path.Prefix.Length, !access.Path.Bounds.IsEmpty, access.Sorted)),
+            .OrderByDescending(static access => (access.IsOneRow, access.IsUniqueMatch, NarrownessOf(access.Path), access.Sorted)),
     ];
 
     // Each branch leaves out the rows of the earlier ones, so no row comes twice, and nothing is held in memory.

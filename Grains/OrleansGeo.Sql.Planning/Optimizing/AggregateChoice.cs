@@ -17,6 +17,10 @@ internal sealed class AggregateChoice(PhysicalPlanner planner, AggregateNode nod
         return planner.Cheapest(goal, new Planned(node with { Input = planner.Plan(node.Input, Goal.None).Node }), PlanStreaming(goal));
     }
 
+    // A value that can fail is computed only for the rows that pass the other conditions.
+    private static List<Expression> WithoutNulls(Expression value, List<Expression> conjuncts) =>
+        value.IsMovable() ? [new Not(new IsNull(value)), .. conjuncts] : [.. conjuncts, new Not(new IsNull(value))];
+
     // Only a limit makes this cheaper, because replicas cannot group rows that must keep their order.
     private Planned? PlanStreaming(Goal goal)
     {
@@ -40,8 +44,8 @@ internal sealed class AggregateChoice(PhysicalPlanner planner, AggregateNode nod
     // The first entries of some indexes include the row with each extreme. The other rows among them change no min or max.
     private PlanNode? PlanExtremes()
     {
-        if (node is not { Keys: [], Aggregates.Length: > 0 and <= ExtremesMax } || node.Input.AsTable() is not var (scan, conjuncts)
-            || (node.Aggregates.Length > 1 && !conjuncts.TrueForAll(Conjuncts.IsRepeatable)))
+        if (node is not { Keys: [], Aggregates.Length: > 0 and <= ExtremesMax }
+            || (node.Aggregates.Length > 1 && !node.Input.Descendants().SelectMany(PlanTraversal.Expressions).All(Conjuncts.IsRepeatable)))
         {
             return null;
         }
@@ -49,22 +53,39 @@ internal sealed class AggregateChoice(PhysicalPlanner planner, AggregateNode nod
         PlanNode? all = null;
         foreach (var aggregate in node.Aggregates)
         {
-            if (aggregate is not { Filter: null, Call: { Function.Name: "min" or "max", Arguments: [ColumnRef column] } call })
+            if (aggregate is not { Filter: null, Call: { Function.Name: ("min" or "max") and var name, Arguments: [var value] } }
+                || PlanFirstRows(node.Input, new([new(value, Descending: name == "max", NullsFirst: false)], Rows: 1)) is not { } first)
             {
                 return null;
             }
 
-            var key = new SortKey(column, Descending: call.Function.Name == "max", NullsFirst: false);
-            var sorted = new AccessChoice(planner, scan, [new Not(new IsNull(column)), .. conjuncts]).Plan(new([key], Rows: 1));
-            if (sorted.Sorted == 0)
-            {
-                return null;
-            }
-
-            var first = new LimitNode(sorted.Node, new Constant(SqlValue.Int64(1), SqlType.BigInt), null);
-            all = all is null ? first : scan.Unite(all, first);
+            all = all is null ? first : new SetOperationNode(SetOperator.Union, All: true, node.Input.Columns, all, first);
         }
 
         return all;
+    }
+
+    // Returns a plan for some rows of an input, among which is the first by the key of the goal that is not null. It needs an index.
+    private PlanNode? PlanFirstRows(PlanNode input, Goal goal)
+    {
+        PlanTraversal.CheckStack();
+        return goal.Order is not [{ Value: var value }] || !value.IsRepeatable() ? null : input switch
+        {
+            ProjectNode project when !project.Expressions().Exists(Effects.HasEffects) =>
+                Below(project.Input, project.Items) is { } rows ? project with { Input = rows } : null,
+            SetOperationNode { Operator: SetOperator.Union, All: true } set =>
+                (Branch(set, set.Left), Branch(set, set.Right)) is ({ } left, { } right) ? set with { Left = left, Right = right } : null,
+            _ when input.AsTable() is var (scan, conjuncts)
+                && new AccessChoice(planner, scan, WithoutNulls(value, conjuncts)).Plan(goal) is { Sorted: > 0 } sorted =>
+                new LimitNode(sorted.Node, new Constant(SqlValue.Int64(1), SqlType.BigInt), null),
+            _ => null,
+        };
+
+        PlanNode? Branch(SetOperationNode set, PlanNode branch) =>
+            Below(branch, [.. set.Output.Zip(branch.Columns, static (own, given) => new Projection(own, given.Reference))]);
+
+        // A column of a union may have another collation than those of its branches.
+        PlanNode? Below(PlanNode source, ImmutableArray<Projection> items) =>
+            items.Any(static one => one.Column.Type.Collation != one.Value.Type.Collation) ? null : PlanFirstRows(source, goal.For(items));
     }
 }

@@ -15,7 +15,8 @@ internal sealed class BoundSplit(PhysicalPlanner planner, ScanNode scan, List<Ex
     public Planned? TryPlan(Access access, Goal goal)
     {
         var path = access.Path;
-        return path.Prefix.Length + 1 >= scan.Table.KeyOf(path.Index).Length || !conjuncts.Exists(static item => item is Or) ? null
+        return path.Prefix.Length + 1 >= scan.Table.KeyOf(path.Index).Length || !path.Branches.IsEmpty
+            || !conjuncts.Exists(static item => item is Or) ? null
             : path.Bounds.Where(IsInclusive).Select(bound => TrySplit(access, bound, goal)).FirstOrDefault(static plan => plan is not null);
     }
 

@@ -97,12 +97,23 @@ internal sealed record AccessPath(
     /// <summary>Whether a limit ends the scan, and no filter or sort stands between them.</summary>
     public bool EndsEarly { get; init; }
 
-    public bool IsFullScan => Prefix.IsEmpty && Bounds.IsEmpty && Index?.Predicate is null;
+    /// <summary>
+    /// Narrower ways through the same index, one for each branch of an OR. If there are any, only their spans are read, in no order. Their
+    /// prefixes have the same length.
+    /// </summary>
+    public ImmutableArray<AccessPath> Branches { get; init; } = [];
+
+    public bool IsFullScan => Prefix.IsEmpty && Bounds.IsEmpty && Branches.IsEmpty && Index?.Predicate is null;
+
+    /// <summary>The number of its spans. An array counts as one value.</summary>
+    public double SpanCount => Branches.IsEmpty ? Prefix.Aggregate(1.0, static (count, one) => count * Math.Max(1, one.Values.Length))
+        : Branches.Sum(static branch => branch.SpanCount);
 
     /// <summary>Returns the conditions that the rows of the spans meet, for estimates.</summary>
     /// <param name="scan">The scan that has this way.</param>
     public List<Expression> SpanConditions(ScanNode scan) =>
     [
+        .. Branches.IsEmpty ? [] : new[] { Or.Of([.. Branches.Select(branch => And.Of(branch.SpanConditions(scan)))]) },
         .. Prefix.Concat(Bounds).Select(static condition => condition.ToExpression()),
         .. NotNull is null ? [] : new[] { NotNull },
         .. Index?.Predicate is { } predicate ? new[] { scan.WithOwnColumns(predicate) } : [],
@@ -126,5 +137,6 @@ internal sealed record AccessPath(
         Prefix = [.. Prefix.Select(condition => condition.Map(map))],
         Bounds = [.. Bounds.Select(condition => condition.Map(map))],
         Hints = [.. Hints.Select(condition => condition.Map(map))],
+        Branches = [.. Branches.Select(branch => branch.Map(map))],
     };
 }

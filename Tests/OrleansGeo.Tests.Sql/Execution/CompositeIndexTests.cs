@@ -47,6 +47,27 @@ public sealed class CompositeIndexTests
     public Task Each_value_of_a_list_gives_only_its_first_rows(string rest) => CheckAsync($"SELECT id, author FROM t WHERE {rest}");
 
     [Theory]
+    [InlineData("(author, tenant) = (# * 7, # % 3)")]
+    [InlineData("tenant = 1 AND author BETWEEN # * 50 AND # * 50")]
+    [InlineData("id >= # * 500 AND id < # * 500 + 3")]
+    [InlineData("id > 100 + # AND id <= 103 + # * 2")]
+    [InlineData("tenant = # % 2 AND day = 1 AND id > 1997 + # % 2 * 2000")]
+    [InlineData("ends < -5000 - # * 100")]
+    public Task Each_branch_of_a_long_or_has_its_own_span(string branch) => CheckAsync(
+        $"SELECT id FROM t WHERE {string.Join(" OR ", Enumerable.Range(0, 9).Select(n => string.Join($"{n}", branch.Split('#'))))} "
+        + "ORDER BY id + 0");
+
+    [Theory]
+    [InlineData("SELECT min(a), max(a) FROM (SELECT ends AS a, id / 2 FROM t) x")]
+    [InlineData("SELECT max(a) FROM (SELECT ends FROM t UNION ALL SELECT author FROM t WHERE tenant = 1) x (a)")]
+    [InlineData("SELECT min(a), max(b) FROM (SELECT id, ends FROM t UNION ALL SELECT ends, id FROM t) x (a, b)")]
+    public Task Extremes_use_the_indexes_below_subqueries_and_unions(string sql) => CheckAsync(sql);
+
+    [Fact]
+    public Task An_extreme_is_not_computed_for_a_row_that_its_filter_drops() =>
+        CheckAsync("SELECT max(1 / day) FROM t WHERE id = 5 AND day + 0 <> 0");
+
+    [Theory]
     [InlineData("SELECT id FROM t WHERE ends IS NOT NULL ORDER BY id + 0")]
     [InlineData("SELECT min(ends), max(ends) FROM t")]
     [InlineData("SELECT id FROM t ORDER BY ends LIMIT 5")]

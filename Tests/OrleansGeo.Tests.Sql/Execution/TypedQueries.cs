@@ -14,7 +14,7 @@ internal sealed class TypedQueries(Prng random, RandomSchema schema)
         var (from, columns) = ($"{table.Name} x{random.Maybe(0.75, () => $" WHERE {Condition(table)}")}", KeyColumns(table));
         var (names, shown) = (List(columns, c => $"x.{c.Name}"), List(columns, c => c.Sample.Canonical($"x.{c.Name}") + $" AS c{c.Name}"));
         var any = Column(table).Name;
-        return random.Below(17) switch
+        return random.Below(19) switch
         {
             0 or 1 => $"SELECT * FROM {table.Name} x WHERE {Condition(table)}",
             2 or 3 => $"SELECT {names}{random.Pick("", ", x.id", $", x.{any}", $", x.{any}::text")} FROM {from}",
@@ -28,6 +28,8 @@ internal sealed class TypedQueries(Prng random, RandomSchema schema)
             12 => $"SELECT x.id FROM {table.Name} x WHERE {Subquery(table, other)}",
             13 or 14 => InIndexOrder(table),
             15 => JoinByIndex(other),
+            16 => FirstOfList(table),
+            17 => $"SELECT {random.Several(2, () => Aggregate(table, "x"))} FROM (SELECT * FROM {from} UNION ALL TABLE {table.Name}) x",
             _ => $"SELECT count(*) FROM (SELECT x.{any} FROM {from} {random.Pick("UNION", "INTERSECT", "EXCEPT ALL")} "
                 + $"SELECT {any} FROM {other.Name}) y",
         };
@@ -51,6 +53,7 @@ internal sealed class TypedQueries(Prng random, RandomSchema schema)
         7 when KeyColumns(table) is { Length: > 1 } columns => $"({List(columns, column => $"{row}.{column.Name}")}) "
             + (random.Chance(0.6) ? $"{Comparison()} ({List(columns, Value)})"
                 : $"IN ({random.Several(3, () => $"({List(columns, Value)})")})"),
+        8 when random.Chance(0.5) => LongOr(table, row),
         _ => Test(Column(table), row),
     };
 
@@ -145,6 +148,22 @@ internal sealed class TypedQueries(Prng random, RandomSchema schema)
             + (random.Chance(0.15) ? RandomPart.DrawOrder(random) : isReversed ? part.ReverseOrder : part.Order));
         return $"SELECT {random.Pick("*", "x.id")} FROM {table.Name} x WHERE {string.Join(" AND ", conditions)} "
             + $"ORDER BY {string.Join(", ", order)}, x.id{random.Maybe(0.8, () => $" LIMIT {1 + random.Below(5)}")}";
+    }
+
+    private string LongOr(RandomTable table, string row)
+    {
+        var key = Key(table);
+        var equal = random.Below(key.Parts.Length + 1);
+        return $"({string.Join(" OR ", Enumerable.Range(0, 9).Select(_ => KeyCondition(table, row, key, equal)))})";
+    }
+
+    private string FirstOfList(RandomTable table)
+    {
+        var columns = Array.ConvertAll(Key(table).Parts, part => table.Columns[part.Column]);
+        var values = random.Several(4, () => $"{RandomTable.Literal(random.Pick(columns[0].Sample.Values))}::{columns[0].Type}");
+        var test = columns[0].Type.Element is null && random.Chance(0.5) ? $"= ANY (ARRAY[{values}])" : $"IN ({values})";
+        return $"SELECT x.id FROM {table.Name} x WHERE x.{columns[0].Name} {test}{random.Maybe(0.3, () => $" AND {Condition(table)}")} "
+            + Order([.. columns[random.Below(2)..], table.Columns[0]]);
     }
 
     private string JoinByIndex(RandomTable other)
