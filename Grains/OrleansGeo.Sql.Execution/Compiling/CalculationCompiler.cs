@@ -105,29 +105,28 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
         var keys = conjuncts.Select(item => EquiJoin.Split(item, id => !own.Contains(id), own.Contains)).OfType<EquiJoin>().ToList();
         if (keys.Count == conjuncts.Count && keys.Count is > 0 and <= ValueSet.FieldsMax)
         {
+            var collect = ValueSet.Collect(keys.Select(static key => key.Right.Type));
+            var collector = CreateRunner(CompileValues(query, keys.Select(static key => key.Right)), collect, Repetition.Once);
             return new InValueSet(
-                [.. keys.Select(key => Lower(key.Left, scope, takeSlot))],
-                Reduce(keys.Select(static key => key.Right), ValueSet.Collect(keys.Select(static key => key.Right.Type))));
+                [.. keys.Select(key => Lower(key.Left, scope, takeSlot))], new(run, collector, [], takeSlot(), query.Type));
         }
 
-        var isAll = query.Test is Not;
-        if ((isAll ? query.Test!.Children[0] : query.Test) is not Comparison { Left: { Type.HasRecords: false } operand } test
-            || test.Operator == (isAll ? ComparisonOperator.NotEqual : ComparisonOperator.Equal)
+        // A search for an equal value is the only comparison that the extremes do not decide.
+        var isNegated = query.Test is Not;
+        if ((isNegated ? query.Test!.Children[0] : query.Test) is not Comparison { Left: { Type.HasRecords: false } operand } test
+            || test.Operator == (isNegated ? ComparisonOperator.NotEqual : ComparisonOperator.Equal)
             || operand.Reads(own) || !test.Right.FindColumns().TrueForAll(column => own.Contains(column.Column)))
         {
             return null;
         }
 
-        var extremes = Reduce([test.Right], Reductions.Extremes(operand.Type.Behavior));
-        var compared = new Quantified(test.Operator, Lower(operand, scope, takeSlot), extremes, isAll);
-        return isAll ? new Not(compared) : compared;
-
-        SubqueryValue Reduce(IEnumerable<Expression> values, Reduction reduce)
-        {
-            var plan = new ProjectNode(query.Plan, [.. values.Select(value => new Projection(CreateColumn(value.Type), value))]);
-            return new(run, CreateRunner(operators.Compile(plan, []), reduce, Repetition.Once), [], takeSlot(), SqlType.Boolean);
-        }
+        var extremes = new ExtremesRunner(
+            CompileValues(query, [test.Right]), operand.Type.Behavior, order => test.Operator.Holds(order) != isNegated);
+        return new SubqueryValue(run, run.Track(extremes), [Lower(operand, scope, takeSlot)], takeSlot(), query.Type);
     }
+
+    private Operator CompileValues(Subquery query, IEnumerable<Expression> values) =>
+        operators.Compile(new ProjectNode(query.Plan, [.. values.Select(value => new Projection(CreateColumn(value.Type), value))]), []);
 
     private Expression LowerAny(Subquery query, bool isInvariant, Scope scope, Func<int> takeSlot)
     {

@@ -106,12 +106,10 @@ internal sealed class OperatorCompiler
 
     private ReadBuilder CompileReads(ScanNode scan, ImmutableArray<PlanColumn> row, ImmutableArray<int> outer)
     {
-        return scan.Access.Branches.IsEmpty
-            ? new(scan, CompileAll(scan.Access.Prefix), CompileAll(scan.Access.Bounds), CompileAll(scan.Access.Hints))
-            : new(scan, [], [], [])
-            {
-                Branches = [.. scan.Access.Branches.Select(branch => CompileReads(scan with { Access = branch }, row, outer))],
-            };
+        return new(scan, CompileAll(scan.Access.Prefix), CompileAll(scan.Access.Bounds), CompileAll(scan.Access.Hints))
+        {
+            Branches = [.. scan.Access.Branches.Select(branch => CompileReads(scan with { Access = branch }, row, outer))],
+        };
 
         KeyValues[] CompileAll(ImmutableArray<KeyCondition> conditions) => [.. conditions.Select(key =>
             _run.Track(new KeyValues(key, key.Column.TypeIn(scan.Table), Calculate(key.Values, row, outer))))];

@@ -5,9 +5,6 @@ namespace OrleansGeo.Sql.Execution;
 /// <summary>Computes the read of a scan from the current values of its conditions.</summary>
 internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[] bounds, KeyValues[] hints)
 {
-    /// <summary>Lists for several columns multiply. Above this number of spans, the later columns are left to the filter.</summary>
-    private const int CombinedSpansMax = 4096;
-
     private const int SpanBytes = 160;
 
     private static readonly IndexSpan[] s_all = [IndexSpan.All];
@@ -23,18 +20,28 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
     public ValueTask<TableRead?> BuildAsync(Frame frame, SqlValue[] row, int goal, MemoryBudget.Reservation memory) =>
         Branches.Length > 0 ? UniteAsync(frame, row, goal, memory) : BuildOneAsync(frame, row, goal, memory);
 
+    // The shared read has the hints, which may name a region. It also serves if a long array multiplies the branches.
     private async ValueTask<TableRead?> UniteAsync(Frame frame, SqlValue[] row, int goal, MemoryBudget.Reservation memory)
     {
-        var reads = new List<TableRead?>();
-        foreach (var branch in Branches)
+        var (shared, reads, spans) = (await BuildOneAsync(frame, row, goal, memory), new List<TableRead>(), 0);
+        foreach (var branch in shared is null ? [] : Branches)
         {
-            reads.Add(await branch.BuildOneAsync(frame, row, goal, memory));
+            if (await branch.BuildOneAsync(frame, row, goal, memory) is not { } read)
+            {
+                continue;
+            }
+
+            if ((spans += read.Spans.Count) > Branches.Length + AccessPath.CombinedSpansMax)
+            {
+                return shared;
+            }
+
+            reads.Add(read);
             await frame.Run.SpendAsync();
         }
 
-        return reads.Find(static read => read is not null) is { } first
-            ? first with { Spans = [.. SharedSpan.Merge(reads).Values.SelectMany(static pieces => pieces).Select(static one => one.Span)] }
-            : null;
+        return reads.Count == 0 ? null
+            : shared! with { Spans = [.. SharedSpan.Merge(reads).Values.SelectMany(static all => all).Select(static one => one.Span)] };
     }
 
     private async ValueTask<TableRead?> BuildOneAsync(Frame frame, SqlValue[] row, int goal, MemoryBudget.Reservation memory)
@@ -50,7 +57,7 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
             }
 
             if (conditions is not [{ Values: var values }]
-                || (spans.Length > 1 && (long)spans.Length * values.Length > Math.Max(spans.Length, CombinedSpansMax)))
+                || (spans.Length > 1 && (long)spans.Length * values.Length > Math.Max(spans.Length, AccessPath.CombinedSpansMax)))
             {
                 isComplete = false;
                 break;

@@ -51,25 +51,4 @@ internal static class Reductions
 
         return result;
     }
-
-    /// <summary>
-    /// Returns an array with the least and the greatest value of a column, and a null if it has one. These decide each comparison with ANY
-    /// or ALL, except the search for an equal value.
-    /// </summary>
-    public static Reduction Extremes(TypeBehavior order) => async (plan, frame) =>
-    {
-        var (least, greatest, hasNull) = (SqlValue.Null, SqlValue.Null, false);
-        await foreach (var batch in plan.RunAsync(frame, Operator.AllRows))
-        {
-            hasNull |= batch.Exists(static row => row[0].IsNull);
-            foreach (var value in batch.Select(static row => row[0]).Where(static value => !value.IsNull))
-            {
-                least = least.IsNull || order.Compare(value, least) < 0 ? value : least;
-                greatest = greatest.IsNull || order.Compare(value, greatest) > 0 ? value : greatest;
-                await frame.Run.SpendAsync(value.Bytes);
-            }
-        }
-
-        return SqlValue.Array(hasNull ? [least, greatest, SqlValue.Null] : least.IsNull ? [] : [least, greatest]);
-    };
 }

@@ -8,6 +8,8 @@ namespace OrleansGeo.Sql.Planning.Optimizing;
 /// </summary>
 internal sealed class BranchSpans
 {
+    private const int SharedNodesMax = 256;
+
     // Each is built when it is first needed. Most indexes fail at the first branch.
     private readonly Lazy<AccessPaths>[] _branches;
 
@@ -17,7 +19,7 @@ internal sealed class BranchSpans
     /// <summary>Returns null unless a conjunct has too many branches for a union.</summary>
     public static BranchSpans? Find(ScanNode scan, List<Expression> conjuncts) =>
         conjuncts.OfType<Or>().FirstOrDefault(static or => !AccessChoice.MayUnite(or) && or.MayBeCopied()) is { } found
-            ? new(scan, found, conjuncts.FindAll(item => !ReferenceEquals(item, found) && item.MayBeCopied()))
+            ? new(scan, found, conjuncts.FindAll(item => !ReferenceEquals(item, found) && item.MayBeCopied() && IsShort(item)))
             : null;
 
     /// <summary>Returns a way with the spans of the branches; null if they are no narrower.</summary>
@@ -27,7 +29,7 @@ internal sealed class BranchSpans
         var (path, first) = (shared.Path, Through(_branches[0], shared));
         var isNarrower = first.Prefix.Length > path.Prefix.Length || (first.Prefix.Length == path.Prefix.Length
             && (!first.Bounds.IsEmpty || path.Prefix.Count(static condition => !condition.IsSingleValue) > 1));
-        if (shared.IsOneRow || !isNarrower)
+        if (shared.IsOneRow || !isNarrower || (first.SpanCount - 1) * _branches.Length > AccessPath.CombinedSpansMax)
         {
             return null;
         }
@@ -39,6 +41,9 @@ internal sealed class BranchSpans
         ];
         return branches.Length < _branches.Length ? null : shared with { Path = path with { Branches = branches } };
     }
+
+    // Each branch examines a copy.
+    private static bool IsShort(Expression conjunct) => !conjunct.Descendants().Skip(SharedNodesMax).Any();
 
     private static AccessPath Through(Lazy<AccessPaths> branch, Access shared) =>
         branch.Value.Through(shared.Path.Index, []).Path with { Hints = [] };

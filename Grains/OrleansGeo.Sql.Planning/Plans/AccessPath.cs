@@ -86,6 +86,9 @@ internal sealed record AccessPath(
     ImmutableArray<KeyCondition> Hints,
     ReadOrder Order)
 {
+    /// <summary>Lists for several columns multiply. Above this number of spans, the later columns are left to the filter.</summary>
+    public const int CombinedSpansMax = 4096;
+
     public static AccessPath WholeTable { get; } = new(null, [], [], [], ReadOrder.Any);
 
     /// <summary>Whether the nulls of the column after the prefix are read separately, to come at the other end than in the index.</summary>

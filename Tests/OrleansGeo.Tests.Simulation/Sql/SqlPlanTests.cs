@@ -52,11 +52,13 @@ public sealed class SqlPlanTests
             INSERT INTO home VALUES (1, 1); INSERT INTO abroad VALUES (1, 1); INSERT INTO codes VALUES (1, 1);
             INSERT INTO rides VALUES ('rome', 0, 1)
             """));
+        var ranges = string.Join(" OR ", Enumerable.Range(0, 9).Select(static n => $"id BETWEEN {n}00 AND {n}09"));
         string[] statements =
         [
             "SELECT n FROM home WHERE id = 1", "SELECT * FROM home JOIN codes USING (id) WHERE home.n = 1", "SELECT n FROM codes",
             "SELECT * FROM home JOIN abroad USING (id) WHERE id = 1", "SELECT count(*) FROM users",
             "SELECT n FROM rides WHERE city = 'rome'",
+            $"SELECT n FROM users WHERE region = 'us-east1' AND ({ranges})",
             "UPDATE home SET n = n + 1 WHERE id = 1", "DELETE FROM home WHERE n < 0", "UPDATE codes SET n = 2 WHERE id = 1",
             "INSERT INTO users VALUES ($1, 1)", "INSERT INTO rides VALUES ('rome', $1, 1)", "UPDATE rides SET n = 2 WHERE city = 'rome'",
         ];

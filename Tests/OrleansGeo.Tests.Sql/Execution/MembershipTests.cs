@@ -56,6 +56,23 @@ public sealed class MembershipTests
     }
 
     [Theory]
+    [InlineData("1 < ANY (SELECT 10 / (5 - x) FROM generate_series(1, 9) x)", "t")]
+    [InlineData("0 > ALL (SELECT 10 / (5 - x) FROM generate_series(1, 9) x)", "f")]
+    [InlineData("5 < ANY (WITH RECURSIVE z (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM z) TABLE z)", "t")]
+    public async Task A_subquery_is_read_only_to_the_row_that_decides(string test, string expected) =>
+        Assert.Equal(expected, await new MemoryEngine(new()) { YieldsMax = YieldsMax }.QueryAsync($"SELECT {test}"));
+
+    [Fact]
+    public async Task A_row_that_fails_before_one_decides_fails_the_statement()
+    {
+        const string Sql = "SELECT n < ANY (SELECT 10 / (5 - x) FROM generate_series(1, 9) x) FROM generate_series(1, 10) n";
+
+        var error = await Assert.ThrowsAsync<SqlException>(() => new MemoryEngine(new()).RunAsync(Sql));
+
+        Assert.Equal(SqlStates.DivisionByZero, error.State);
+    }
+
+    [Theory]
     [InlineData("n")]
     [InlineData("n::numeric")]
     public async Task A_list_of_parameters_is_not_compared_with_each_row(string operand)

@@ -82,16 +82,16 @@ public sealed class DividedScanTests
     public void A_scan_whose_parts_would_each_build_an_automaton_is_not_divided()
     {
         var storage = new SortedReader();
-        KeysOf("numbers", 3).ForEach(key => Put(storage, key, s_at, Datum.FromString("x")));
+        KeysOf("numbers", 300).ForEach(key => Put(storage, key, s_at, Datum.FromString("x")));
         Assert.Equal([true, false], [FitsWith("~~"), FitsWith("~")]);
 
         bool FitsWith(string symbol)
         {
-            var matches = FunctionCatalog.BuiltIn.Find(symbol).OfType<ScalarFunction>().First();
+            var matches = FunctionCatalog.BuiltIn.Find(symbol).OfType<ScalarFunction>().First(one => one.Parameters[0] == SqlType.Text);
             ImmutableArray<Expression> arguments = [new ColumnRef(0, SqlType.Text), new Constant(SqlValue.Text("y"), SqlType.Text)];
             var filter = new Call(matches, arguments, SqlType.Boolean);
             var scan = ScanOf(s_table, s_plain.With(new([SqlType.Text]) { Filter = filter })!, s_unlimited);
-            _reader.Continue(storage, scan, 1);
+            _reader.Continue(storage, scan, 20);
             return DividedScan.Fits(scan);
         }
     }
