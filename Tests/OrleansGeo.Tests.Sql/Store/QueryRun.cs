@@ -108,7 +108,9 @@ internal sealed class QueryRun
         var written = write is null ? null : _reference(write);
         var expected = _reference(query);
         (Queries, QueriesWithRows) = (Queries + 1, QueriesWithRows + (expected.Count > 1 ? 1 : 0));
-        if (write is null || written is null)
+
+        // PostgreSQL checks unique keys after each row, and the store at the end of the statement.
+        if (write is null || written is null || (_writes.MayPassKeys && Fails(written, SqlStates.UniqueViolation)))
         {
             Check(query, expected, _store.Run(call, query)[0], QueryResults.Agree);
             return;
