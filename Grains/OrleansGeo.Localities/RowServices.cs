@@ -13,8 +13,10 @@ internal sealed class RowServices
         Scans = new(core, Catalog, FixedReads, new(core, Reads, FixedReads, TransactionReads));
         Fragments = new(core, FixedReads, Scans.Timestamps);
         (Removal, Idempotency) = (new(core, TransactionReads, Resolver, Reads), new(core.Host.Time));
+        var planned = new PlannedRequests(core, TransactionReads, Resolver, Reads);
+        Lookup = new(core, Resolver.Recovery, planned);
         AddReads(core, handlers);
-        AddWrites(core, handlers);
+        AddWrites(core, handlers, planned);
     }
 
     public CatalogReader Catalog { get; }
@@ -34,6 +36,8 @@ internal sealed class RowServices
     public RowRemoval Removal { get; }
 
     public IdempotencyTable Idempotency { get; }
+
+    public IdempotencyLookup Lookup { get; }
 
     private void AddReads(GatewayServices core, RequestHandlers handlers)
     {
@@ -55,15 +59,12 @@ internal sealed class RowServices
         handlers.Add("read-changes", (RequestState scope, ReadChanges request) => feeds.ReadAsync(scope, request.Request));
     }
 
-    private void AddWrites(GatewayServices core, RequestHandlers handlers)
+    private void AddWrites(GatewayServices core, RequestHandlers handlers, PlannedRequests byRow)
     {
-        var idempotency = Idempotency;
-        var byRow = new PlannedRequests(core, TransactionReads, Resolver, Reads);
         Reads.Regional.Rehoming = new(core, byRow, Reads.Regional);
-        var lookup = new IdempotencyLookup(core, byRow);
-        var writes = new RowWrites(core, Catalog, idempotency, byRow, new(core, byRow, Reads.Regional, Reads.Regional.Rehoming), lookup);
-        var transactions = new RowTransactions(core, Catalog, idempotency, TransactionReads, Resolver, byRow, lookup);
-        var groups = new GroupedWrites(core, byRow, idempotency);
+        var writes = new RowWrites(core, Catalog, Idempotency, byRow, new(core, byRow, Reads.Regional, Reads.Regional.Rehoming), Lookup);
+        var transactions = new RowTransactions(core, Catalog, Idempotency, TransactionReads, Resolver, byRow, Lookup);
+        var groups = new GroupedWrites(core, byRow, Idempotency);
         var open = new OpenTransactions(core, new(core, Catalog, Reads, Scans, FixedReads, TransactionReads, Resolver));
         handlers.Add("write-row", (RequestState scope, WriteRow request) =>
             writes.WriteAsync(scope, request.Table, request.Write));

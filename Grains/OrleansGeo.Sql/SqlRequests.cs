@@ -89,25 +89,10 @@ internal sealed class SqlRequests(SqlServices sql)
     {
         var isSmall = request.Sql.Text.Length + HeapSize.Of(request.Sql.Parameters) <= 2 * StatementParameters.CheapBytesMax;
         var hash = isSmall ? HashOf(request.Sql) : await _core.Host.RunBesideAsync(() => HashOf(request.Sql));
-        var key = new Key([.. RequestIds.FromKey(request.Database, idempotencyKey, 0)]);
-        if (sql.Rows.Idempotency.Begin(key, hash) is { } refused)
-        {
-            return scope.Fail<SqlResults>(refused);
-        }
+        return await sql.Rows.Idempotency.RunAsync(
+            scope, NameAt(0), () => RunPartsAsync(scope, request, parts, part => part.Changes ? NameAt(part.First) : RequestName.None));
 
-        var mayHaveBeenExecuted = true;
-        try
-        {
-            var result = await RunPartsAsync(scope, request, parts, part => !part.Changes ? RequestName.None
-                : new(RequestIds.FromKey(request.Database, idempotencyKey, part.First), hash,
-                    (long)IdempotencyTable.Kept.TotalMilliseconds));
-            mayHaveBeenExecuted = result.IsOk || result.Error.Kind == GeoErrorKind.OutcomeUnknown;
-            return result;
-        }
-        finally
-        {
-            sql.Rows.Idempotency.End(key, hash, mayHaveBeenExecuted);
-        }
+        RequestName NameAt(int position) => IdempotencyTable.NameOf(RequestIds.FromKey(request.Database, idempotencyKey, position), hash);
     }
 
     private async Task<GeoResult<SqlResults>> RunPartsAsync(

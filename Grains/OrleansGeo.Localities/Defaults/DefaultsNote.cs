@@ -37,9 +37,9 @@ internal sealed record DefaultsNote(HlcTimestamp Now, string Region, ImmutableSo
     }
 
     /// <summary>Returns the name of the note of some writes. Other writes with the same idempotency key do not get its values.</summary>
-    public static RequestName NameOf(TableInfo table, ImmutableArray<RowWrite> writes, ImmutableArray<byte> requestId) => new(
-        requestId, RequestIds.Hash(writes.SelectMany(write => RequestIds.BodyHash(table.Identity, write)).ToArray().AsSpan()),
-        (long)IdempotencyTable.Kept.TotalMilliseconds);
+    public static RequestName NameOf(TableInfo table, ImmutableArray<RowWrite> writes, ImmutableArray<byte> requestId) =>
+        IdempotencyTable.NameOf(
+            requestId, RequestIds.Hash(writes.SelectMany(write => RequestIds.BodyHash(table.Identity, write)).ToArray().AsSpan()));
 
     /// <summary>Returns the note of an earlier attempt. Without an error, null means that there is none.</summary>
     public static async Task<(DefaultsNote? Note, GeoError? Error)> FindAsync(

@@ -1,3 +1,5 @@
+using OrleansGeo.Transactions;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>
@@ -14,6 +16,31 @@ internal sealed class IdempotencyTable(TimeProvider time)
 
     /// <summary>Returns true when a request with this key was, or may have been, executed through this node.</summary>
     public bool Remembers(Key request) => _remembered.ContainsKey(request);
+
+    /// <summary>Executes a request, unless one with its key is running here or had another body.</summary>
+    public Task<GeoResult<T>> RunAsync<T>(RequestState scope, RequestName name, Func<Task<GeoResult<T>>> execute)
+        where T : class => RunAsync(name, execute, static result => result.Error, refusal => scope.Fail<T>(refusal));
+
+    /// <summary>Does the same for any type of result.</summary>
+    public async Task<T> RunAsync<T>(RequestName name, Func<Task<T>> execute, Func<T, GeoError?> errorOf, Func<GeoError, T> refuse)
+    {
+        var (request, mayHaveBeenExecuted) = (new Key([.. name.Id]), true);
+        if (Begin(request, name.BodyHash) is { } refusal)
+        {
+            return refuse(refusal);
+        }
+
+        try
+        {
+            var result = await execute();
+            mayHaveBeenExecuted = errorOf(result) is null or { Kind: GeoErrorKind.OutcomeUnknown };
+            return result;
+        }
+        finally
+        {
+            End(request, name.BodyHash, mayHaveBeenExecuted);
+        }
+    }
 
     /// <summary>Begins a request. Returns null when it may continue; <see cref="End"/> must then follow.</summary>
     public GeoError? Begin(Key request, ImmutableArray<byte> body)
@@ -47,6 +74,9 @@ internal sealed class IdempotencyTable(TimeProvider time)
             _remembered.Remove(_oldestFirst.Dequeue());
         }
     }
+
+    /// <summary>Returns the name of a request whose record is kept like that of an idempotency key.</summary>
+    public static RequestName NameOf(ImmutableArray<byte> id, ImmutableArray<byte> body) => new(id, body, (long)Kept.TotalMilliseconds);
 
     /// <summary>How long the records of idempotency keys are kept.</summary>
     public static TimeSpan Kept { get; } = TimeSpan.FromHours(24);

@@ -27,9 +27,8 @@ internal sealed class RowWrites(
     }
 
     /// <summary>Names a write with an idempotency key. The position is that in its batch.</summary>
-    public static RequestName NameOf(TableRef name, TableInfo table, RowWrite write, string idempotencyKey, int position) => new(
-        RequestIds.FromKey(name.Database, idempotencyKey, position), RequestIds.BodyHash(table.Identity, write),
-        (long)IdempotencyTable.Kept.TotalMilliseconds);
+    public static RequestName NameOf(TableRef name, TableInfo table, RowWrite write, string idempotencyKey, int position) =>
+        IdempotencyTable.NameOf(RequestIds.FromKey(name.Database, idempotencyKey, position), RequestIds.BodyHash(table.Identity, write));
 
     /// <summary>Executes a request that writes one row.</summary>
     public Task<GeoResult<WriteResult>> WriteAsync(RequestState scope, TableRef name, RowWrite write) =>
@@ -50,36 +49,10 @@ internal sealed class RowWrites(
             return scope.Fail<WriteResult>(error!);
         }
 
-        if (scope.ForwardedAs is { } forwarded)
-        {
-            return await WriteAsync(scope, table.Info, write, forwarded, mayRepeat: true, isRepeated: false);
-        }
-
-        if (idempotencyKey is null)
-        {
-            return await WriteFirstAsync(scope, name, table.Info, write, Unnamed(core), isNamed: false);
-        }
-
-        var named = NameOf(name, table.Info, write, idempotencyKey, position ?? 0);
-        var (key, body) = (new Key([.. named.Id]), named.BodyHash);
-        if (idempotency.Begin(key, body) is { } refused)
-        {
-            return scope.Fail<WriteResult>(refused);
-        }
-
-        var (isRepeated, mayHaveBeenExecuted) = (idempotency.Remembers(key), true);
-        try
-        {
-            var result = await (isRepeated
-                ? WriteAsync(scope, table.Info, write, named, mayRepeat: true, isRepeated)
-                : WriteFirstAsync(scope, name, table.Info, write, named, isNamed: true));
-            mayHaveBeenExecuted = result.IsOk || result.Error.Kind == GeoErrorKind.OutcomeUnknown;
-            return result;
-        }
-        finally
-        {
-            idempotency.End(key, body, mayHaveBeenExecuted);
-        }
+        return await (scope.ForwardedAs is { } forwarded
+            ? WriteAsync(scope, table.Info, write, forwarded, mayRepeat: true, isRepeated: false)
+            : idempotencyKey is null ? WriteFirstAsync(scope, name, table.Info, write, Unnamed(core), isNamed: false)
+            : WriteOnceAsync(scope, name, table.Info, write, NameOf(name, table.Info, write, idempotencyKey, position ?? 0)));
     }
 
     /// <summary>Executes many writes, each on its own.</summary>
@@ -115,6 +88,12 @@ internal sealed class RowWrites(
     }
 
     // A request that is repeated through this node is not forwarded, because one read finds its outcome.
+    private Task<GeoResult<WriteResult>> WriteOnceAsync(
+        RequestState scope, TableRef tableName, TableInfo table, RowWrite write, RequestName name) =>
+        idempotency.RunAsync(scope, name, () => idempotency.Remembers(new([.. name.Id]))
+            ? WriteAsync(scope, table, write, name, mayRepeat: true, isRepeated: true)
+            : WriteFirstAsync(scope, tableName, table, write, name, isNamed: true));
+
     private Task<GeoResult<WriteResult>> WriteFirstAsync(
         RequestState scope, TableRef tableName, TableInfo table, RowWrite write, RequestName name, bool isNamed) =>
         core.Homes.OfWrite(table, write) is { } home

@@ -130,7 +130,7 @@ internal sealed record EarlierRequest(PlannedRequest Request, Key Anchor, int Fe
 /// the request's outcome, or as an attempt that has locked the anchor. The lookup waits for such an attempt.
 /// </para>
 /// </summary>
-internal sealed class IdempotencyLookup(GatewayServices core, PlannedRequests planned)
+internal sealed class IdempotencyLookup(GatewayServices core, TransactionRecovery recovery, PlannedRequests planned)
 {
     /// <summary>
     /// Returns the answer to a request that was executed or refused before its table was changed. Null when it was not, and never will be.
@@ -154,35 +154,38 @@ internal sealed class IdempotencyLookup(GatewayServices core, PlannedRequests pl
         return null;
     }
 
-    /// <summary>Asks for the record of a request at an anchor, after nodes below a schema version can no longer record it there.</summary>
-    public static async Task<CallEnd> FindRecordAsync(
-        GatewayServices core, RequestState scope, Key anchor, int fenceVersion, RequestName name) =>
-        await FenceAsync(core, scope, anchor, fenceVersion) ?? await core.AskAsync(scope, anchor, FindRecord(anchor, name));
-
-    private async Task<PlannedAnswer?> FindOutcomeAsync(RequestState scope, EarlierRequest earlier, RequestName name)
+    /// <summary>
+    /// Returns the outcome that is recorded at an anchor, or an error; null if there is none. Nodes below a schema version can no longer
+    /// record it there, and an attempt that has claimed the request is decided.
+    /// </summary>
+    public async Task<CallEnd?> FindRecordAsync(RequestState scope, Key anchor, int fenceVersion, RequestName name)
     {
         for (var round = 0; !scope.IsOver; round++)
         {
-            var end = await FindRecordAsync(core, scope, earlier.Anchor, earlier.FenceVersion, name);
-            if (end.Outcome is RangeOutcome.Refused { IsRecorded: false })
+            var end = await FenceAsync(scope, anchor, fenceVersion) ?? await core.AskAsync(scope, anchor, FindRecord(anchor, name));
+            if (end.Outcome is not (RangeOutcome.Claimed or RangeOutcome.Moved))
             {
-                return null;
+                return end.Outcome is RangeOutcome.Refused { IsRecorded: false } ? null : end;
             }
 
-            if (await planned.AnswerFromOutcomeAsync(scope, earlier.Request, end) is { } known)
+            if (end.Outcome is RangeOutcome.Claimed claimed)
             {
-                return known;
+                await recovery.DecideAsync(scope, claimed.By, mustEnd: true);
             }
 
             await core.BackOffAsync(scope, round);
         }
 
-        return new(
-            null, null, GatewayServices.Deadline("the deadline passed before it was known whether this request was already executed"));
+        return new(null, GatewayServices.Deadline("the deadline passed before it was known whether this request was already executed"));
     }
 
+    private async Task<PlannedAnswer?> FindOutcomeAsync(RequestState scope, EarlierRequest earlier, RequestName name) =>
+        await FindRecordAsync(scope, earlier.Anchor, earlier.FenceVersion, name) is { } end
+            ? await planned.AnswerFromOutcomeAsync(scope, earlier.Request, end)
+            : null;
+
     // Null when the range rejects every node that could still record the request there.
-    private static async Task<CallEnd?> FenceAsync(GatewayServices core, RequestState scope, Key anchor, int version)
+    private async Task<CallEnd?> FenceAsync(RequestState scope, Key anchor, int version)
     {
         if (version == 0)
         {

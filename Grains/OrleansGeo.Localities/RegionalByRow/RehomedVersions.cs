@@ -72,7 +72,7 @@ internal sealed class RehomedVersions(GatewayServices core, RowReads rows)
         text.WriteKey(row);
         text.WriteTimestamp(version);
         var id = RequestIds.Hash(text.Written);
-        return new(id, id, (long)IdempotencyTable.Kept.TotalMilliseconds);
+        return IdempotencyTable.NameOf(id, id);
     }
 
     // Returns the version from which a move has made another one; null if a client has written that.

@@ -48,9 +48,7 @@ internal sealed record SortedBatch(KeyWrite[] Rows, int[] Positions, RequestName
         }
 
         // No single write of the batch has this position.
-        var name = new RequestName(
-            RequestIds.FromKey(database, idempotencyKey, -1), HashOf(table.Identity, writes, count),
-            (long)IdempotencyTable.Kept.TotalMilliseconds);
+        var name = IdempotencyTable.NameOf(RequestIds.FromKey(database, idempotencyKey, -1), HashOf(table.Identity, writes, count));
         return !isSorted && rows.Skip(1).Where((row, i) => row.Key == rows[i].Key).Any() ? Empty : new(rows, positions, name);
     }
 

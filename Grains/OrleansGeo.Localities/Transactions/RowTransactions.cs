@@ -50,8 +50,9 @@ internal sealed class RowTransactions(
             return await RefuseAsync(scope, request, tables, idempotencyKey is null ? null : id, invalid!);
         }
 
+        var named = IdempotencyTable.NameOf(id, bodyHash);
         return await (scope.ForwardedAs is { } forwarded ? ExecuteHereAsync(forwarded)
-            : idempotencyKey is not null && isWrite ? ExecuteOnceAsync(scope, id, bodyHash, name => ExecuteAsync(name, isNamed: true))
+            : idempotencyKey is not null && isWrite ? idempotency.RunAsync(scope, named, () => ExecuteAsync(named, isNamed: true))
             : ExecuteAsync(isWrite ? RequestForwarder.NameOf(id) : RequestName.None, isNamed: false));
 
         ((Attempt?, GeoError?), ImmutableArray<byte>) Prepare() => (
@@ -119,8 +120,7 @@ internal sealed class RowTransactions(
             return scope.Fail<TransactionResult>(invalid);
         }
 
-        var name = new RequestName(named, RequestIds.BodyHash(request), (long)IdempotencyTable.Kept.TotalMilliseconds);
-        return await lookup.FindOutcomeAsync(scope, earlier, name) is { } known
+        return await lookup.FindOutcomeAsync(scope, earlier, IdempotencyTable.NameOf(named, RequestIds.BodyHash(request))) is { } known
             ? Answer(scope, known) : scope.Fail<TransactionResult>(invalid);
     }
 
@@ -147,30 +147,6 @@ internal sealed class RowTransactions(
 
     private Task<GeoResult<TransactionResult>> CoordinateAsync(RequestState scope, OneShotBody body, RequestName name, bool isNamed) =>
         new TransactionCoordinator(core, resolver, transactionReads, scope, body, name, isNamed).RunAsync();
-
-    private async Task<GeoResult<TransactionResult>> ExecuteOnceAsync(
-        RequestState scope, ImmutableArray<byte> id, ImmutableArray<byte> bodyHash,
-        Func<RequestName, Task<GeoResult<TransactionResult>>> execute)
-    {
-        var name = new RequestName(id, bodyHash, (long)IdempotencyTable.Kept.TotalMilliseconds);
-        var key = new Key([.. name.Id]);
-        if (idempotency.Begin(key, name.BodyHash) is { } refused)
-        {
-            return scope.Fail<TransactionResult>(refused);
-        }
-
-        var mayHaveBeenExecuted = true;
-        try
-        {
-            var result = await execute(name);
-            mayHaveBeenExecuted = result.IsOk || result.Error.Kind == GeoErrorKind.OutcomeUnknown;
-            return result;
-        }
-        finally
-        {
-            idempotency.End(key, name.BodyHash, mayHaveBeenExecuted);
-        }
-    }
 
     // A table that does not exist is left out. The mapping then reports the step that uses it.
     private async Task<(Dictionary<string, TableInfo>? Tables, GeoError? Error)> TablesAsync(

@@ -65,6 +65,9 @@ internal sealed class TransactionCoordinator(
     private bool _wasTriedInOneRange;
     private bool _isHeavy;
 
+    /// <summary>The timestamp and the recorded answer of an earlier attempt that has committed; null if none was found.</summary>
+    public (HlcTimestamp At, ImmutableArray<byte> Answer)? Earlier { get; private set; }
+
     // Identifies the request in transactions over several ranges.
     private RequestName Request => isNamed || _wasTriedInOneRange ? name : RequestName.None;
 
@@ -444,9 +447,10 @@ internal sealed class TransactionCoordinator(
     // The transaction is committed, but this node does not have the rows for the answer: read them again.
     private async Task<GeoResult<TransactionResult>?> ReplayAsync(HlcTimestamp at, ImmutableArray<byte> answer)
     {
-        if (body.Replayed(at, answer) is { } known)
+        Earlier = (at, answer);
+        if (body.ChecksAreGuards)
         {
-            return Ok(known);
+            return Ok(new(at, [], []));
         }
 
         var (here, _) = await transactionReads.ReadAtAsync(scope, body.ReadOnlyKeys, at);

@@ -177,7 +177,7 @@ internal interface ITransactionBody
 
     /// <summary>
     /// A failed check does not refuse the request and is not recorded, whether the request has an idempotency key or not. The caller makes
-    /// a new plan.
+    /// a new plan. It also makes the answer, so the coordinator returns only the timestamp.
     /// </summary>
     bool ChecksAreGuards => false;
 
@@ -190,18 +190,12 @@ internal interface ITransactionBody
     /// <summary>Converts a refusal to an error. Its position is that among all checks or all writes.</summary>
     GeoError Refusal(RangeOutcome.Refused refused);
 
-    /// <summary>
-    /// Returns the answer when an earlier attempt has committed; null if the coordinator has to read the rows of that attempt again.
-    /// </summary>
-    /// <param name="at">The commit timestamp.</param>
-    /// <param name="answer">The <see cref="Transactions.RequestName.Answer"/> of that attempt.</param>
-    TransactionResult? Replayed(HlcTimestamp at, ImmutableArray<byte> answer) => null;
-
     /// <summary>Returns the answer after the commit.</summary>
     /// <param name="at">The commit timestamp.</param>
     /// <param name="before">The rows that checks asked for, and those that were read and not written.</param>
     /// <param name="created">Whether each write created its row.</param>
-    TransactionResult Result(HlcTimestamp at, IReadOnlyDictionary<Key, FoundValue> before, IReadOnlyList<bool> created);
+    TransactionResult Result(HlcTimestamp at, IReadOnlyDictionary<Key, FoundValue> before, IReadOnlyList<bool> created) =>
+        new(at, [], []);
 }
 
 /// <summary>The rows that a transaction has read and does not write.</summary>

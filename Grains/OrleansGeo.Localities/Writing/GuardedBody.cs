@@ -50,9 +50,6 @@ internal sealed class GuardedBody : ITransactionBody
     /// <summary>A refusal that no new plan changes, such as the recorded one of an earlier attempt; null without one.</summary>
     public RangeOutcome.Refused? FinalRefusal { get; private set; }
 
-    /// <summary>The commit timestamp of an earlier attempt; null when none has committed.</summary>
-    public HlcTimestamp? CommittedAt { get; private set; }
-
     public async Task<ReadOnlyRows> LoadReadOnlyRowsAsync(RequestState scope, HlcTimestamp at)
     {
         // The second call follows a failed attempt: read the rows again to find out why it failed.
@@ -84,15 +81,6 @@ internal sealed class GuardedBody : ITransactionBody
             ? (false, refused)
             : (true, null);
         return TransactionRefusals.Overtaken;
-    }
-
-    public TransactionResult Result(
-        HlcTimestamp at, IReadOnlyDictionary<Key, FoundValue> before, IReadOnlyList<bool> created) => new(at, [], []);
-
-    public TransactionResult? Replayed(HlcTimestamp at, ImmutableArray<byte> answer)
-    {
-        CommittedAt = at;
-        return new(at, [], []);
     }
 
     private async Task<ReadOnlyRows> WithSpansAsync(RequestState scope, ReadOnlyRows read)

@@ -249,9 +249,10 @@ internal sealed partial class PlannedRequests(
             return null;
         }
 
-        var made = await new TransactionCoordinator(
-            core, resolver, transactionReads, scope, body, name ?? RowWrites.Unnamed(core), name is not null).RunAsync();
-        if (body.CommittedAt is { } earlier)
+        var coordinator = new TransactionCoordinator(
+            core, resolver, transactionReads, scope, body, name ?? RowWrites.Unnamed(core), name is not null);
+        var made = await coordinator.RunAsync();
+        if (coordinator.Earlier is var (earlier, _))
         {
             return await ReplayAsync(scope, request, earlier);
         }

@@ -49,33 +49,11 @@ internal sealed class CatalogCommit(GatewayServices core)
     private readonly CatalogReader _reader = new(core);
     private readonly DraftGate _drafts = new(core);
 
-    public async Task<CatalogEnd> RunAsync(
-        RequestState scope, CatalogRequest request, Func<Task<(CatalogPlan? Plan, GeoError? Error)>> decide)
-    {
-        // The attempts of a statement with a draft outlast their requests, so several may run on this node.
-        if (request is not { IdempotencyKey: { } key, PassesDrafts: false })
-        {
-            return await DecideAsync(scope, request, decide);
-        }
-
-        var name = new Key([.. RequestIds.FromKey(request.Database, key, -1)]);
-        if (_idempotency.Begin(name, request.Body) is { } refused)
-        {
-            return new(null, default, refused);
-        }
-
-        var mayHaveExecuted = true;
-        try
-        {
-            var end = await DecideAsync(scope, request, decide);
-            mayHaveExecuted = end.Error is null or { Kind: GeoErrorKind.OutcomeUnknown };
-            return end;
-        }
-        finally
-        {
-            _idempotency.End(name, request.Body, mayHaveExecuted);
-        }
-    }
+    // The attempts of a statement with a draft outlast their requests, so several may run on this node.
+    public Task<CatalogEnd> RunAsync(RequestState scope, CatalogRequest request, Func<Task<(CatalogPlan? Plan, GeoError? Error)>> decide) =>
+        request is not { IdempotencyKey: { } key, PassesDrafts: false } ? DecideAsync(scope, request, decide) : _idempotency.RunAsync(
+            IdempotencyTable.NameOf(RequestIds.FromKey(request.Database, key, -1), request.Body), () => DecideAsync(scope, request, decide),
+            static end => end.Error, static refusal => new(null, default, refusal));
 
     /// <summary>Does the same for decisions that begin with a read of some keys. Each gets their values in that order.</summary>
     public Task<CatalogEnd> RunAsync(

@@ -326,11 +326,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             throw SqlException.Unsupported("AS OF SYSTEM TIME in a transaction of several statements", request.Part.Offset);
         }
 
-        if (request.RefusalOf(plan) is { } refusal)
-        {
-            throw new StoreFailedException(refusal);
-        }
-
+        StepErrors.Require(request.RefusalOf(plan));
         if (block.State.Nearby is not null && plan.LocksRows && plan.Queries.Any(static query => AsksForFreeRows(query.Plan)))
         {
             throw SessionSettings.NotOptimistic("NOWAIT or SKIP LOCKED");
@@ -375,11 +371,5 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     private bool MayComeFromStaleRows(GeoError? error) =>
         block.State.Nearby is { HasEnded: false } && IsCausedByRows(error) && !PlantedBug.Is(BugReportsStaleErrors);
 
-    private async ValueTask RemoveExpiredAsync()
-    {
-        if (await sql.Rows.Removal.RemoveFoundAsync(scope) is { } error)
-        {
-            throw new StoreFailedException(error);
-        }
-    }
+    private async ValueTask RemoveExpiredAsync() => StepErrors.Require(await sql.Rows.Removal.RemoveFoundAsync(scope));
 }

@@ -58,11 +58,7 @@ internal sealed class Preparer(
 
     private async ValueTask<T> WithCatalogAsync<T>(PartRequest request, Func<Preparer, PartRequest, ValueTask<T>> bind)
     {
-        if ((await FindDatabaseAsync(request.Scope, request.Whole.Database)).Error is { } missing)
-        {
-            throw new StoreFailedException(missing);
-        }
-
+        StepErrors.Require((await FindDatabaseAsync(request.Scope, request.Whole.Database)).Error);
         if (MayMissHidingTable(request))
         {
             StepErrors.Require(await TableWait.AwaitPublicationAsync(core, request.Scope, request.Whole.Database));

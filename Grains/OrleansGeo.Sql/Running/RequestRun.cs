@@ -68,10 +68,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     {
         _heldBytes = heldBytes;
         await _thread.LeaveNodeAsync();
-        if (await _thread.OnNodeAsync(() => Task.FromResult(ReportMemory())) is { } error)
-        {
-            throw new StoreFailedException(error);
-        }
+        StepErrors.Require(await _thread.OnNodeAsync(() => Task.FromResult(ReportMemory())));
     }
 
     async ValueTask<ISpillFile> IQueryHost.CreateFileAsync()

@@ -123,31 +123,12 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
             : rule.Cases.FirstOrDefault(one => one.When.Any(test => test.Among.Contains(value)))?.Region)
         .FirstOrDefault(static region => region is { Length: > 0 });
 
-    private async Task<GeoResult<SqlResults>?> FindAsync(PartRequest request, Key anchor, int fenceVersion)
-    {
-        var scope = request.Scope;
-        for (var round = 0; !scope.IsOver; round++)
+    private async Task<GeoResult<SqlResults>?> FindAsync(PartRequest request, Key anchor, int fenceVersion) =>
+        await rows.Lookup.FindRecordAsync(request.Scope, anchor, fenceVersion, request.Name) switch
         {
-            var end = await IdempotencyLookup.FindRecordAsync(core, scope, anchor, fenceVersion, request.Name);
-            switch (end.Outcome)
-            {
-                case RangeOutcome.Refused:
-                    return null;
-                case RangeOutcome.Written written:
-                    return ResultOf(scope, Decode(written.Answer), written.Version);
-                case RangeOutcome.RequestMismatch:
-                    return scope.Fail<SqlResults>(IdempotencyTable.Mismatch);
-                case RangeOutcome.Claimed claimed:
-                    await rows.Resolver.Recovery.DecideAsync(scope, claimed.By, mustEnd: true);
-                    break;
-                case not RangeOutcome.Moved:
-                    return scope.Fail<SqlResults>(end.Error ?? CatalogReader.Unexpected(end.Outcome));
-            }
-
-            await core.BackOffAsync(scope, round);
-        }
-
-        return scope.Fail<SqlResults>(
-            GatewayServices.Deadline("the deadline passed before it was known whether this request was already executed"));
-    }
+            null or { Outcome: RangeOutcome.Refused } => null,
+            { Outcome: RangeOutcome.Written written } => ResultOf(request.Scope, Decode(written.Answer), written.Version),
+            { Outcome: RangeOutcome.RequestMismatch } => request.Scope.Fail<SqlResults>(IdempotencyTable.Mismatch),
+            { } end => request.Scope.Fail<SqlResults>(end.Error ?? CatalogReader.Unexpected(end.Outcome)),
+        };
 }

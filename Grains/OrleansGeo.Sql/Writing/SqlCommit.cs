@@ -83,20 +83,20 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
             return (default, [], error);
         }
 
-        var open = state.Writes.Count + state.Rows.Count <= KeysOnThreadMax ? MakeBody() : await core.Host.ScanBesideAsync(MakeBody);
-        if (open.Plan.Writes.IsEmpty)
+        var body = state.Writes.Count + state.Rows.Count <= KeysOnThreadMax ? MakeBody() : await core.Host.ScanBesideAsync(MakeBody);
+        if (body.Plan.Writes.IsEmpty)
         {
-            error = state.Nearby is null ? null : await open.ConfirmNearbyReadsAsync(part, HasTriedToChange);
+            error = state.Nearby is null ? null : await body.ConfirmNearbyReadsAsync(part, HasTriedToChange);
             error ??= locked.IsEmpty ? null : await Locks!.ConfirmAsync(part, locked);
             error ??= state is { Draft: not null, Fence: { } fence } ? await fence(part) : null;
             return (state.ReadAt ?? core.Host.Clock, [], error);
         }
 
-        var body = new RequestBody(open) { Fence = state.Fence };
         var named = name.IsSome ? name : RowWrites.Unnamed(core);
-        var made = await new TransactionCoordinator(core, rows.Resolver, rows.TransactionReads, part, body, named, name.IsSome).RunAsync();
-        return (made.Value?.CommitTimestamp ?? default, body.EarlierAnswer, made.Error);
+        var coordinator = new TransactionCoordinator(core, rows.Resolver, rows.TransactionReads, part, body, named, name.IsSome);
+        var made = await coordinator.RunAsync();
+        return (made.Value?.CommitTimestamp ?? default, coordinator.Earlier?.Answer ?? [], made.Error);
 
-        OpenBody MakeBody() => new(core, new(core, rows.TransactionReads), state, anchor) { LockedKeys = locked };
+        OpenBody MakeBody() => new(core, new(core, rows.TransactionReads), state, anchor) { LockedKeys = locked, ChecksAreGuards = true };
     }
 }

@@ -41,6 +41,11 @@ internal sealed class OpenBody : ITransactionBody
 
     public ImmutableArray<Key> LockedKeys { get; init; } = [];
 
+    public Func<RequestState, Task<GeoError?>>? Fence => _transaction.Fence;
+
+    /// <summary>True for statements of SQL, which run again after a conflict.</summary>
+    public bool ChecksAreGuards { get; init; }
+
     public async Task<ReadOnlyRows> LoadReadOnlyRowsAsync(RequestState scope, HlcTimestamp at)
     {
         // If the reads are recent, the writes can probably commit at the same timestamp, so skip the refresh. This fails if a row that is
@@ -91,9 +96,9 @@ internal sealed class OpenBody : ITransactionBody
             return OpenTransactionErrors.RowExpired(_core.View, _transaction, _transaction.FirstToExpire);
         }
 
-        if (refused.Reason == RefusalReason.EntryTooLarge)
+        if (refused.Reason is RefusalReason.EntryTooLarge or RefusalReason.TooLarge)
         {
-            return TransactionRefusals.StoresTooMuch;
+            return refused.Reason == RefusalReason.TooLarge ? TransactionRefusals.RowTooLarge : TransactionRefusals.StoresTooMuch;
         }
 
         // The refusal of an earlier commit has a position in the plan of that commit, and the transaction may have read more since.
@@ -109,7 +114,8 @@ internal sealed class OpenBody : ITransactionBody
     }
 
     public TransactionResult Result(HlcTimestamp at, IReadOnlyDictionary<Key, FoundValue> before, IReadOnlyList<bool> created) =>
-        new(at, [], [.. Plan.Keys.Select((key, i) => (Row: _transaction.Writes.Find(key)!, Key: key, Created: created[i] || IsExpired(key)))
+        new(at, [], ChecksAreGuards ? [] : [.. Plan.Keys
+            .Select((key, i) => (Row: _transaction.Writes.Find(key)!, Key: key, Created: created[i] || IsExpired(key)))
             .Where(one => one.Row is { IsEntry: false, IsExpired: false, IsCascaded: false })
             .GroupBy(one => RowLayout.Of(one.Row.Table).Regions?.NameOf(one.Key) ?? one.Key)
             .Select(row => new TransactionWritten(row.First().Row.Key, at, row.All(one => one.Created)))]);

@@ -24,8 +24,7 @@ internal sealed class IndexCursors(GatewayServices core)
     }
 
     // The anchor is used for one note only, so it can name its request.
-    private static RequestName NameOf(Key anchor) =>
-        new([.. anchor.Span], RowWrites.EmptyBodyHash, (long)IdempotencyTable.Kept.TotalMilliseconds);
+    private static RequestName NameOf(Key anchor) => IdempotencyTable.NameOf([.. anchor.Span], RowWrites.EmptyBodyHash);
 
     private async Task<IndexJobState?> RevealAsync(RequestState scope, IndexJobState job)
     {
