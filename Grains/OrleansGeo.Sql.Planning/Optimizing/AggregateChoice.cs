@@ -74,15 +74,14 @@ internal sealed class AggregateChoice(PhysicalPlanner planner, AggregateNode nod
             ProjectNode project when !project.Expressions().Exists(Effects.HasEffects) =>
                 Below(project.Input, project.Items) is { } rows ? project with { Input = rows } : null,
             SetOperationNode { Operator: SetOperator.Union, All: true } set =>
-                (Branch(set, set.Left), Branch(set, set.Right)) is ({ } left, { } right) ? set with { Left = left, Right = right } : null,
+                (Below(set.Left, set.ItemsOf(set.Left)), Below(set.Right, set.ItemsOf(set.Right))) is ({ } left, { } right)
+                    ? set with { Left = left, Right = right }
+                    : null,
             _ when input.AsTable() is var (scan, conjuncts)
                 && new AccessChoice(planner, scan, WithoutNulls(value, conjuncts)).Plan(goal) is { Sorted: > 0 } sorted =>
                 new LimitNode(sorted.Node, new Constant(SqlValue.Int64(1), SqlType.BigInt), null),
             _ => null,
         };
-
-        PlanNode? Branch(SetOperationNode set, PlanNode branch) =>
-            Below(branch, [.. set.Output.Zip(branch.Columns, static (own, given) => new Projection(own, given.Reference))]);
 
         // A column of a union may have another collation than those of its branches.
         PlanNode? Below(PlanNode source, ImmutableArray<Projection> items) =>

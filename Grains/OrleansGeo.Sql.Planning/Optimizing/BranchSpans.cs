@@ -8,6 +8,7 @@ namespace OrleansGeo.Sql.Planning.Optimizing;
 /// </summary>
 internal sealed class BranchSpans
 {
+    // Each branch examines a copy of the other conditions.
     private const int SharedNodesMax = 256;
 
     // Each is built when it is first needed. Most indexes fail at the first branch.
@@ -19,7 +20,8 @@ internal sealed class BranchSpans
     /// <summary>Returns null unless a conjunct has too many branches for a union.</summary>
     public static BranchSpans? Find(ScanNode scan, List<Expression> conjuncts) =>
         conjuncts.OfType<Or>().FirstOrDefault(static or => !AccessChoice.MayUnite(or) && or.MayBeCopied()) is { } found
-            ? new(scan, found, conjuncts.FindAll(item => !ReferenceEquals(item, found) && item.MayBeCopied() && IsShort(item)))
+            ? new(scan, found, conjuncts.FindAll(
+                item => !ReferenceEquals(item, found) && item.MayBeCopied() && item.HasAtMostNodes(SharedNodesMax)))
             : null;
 
     /// <summary>Returns a way with the spans of the branches; null if they are no narrower.</summary>
@@ -41,9 +43,6 @@ internal sealed class BranchSpans
         ];
         return branches.Length < _branches.Length ? null : shared with { Path = path with { Branches = branches } };
     }
-
-    // Each branch examines a copy.
-    private static bool IsShort(Expression conjunct) => !conjunct.Descendants().Skip(SharedNodesMax).Any();
 
     private static AccessPath Through(Lazy<AccessPaths> branch, Access shared) =>
         branch.Value.Through(shared.Path.Index, []).Path with { Hints = [] };

@@ -99,7 +99,7 @@ internal static class FilterPushdown
     private static bool WouldSkipEffects(Expression conjunct, PlanNode node) =>
         conjunct.Contains(part => part is Subquery { Test: not null }) && node.HasEffects();
 
-    private static bool IsSubstitutable(Expression value) => !value.Descendants().Skip(SubstitutedNodesMax).Any() && value.IsRepeatable();
+    private static bool IsSubstitutable(Expression value) => value.HasAtMostNodes(SubstitutedNodesMax) && value.IsRepeatable();
 
     private static PlanNode SinkIntoBoth(SetOperationNode set, List<Expression> conjuncts)
     {

@@ -37,7 +37,7 @@ internal readonly record struct Goal(ImmutableArray<SortKey> Order, double Rows)
 
     // Each projection may double the size of a key.
     private static bool MayBeIndexed(Expression key) => key is ColumnRef
-        || (!key.Descendants().Skip(KeyNodesMax).Any() && key.IsRepeatable() && key.FindColumns().Count > 0);
+        || (key.HasAtMostNodes(KeyNodesMax) && key.IsRepeatable() && key.FindColumns().Count > 0);
 }
 
 /// <summary>A physical plan, and how far it meets its goal.</summary>

@@ -12,7 +12,8 @@ internal static class LimitPushdown
     /// <summary>Rewrites a node whose conditions are placed.</summary>
     public static PlanNode Apply(PlanNode node) => node switch
     {
-        LimitNode limit when RowsOf(limit) is { } rows => limit with { Input = KeepFirst(limit.Input, rows, []) },
+        LimitNode limit when RowsOf(limit) is { } rows =>
+            limit with { Input = ReplaceSource(limit.Input, [], (source, order) => KeepFirst(source, rows, order))! },
         FilterNode { Input: WindowNode window } filter when !filter.Condition.HasEffects()
             && Conjuncts.Of(filter.Condition).Min(conjunct => LastRowOf(conjunct, window)) is { } last =>
             filter with { Input = KeepFirst(window, NumberOf(Math.Max(last, 0)), []) },
@@ -28,8 +29,26 @@ internal static class LimitPushdown
         _ => null,
     };
 
+    /// <summary>Replaces the first node below the sort and the projections of a limit. Returns null if the function does.</summary>
+    /// <param name="node">The input of the limit.</param>
+    /// <param name="order">The order in which the limit takes its rows.</param>
+    /// <param name="replace">Gets that node, and the order in its columns.</param>
+    public static PlanNode? ReplaceSource(
+        PlanNode node, ImmutableArray<SortKey> order, Func<PlanNode, ImmutableArray<SortKey>, PlanNode?> replace)
+    {
+        PlanTraversal.CheckStack();
+        var below = node switch
+        {
+            SortNode sort when order.IsEmpty && sort.Keys.All(static key => key.Value.MayBeCopied()) => sort.Keys,
+            ProjectNode project when !project.Expressions().Exists(Effects.HasEffects) => Rename(order, project.Items),
+            _ => null,
+        };
+        return below is not { } keys ? replace(node, order)
+            : ReplaceSource(node.Inputs[0], keys, replace) is { } input ? (UnaryNode)node with { Input = input } : null;
+    }
+
     /// <summary>Returns an order for the input of a projection; null if a key is computed there, or has another collation.</summary>
-    public static ImmutableArray<SortKey>? Rename(ImmutableArray<SortKey> order, IEnumerable<Projection> items)
+    private static ImmutableArray<SortKey>? Rename(ImmutableArray<SortKey> order, IEnumerable<Projection> items)
     {
         ImmutableArray<SortKey> renamed =
         [
@@ -53,28 +72,19 @@ internal static class LimitPushdown
             : null;
 
     /// <summary>Returns a plan with the same first rows in an order. It may lack later ones.</summary>
-    private static PlanNode KeepFirst(PlanNode node, Expression rows, ImmutableArray<SortKey> order)
+    private static PlanNode KeepFirst(PlanNode node, Expression rows, ImmutableArray<SortKey> order) => node switch
     {
-        PlanTraversal.CheckStack();
-        return node switch
-        {
-            SortNode sort when order.IsEmpty && AreColumns(sort.Keys) => sort with { Input = KeepFirst(sort.Input, rows, sort.Keys) },
-            ProjectNode project when !project.Expressions().Exists(Effects.HasEffects) && Rename(order, project.Items) is { } below =>
-                project with { Input = KeepFirst(project.Input, rows, below) },
-            SetOperationNode { Operator: SetOperator.Union, All: true } set when !order.IsEmpty && MaySkipRows(set) =>
-                set with { Left = LimitBranch(set, set.Left, rows, order), Right = LimitBranch(set, set.Right, rows, order) },
-            WindowNode window when NeedsNoLaterRows(window) && Follows(window, order) && MaySkipRows(window) =>
-                window with { Input = Limit(window.Input, rows, window.Order) },
-            JoinNode { Kind: JoinKind.Inner, Condition: null } join when order.IsEmpty && MaySkipRows(join) =>
-                join with { Left = Limit(join.Left, rows, []), Right = Limit(join.Right, rows, []) },
-            _ => node,
-        };
-    }
+        SetOperationNode { Operator: SetOperator.Union, All: true } set when !order.IsEmpty && MaySkipRows(set) =>
+            set with { Left = LimitBranch(set, set.Left, rows, order), Right = LimitBranch(set, set.Right, rows, order) },
+        WindowNode window when NeedsNoLaterRows(window) && Follows(window, order) && MaySkipRows(window) =>
+            window with { Input = Limit(window.Input, rows, window.Order) },
+        JoinNode { Kind: JoinKind.Inner, Condition: null } join when order.IsEmpty && MaySkipRows(join) =>
+            join with { Left = Limit(join.Left, rows, []), Right = Limit(join.Right, rows, []) },
+        _ => node,
+    };
 
     private static PlanNode LimitBranch(SetOperationNode set, PlanNode branch, Expression rows, ImmutableArray<SortKey> order) =>
-        Rename(order, set.Output.Zip(branch.Columns, static (own, given) => new Projection(own, given.Reference))) is { } keys
-            ? Limit(branch, rows, keys)
-            : branch;
+        Rename(order, set.ItemsOf(branch)) is { } keys ? Limit(branch, rows, keys) : branch;
 
     private static PlanNode Limit(PlanNode node, Expression rows, ImmutableArray<SortKey> order) =>
         Apply(new LimitNode(order.IsEmpty ? node : new SortNode(node, order), rows, Offset: null));

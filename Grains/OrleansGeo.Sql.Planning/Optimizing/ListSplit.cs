@@ -20,7 +20,8 @@ internal sealed class ListSplit(PhysicalPlanner planner, Expression rows, double
     /// <summary>Returns a logical plan with the same result, or null.</summary>
     public static LimitNode? TryRewrite(PhysicalPlanner planner, LimitNode limit) =>
         !planner.IsHurried && LimitPushdown.RowsOf(limit) is { } rows
-        && new ListSplit(planner, rows, planner.Estimates.RowsTakenBy(limit)).Below(limit.Input, []) is { } input
+        && new ListSplit(planner, rows, planner.Estimates.RowsTakenBy(limit)) is var split
+        && LimitPushdown.ReplaceSource(limit.Input, [], split.TrySplit) is { } input
             ? limit with { Input = input }
             : null;
 
@@ -33,18 +34,11 @@ internal sealed class ListSplit(PhysicalPlanner planner, Expression rows, double
         _ => null,
     };
 
-    private PlanNode? Below(PlanNode node, ImmutableArray<SortKey> order) => node switch
-    {
-        SortNode sort when order.IsEmpty && sort.Keys.All(static key => key.Value.MayBeCopied()) =>
-            Below(sort.Input, sort.Keys) is { } input ? sort with { Input = input } : null,
-        ProjectNode project when !project.Expressions().Exists(Effects.HasEffects)
-            && LimitPushdown.Rename(order, project.Items) is { } below =>
-            Below(project.Input, below) is { } input ? project with { Input = input } : null,
-        _ when !order.IsEmpty && node.AsTable() is ({ Locking: RowLocking.None } scan, var conjuncts)
-            && conjuncts.TrueForAll(Conjuncts.IsRepeatable) =>
-            conjuncts.Select(list => Split(scan, conjuncts, list, order)).FirstOrDefault(static plan => plan is not null),
-        _ => null,
-    };
+    private ProjectNode? TrySplit(PlanNode node, ImmutableArray<SortKey> order) =>
+        !order.IsEmpty && node.AsTable() is ({ Locking: RowLocking.None } scan, var conjuncts)
+        && conjuncts.TrueForAll(Conjuncts.IsRepeatable)
+            ? conjuncts.Select(list => Split(scan, conjuncts, list, order)).FirstOrDefault(static plan => plan is not null)
+            : null;
 
     private ProjectNode? Split(ScanNode scan, List<Expression> conjuncts, Expression list, ImmutableArray<SortKey> order)
     {

@@ -45,19 +45,20 @@ internal static class SemiJoins
     private static (PlanNode Right, Expression Condition)? Separate(Subquery query, HashSet<int> own)
     {
         var (plan, conjuncts) = (query.Test is null ? StripForExists(query.Plan) : query.Plan, Conjuncts.Of(query.Test));
-        if (IsCorrelated(plan, own))
-        {
-            if (plan is ProjectNode project && project.Items.All(item => item.Value is ColumnRef))
-            {
-                var values = project.Items.ToDictionary(item => item.Column.Id, item => item.Value);
-                (plan, conjuncts) =
-                    (project.Input, conjuncts.ConvertAll(item => item.ReplaceColumns(c => values.GetValueOrDefault(c.Column))));
-            }
+        var isCorrelated = IsCorrelated(plan, own);
 
-            if (plan is FilterNode filter)
-            {
-                (plan, conjuncts) = (filter.Input, [.. Conjuncts.Of(filter.Condition), .. conjuncts]);
-            }
+        // A look-up join needs the table itself.
+        if (plan is ProjectNode project && project.Items.All(item => item.Value is ColumnRef)
+            && (isCorrelated || project.Input.AsTable() is not null))
+        {
+            var values = project.Items.ToDictionary(item => item.Column.Id, item => item.Value);
+            conjuncts = conjuncts.ConvertAll(item => item.ReplaceColumns(column => values.GetValueOrDefault(column.Column)));
+            plan = project.Input;
+        }
+
+        if (isCorrelated && plan is FilterNode filter)
+        {
+            (plan, conjuncts) = (filter.Input, [.. Conjuncts.Of(filter.Condition), .. conjuncts]);
         }
 
         var right = plan.ColumnIds();

@@ -61,4 +61,8 @@ internal sealed record SetOperationNode(SetOperator Operator, bool All, Immutabl
 
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
         this with { Left = input(Left), Right = input(Right) };
+
+    /// <summary>Returns each column of the output with the column of an input that gives it.</summary>
+    public ImmutableArray<Projection> ItemsOf(PlanNode branch) =>
+        [.. Output.Zip(branch.Columns, static (own, given) => new Projection(own, given.Reference))];
 }

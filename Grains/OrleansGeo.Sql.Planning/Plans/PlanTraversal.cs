@@ -26,6 +26,9 @@ internal static class PlanTraversal
         return found;
     }
 
+    /// <summary>True if an expression has at most so many nodes. It visits no further ones.</summary>
+    public static bool HasAtMostNodes(this Expression root, int count) => !root.Descendants().Skip(count).Any();
+
     /// <summary>Returns the expression and all below it, parents first. It does not enter the plans of subqueries.</summary>
     public static IEnumerable<Expression> Descendants(this Expression root)
     {

@@ -110,7 +110,14 @@ internal sealed class QueryRun
         (Queries, QueriesWithRows) = (Queries + 1, QueriesWithRows + (expected.Count > 1 ? 1 : 0));
 
         // PostgreSQL checks unique keys after each row, and the store at the end of the statement.
-        if (write is null || written is null || (_writes.MayPassKeys && Fails(written, SqlStates.UniqueViolation)))
+        if (write is not null && _writes.MayPassKeys && Fails(written!, SqlStates.UniqueViolation))
+        {
+            var undone = _store.Run(call, "BEGIN", write, "ROLLBACK")[1];
+            Check(write, written!, undone, static (wanted, found) => !Fails(found) || WritesAgree(wanted, found));
+            written = null;
+        }
+
+        if (write is null || written is null)
         {
             Check(query, expected, _store.Run(call, query)[0], QueryResults.Agree);
             return;
