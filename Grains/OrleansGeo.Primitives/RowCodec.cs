@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace OrleansGeo.Primitives;
 
 /// <summary>The value of one column. The table assigns the column's id and never reuses it.</summary>
@@ -138,16 +140,7 @@ public static class RowCodec
         var (left, id) = (input.ReadCount(), -1L);
         for (var (at, end) = (0, row.Length - input.Remaining); left > 0 && at < columnIds.Length; left--)
         {
-            var start = end + 1;
-            if (RowFields.EndOf(row, start) is > 0 and var known && row[end] < 0x80)
-            {
-                (id, end) = (id + 1 + row[end], known);
-            }
-            else
-            {
-                (id, start, end) = FindNextField(row, end, id, version);
-            }
-
+            (id, var start, end) = NextField(row, end, id, version);
             for (; at < columnIds.Length && columnIds[at] <= id; at++)
             {
                 fields[at] = columnIds[at] == id ? start..end : default;
@@ -169,24 +162,39 @@ public static class RowCodec
     /// <summary>Appends a row that has only the fields that <see cref="FindFields"/> has found.</summary>
     public static void EncodeFields(CodecWriter output, ReadOnlySpan<byte> row, ReadOnlySpan<int> columnIds, ReadOnlySpan<Range> fields)
     {
-        var count = 0UL;
+        var count = 0;
         foreach (var field in fields)
         {
-            count += field.End.Value > 0 ? 1UL : 0;
+            count += field.End.Value > 0 ? 1 : 0;
         }
 
-        output.WriteByte(row[0]);
-        output.WriteUInt64(count);
-        for (var (i, previous) = (0, -1); i < fields.Length; i++)
+        var writer = new RowFieldWriter(output, row[0], count);
+        for (var i = 0; i < fields.Length; i++)
         {
-            if (row[fields[i]] is { IsEmpty: false } field)
-            {
-                output.WriteUInt64((ulong)(columnIds[i] - previous - 1));
-                output.WriteRaw(field);
-                previous = columnIds[i];
-            }
+            writer.Add(columnIds[i], row[fields[i]]);
         }
     }
+
+    /// <summary>Adds all fields of a row to a list. Returns false if bytes follow them.</summary>
+    public static bool TryListFields(ReadOnlySpan<byte> row, List<(int Id, Range Field)> fields)
+    {
+        var input = new CodecReader(row);
+        var version = input.ReadVersion("a row", Version);
+        var (left, id, end) = (input.ReadCount(), -1L, row.Length - input.Remaining);
+        for (; left > 0; left--)
+        {
+            (id, var start, end) = NextField(row, end, id, version);
+            fields.Add(((int)id, start..end));
+        }
+
+        return end == row.Length;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static (long Id, int Start, int End) NextField(ReadOnlySpan<byte> row, int position, long previousId, byte version) =>
+        RowFields.EndOf(row, position + 1) is > 0 and var end && row[position] < 0x80
+            ? (previousId + 1 + row[position], position + 1, end)
+            : FindNextField(row, position, previousId, version);
 
     private static (long Id, int Start, int End) FindNextField(ReadOnlySpan<byte> row, int position, long previousId, byte version)
     {

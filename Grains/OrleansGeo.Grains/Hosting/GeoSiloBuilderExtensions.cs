@@ -85,6 +85,8 @@ public static class GeoSiloBuilderExtensions
 
             // A sixteenth of the heap. More would make the garbage collector slow.
             NewestVersionsBytes = Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16, 16L << 20, 128L << 20),
+            ColumnBatchBytes =
+                NodeStorage.ColumnBatchBytesFor((long?)settings.MemoryMb << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes),
             BackupLocations = BackupLocationSettings.Open(settings.BackupLocation),
         };
         silo.Configure<SiloOptions>(options => options.SiloName = node.Name);

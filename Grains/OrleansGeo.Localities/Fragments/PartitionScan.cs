@@ -64,17 +64,7 @@ internal sealed class PartitionScan(KeySpan[] spans, ScanFragment fragment, bool
         };
     }
 
-    private (int First, int End) Find(KeySpan span) => (CountWhile(one => one.End <= span.Start), CountWhile(one => one.Start < span.End));
-
-    private int CountWhile(Func<KeySpan, bool> holds)
-    {
-        var (low, high) = (0, spans.Length);
-        while (low < high)
-        {
-            var middle = (low + high) / 2;
-            (low, high) = holds(spans[middle]) ? (middle + 1, high) : (low, middle);
-        }
-
-        return low;
-    }
+    private (int First, int End) Find(KeySpan span) => (
+        Bisection.CountWhile(spans, span.Start, static (one, start) => one.End <= start),
+        Bisection.CountWhile(spans, span.End, static (one, end) => one.Start < end));
 }

@@ -64,19 +64,17 @@ internal sealed class FragmentSelector : IRowSelector
     /// <summary>The rows that the scan returns besides those that it has taken.</summary>
     public IEnumerable<MvccRow> TopRows => _run?.TopRows ?? [];
 
-    public bool Takes(ReadOnlySpan<byte> prefix, HlcTimestamp version, ref ReadOnlySpan<byte> value, ref long work)
+    public bool Takes(scoped in ScannedRow row, out ReadOnlySpan<byte> value, scoped ref long work)
     {
-        _columns.Load(prefix[1..], value, isEscaped: true);
+        _columns.Load(row);
         work *= _weight;
-        var decision = _conditions?.Holds() == false ? RowDecision.Drop : EvaluateIfAlive(prefix, version, ref work);
-        if (decision != RowDecision.Drop && _fragment.Projects)
-        {
-            value = _columns.Project(_projected);
-        }
-
+        var decision = _conditions?.Holds() == false ? RowDecision.Drop
+            : _expiry is null ? Evaluate(ref work) : EvaluateIfAlive(row, ref work);
+        value = decision == RowDecision.Drop ? [] : _fragment.Projects ? _columns.Project(_projected) : row.ValueIn(_projected);
         if (decision == RowDecision.Keep)
         {
-            _run!.Keep(new(MvccKey.DecodeKey(prefix), version, value.ToArray()), prefix.Length + value.Length);
+            var key = row.CopyKey();
+            _run!.Keep(new(key, row.Version, value.ToArray()), key.Length + value.Length);
         }
 
         if (decision != RowDecision.Return)
@@ -85,7 +83,7 @@ internal sealed class FragmentSelector : IRowSelector
             return false;
         }
 
-        _batches?.Add(EscapedBytes.Unescaped(prefix[1..], _key), value);
+        _batches?.Add(row.KeyIn(_key), value);
         return _batches is null;
     }
 
@@ -116,9 +114,9 @@ internal sealed class FragmentSelector : IRowSelector
             Batches = _batches?.Finish() ?? [],
         };
 
-    private RowDecision EvaluateIfAlive(ReadOnlySpan<byte> prefix, HlcTimestamp version, ref long work)
+    private RowDecision EvaluateIfAlive(in ScannedRow row, ref long work)
     {
-        var expiresAt = _expiry?.ExpiresAt(_columns.Read(_fragment.Columns.Length), version) ?? HlcTimestamp.Max;
+        var expiresAt = _expiry!.ExpiresAt(_columns.Read(_fragment.Columns.Length), row.Version);
         if (expiresAt <= _at)
         {
             _lastExpired = HlcTimestamp.Later(_lastExpired, expiresAt);
@@ -128,7 +126,7 @@ internal sealed class FragmentSelector : IRowSelector
         var decision = Evaluate(ref work);
         if (expiresAt < (_firstToExpire?.At ?? HlcTimestamp.Max) && _run?.IsFilteredOut != true)
         {
-            _firstToExpire = new(MvccKey.DecodeKey(prefix), expiresAt);
+            _firstToExpire = new(row.CopyKey(), expiresAt);
         }
 
         return decision;

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using OrleansGeo.Expressions;
+using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Protocol;
 
@@ -22,6 +23,9 @@ internal sealed class StoredColumns
     private readonly CodecWriter _key = new(0);
     private readonly CodecWriter _value = new(0);
     private readonly CodecWriter _unescaped = new(0);
+    private ColumnBatch? _batch;
+    private ByteColumn?[] _batchFields = [];
+    private int _position;
     private string?[]? _texts;
     private bool _isKeyEscaped;
     private bool _isKeyDecoded;
@@ -47,7 +51,7 @@ internal sealed class StoredColumns
     /// <param name="isEscaped">Whether the key has the form of <see cref="EscapedBytes"/>.</param>
     public void Load(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isEscaped = false)
     {
-        (_isKeyEscaped, _isKeyDecoded, _areFieldsFound) = (isEscaped, false, false);
+        (_batch, _isKeyEscaped, _isKeyDecoded, _areFieldsFound) = (null, isEscaped, false, false);
         if (_ids.Length > 0)
         {
             _value.Clear();
@@ -59,6 +63,23 @@ internal sealed class StoredColumns
             _key.Clear();
             _key.WriteRaw(key);
         }
+    }
+
+    /// <summary>Continues with the row of a scan.</summary>
+    public void Load(in ScannedRow row)
+    {
+        if (row.Batch is not { } batch)
+        {
+            Load(row.EscapedKey, row.Stored, isEscaped: true);
+            return;
+        }
+
+        if (batch != _batch)
+        {
+            (_batch, _batchFields) = (batch, Array.ConvertAll(_ids, batch.FieldsOf));
+        }
+
+        (_position, _isKeyDecoded) = (row.Position, false);
     }
 
     /// <summary>Returns the value of the source at a position.</summary>
@@ -93,6 +114,10 @@ internal sealed class StoredColumns
         if (_ids.Length == 0)
         {
             RowCodec.Encode(buffer, []);
+        }
+        else if (_batch is not null)
+        {
+            _batch.ValueAt(_position, _ids, _batchFields, buffer);
         }
         else
         {
@@ -149,14 +174,17 @@ internal sealed class StoredColumns
         return _fields;
     }
 
-    private ReadOnlySpan<byte> FieldOf(int slot) => _fieldOf[slot] is >= 0 and var field ? _value.Written[Fields()[field]] : [];
+    private ReadOnlySpan<byte> FieldOf(int slot) => _fieldOf[slot] is not (>= 0 and var field) ? []
+        : _batch is null ? _value.Written[Fields()[field]]
+        : _batchFields[field] is { } column ? column[_position] : [];
 
     private ref readonly Datum KeyValue(int position)
     {
         if (!_isKeyDecoded)
         {
             // The values follow the byte of the key space, the partition and the index.
-            var rest = (_isKeyEscaped ? EscapedBytes.Unescaped(_key.Written, _unescaped) : _key.Written)[1..];
+            var rest = (_batch is not null ? _batch.KeyAt(_position, _key)
+                : _isKeyEscaped ? EscapedBytes.Unescaped(_key.Written, _unescaped) : _key.Written)[1..];
             KeyEncoding.DecodeUnsigned(ref rest, out _);
             KeyEncoding.DecodeUnsigned(ref rest, out _);
             for (var i = 0; i < _keyValues.Length; i++)

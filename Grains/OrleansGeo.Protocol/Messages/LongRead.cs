@@ -19,6 +19,9 @@ internal abstract class LongRead(RangeId range)
     /// <summary>The scan, if it is one. A scan can be answered before it is done, because its caller asks for the rest.</summary>
     public virtual RowScan? Scan => null;
 
+    /// <summary>The keys that it has read, and the work that batches of columns would have spared it; null if it can use none.</summary>
+    public virtual (KeySpan Span, long Work)? Missed => Scan is { Selector: not null } ? (Scan.Read, Scan.StorageWork) : null;
+
     /// <summary>True if the read must not push other data out of a cache.</summary>
     public virtual bool IsBulk => false;
 

@@ -65,6 +65,7 @@ internal sealed partial class NodeMetrics
         Level("storage.log.segments", "{segment}", "Segments of the storage's write-ahead log in use.",
             static f => f.Log is { } log ? One(log.Segments) : []);
         Level("storage.log.size", "By", "Bytes in those segments.", static f => f.Log is { } log ? One(log.Bytes) : []);
+        Level("storage.columns.size", "By", "Memory of the batches of columns that repeated scans read.", static f => One(f.ColumnBytes));
         Gauge("storage.free", "By", "Free space on the disk of the storage.", static f => f.Disk is { } disk ? One(disk.FreeBytes) : []);
         Gauge("storage.free.min", "By", "Free space below which ranges that need this node's disk accept no new data.",
             static f => f.Disk is { } disk ? One(disk.LimitBytes) : []);

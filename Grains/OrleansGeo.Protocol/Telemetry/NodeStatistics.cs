@@ -31,6 +31,9 @@ internal sealed record NodeStatistics(
     /// <summary>Ranges led here that are so large that they slow their writers.</summary>
     public int Oversized { get; init; }
 
+    /// <summary>The memory of the batches of columns.</summary>
+    public long ColumnBytes { get; init; }
+
     /// <summary>The backups of the cluster; null while the node has no gateway.</summary>
     public BackupStatistics? Backups { get; init; }
 

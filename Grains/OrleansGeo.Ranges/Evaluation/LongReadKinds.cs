@@ -31,13 +31,20 @@ internal sealed class LongScan(RangeId range, RowScan scan, KeySpan asked, bool 
 /// <param name="keys">All keys of the request.</param>
 /// <param name="values">The values of the first ones.</param>
 /// <param name="answer">The answer, without its values.</param>
+/// <param name="cache">The batches of columns. It takes those that there are now.</param>
 internal sealed class LongLookup(
-    RangeDescriptor range, ImmutableArray<Key> keys, ImmutableArray<FoundValue>.Builder values, RangeOutcome.Found answer)
-    : LongRead(range.Id)
+    RangeDescriptor range, ImmutableArray<Key> keys, ImmutableArray<FoundValue>.Builder values, RangeOutcome.Found answer,
+    ColumnCache cache) : LongRead(range.Id)
 {
+    private readonly ColumnBatches _batches = cache.In(HullOf(keys), answer.ReadAt);
+    private readonly CodecWriter _row = new(0);
+    private long _storageWork;
+
     public override KeySpan Span => range.Span;
 
     public override bool IsDone => values.Count == keys.Length;
+
+    public override (KeySpan Span, long Work)? Missed => _storageWork == 0 ? null : (HullOf(keys), _storageWork);
 
     /// <summary>Returns the work of reading one key.</summary>
     public static int WorkOf(FoundValue found) => MvccReader.SeekWork + ((found.Value?.Length ?? 0) / MvccReader.BytesPerWork);
@@ -47,13 +54,25 @@ internal sealed class LongLookup(
         for (var work = 0; work < workMax && !IsDone; work += WorkOf(values[^1]))
         {
             var key = keys[values.Count];
-            values.Add(reader.TrySeek(cursor, key, answer.ReadAt, out var value) && !value.IsTombstone
-                ? new(key, value.Timestamp, value.Bytes)
-                : new(key, HlcTimestamp.Zero, null));
+            var found = _batches.Find(key) is { } batch ? Find(batch, key) : Seek(reader, cursor, key);
+            values.Add(found ?? new(key, HlcTimestamp.Zero, null));
         }
     }
 
     public override RangeOutcome Answer() => answer with { Values = values.MoveToImmutable() };
+
+    private static KeySpan HullOf(ImmutableArray<Key> keys) => new(keys.Min(), keys.Max().Successor);
+
+    private FoundValue? Find(ColumnBatch batch, Key key) =>
+        batch.Find(key) is >= 0 and var row ? new(key, batch.VersionAt(row), batch.ValueAt(row, _row).ToArray()) : null;
+
+    private FoundValue? Seek(MvccReader reader, IOrderedCursor cursor, Key key)
+    {
+        _storageWork += MvccReader.SeekWork;
+        return reader.TrySeek(cursor, key, answer.ReadAt, out var value) && !value.IsTombstone
+            ? new(key, value.Timestamp, value.Bytes)
+            : null;
+    }
 }
 
 /// <summary>The rest of a check that a transaction's reads are still valid.</summary>

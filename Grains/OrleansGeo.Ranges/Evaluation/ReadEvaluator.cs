@@ -234,7 +234,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
 
         return values.Count == get.Keys.Length
             ? new RangeOutcome.Found(values.MoveToImmutable(), at, strong, lease.Leader)
-            : new LongLookup(view.Descriptor, get.Keys, values, new([], at, strong, lease.Leader)).Later();
+            : new LongLookup(view.Descriptor, get.Keys, values, new([], at, strong, lease.Leader), data.Rows.Columns).Later();
     }
 
     private RangeOutcome Scan(RangeOperation.Scan scan, HlcTimestamp at, bool strong, bool record)
@@ -270,6 +270,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
             Deleted = data.Rows.Deleted.Spans,
             Selector = scan.Fragment is { } work ? new FragmentSelector(Allowed(work), at, new(scan.RowsMax, scan.BytesMax)) : null,
             Within = scan.Fragment?.Within ?? [],
+            Batches = scan.Fragment is null ? ColumnBatches.None : data.Rows.Columns.In(scan.Span.Intersect(view.Descriptor.Span), at),
 
             // Deletions up to the threshold may have been collected.
             UnchangedSince = data.Threshold,

@@ -24,10 +24,10 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
         Identity = identity;
         Incarnation = incarnation;
         Storage = parts.Storage;
-        Rows = new(Storage, options.NewestVersionsBytes, options.WorkLimits);
         _scheduler = parts.Scheduler;
         Prng = new(parts.Seed);
         Clock = new(parts.Time, limit);
+        Rows = new(Storage, options, Clock.Mono);
         Messages = new(identity.Node, incarnation, parts.Transport);
         Timers = new(Clock, parts.Scheduler, Fail);
         Turns = new(this, parts.Scheduler);

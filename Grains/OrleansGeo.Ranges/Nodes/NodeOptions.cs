@@ -90,6 +90,9 @@ public sealed record NodeOptions
     /// <summary>The memory for rows that were read repeatedly.</summary>
     public long NewestVersionsBytes { get; init; } = 16L << 20;
 
+    /// <summary>The memory for batches of columns, which spare repeated scans their reads of storage. Zero keeps none.</summary>
+    public long ColumnBatchBytes { get; init; }
+
     /// <summary>The sizes of the pieces of long work.</summary>
     internal WorkLimits WorkLimits { get; init; } = new();
 

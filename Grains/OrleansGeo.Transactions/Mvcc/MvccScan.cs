@@ -18,15 +18,16 @@ internal sealed class MvccScan
     {
         scan.BeginPiece(workMax);
         var isFirst = true;
-        foreach (var part in scan.Parts())
+        foreach (var (part, batch) in scan.Parts())
         {
-            if (!scan.BeginPart(part) || !(scan.IsReverse ? Backward(cursor, part, scan) : Forward(cursor, part, scan, isFirst)))
+            if (!scan.BeginPart(part) || !(batch is not null ? Visit(batch, part, scan)
+                : scan.IsReverse ? Backward(cursor, part, scan) : Forward(cursor, part, scan, isFirst)))
             {
                 return;
             }
 
-            scan.EndPart(part);
-            isFirst = false;
+            scan.EndPart(part, isOfBatch: batch is not null);
+            isFirst &= batch is not null;
         }
 
         scan.End();
@@ -96,6 +97,21 @@ internal sealed class MvccScan
     }
 
     // Returns false if the scan has stopped inside the part.
+    private static bool Visit(ColumnBatch batch, KeySpan part, RowScan scan)
+    {
+        scan.NoteVersion(batch.Since);
+        var (first, end) = (batch.CountBelow(part.Start), batch.CountBelow(part.End));
+        for (var i = 0; i < end - first; i++)
+        {
+            if (!scan.VisitRow(new(batch, scan.IsReverse ? end - 1 - i : first + i)))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
     private bool Forward(IOrderedCursor cursor, KeySpan part, RowScan scan, bool isFirst)
     {
         MvccKey.EncodePrefix(_target, part.Start);
@@ -153,7 +169,7 @@ internal sealed class MvccScan
     private bool Visit(RowScan scan, HlcTimestamp version, ReadOnlySpan<byte> stored, bool isNewest)
     {
         scan.NoteVersion(version);
-        return !MvccValue.IsStoredTombstone(stored) ? scan.VisitRow(_key.Written, version, MvccValue.StoredBytes(stored))
+        return !MvccValue.IsStoredTombstone(stored) ? scan.VisitRow(new(_key.Written, version, MvccValue.StoredBytes(stored)))
             : isNewest ? scan.VisitDeleted(_key.Written, version)
             : scan.VisitLater(_key.Written);
     }

@@ -13,11 +13,10 @@ internal interface IRowSelector
     bool IsFull { get; }
 
     /// <summary>Returns true if the scan is to return a row. The scan may still end before that row.</summary>
-    /// <param name="prefix">The storage key of the row, without its timestamp.</param>
-    /// <param name="version">The version of the row.</param>
-    /// <param name="value">The stored row. It may be replaced by bytes that are valid until the next call.</param>
+    /// <param name="row">The row.</param>
+    /// <param name="value">The value to return, which is valid until the next call.</param>
     /// <param name="work">The work for the row. The selector adds its own.</param>
-    bool Takes(ReadOnlySpan<byte> prefix, HlcTimestamp version, ref ReadOnlySpan<byte> value, ref long work);
+    bool Takes(scoped in ScannedRow row, out ReadOnlySpan<byte> value, scoped ref long work);
 }
 
 /// <summary>Consecutive deleted rows that a scan has stepped over.</summary>
@@ -32,7 +31,13 @@ internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, Mvc
     /// <summary>The work for a span without keys.</summary>
     public const int SkipWork = 4;
 
+    // A row of a batch needs no step and no search for its fields. So its first units count only this many times less.
+    private const int BatchDiscount = 4;
+    private const int DiscountedWorkMax = 32;
+
     private long _workGiven;
+    private long _batchWork;
+    private long _discounted;
     private long _workLeft;
     private long _bytes;
     private bool _isFull;
@@ -48,6 +53,9 @@ internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, Mvc
 
     /// <summary>The spans that need not be read.</summary>
     public DeletedSpans Deleted { get; init; } = DeletedSpans.Empty;
+
+    /// <summary>Only a scan with a selector may have some.</summary>
+    public ColumnBatches Batches { get; init; } = ColumnBatches.None;
 
     /// <summary>Null to take all rows.</summary>
     public IRowSelector? Selector { get; init; }
@@ -78,12 +86,15 @@ internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, Mvc
     /// <summary>The work of all pieces so far.</summary>
     public long Work => _workGiven - _workLeft;
 
+    /// <summary>The part of that work for which it has used a cursor.</summary>
+    public long StorageWork => Work - _batchWork;
+
     /// <summary>The share of its limits that <see cref="Rows"/> has reached.</summary>
     public double Fill => Math.Max((double)Rows.Count / limits.RowsMax, (double)_bytes / limits.BytesMax);
 
     /// <summary>Returns a scan of a part of the rest, which another thread can do. It has the same limits.</summary>
     public RowScan CreatePart(KeySpan part, IRowSelector selector) =>
-        new(part, at, isReverse, limits) { Deleted = Deleted, Within = Within, Selector = selector };
+        new(part, at, isReverse, limits) { Deleted = Deleted, Within = Within, Selector = selector, Batches = Batches };
 
     /// <summary>Adds what a part has read. That must begin where this forward scan has stopped.</summary>
     public void Absorb(RowScan part)
@@ -92,16 +103,17 @@ internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, Mvc
         Rows.AddRange(part.Rows);
         NoteVersion(part.UnchangedSince);
         (Rest, _bytes, _workGiven) = (Rest with { Start = part.Rest.Start }, _bytes + part._bytes, _workGiven + part.Work);
-        _isFull |= part._isFull;
+        (_isFull, _batchWork) = (_isFull || part._isFull, _batchWork + part._batchWork);
     }
 
     internal void NoteVersion(HlcTimestamp version) => UnchangedSince = HlcTimestamp.Later(UnchangedSince, version);
 
     // The parts of the rest that may have rows, in the order of the scan.
-    internal IEnumerable<KeySpan> Parts() => Within.IsEmpty
+    internal IEnumerable<(KeySpan Part, ColumnBatch? Batch)> Parts() => (Within.IsEmpty
         ? Deleted.Outside(Rest, at, isReverse, NoteVersion)
         : (isReverse ? Within.Reverse() : Within).Select(Rest.Intersect)
-            .SelectMany(part => Deleted.Outside(part, at, isReverse, NoteVersion));
+            .SelectMany(part => Deleted.Outside(part, at, isReverse, NoteVersion)))
+        .SelectMany(part => Batches.Divide(part, isReverse));
 
     internal void BeginPiece(int workMax)
     {
@@ -137,45 +149,55 @@ internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, Mvc
         return _workLeft-- > 0 || StopAt(edge);
     }
 
-    internal bool VisitRow(ReadOnlySpan<byte> prefix, HlcTimestamp version, ReadOnlySpan<byte> value)
+    internal bool VisitRow(in ScannedRow row)
     {
         // Most rows of a selective scan need no key, which would be an allocation.
-        EndRun(_runKeys > 0 ? Before(MvccKey.DecodeKey(prefix)) : default);
+        EndRun(_runKeys > 0 ? Before(row.CopyKey()) : default);
         _isFull = Rows.Count == limits.RowsMax || Selector?.IsFull == true;
         if (_isFull || _workLeft <= 0)
         {
-            return StopAt(Before(MvccKey.DecodeKey(prefix)));
+            return StopAt(Before(row.CopyKey()));
         }
 
+        var value = row.Stored;
         var work = 1L + (value.Length / MvccReader.BytesPerWork);
-        var isTaken = Selector?.Takes(prefix, version, ref value, ref work) != false;
-        _workLeft -= work;
+        var isTaken = Selector?.Takes(row, out value, ref work) != false;
+        _workLeft -= row.Batch is null ? work : Discount(work);
         if (!isTaken)
         {
             return true;
         }
 
-        var key = MvccKey.DecodeKey(prefix);
+        var key = row.CopyKey();
         _bytes += key.Length + value.Length;
         _isFull = Rows.Count > 0 && _bytes > limits.BytesMax;
         if (!_isFull)
         {
-            Rows.Add(new(key, version, value.ToArray()));
+            Rows.Add(new(key, row.Version, value.ToArray()));
         }
 
         return !_isFull || StopAt(Before(key));
     }
 
-    internal void EndPart(KeySpan part)
+    internal void EndPart(KeySpan part, bool isOfBatch)
     {
         EndRun(isReverse ? part.Start : part.End);
-        _workLeft -= Within.IsEmpty ? SkipWork : MvccReader.SeekWork;
+        var work = Within.IsEmpty ? SkipWork : MvccReader.SeekWork;
+        _workLeft -= isOfBatch ? Discount(work) : work;
     }
 
     internal void End() => StopAt(isReverse ? Whole.Start : Whole.End);
 
     // The boundary that the scan passes just before a key.
     private Key Before(Key key) => isReverse ? key.Successor : key;
+
+    private long Discount(long work)
+    {
+        (var whole, _discounted) = Math.DivRem(_discounted + Math.Min(work, DiscountedWorkMax), BatchDiscount);
+        work = whole + Math.Max(0, work - DiscountedWorkMax);
+        _batchWork += work;
+        return work;
+    }
 
     private bool StopAt(Key edge)
     {

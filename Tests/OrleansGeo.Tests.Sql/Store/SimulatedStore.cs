@@ -30,9 +30,12 @@ internal sealed class SimulatedStore
 
     /// <summary>Starts the nodes.</summary>
     /// <param name="seed">The seed of the simulation.</param>
-    /// <param name="scansInPieces">Whether even a scan of a few rows continues beside the node's thread, in several pieces.</param>
+    /// <param name="scansInPieces">Whether even a scan of a few rows continues beside the node's thread, in several pieces. Repeated
+    /// scans then read batches of columns.</param>
     public SimulatedStore(ulong seed, bool scansInPieces = false) => _host = new(
-        new SimWorld(seed), options => scansInPieces ? options with { WorkLimits = new(2, 8) } : options, syncMicros: 100, s_topology);
+        new SimWorld(seed),
+        options => scansInPieces ? options with { WorkLimits = new(2, 8) { QuietMs = 0 }, ColumnBatchBytes = 1 << 20 } : options,
+        syncMicros: 100, s_topology);
 
     /// <summary>The statements that have prepared the tables, and the number of ranges after each round of splits.</summary>
     public List<string> Setup { get; } = [];

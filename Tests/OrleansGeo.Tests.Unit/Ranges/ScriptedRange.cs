@@ -17,7 +17,8 @@ internal sealed class ScriptedRange : IReplicaHost, ILease, IRangeView, IDisposa
     {
         Clock = new(_time, HlcTimestamp.Zero);
         Clock.Wall.NoteReading(NodeId, Clock.RawWallMillis(), voters: 1, Clock.Mono());
-        Data = new(new(new MemoryDisk().Open(_time), newestVersionsBytes: 1, new()));
+        var options = new NodeOptions { Name = "n1", Region = "r", Zone = "z", NewestVersionsBytes = 1 };
+        Data = new(new(new MemoryDisk().Open(_time), options, Clock.Mono));
         Start = Clock.Now();
         Bound = Start.AddMillis(60_000);
     }

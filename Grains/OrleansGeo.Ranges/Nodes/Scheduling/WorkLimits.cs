@@ -18,6 +18,12 @@ internal sealed record WorkLimits(int FirstWork = 256, int PieceWork = 8_192, in
     /// <summary>The bytes of log entries that a turn applies; about 2,500 small rows.</summary>
     public long AppliedBytes => PieceWork * 32L;
 
+    /// <summary>The rows of a batch of columns.</summary>
+    public int BatchRows => Math.Clamp(PieceWork / 8, 3, 1_024);
+
+    /// <summary>Rows become a batch of columns only if none of them was written for so long.</summary>
+    public long QuietMs { get; init; } = 5_000;
+
     /// <summary>The size of a digest; up to 4 MB, or 16,000 small rows.</summary>
     public long DigestWork { get; init; } = 16_384;
 

@@ -21,6 +21,10 @@ public static class NodeStorage
     /// <summary>Returns the options of a node without a limit. It may share its machine, so its cache takes a small part.</summary>
     public static RocksDbOptions OptionsWithin(long machineBytes) => WithCache(machineBytes / SharedMachineParts);
 
+    /// <summary>Returns <see cref="NodeOptions.ColumnBatchBytes"/> for a limit of the process, or else for its machine.</summary>
+    public static long ColumnBatchBytesFor(long? memoryBytes, long machineBytes) =>
+        Math.Min(memoryBytes / 16 ?? (2 * machineBytes / SharedMachineParts), 4L << 30);
+
     /// <summary>
     /// Opens the store in a folder as a node does, and tells the engine which keys are short-lived. Without options it holds a reserve of
     /// disk space. Throws as <see cref="RocksDbEngine.Open"/> does.

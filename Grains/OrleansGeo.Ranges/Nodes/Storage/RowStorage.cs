@@ -1,3 +1,4 @@
+using OrleansGeo.Consensus;
 using OrleansGeo.Storage;
 using OrleansGeo.Transactions;
 
@@ -6,11 +7,12 @@ namespace OrleansGeo.Ranges;
 /// <summary>The stored rows of a node, with the readers and buffers that all its replicas share. Not thread-safe.</summary>
 internal sealed class RowStorage
 {
-    public RowStorage(IStorageEngine storage, long newestVersionsBytes, WorkLimits limits)
+    public RowStorage(IStorageEngine storage, NodeOptions options, Func<MonoTime> clock)
     {
-        (Storage, Limits) = (storage, limits);
-        Deleted = new(limits.DeletedKeysMin);
-        Newest = new(storage, Mvcc, newestVersionsBytes);
+        (Storage, Limits) = (storage, options.WorkLimits);
+        Deleted = new(Limits.DeletedKeysMin);
+        Newest = new(storage, Mvcc, options.NewestVersionsBytes);
+        Columns = new(options.ColumnBatchBytes, Limits.QuietMs * 1_000, clock);
     }
 
     public IStorageEngine Storage { get; }
@@ -21,6 +23,8 @@ internal sealed class RowStorage
     public NewestVersions Newest { get; }
 
     public DeletedRows Deleted { get; }
+
+    public ColumnCache Columns { get; }
 
     public WorkLimits Limits { get; }
 
@@ -34,6 +38,7 @@ internal sealed class RowStorage
     {
         Newest.Apply(batch);
         Deleted.Apply(batch);
+        Columns.Apply(batch);
     }
 
     /// <inheritdoc cref="MvccReader.TryGet"/>

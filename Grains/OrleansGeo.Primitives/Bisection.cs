@@ -1,0 +1,19 @@
+namespace OrleansGeo.Primitives;
+
+/// <summary>Searches in sorted items.</summary>
+public static class Bisection
+{
+    /// <summary>Returns the number of items for which a condition holds. These must come before all others.</summary>
+    public static int CountWhile<T, TState>(ReadOnlySpan<T> items, TState state, Func<T, TState, bool> holds)
+        where TState : allows ref struct
+    {
+        var (low, high) = (0, items.Length);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            (low, high) = holds(items[middle], state) ? (middle + 1, high) : (low, middle);
+        }
+
+        return low;
+    }
+}

@@ -1,0 +1,176 @@
+using OrleansGeo.Hosting;
+using OrleansGeo.Primitives;
+using OrleansGeo.Ranges;
+using OrleansGeo.Simulation;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Storage.Memory;
+using OrleansGeo.Tests.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Seeds;
+
+namespace OrleansGeo.Tests.Simulation.Sql;
+
+/// <summary>Repeated reads take their rows from batches of columns in memory, and still see what storage has.</summary>
+public sealed class ColumnCacheTests
+{
+    private const int Rows = 400;
+    private const long QuietMs = 200;
+    private const string Sum = "SELECT sum(n) FROM t";
+    private const string Outdated = "a batch of columns has shown other rows than storage has";
+
+    private static readonly TableRef s_table = new(SqlHost.Database, "t");
+
+    private ScenarioHost _host = null!;
+    private int _node;
+
+    private ColumnCache Cache => _host.NodeOf(new(_node)).Rows.Columns;
+
+    [Theory]
+    [InlineData(Sum, "400")]
+    [InlineData("SELECT id FROM t WHERE n + id < 3 ORDER BY id DESC LIMIT 1", "1")]
+    [InlineData("SELECT sum(n) FROM t WHERE id = ANY (ARRAY(SELECT generate_series(1, 400)))", "400")]
+    public void Only_a_repeated_read_loads_its_rows_and_then_needs_no_storage(string query, string expected)
+    {
+        Start();
+        var first = CountMoves();
+        _host.RunFor(500);
+        Assert.Equal(0, Cache.Bytes);
+
+        Warm(query);
+        Assert.InRange(CountMoves(), 0, first / 4);
+
+        long CountMoves()
+        {
+            var before = MemoryCursor.MovesOfThread;
+            Assert.Equal(expected, _host.Query(_node, query).Text());
+            return MemoryCursor.MovesOfThread - before;
+        }
+    }
+
+    [Fact]
+    [ShowsPlantedBug(ColumnCache.BugKeepsWritten, Outdated)]
+    public void A_scan_sees_each_kind_of_write_into_a_batch()
+    {
+        Start();
+        (string Write, int Sum)[] steps =
+        [
+            ("UPDATE t SET n = 11 WHERE id = 200", Rows + 10), ("DELETE FROM t WHERE id = 200", Rows - 1),
+            ("INSERT INTO t VALUES (200, 5)", Rows + 4), ("INSERT INTO t VALUES (9999, 1)", Rows + 5),
+        ];
+        foreach (var (write, sum) in steps)
+        {
+            Warm();
+            Answers.Ok(_host.Query(_node, write));
+            AssertSum(sum);
+        }
+    }
+
+    [Fact]
+    [ShowsPlantedBug(ColumnCache.BugMissesConcurrentWrite, Outdated)]
+    public void A_row_that_is_written_while_it_is_loaded_is_not_kept()
+    {
+        Start();
+        AssertSum(Rows);
+        AssertSum(Rows);
+
+        // The load is running, and its next pieces take long.
+        _host.World.BesideMicrosMax = 2_000_000;
+        _host.RunFor(1);
+        Fill(2);
+        _host.World.BesideMicrosMax = 0;
+        _host.RunFor(3_000);
+        AssertSum(2 * Rows);
+    }
+
+    [Fact]
+    [ShowsPlantedBug(ColumnCache.BugShowsLaterVersions, Outdated)]
+    public void A_read_of_the_past_takes_no_newer_batch()
+    {
+        Start();
+        var before = new ReadBound.At(_host.Query(_node, Sum).Meta.ReadTimestamp!.Value);
+        Answers.Ok(_host.Query(_node, "UPDATE t SET n = 11 WHERE id = 100; DELETE FROM t WHERE id = 300"));
+        Warm();
+        AssertSum(Rows, before);
+        AssertSum(Rows + 9);
+    }
+
+    [Fact]
+    [ShowsPlantedBug(ColumnCache.BugKeepsRemoved, Outdated)]
+    public void A_snapshot_removes_the_batches_of_its_range()
+    {
+        Start();
+        var (leader, stale) = (_node, ReadBound.ExactStaleness(TimeSpan.FromSeconds(1)));
+        var follower = _host.RangeOf(s_table).Configuration.Voters.First(node => node.Value != leader);
+        _node = follower.Value;
+        _host.RunFor(2_000);
+        Warm(bound: stale);
+
+        _host.Cluster.Network.Partition(WanSide.Nodes(follower), CutDirection.Both);
+        _host.RunFor(3_000);
+
+        // The snapshot then has no version that would be written over a batch.
+        Answers.Ok(_host.Query(leader, "DELETE FROM t"));
+        _host.RunUntil(() => _host.NodeOf(new(leader)).Counters.VersionsCollected >= 2 * Rows, 120_000, "no garbage was collected");
+        var snapshots = _host.NodeOf(follower).Counters.SnapshotsApplied;
+        _host.Cluster.Network.HealAll();
+        _host.RunUntil(() => _host.NodeOf(follower).Counters.SnapshotsApplied > snapshots, 30_000, "no snapshot was sent");
+        _host.RunFor(3_000);
+        Assert.True(_host.Query(_node, "SELECT count(n) FROM t", stale).Text() == "0", Outdated);
+    }
+
+    [Fact]
+    public void A_table_that_does_not_fit_keeps_a_part_until_that_is_unused()
+    {
+        const long BytesMax = 8_000;
+        Start(BytesMax);
+        Warm();
+        Assert.InRange(Cache.Bytes, BytesMax, 2 * BytesMax);
+        AssertSum(Rows);
+        Assert.Equal([true, false], [IsKept(1), IsKept(Rows - 50)]);
+
+        _host.RunFor(61_000);
+        Warm($"{Sum} WHERE id >= {Rows - 50}");
+        Assert.Equal([false, true], [IsKept(1), IsKept(Rows - 50)]);
+
+        bool IsKept(long id)
+        {
+            var key = TableKeys.Row(TableKeys.TableOf(_host.RangeOf(s_table).Span.Start.Span), TableKeys.PrimaryIndex, Datum.FromInt64(id));
+            return Cache.In(KeySpan.Of(key), HlcTimestamp.Max).Find(key) is not null;
+        }
+    }
+
+    private void Start(long bytesMax = 1 << 20)
+    {
+        _host = new(760_001, Tune, syncMicros: 200);
+        _host.Create(new("t", [new("id", DatumType.Int64), new("n", DatumType.Int64)], ["id"], new TableLocality.Regional()));
+        _node = _host.LeaseholderOf(s_table).Value;
+        Fill(1);
+        _host.RunFor(2 * QuietMs);
+
+        NodeOptions Tune(NodeOptions options) => options with
+        {
+            WorkLimits = new(FirstWork: 4, PieceWork: 128) { QuietMs = QuietMs },
+            ColumnBatchBytes = bytesMax,
+            LogKeepBytes = 1 << 10,
+            VersionRetentionMs = 5_000,
+            CollectMicros = 2_000_000,
+        };
+    }
+
+    private void Fill(long number) => _host.Fill(_node, "t", Enumerable.Range(1, Rows).Select(id =>
+        new RowWrite(WriteKind.Put, [Datum.FromInt64(id)], [new("n", Datum.FromInt64(number))], Precondition.None)));
+
+    private void Warm(string query = Sum, ReadBound? bound = null)
+    {
+        for (var i = 0; i < 5; i++)
+        {
+            _host.RunFor(QuietMs);
+            Answers.Ok(_host.Query(_node, query, bound));
+        }
+
+        _host.RunFor(QuietMs);
+        Assert.NotEqual(0, Cache.Bytes);
+    }
+
+    private void AssertSum(int expected, ReadBound? bound = null) =>
+        Assert.True(_host.Query(_node, Sum, bound).Text() == $"{expected}", Outdated);
+}
