@@ -31,12 +31,11 @@ internal sealed class LongScan(RangeId range, RowScan scan, KeySpan asked, bool 
 /// <param name="keys">All keys of the request.</param>
 /// <param name="values">The values of the first ones.</param>
 /// <param name="answer">The answer, without its values.</param>
-/// <param name="cache">The batches of columns. It takes those that there are now.</param>
+/// <param name="batches">The batches of columns that it may use.</param>
 internal sealed class LongLookup(
     RangeDescriptor range, ImmutableArray<Key> keys, ImmutableArray<FoundValue>.Builder values, RangeOutcome.Found answer,
-    ColumnCache cache) : LongRead(range.Id)
+    ColumnBatches batches) : LongRead(range.Id)
 {
-    private readonly ColumnBatches _batches = cache.In(HullOf(keys), answer.ReadAt);
     private readonly CodecWriter _row = new(0);
     private long _storageWork;
 
@@ -44,7 +43,8 @@ internal sealed class LongLookup(
 
     public override bool IsDone => values.Count == keys.Length;
 
-    public override (KeySpan Span, long Work)? Missed => _storageWork == 0 ? null : (HullOf(keys), _storageWork);
+    public override (KeySpan Span, long Work)? Missed =>
+        _storageWork == 0 ? null : (new(keys.Min(), keys.Max().Successor), _storageWork);
 
     /// <summary>Returns the work of reading one key.</summary>
     public static int WorkOf(FoundValue found) => MvccReader.SeekWork + ((found.Value?.Length ?? 0) / MvccReader.BytesPerWork);
@@ -54,14 +54,12 @@ internal sealed class LongLookup(
         for (var work = 0; work < workMax && !IsDone; work += WorkOf(values[^1]))
         {
             var key = keys[values.Count];
-            var found = _batches.Find(key) is { } batch ? Find(batch, key) : Seek(reader, cursor, key);
+            var found = batches.Find(key) is { } batch ? Find(batch, key) : Seek(reader, cursor, key);
             values.Add(found ?? new(key, HlcTimestamp.Zero, null));
         }
     }
 
     public override RangeOutcome Answer() => answer with { Values = values.MoveToImmutable() };
-
-    private static KeySpan HullOf(ImmutableArray<Key> keys) => new(keys.Min(), keys.Max().Successor);
 
     private FoundValue? Find(ColumnBatch batch, Key key) =>
         batch.Find(key) is >= 0 and var row ? new(key, batch.VersionAt(row), batch.ValueAt(row, _row).ToArray()) : null;

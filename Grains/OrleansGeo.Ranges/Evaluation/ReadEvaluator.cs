@@ -37,6 +37,9 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
     /// <summary>Test builds only: a refresh ignores every intent whose commit was announced.</summary>
     public const string BugRefreshPassesAnnounced = "transactions.refresh-passes-announced";
 
+    /// <summary>Test builds only: a batch of columns moves a transaction up to a row that it does not read.</summary>
+    public const string BugBatchMoves = "columns.moves-transaction";
+
     // The check of a key that has a few versions.
     private const int KeyWork = MvccReader.SeekWork + 4;
 
@@ -129,7 +132,8 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
                 };
             case RangeOperation.TransactionalScan { Fragment: { } fragment } scan:
                 return Refuse(PlainScanOf(scan)) ?? LongTransactionalScan.AnswerOf(
-                    Scan(PlainScanOf(scan) with { Fragment = fragment }, at, strong, record),
+                    Scan(PlainScanOf(scan) with { Fragment = fragment }, at, strong, record,
+                        PlantedBug.Is(BugBatchMoves) ? at : scan.AtLeast),
                     SettledAround(scan.Span.Intersect(view.Descriptor.Span).Start), clock.Now());
             case RangeOperation.TransactionalScan scan:
                 return ReadForTransaction(scan, at);
@@ -234,10 +238,10 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
 
         return values.Count == get.Keys.Length
             ? new RangeOutcome.Found(values.MoveToImmutable(), at, strong, lease.Leader)
-            : new LongLookup(view.Descriptor, get.Keys, values, new([], at, strong, lease.Leader), data.Rows.Columns).Later();
+            : new LongLookup(view.Descriptor, get.Keys, values, new([], at, strong, lease.Leader), data.Rows.Columns.At(at)).Later();
     }
 
-    private RangeOutcome Scan(RangeOperation.Scan scan, HlcTimestamp at, bool strong, bool record)
+    private RangeOutcome Scan(RangeOperation.Scan scan, HlcTimestamp at, bool strong, bool record, HlcTimestamp? batchesAt = null)
     {
         if (Refuse(scan) is { } refusal)
         {
@@ -255,7 +259,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
 
         // Gateways of cluster version 1 read each page of the system data at another timestamp, so it must not end early.
         var isWhole = view.Version < ClusterVersion.TaggedFields && view.Descriptor.Id == SystemKeys.RangeId;
-        var rows = Plan(scan, at);
+        var rows = Plan(scan, at, batchesAt);
         var isCostly = scan.Fragment is { IsCostly: true };
         view.NoteScanned(isCostly ? span : data.Rows.Begin(rows, isWhole ? int.MaxValue : data.Rows.Limits.FirstWork).Read);
         Record(record, rows.IsDone ? rows.Read : span, at);
@@ -264,13 +268,14 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
             : new LongScan(view.Descriptor.Id, rows, scan.Span, strong, lease.Leader).Later();
     }
 
-    private RowScan Plan(RangeOperation.Scan scan, HlcTimestamp at) =>
+    // The answer depends on all rows of its batches. So one with a later row would move the timestamp of a transaction.
+    private RowScan Plan(RangeOperation.Scan scan, HlcTimestamp at, HlcTimestamp? batchesAt = null) =>
         new(scan.Span.Intersect(view.Descriptor.Span), at, scan.Descending, new(scan.RowsMax, scan.BytesMax))
         {
             Deleted = data.Rows.Deleted.Spans,
             Selector = scan.Fragment is { } work ? new FragmentSelector(Allowed(work), at, new(scan.RowsMax, scan.BytesMax)) : null,
             Within = scan.Fragment?.Within ?? [],
-            Batches = scan.Fragment is null ? ColumnBatches.None : data.Rows.Columns.In(scan.Span.Intersect(view.Descriptor.Span), at),
+            Batches = scan.Fragment is null ? ColumnBatches.None : data.Rows.Columns.At(HlcTimestamp.Earlier(at, batchesAt ?? at)),
 
             // Deletions up to the threshold may have been collected.
             UnchangedSince = data.Threshold,

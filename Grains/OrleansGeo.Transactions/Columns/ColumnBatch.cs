@@ -17,6 +17,9 @@ internal sealed class ColumnBatch
 
     public required int Count { get; init; }
 
+    /// <summary>The average size of a stored row.</summary>
+    public required int RowBytes { get; init; }
+
     /// <summary>The bytes with which all keys begin.</summary>
     public required byte[] KeyPrefix { get; init; }
 
@@ -35,8 +38,8 @@ internal sealed class ColumnBatch
     public required ByteColumn[] Fields { get; init; }
 
     /// <summary>Its memory.</summary>
-    public long Bytes => OwnBytes + Span.Start.Length + Span.End.Length + KeyPrefix.Length + Keys.Bytes + Versions.Bytes + Formats.Bytes
-        + Fields.Sum(static column => column.Bytes);
+    public long Bytes => field = field > 0 ? field
+        : OwnBytes + KeyPrefix.Length + Keys.Bytes + Versions.Bytes + Formats.Bytes + Fields.Sum(static column => column.Bytes);
 
     /// <summary>Returns the fields of a column; null if no row stores it.</summary>
     public ByteColumn? FieldsOf(int id) => Array.BinarySearch(Ids, id) is >= 0 and var position ? Fields[position] : null;

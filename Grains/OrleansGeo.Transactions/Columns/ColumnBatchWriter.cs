@@ -93,6 +93,7 @@ internal sealed class ColumnBatchWriter(int rowsMax) : IRowSelector
             Span = scan.Read,
             Since = scan.UnchangedSince,
             Count = _rows,
+            RowBytes = _columns.Values.Sum(static column => column.Length) / Math.Max(1, _rows),
             KeyPrefix = shared.ToArray(),
             Keys = _keys.Finish(_rows, shared.Length),
             Versions = _versions.Finish(_rows),

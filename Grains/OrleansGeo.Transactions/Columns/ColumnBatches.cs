@@ -1,23 +1,61 @@
 namespace OrleansGeo.Transactions;
 
-/// <summary>The batches that one read may use. Immutable.</summary>
-/// <param name="batches">Their spans are disjoint and ascending.</param>
-internal sealed class ColumnBatches(ColumnBatch[] batches)
+/// <summary>A span that a node has loaded.</summary>
+/// <param name="span">The span.</param>
+/// <param name="batch">Its rows; null if it was written since, or has rows that fit no batch.</param>
+internal sealed class ColumnSpan(KeySpan span, ColumnBatch? batch)
 {
-    public static ColumnBatches None { get; } = new([]);
+    private const int OwnBytes = 200;
+
+    private static readonly Comparer<ColumnSpan> s_byEnd = Comparer<ColumnSpan>.Create(static (a, b) => a.Span.End.CompareTo(b.Span.End));
+
+    public KeySpan Span => span;
+
+    public ColumnBatch? Batch => batch;
+
+    /// <summary>Its memory.</summary>
+    public long Bytes => OwnBytes + span.Start.Length + span.End.Length + (batch?.Bytes ?? 0);
+
+    /// <summary>A read sets it on any thread. It decides only what stays in memory.</summary>
+    public bool IsUsed { get; set; } = true;
+
+    /// <summary>Without a batch, the monotonic time of the last write.</summary>
+    public long WrittenAtMicros { get; set; }
+
+    /// <summary>Returns the position of the first of some disjoint and ascending spans that ends after a key.</summary>
+    public static int FirstEndingAfter(ImmutableList<ColumnSpan> spans, Key key) => spans.IsEmpty ? 0
+        : spans.BinarySearch(new(new(key, key), null), s_byEnd) is var found && found >= 0 ? found + 1 : ~found;
+}
+
+/// <summary>The batches that one read may use.</summary>
+/// <param name="spans">The spans of its node when it began.</param>
+/// <param name="at">It uses no batch with a later version.</param>
+internal sealed class ColumnBatches(ImmutableList<ColumnSpan> spans, HlcTimestamp at)
+{
+    /// <summary>Test builds only: a read takes a batch that has versions above its timestamp.</summary>
+    public const string BugShowsLaterVersions = "columns.shows-later-versions";
+
+    // The next key or span of a read is often in it too. The parts of a divided scan share it, and each value is right for all.
+    private ColumnSpan? _last;
+
+    public static ColumnBatches None { get; } = new([], HlcTimestamp.Zero);
 
     /// <summary>Returns the batch whose span contains a key, or null.</summary>
-    public ColumnBatch? Find(Key key) =>
-        FirstEndingAfter(key) is var next && next < batches.Length && batches[next].Span.Start <= key ? batches[next] : null;
+    public ColumnBatch? Find(Key key) => _last is { } last && last.Span.Contains(key) ? Use(last)
+        : ColumnSpan.FirstEndingAfter(spans, key) is var i && i < spans.Count && spans[i] is var next && next.Span.Start <= key ? Use(next)
+        : null;
 
     /// <summary>Divides a span into parts, each with its batch or without one, in the order of a scan.</summary>
-    public IEnumerable<(KeySpan Part, ColumnBatch? Batch)> Divide(KeySpan span, bool reverse)
+    public IEnumerable<(KeySpan Part, ColumnBatch? Batch)> Divide(KeySpan span, bool reverse) =>
+        _last is { } last && last.Span.Contains(span) ? [(span, Use(last))] : Walk(span, reverse);
+
+    private IEnumerable<(KeySpan Part, ColumnBatch? Batch)> Walk(KeySpan span, bool reverse)
     {
-        var first = reverse ? Bisection.CountWhile(batches, span.End, static (batch, end) => batch.Span.Start < end) - 1
-            : FirstEndingAfter(span.Start);
-        for (var i = first; i >= 0 && i < batches.Length && batches[i].Span.Overlaps(span); i += reverse ? -1 : 1)
+        var i = ColumnSpan.FirstEndingAfter(spans, reverse ? span.End : span.Start);
+        i -= reverse && (i == spans.Count || spans[i].Span.Start >= span.End) ? 1 : 0;
+        for (; i >= 0 && i < spans.Count && spans[i] is var loaded && loaded.Span.Overlaps(span); i += reverse ? -1 : 1)
         {
-            var part = batches[i].Span.Intersect(span);
+            var part = loaded.Span.Intersect(span);
             var (below, above) = (span with { End = part.Start }, span with { Start = part.End });
             (var before, span) = reverse ? (above, below) : (below, above);
             if (!before.IsEmpty)
@@ -25,7 +63,7 @@ internal sealed class ColumnBatches(ColumnBatch[] batches)
                 yield return (before, null);
             }
 
-            yield return (part, batches[i]);
+            yield return (part, Use(loaded));
         }
 
         if (!span.IsEmpty)
@@ -34,5 +72,14 @@ internal sealed class ColumnBatches(ColumnBatch[] batches)
         }
     }
 
-    private int FirstEndingAfter(Key key) => Bisection.CountWhile(batches, key, static (batch, key) => batch.Span.End <= key);
+    private ColumnBatch? Use(ColumnSpan loaded)
+    {
+        if (loaded.Batch is not { } batch || (batch.Since > at && !PlantedBug.Is(BugShowsLaterVersions)))
+        {
+            return null;
+        }
+
+        (_last, loaded.IsUsed) = (loaded, true);
+        return batch;
+    }
 }

@@ -160,7 +160,7 @@ internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, Mvc
         }
 
         var value = row.Stored;
-        var work = 1L + (value.Length / MvccReader.BytesPerWork);
+        var work = 1L + ((row.Batch?.RowBytes ?? value.Length) / MvccReader.BytesPerWork);
         var isTaken = Selector?.Takes(row, out value, ref work) != false;
         _workLeft -= row.Batch is null ? work : Discount(work);
         if (!isTaken)

@@ -1,5 +1,4 @@
 using OrleansGeo.Ranges;
-using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Simulation.Swarm;
 
@@ -27,7 +26,7 @@ internal sealed class BatchesOfColumns : SwarmFeature
 
     public override Task AfterFaultsAsync()
     {
-        Run.World.Count(Kept, Running.Count(static node => node.Rows.Columns.In(TableKeys.All, HlcTimestamp.Max) != ColumnBatches.None));
+        Run.World.Count(Kept, Running.Count(static node => node.Rows.Columns.Count > 0));
         return Task.CompletedTask;
     }
 }

@@ -2,10 +2,12 @@ using OrleansGeo.Hosting;
 using OrleansGeo.Primitives;
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation;
+using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Storage.Memory;
 using OrleansGeo.Tests.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
+using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Tests.Simulation.Sql;
 
@@ -25,6 +27,7 @@ public sealed class ColumnCacheTests
     private ColumnCache Cache => _host.NodeOf(new(_node)).Rows.Columns;
 
     [Theory]
+    [Long]
     [InlineData(Sum, "400")]
     [InlineData("SELECT id FROM t WHERE n + id < 3 ORDER BY id DESC LIMIT 1", "1")]
     [InlineData("SELECT sum(n) FROM t WHERE id = ANY (ARRAY(SELECT generate_series(1, 400)))", "400")]
@@ -65,16 +68,16 @@ public sealed class ColumnCacheTests
     }
 
     [Fact]
+    [Long]
     [ShowsPlantedBug(ColumnCache.BugMissesConcurrentWrite, Outdated)]
     public void A_row_that_is_written_while_it_is_loaded_is_not_kept()
     {
         Start();
         AssertSum(Rows);
-        AssertSum(Rows);
 
-        // The load is running, and its next pieces take long.
-        _host.World.BesideMicrosMax = 2_000_000;
-        _host.RunFor(1);
+        // The first piece of the load has read its rows when the second scan ends, and takes long to return.
+        _host.World.BesideMicrosMax = 300_000;
+        AssertSum(Rows);
         Fill(2);
         _host.World.BesideMicrosMax = 0;
         _host.RunFor(3_000);
@@ -82,7 +85,8 @@ public sealed class ColumnCacheTests
     }
 
     [Fact]
-    [ShowsPlantedBug(ColumnCache.BugShowsLaterVersions, Outdated)]
+    [Long]
+    [ShowsPlantedBug(ColumnBatches.BugShowsLaterVersions, Outdated)]
     public void A_read_of_the_past_takes_no_newer_batch()
     {
         Start();
@@ -94,6 +98,7 @@ public sealed class ColumnCacheTests
     }
 
     [Fact]
+    [Long]
     [ShowsPlantedBug(ColumnCache.BugKeepsRemoved, Outdated)]
     public void A_snapshot_removes_the_batches_of_its_range()
     {
@@ -118,6 +123,7 @@ public sealed class ColumnCacheTests
     }
 
     [Fact]
+    [Long]
     public void A_table_that_does_not_fit_keeps_a_part_until_that_is_unused()
     {
         const long BytesMax = 8_000;
@@ -127,15 +133,51 @@ public sealed class ColumnCacheTests
         AssertSum(Rows);
         Assert.Equal([true, false], [IsKept(1), IsKept(Rows - 50)]);
 
-        _host.RunFor(61_000);
-        Warm($"{Sum} WHERE id >= {Rows - 50}");
+        for (var minute = 0; minute < 2; minute++)
+        {
+            _host.RunFor(61_000);
+            Warm($"{Sum} WHERE id >= {Rows - 50}");
+        }
+
         Assert.Equal([false, true], [IsKept(1), IsKept(Rows - 50)]);
 
         bool IsKept(long id)
         {
             var key = TableKeys.Row(TableKeys.TableOf(_host.RangeOf(s_table).Span.Start.Span), TableKeys.PrimaryIndex, Datum.FromInt64(id));
-            return Cache.In(KeySpan.Of(key), HlcTimestamp.Max).Find(key) is not null;
+            return Cache.At(HlcTimestamp.Max).Find(key) is not null;
         }
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(ReadEvaluator.BugBatchMoves, "a conflict for a row that it does not read")]
+    public void A_later_row_beside_its_span_does_not_move_a_transaction()
+    {
+        Start();
+        Answers.Ok(_host.Query(_node, "CREATE TABLE u (id int PRIMARY KEY, n int); INSERT INTO u VALUES (1, 1)"));
+        var connection = new SimSqlConnection(_host.StoreOf(new(_node))!, SqlHost.Database) { Options = SqlHost.Patient };
+        Assert.Equal("1", _host.Ask(_node, _ => connection.QueryAsync("BEGIN; SELECT n FROM u WHERE id = 1")).Text);
+        Answers.Ok(_host.Query(_node, "UPDATE u SET n = 2; UPDATE t SET n = 2 WHERE id IN (198, 205)"));
+        Warm();
+        var read = _host.Ask(_node, _ => connection.QueryAsync($"{Sum} WHERE id > 200 AND id <= 201"));
+        Assert.True(read.Results.SingleOrDefault()?.Work.Retries == 0, "the statement has met a conflict for a row that it does not read");
+    }
+
+    [Fact]
+    [Long]
+    public void Inserts_into_a_full_batch_do_not_each_leave_another()
+    {
+        Start();
+        Answers.Ok(_host.Query(_node, "DELETE FROM t WHERE id BETWEEN 100 AND 106"));
+        Warm();
+        var before = Cache.Count;
+        for (var id = 100; id <= 106; id++)
+        {
+            Answers.Ok(_host.Query(_node, $"INSERT INTO t VALUES ({id}, 1)"));
+            Warm();
+        }
+
+        Assert.InRange(Cache.Count, before, before + 1);
     }
 
     private void Start(long bytesMax = 1 << 20)

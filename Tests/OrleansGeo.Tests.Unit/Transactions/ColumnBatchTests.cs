@@ -25,7 +25,7 @@ public sealed class ColumnBatchTests
         for (var round = 0; round < 200; round++)
         {
             var at = new HlcTimestamp((ulong)_chance.Between(900, 1_100));
-            var batches = Load(1 + _chance.Below(40)).Where(batch => batch.Since <= at && _chance.Chance(0.8));
+            var batches = Load(1 + _chance.Below(40)).Where(_ => _chance.Chance(0.8));
             var fragment = new ScanFragment([new(0, 0, Datum.Null), new(2, -1, Datum.FromInt64(5)), new(300, -1, Datum.Null)])
             {
                 Projects = _chance.Chance(0.5),
@@ -33,7 +33,7 @@ public sealed class ColumnBatchTests
             };
             var (span, isReverse) = (new KeySpan(keys[_chance.Below(100)], keys[_chance.Below(200) + 100]), _chance.Chance(0.5));
             var limits = new MvccScanLimits(1 + _chance.Below(300), 100 + _chance.Below(9_000));
-            var (expected, actual) = (Scan(ColumnBatches.None), Scan(new([.. batches])));
+            var (expected, actual) = (Scan(ColumnBatches.None), Scan(At(batches, at)));
             Assert.Equal(expected.Rows.Select(Describe), actual.Rows.Select(Describe));
             Assert.Equal(expected.Rest, actual.Rest);
             Assert.InRange(actual.UnchangedSince.Value, expected.UnchangedSince.Value, at.Value);
@@ -57,7 +57,7 @@ public sealed class ColumnBatchTests
     {
         var keys = Enumerable.Range(0, 200).Select(KeyOf).ToList();
         keys.Where(static (_, i) => i % 3 == 0).ToList().ForEach(key => Put(key, 1, []));
-        var batches = new ColumnBatches([.. Load(rows: 9)]);
+        var batches = At(Load(rows: 9), HlcTimestamp.Max);
         Assert.All(keys.Index(), one => Assert.Equal(one.Index % 3 == 0, batches.Find(one.Item)!.Find(one.Item) >= 0));
     }
 
@@ -110,6 +110,9 @@ public sealed class ColumnBatchTests
         static KeySpan Span(int start, int end) =>
             new(TableKeys.Row(7, 1, Datum.FromInt64(start)), TableKeys.Row(7, 1, Datum.FromInt64(end)));
     }
+
+    private static ColumnBatches At(IEnumerable<ColumnBatch> batches, HlcTimestamp at) =>
+        new([.. batches.Select(static batch => new ColumnSpan(batch.Span, batch))], at);
 
     private static string Describe(MvccRow row) => $"{row.Key} {row.Timestamp} {Convert.ToHexString(row.Value)}";
 

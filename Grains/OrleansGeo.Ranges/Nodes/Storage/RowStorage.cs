@@ -12,7 +12,7 @@ internal sealed class RowStorage
         (Storage, Limits) = (storage, options.WorkLimits);
         Deleted = new(Limits.DeletedKeysMin);
         Newest = new(storage, Mvcc, options.NewestVersionsBytes);
-        Columns = new(options.ColumnBatchBytes, Limits.QuietMs * 1_000, clock);
+        Columns = new(options.ColumnBatchBytes, Limits, clock);
     }
 
     public IStorageEngine Storage { get; }

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using OrleansGeo.Consensus;
 using OrleansGeo.Storage;
 using OrleansGeo.Transactions;
@@ -10,9 +9,9 @@ namespace OrleansGeo.Ranges;
 /// batch that is written to storage must be passed to <see cref="Apply"/>. Not thread-safe. See docs/adr/0076.
 /// </summary>
 /// <param name="bytesMax">The memory for them. The last load may exceed it.</param>
-/// <param name="quietMicros">After a write, its span is not loaded for so long.</param>
+/// <param name="limits">The size of a batch, and the time for which a span is not loaded after a write.</param>
 /// <param name="clock">Returns the time.</param>
-internal sealed class ColumnCache(long bytesMax, long quietMicros, Func<MonoTime> clock)
+internal sealed class ColumnCache(long bytesMax, WorkLimits limits, Func<MonoTime> clock)
 {
     /// <summary>Test builds only: a batch stays in memory when one of its rows is written.</summary>
     public const string BugKeepsWritten = "columns.keeps-written";
@@ -20,19 +19,15 @@ internal sealed class ColumnCache(long bytesMax, long quietMicros, Func<MonoTime
     /// <summary>Test builds only: a batch is added although one of its rows was written while it was loaded.</summary>
     public const string BugMissesConcurrentWrite = "columns.misses-concurrent-write";
 
-    /// <summary>Test builds only: a read takes a batch that has versions above its timestamp.</summary>
-    public const string BugShowsLaterVersions = "columns.shows-later-versions";
-
     /// <summary>Test builds only: a batch stays in memory when its span is removed or replaced.</summary>
     public const string BugKeepsRemoved = "columns.keeps-removed";
 
-    // A batch that was used more recently gives way to no other. So a table that does not fit keeps a part of its rows in memory.
-    private const long UnusedMicros = 60_000_000;
-    private const long SweepMicros = UnusedMicros / 10;
+    // Only a batch that was unused for so long gives way. So a table that does not fit keeps a part of its rows in memory.
+    private const long SweepMicros = 60_000_000;
+    private const int SmallBatchBytes = 8 << 10;
 
-    // Their spans are disjoint and ascending.
-    private readonly List<Entry> _entries = [];
-    private readonly CodecWriter _key = new();
+    // Disjoint and ascending.
+    private ImmutableList<ColumnSpan> _spans = [];
     private MonoTime _nextSweep;
 
     // The span of the running load, up to the first key that was written since it began.
@@ -41,23 +36,11 @@ internal sealed class ColumnCache(long bytesMax, long quietMicros, Func<MonoTime
     /// <summary>The memory in use.</summary>
     public long Bytes { get; private set; }
 
-    private ReadOnlySpan<Entry> Entries => CollectionsMarshal.AsSpan(_entries);
+    /// <summary>The number of batches.</summary>
+    public int Count => _spans.Count(static one => one.Batch is not null);
 
-    /// <summary>Returns the batches in a span that are valid at a timestamp.</summary>
-    public ColumnBatches In(KeySpan span, HlcTimestamp at)
-    {
-        var (batches, now) = (default(List<ColumnBatch>), _entries.Count == 0 ? default : clock());
-        for (var i = FirstEndingAfter(span.Start.Span); i < _entries.Count && _entries[i].Span.Start < span.End; i++)
-        {
-            if (_entries[i].Batch is { } batch && (batch.Since <= at || PlantedBug.Is(BugShowsLaterVersions)))
-            {
-                (batches ??= []).Add(batch);
-                _entries[i].TouchedAt = now;
-            }
-        }
-
-        return batches is null ? ColumnBatches.None : new([.. batches]);
-    }
+    /// <summary>Returns the batches that there are now, and that have no version above a timestamp.</summary>
+    public ColumnBatches At(HlcTimestamp at) => _spans.IsEmpty ? ColumnBatches.None : new(_spans, at);
 
     /// <summary>
     /// Returns the first span without a batch that overlaps some wanted keys. It may continue up to a bound. Null if there is none, or no
@@ -65,23 +48,33 @@ internal sealed class ColumnCache(long bytesMax, long quietMicros, Func<MonoTime
     /// </summary>
     public KeySpan? BeginLoad(KeySpan wanted, Key bound)
     {
-        var (now, start) = (clock(), wanted.Start);
-        SweepIfFull(now);
-        var next = FirstEndingAfter(start.Span);
-        for (; next < _entries.Count && _entries[next].Span.Start <= start && start < wanted.End; next++)
+        SweepIfFull();
+        var (start, next) = (wanted.Start, ColumnSpan.FirstEndingAfter(_spans, wanted.Start));
+        for (; next < _spans.Count && _spans[next] is var known && known.Span.Start <= start && start < wanted.End; next++)
         {
-            if (_entries[next] is { Batch: null } written && now.MicrosSince(written.TouchedAt) >= quietMicros)
+            if (IsQuiet(known))
             {
-                start = written.Span.Start;
+                start = known.Span.Start;
                 Remove(next, 1);
                 break;
             }
 
-            start = _entries[next].Span.End;
+            start = known.Span.End;
         }
 
-        var gap = new KeySpan(start, bound).Intersect(new(start, next < _entries.Count ? _entries[next].Span.Start : bound));
-        return _unwritten = start < wanted.End && !gap.IsEmpty && Bytes < bytesMax ? gap : null;
+        if (start >= wanted.End || start >= bound || Bytes >= bytesMax)
+        {
+            return null;
+        }
+
+        // After an insert, a full batch leaves a rest. The next load takes that rest with it, so that the rests do not pile up.
+        if (next < _spans.Count && _spans[next] is { Batch: { Bytes: < SmallBatchBytes } small } && 2 * small.Count < limits.BatchRows
+            && small.Span.End <= bound)
+        {
+            Remove(next, 1);
+        }
+
+        return _unwritten = new(start, next < _spans.Count && _spans[next].Span.Start < bound ? _spans[next].Span.Start : bound);
     }
 
     /// <summary>Adds what a load has read, in ascending order. A span without a batch counts as written now.</summary>
@@ -89,10 +82,7 @@ internal sealed class ColumnCache(long bytesMax, long quietMicros, Func<MonoTime
     {
         foreach (var (span, batch) in loaded)
         {
-            var isUnwritten = _unwritten!.Value.Contains(span) || PlantedBug.Is(BugMissesConcurrentWrite);
-            var entry = new Entry(span, isUnwritten ? batch : null) { TouchedAt = clock() };
-            _entries.Insert(FirstEndingAfter(span.Start.Span), entry);
-            Bytes += entry.Bytes;
+            Add(span, _unwritten!.Value.Contains(span) || PlantedBug.Is(BugMissesConcurrentWrite) ? batch : null);
         }
 
         _unwritten = null;
@@ -101,7 +91,7 @@ internal sealed class ColumnCache(long bytesMax, long quietMicros, Func<MonoTime
     /// <summary>Follows a batch that was written to storage.</summary>
     public void Apply(WriteBatch batch)
     {
-        if (_entries.Count == 0 && _unwritten is null)
+        if (_spans.IsEmpty && _unwritten is null)
         {
             return;
         }
@@ -110,7 +100,7 @@ internal sealed class ColumnCache(long bytesMax, long quietMicros, Func<MonoTime
         {
             if (operation.Kind is Storage.WriteKind.Put or Storage.WriteKind.Delete && operation.Key[0] == MvccKey.Prefix)
             {
-                NoteWritten(EscapedBytes.Unescaped(MvccKey.PrefixOf(operation.Key)[1..], _key));
+                NoteWritten(MvccKey.Decode(operation.Key).Key);
             }
             else if (operation.Kind == Storage.WriteKind.DeleteRange && MvccKey.HasVersionsBetween(operation.Key, operation.Value)
                 && !PlantedBug.Is(BugKeepsRemoved))
@@ -125,19 +115,23 @@ internal sealed class ColumnCache(long bytesMax, long quietMicros, Func<MonoTime
     private static bool BeginsBefore(KeySpan span, ReadOnlySpan<byte> stored) =>
         MvccKey.SpanBounds(span).Start.SequenceCompareTo(stored) < 0;
 
-    private void NoteWritten(ReadOnlySpan<byte> key)
+    private bool IsQuiet(ColumnSpan known) => known.Batch is null && clock().Micros - known.WrittenAtMicros >= limits.QuietMs * 1_000;
+
+    private void NoteWritten(Key key)
     {
-        if (_unwritten is { } load && key.SequenceCompareTo(load.Start.Span) >= 0 && key.SequenceCompareTo(load.End.Span) < 0)
+        _unwritten = _unwritten is { } load && load.Contains(key) ? load with { End = key } : _unwritten;
+        var next = ColumnSpan.FirstEndingAfter(_spans, key);
+        var known = next < _spans.Count ? _spans[next] : null;
+        if (known is null || key < known.Span.Start || PlantedBug.Is(BugKeepsWritten))
         {
-            _unwritten = load with { End = new(key.ToArray()) };
+            return;
         }
 
-        var next = FirstEndingAfter(key);
-        if (next < _entries.Count && _entries[next] is var entry && key.SequenceCompareTo(entry.Span.Start.Span) >= 0
-            && !PlantedBug.Is(BugKeepsWritten))
+        known.WrittenAtMicros = clock().Micros;
+        if (known.Batch is not null)
         {
-            Bytes -= entry.Batch?.Bytes ?? 0;
-            (entry.Batch, entry.TouchedAt) = (null, clock());
+            Remove(next, 1);
+            Add(known.Span, batch: null);
         }
     }
 
@@ -149,44 +143,31 @@ internal sealed class ColumnCache(long bytesMax, long quietMicros, Func<MonoTime
             _unwritten = load with { End = load.Start };
         }
 
-        var first = Bisection.CountWhile(Entries, start, static (entry, start) => EndsBefore(entry.Span, start));
-        Remove(first, Bisection.CountWhile(Entries[first..], end, static (entry, end) => BeginsBefore(entry.Span, end)));
+        ColumnSpan[] spans = [.. _spans];
+        var first = Bisection.CountWhile(spans, start, static (one, start) => EndsBefore(one.Span, start));
+        Remove(first, Bisection.CountWhile(spans.AsSpan(first), end, static (one, end) => BeginsBefore(one.Span, end)));
+    }
+
+    private void Add(KeySpan span, ColumnBatch? batch)
+    {
+        var added = new ColumnSpan(span, batch) { WrittenAtMicros = clock().Micros };
+        _spans = _spans.Insert(ColumnSpan.FirstEndingAfter(_spans, span.Start), added);
+        Bytes += added.Bytes;
     }
 
     private void Remove(int first, int count)
     {
-        foreach (var entry in Entries.Slice(first, count))
-        {
-            Bytes -= entry.Bytes;
-        }
-
-        _entries.RemoveRange(first, count);
+        Bytes -= _spans.GetRange(first, count).Sum(static one => one.Bytes);
+        _spans = _spans.RemoveRange(first, count);
     }
 
-    private void SweepIfFull(MonoTime now)
+    private void SweepIfFull()
     {
-        if (Bytes >= bytesMax && now >= _nextSweep)
+        if (Bytes >= bytesMax && clock() is var now && now >= _nextSweep)
         {
-            _entries.RemoveAll(entry => now.MicrosSince(entry.TouchedAt) >= UnusedMicros);
-            (Bytes, _nextSweep) = (_entries.Sum(static entry => entry.Bytes), now.AddMicros(SweepMicros));
+            _spans = [.. _spans.Where(static one => one.IsUsed)];
+            _spans.ForEach(static one => one.IsUsed = false);
+            (Bytes, _nextSweep) = (_spans.Sum(static one => one.Bytes), now.AddMicros(SweepMicros));
         }
-    }
-
-    private int FirstEndingAfter(ReadOnlySpan<byte> key) =>
-        Bisection.CountWhile(Entries, key, static (entry, key) => entry.Span.End.Span.SequenceCompareTo(key) <= 0);
-
-    private sealed class Entry(KeySpan span, ColumnBatch? batch)
-    {
-        private const int OwnBytes = 128;
-
-        public KeySpan Span => span;
-
-        /// <summary>Null if the span was written, or has rows that fit no batch.</summary>
-        public ColumnBatch? Batch { get; set; } = batch;
-
-        /// <summary>The last use of the batch; without one, the last write.</summary>
-        public MonoTime TouchedAt { get; set; }
-
-        public long Bytes => OwnBytes + span.Start.Length + span.End.Length + (Batch?.Bytes ?? 0);
     }
 }

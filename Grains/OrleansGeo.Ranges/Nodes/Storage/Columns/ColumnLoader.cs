@@ -3,7 +3,7 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// Fills the <see cref="ColumnCache"/> in the background, one piece at a time. A long read that has used storage for keys that were read
+/// Fills the <see cref="ColumnCache"/> in the background, one piece at a time. A long read that has used storage in a span that was read
 /// before pays for as much work of loading them. So a single scan loads nothing, and loads that prove useless cost a bounded share.
 /// </summary>
 internal sealed class ColumnLoader(Node node, NodeScheduler scheduler)
@@ -40,6 +40,7 @@ internal sealed class ColumnLoader(Node node, NodeScheduler scheduler)
             if (node.Rows.Columns.BeginLoad(wanted.Span, wanted.Bound) is not { } gap)
             {
                 _wanted.Dequeue();
+                await Task.Yield();
                 continue;
             }
 

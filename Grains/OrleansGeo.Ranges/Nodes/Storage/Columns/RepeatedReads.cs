@@ -11,17 +11,17 @@ internal sealed class RepeatedReads
 
     // Disjoint and ascending.
     private readonly List<KeySpan> _spans = [];
-    private MonoTime _readAt;
+    private MonoTime _clearedAt;
 
     /// <summary>Adds a span, and returns true if some of its keys were read before.</summary>
     public bool Add(KeySpan span, MonoTime now)
     {
-        if (now.MicrosSince(_readAt) > KeptMicros)
+        if (now.MicrosSince(_clearedAt) > KeptMicros)
         {
             _spans.Clear();
+            _clearedAt = now;
         }
 
-        _readAt = now;
         var first = Bisection.CountWhile(CollectionsMarshal.AsSpan(_spans), span.Start, static (one, start) => one.End < start);
         var end = Bisection.CountWhile(CollectionsMarshal.AsSpan(_spans), span.End, static (one, end) => one.Start <= end);
         var isRepeated = _spans[first..end].Exists(span.Overlaps);
