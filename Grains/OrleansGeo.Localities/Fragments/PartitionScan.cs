@@ -1,3 +1,5 @@
+using OrleansGeo.Transactions;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>The spans of a <see cref="FragmentScan"/> in one partition. One call reads many of them. Pure.</summary>

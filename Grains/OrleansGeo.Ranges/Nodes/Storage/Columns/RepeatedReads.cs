@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using OrleansGeo.Consensus;
+using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Ranges;
 

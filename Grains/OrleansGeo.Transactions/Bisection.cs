@@ -1,7 +1,7 @@
-namespace OrleansGeo.Primitives;
+namespace OrleansGeo.Transactions;
 
 /// <summary>Searches in sorted items.</summary>
-public static class Bisection
+internal static class Bisection
 {
     /// <summary>Returns the number of items for which a condition holds. These must come before all others.</summary>
     public static int CountWhile<T, TState>(ReadOnlySpan<T> items, TState state, Func<T, TState, bool> holds)
