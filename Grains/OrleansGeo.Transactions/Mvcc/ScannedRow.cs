@@ -3,12 +3,13 @@ namespace OrleansGeo.Transactions;
 /// <summary>The row at which a scan stands: under its cursor, or in a batch of columns.</summary>
 internal readonly ref struct ScannedRow
 {
+    private readonly ReadOnlySpan<byte> _prefix;
     private readonly HlcTimestamp _version;
 
     /// <summary>Takes the storage key of a row without its timestamp, its version, and its value.</summary>
     public ScannedRow(ReadOnlySpan<byte> prefix, HlcTimestamp version, ReadOnlySpan<byte> stored)
     {
-        EscapedKey = prefix[1..];
+        _prefix = prefix;
         Stored = stored;
         _version = version;
     }
@@ -20,8 +21,8 @@ internal readonly ref struct ScannedRow
 
     public int Position { get; }
 
-    /// <summary>The key in the form of <see cref="EscapedBytes"/>; empty for a row of a batch.</summary>
-    public ReadOnlySpan<byte> EscapedKey { get; }
+    /// <summary>The key in the form of <see cref="EscapedBytes"/>. Only a row of a cursor has it.</summary>
+    public ReadOnlySpan<byte> EscapedKey => _prefix[1..];
 
     /// <summary>The value; empty for a row of a batch.</summary>
     public ReadOnlySpan<byte> Stored { get; }
@@ -29,7 +30,7 @@ internal readonly ref struct ScannedRow
     public HlcTimestamp Version => Batch?.VersionAt(Position) ?? _version;
 
     /// <summary>Returns a copy of the key.</summary>
-    public Key CopyKey() => new(Batch is null ? EscapedBytes.Read(EscapedKey, out _) : [.. Batch.KeyPrefix, .. Batch.Keys[Position]]);
+    public Key CopyKey() => Batch is null ? MvccKey.DecodeKey(_prefix) : new([.. Batch.KeyPrefix, .. Batch.Keys[Position]]);
 
     /// <summary>Returns the key, perhaps in a buffer.</summary>
     public ReadOnlySpan<byte> KeyIn(CodecWriter buffer) =>

@@ -1,3 +1,5 @@
+using OrleansGeo.Storage;
+using OrleansGeo.Storage.Memory;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Tests.Unit.Transactions;
@@ -129,6 +131,21 @@ public sealed class RowScanTests
         var scan = Finish(model, new(s_all, new(500), reverse, s_unlimited), 1_000);
         Assert.Equal([500UL, 500UL, 500UL], scan.Rows.Select(static row => row.Timestamp.Value));
         Assert.InRange(model.Storage.Seeks + model.Storage.Steps, 1, 40);
+    }
+
+    [Fact]
+    public void A_scan_refuses_a_stored_key_with_trailing_bytes()
+    {
+        using var storage = new MemoryDisk().Open(TimeProvider.System);
+        var (key, value, batch) = (new CodecWriter(), new CodecWriter(), new WriteBatch());
+        MvccKey.EncodePrefix(key, KeyOf(1));
+        key.WriteByte(7);
+        key.WriteFixed64(~5UL);
+        MvccValue.Encode(value, [1]);
+        batch.Put(key.Written, value.Written);
+        storage.Write(batch);
+
+        Assert.Throws<CodecException>(() => _reader.Continue(storage, new(s_all, HlcTimestamp.Max, false, s_unlimited), 100));
     }
 
     private static Key KeyOf(int number) => new([(byte)(number >> 8 & 0x7F), (byte)number]);
