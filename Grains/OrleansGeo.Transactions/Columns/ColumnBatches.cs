@@ -7,8 +7,6 @@ internal sealed class ColumnSpan(KeySpan span, ColumnBatch? batch)
 {
     private const int OwnBytes = 200;
 
-    private static readonly Comparer<ColumnSpan> s_byEnd = Comparer<ColumnSpan>.Create(static (a, b) => a.Span.End.CompareTo(b.Span.End));
-
     public KeySpan Span => span;
 
     public ColumnBatch? Batch => batch;
@@ -23,8 +21,8 @@ internal sealed class ColumnSpan(KeySpan span, ColumnBatch? batch)
     public long WrittenAtMicros { get; set; }
 
     /// <summary>Returns the position of the first of some disjoint and ascending spans that ends after a key.</summary>
-    public static int FirstEndingAfter(ImmutableList<ColumnSpan> spans, Key key) => spans.IsEmpty ? 0
-        : spans.BinarySearch(new(new(key, key), null), s_byEnd) is var found && found >= 0 ? found + 1 : ~found;
+    public static int FirstEndingAfter(ImmutableList<ColumnSpan> spans, Key key) =>
+        Bisection.CountWhile(spans, key, static (one, key) => one.Span.End <= key);
 }
 
 /// <summary>The batches that one read may use.</summary>

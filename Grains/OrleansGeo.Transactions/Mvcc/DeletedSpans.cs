@@ -24,7 +24,6 @@ internal sealed class DeletedSpans
     // A queue has one span for each period that is recent, and an old one.
     private const int NeighboursMax = (int)(RecentMs / EquallyRecentMs) + 2;
 
-    private static readonly Comparer<DeletedSpan> s_byEnd = Comparer<DeletedSpan>.Create(static (a, b) => a.Span.End.CompareTo(b.Span.End));
     private readonly ImmutableList<DeletedSpan> _spans;
 
     private DeletedSpans(ImmutableList<DeletedSpan> spans) => _spans = spans.Count <= SpansMax ? spans : [];
@@ -126,6 +125,5 @@ internal sealed class DeletedSpans
         return spans;
     }
 
-    private int FirstEndingAfter(Key key) =>
-        _spans.BinarySearch(new(new(key, key), default), s_byEnd) is var found && found >= 0 ? found + 1 : ~found;
+    private int FirstEndingAfter(Key key) => Bisection.CountWhile(_spans, key, static (one, key) => one.Span.End <= key);
 }

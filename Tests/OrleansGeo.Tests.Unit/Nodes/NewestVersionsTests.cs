@@ -21,20 +21,21 @@ public sealed class NewestVersionsTests
         {
             using var storage = new MemoryDisk().Open(TimeProvider.System);
             var reader = new MvccReader();
-            var newest = new NewestVersions(storage, reader, bytesMax);
+            var options = new NodeOptions { Name = "n1", Region = "r", Zone = "z", NewestVersionsBytes = bytesMax };
+            var rows = new RowStorage(storage, options, static () => default);
             for (var step = 0; step < 200; step++)
             {
                 if (prng.Chance(0.3))
                 {
                     var batch = DrawBatch(prng);
                     storage.Write(batch);
-                    newest.Apply(batch);
+                    rows.NoteWritten(batch);
                 }
 
                 var key = DrawKey(prng);
                 var at = prng.Chance(0.5) ? HlcTimestamp.Max : DrawTimestamp(prng);
                 var isStored = reader.TryGet(storage, key, at, out var stored);
-                Assert.Equal(isStored, newest.TryGet(key, at, out var found));
+                Assert.Equal(isStored, rows.Newest.TryGet(key, at, out var found));
                 if (isStored)
                 {
                     Assert.Equal((stored.Timestamp, stored.IsTombstone), (found.Timestamp, found.IsTombstone));
@@ -58,7 +59,7 @@ public sealed class NewestVersionsTests
         storage.Write(batch);
         Assert.All([.. keys[1..], .. Enumerable.Repeat(keys[0], reads)], key => Assert.True(newest.TryGet(key, HlcTimestamp.Max, out _)));
 
-        // Storage changes without a call of Apply, so the answer shows where it comes from.
+        // Storage changes without a notice, so the answer shows where it comes from.
         batch.Clear();
         Put(batch, keys[0], new(6), [8]);
         storage.Write(batch);

@@ -1,11 +1,10 @@
-using OrleansGeo.Storage;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Ranges;
 
 /// <summary>
 /// Remembers where scans have met many deleted rows, so that later scans skip them. It is only in memory: after a start, the first scan
-/// finds them again. Every batch that is written to storage must be passed to <see cref="Apply"/>. Not thread-safe.
+/// finds them again. It must be told of every change of versions, as <see cref="RowStorage.NoteWritten"/> does. Not thread-safe.
 /// </summary>
 /// <param name="keysMin">Fewer deleted rows are remembered only if they extend a span.</param>
 internal sealed class DeletedRows(int keysMin)
@@ -22,6 +21,9 @@ internal sealed class DeletedRows(int keysMin)
     private readonly List<Watch> _watches = [];
 
     public DeletedSpans Spans { get; private set; } = DeletedSpans.Empty;
+
+    /// <summary>False if no write can concern it.</summary>
+    public bool FollowsWrites => Spans.Count > 0 || _watches.Count > 0;
 
     /// <summary>Collects the keys that are written from now on, for a scan whose cursor does not see them.</summary>
     public Watch BeginWatch(KeySpan span)
@@ -51,29 +53,15 @@ internal sealed class DeletedRows(int keysMin)
         }
     }
 
-    /// <summary>Follows a batch. The removal of single versions changes nothing: a deletion is removed after all that it hides.</summary>
-    public void Apply(WriteBatch batch)
+    /// <summary>Follows the removal of all versions in some span.</summary>
+    public void NoteRemoved()
     {
-        if (Spans.Count == 0 && _watches.Count == 0)
-        {
-            return;
-        }
-
-        foreach (var operation in batch)
-        {
-            if (operation.Kind == Storage.WriteKind.Put && operation.Key[0] == MvccKey.Prefix)
-            {
-                NoteWritten(MvccKey.Decode(operation.Key).Key);
-            }
-            else if (operation.Kind == Storage.WriteKind.DeleteRange && MvccKey.HasVersionsBetween(operation.Key, operation.Value))
-            {
-                Spans = DeletedSpans.Empty;
-                _watches.ForEach(static watch => watch.Written = null);
-            }
-        }
+        Spans = DeletedSpans.Empty;
+        _watches.ForEach(static watch => watch.Written = null);
     }
 
-    private void NoteWritten(Key key)
+    /// <summary>Follows a new version. The removal of one changes nothing: a deletion is removed after all that it hides.</summary>
+    public void NoteWritten(Key key)
     {
         Spans = PlantedBug.Is(BugSkipsNewRows) ? Spans : Spans.Without(key);
         foreach (var watch in _watches)

@@ -5,8 +5,8 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// The newest versions of rows that were read, in memory: reading such a row again needs no search in storage. Every batch that
-/// is written to storage must be passed to <see cref="Apply"/>. Not thread-safe.
+/// The newest versions of rows that were read, in memory: reading such a row again needs no search in storage. It must be told of
+/// every change of versions, as <see cref="RowStorage.NoteWritten"/> does. Not thread-safe.
 /// </summary>
 /// <param name="storage">The storage engine of the node.</param>
 /// <param name="reader">Reads the versions that are not in memory.</param>
@@ -32,6 +32,9 @@ internal sealed class NewestVersions(IOrderedReader storage, MvccReader reader, 
     private Generation _newer = new();
     private Generation _older = new();
 
+    /// <summary>False if no write can concern it.</summary>
+    public bool FollowsWrites => !_newer.IsEmpty || !_older.IsEmpty;
+
     /// <summary>Gets the newest version of a key at or below a timestamp, including tombstones; false if there is none.</summary>
     public bool TryGet(Key key, HlcTimestamp at, out MvccValue value)
     {
@@ -55,45 +58,11 @@ internal sealed class NewestVersions(IOrderedReader storage, MvccReader reader, 
         return value.Timestamp <= at || reader.TryGet(storage, key, at, out value);
     }
 
-    /// <summary>Updates the versions in memory as a batch changes storage.</summary>
-    public void Apply(WriteBatch batch)
+    /// <summary>Follows the write or removal of a version.</summary>
+    public void NoteWritten(Storage.WriteKind kind, ReadOnlySpan<byte> storageKey, ReadOnlySpan<byte> stored)
     {
-        if (_newer.IsEmpty && _older.IsEmpty)
-        {
-            return;
-        }
-
-        foreach (var operation in batch)
-        {
-            switch (operation.Kind)
-            {
-                case Storage.WriteKind.DeleteRange:
-                    if (MvccKey.HasVersionsBetween(operation.Key, operation.Value))
-                    {
-                        Clear();
-                    }
-
-                    break;
-                case Storage.WriteKind.Put or Storage.WriteKind.Delete when operation.Key[0] == MvccKey.Prefix:
-                    Change(operation.Kind, MvccKey.PrefixOf(operation.Key), MvccKey.TimestampOf(operation.Key), operation.Value);
-                    break;
-            }
-        }
-    }
-
-    // When memory runs short, a row that is read only once would take the place of one that is read often. The hash is the same in every
-    // process, because the simulator gives a search in storage a duration.
-    private bool WasReadBefore(ReadOnlySpan<byte> key)
-    {
-        var hash = (int)Crc32C.Append(0, key);
-        ref var last = ref _lastRead[hash & (_lastRead.Length - 1)];
-        var wasRead = last == hash;
-        last = hash;
-        return wasRead;
-    }
-
-    private void Change(Storage.WriteKind kind, ReadOnlySpan<byte> key, HlcTimestamp timestamp, ReadOnlySpan<byte> stored)
-    {
+        var key = MvccKey.PrefixOf(storageKey);
+        var timestamp = MvccKey.TimestampOf(storageKey);
         var isNewer = _newer.ByKey.TryGetValue(key, out var known);
         if ((!isNewer && !_older.ByKey.TryGetValue(key, out known)) || timestamp < known.Timestamp || PlantedBug.Is(BugKeepsReplaced))
         {
@@ -108,6 +77,24 @@ internal sealed class NewestVersions(IOrderedReader storage, MvccReader reader, 
         }
     }
 
+    /// <summary>Follows the removal of all versions in some span.</summary>
+    public void NoteRemoved()
+    {
+        _newer.Clear();
+        _older.Clear();
+    }
+
+    // When memory runs short, a row that is read only once would take the place of one that is read often. The hash is the same in every
+    // process, because the simulator gives a search in storage a duration.
+    private bool WasReadBefore(ReadOnlySpan<byte> key)
+    {
+        var hash = (int)Crc32C.Append(0, key);
+        ref var last = ref _lastRead[hash & (_lastRead.Length - 1)];
+        var wasRead = last == hash;
+        last = hash;
+        return wasRead;
+    }
+
     private void Add(ReadOnlySpan<byte> key, MvccValue value)
     {
         _older.Remove(key);
@@ -117,12 +104,6 @@ internal sealed class NewestVersions(IOrderedReader storage, MvccReader reader, 
             (_newer, _older) = (_older, _newer);
             _newer.Clear();
         }
-    }
-
-    private void Clear()
-    {
-        _newer.Clear();
-        _older.Clear();
     }
 
     private sealed class Generation

@@ -1,6 +1,7 @@
 using OrleansGeo.Consensus;
 using OrleansGeo.Storage;
 using OrleansGeo.Transactions;
+using StorageWrite = OrleansGeo.Storage.WriteKind;
 
 namespace OrleansGeo.Ranges;
 
@@ -36,9 +37,24 @@ internal sealed class RowStorage
     /// <summary>Updates what is in memory, after a batch was written to storage.</summary>
     public void NoteWritten(WriteBatch batch)
     {
-        Newest.Apply(batch);
-        Deleted.Apply(batch);
-        Columns.Apply(batch);
+        if (!Newest.FollowsWrites && !Deleted.FollowsWrites && !Columns.FollowsWrites)
+        {
+            return;
+        }
+
+        foreach (var operation in batch)
+        {
+            if (operation.Kind is StorageWrite.Put or StorageWrite.Delete && operation.Key[0] == MvccKey.Prefix)
+            {
+                NoteVersion(operation.Kind, operation.Key, operation.Value);
+            }
+            else if (operation.Kind == StorageWrite.DeleteRange && MvccKey.HasVersionsBetween(operation.Key, operation.Value))
+            {
+                Newest.NoteRemoved();
+                Deleted.NoteRemoved();
+                Columns.NoteRemoved(operation.Key, operation.Value);
+            }
+        }
     }
 
     /// <inheritdoc cref="MvccReader.TryGet"/>
@@ -59,5 +75,21 @@ internal sealed class RowStorage
     {
         Deleted.Learn(Mvcc.Continue(Storage, scan, workMax));
         return scan;
+    }
+
+    // Decoding a key allocates, so it is done once, and only if the key is needed.
+    private void NoteVersion(StorageWrite kind, ReadOnlySpan<byte> storageKey, ReadOnlySpan<byte> stored)
+    {
+        Newest.NoteWritten(kind, storageKey, stored);
+        var concernsDeleted = kind == StorageWrite.Put && Deleted.FollowsWrites;
+        if (concernsDeleted || Columns.FollowsWrites)
+        {
+            var key = MvccKey.Decode(storageKey).Key;
+            Columns.NoteWritten(key);
+            if (concernsDeleted)
+            {
+                Deleted.NoteWritten(key);
+            }
+        }
     }
 }

@@ -1,12 +1,11 @@
 using OrleansGeo.Consensus;
-using OrleansGeo.Storage;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// The batches of columns that a node has in memory. Each shows its span as storage does now, because a write there removes it. So every
-/// batch that is written to storage must be passed to <see cref="Apply"/>. Not thread-safe. See docs/adr/0076.
+/// The batches of columns that a node has in memory. Each shows its span as storage does now, because a write there removes it. So it
+/// must be told of every change of versions, as <see cref="RowStorage.NoteWritten"/> does. Not thread-safe. See docs/adr/0076.
 /// </summary>
 /// <param name="bytesMax">The memory for them. The last load may exceed it.</param>
 /// <param name="limits">The size of a batch, and the time for which a span is not loaded after a write.</param>
@@ -35,6 +34,9 @@ internal sealed class ColumnCache(long bytesMax, WorkLimits limits, Func<MonoTim
 
     /// <summary>The memory in use.</summary>
     public long Bytes { get; private set; }
+
+    /// <summary>False if no write can concern it.</summary>
+    public bool FollowsWrites => !_spans.IsEmpty || _unwritten is not null;
 
     /// <summary>The number of batches.</summary>
     public int Count => _spans.Count(static one => one.Batch is not null);
@@ -88,36 +90,8 @@ internal sealed class ColumnCache(long bytesMax, WorkLimits limits, Func<MonoTim
         _unwritten = null;
     }
 
-    /// <summary>Follows a batch that was written to storage.</summary>
-    public void Apply(WriteBatch batch)
-    {
-        if (_spans.IsEmpty && _unwritten is null)
-        {
-            return;
-        }
-
-        foreach (var operation in batch)
-        {
-            if (operation.Kind is Storage.WriteKind.Put or Storage.WriteKind.Delete && operation.Key[0] == MvccKey.Prefix)
-            {
-                NoteWritten(MvccKey.Decode(operation.Key).Key);
-            }
-            else if (operation.Kind == Storage.WriteKind.DeleteRange && MvccKey.HasVersionsBetween(operation.Key, operation.Value)
-                && !PlantedBug.Is(BugKeepsRemoved))
-            {
-                NoteRemoved(operation.Key, operation.Value);
-            }
-        }
-    }
-
-    private static bool EndsBefore(KeySpan span, ReadOnlySpan<byte> stored) => MvccKey.SpanBounds(span).End.SequenceCompareTo(stored) <= 0;
-
-    private static bool BeginsBefore(KeySpan span, ReadOnlySpan<byte> stored) =>
-        MvccKey.SpanBounds(span).Start.SequenceCompareTo(stored) < 0;
-
-    private bool IsQuiet(ColumnSpan known) => known.Batch is null && clock().Micros - known.WrittenAtMicros >= limits.QuietMs * 1_000;
-
-    private void NoteWritten(Key key)
+    /// <summary>Follows the write or removal of a version.</summary>
+    public void NoteWritten(Key key)
     {
         _unwritten = _unwritten is { } load && load.Contains(key) ? load with { End = key } : _unwritten;
         var next = ColumnSpan.FirstEndingAfter(_spans, key);
@@ -135,18 +109,29 @@ internal sealed class ColumnCache(long bytesMax, WorkLimits limits, Func<MonoTim
         }
     }
 
-    // The bounds are keys of storage.
-    private void NoteRemoved(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
+    /// <summary>Follows the removal of all versions between two keys of storage.</summary>
+    public void NoteRemoved(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
+        if (PlantedBug.Is(BugKeepsRemoved))
+        {
+            return;
+        }
+
         if (_unwritten is { } load && !EndsBefore(load, start) && BeginsBefore(load, end))
         {
             _unwritten = load with { End = load.Start };
         }
 
-        ColumnSpan[] spans = [.. _spans];
-        var first = Bisection.CountWhile(spans, start, static (one, start) => EndsBefore(one.Span, start));
-        Remove(first, Bisection.CountWhile(spans.AsSpan(first), end, static (one, end) => BeginsBefore(one.Span, end)));
+        var first = Bisection.CountWhile(_spans, start, static (one, start) => EndsBefore(one.Span, start));
+        Remove(first, Math.Max(0, Bisection.CountWhile(_spans, end, static (one, end) => BeginsBefore(one.Span, end)) - first));
     }
+
+    private static bool EndsBefore(KeySpan span, ReadOnlySpan<byte> stored) => MvccKey.SpanBounds(span).End.SequenceCompareTo(stored) <= 0;
+
+    private static bool BeginsBefore(KeySpan span, ReadOnlySpan<byte> stored) =>
+        MvccKey.SpanBounds(span).Start.SequenceCompareTo(stored) < 0;
+
+    private bool IsQuiet(ColumnSpan known) => known.Batch is null && clock().Micros - known.WrittenAtMicros >= limits.QuietMs * 1_000;
 
     private void Add(KeySpan span, ColumnBatch? batch)
     {
