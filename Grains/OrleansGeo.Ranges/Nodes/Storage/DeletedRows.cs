@@ -4,7 +4,7 @@ namespace OrleansGeo.Ranges;
 
 /// <summary>
 /// Remembers where scans have met many deleted rows, so that later scans skip them. It is only in memory: after a start, the first scan
-/// finds them again. It must be told of every change of versions, as <see cref="RowStorage.NoteWritten"/> does. Not thread-safe.
+/// finds them again. <see cref="RowStorage.NoteWritten"/> passes every change of versions to it. Not thread-safe.
 /// </summary>
 /// <param name="keysMin">Fewer deleted rows are remembered only if they extend a span.</param>
 internal sealed class DeletedRows(int keysMin)

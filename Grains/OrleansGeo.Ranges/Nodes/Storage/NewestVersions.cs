@@ -5,8 +5,8 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// The newest versions of rows that were read, in memory: reading such a row again needs no search in storage. It must be told of
-/// every change of versions, as <see cref="RowStorage.NoteWritten"/> does. Not thread-safe.
+/// The newest versions of rows that were read, in memory: reading such a row again needs no search in storage.
+/// <see cref="RowStorage.NoteWritten"/> passes every change of versions to it. Not thread-safe.
 /// </summary>
 /// <param name="storage">The storage engine of the node.</param>
 /// <param name="reader">Reads the versions that are not in memory.</param>

@@ -4,8 +4,8 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// The batches of columns that a node has in memory. Each shows its span as storage does now, because a write there removes it. So it
-/// must be told of every change of versions, as <see cref="RowStorage.NoteWritten"/> does. Not thread-safe. See docs/adr/0076.
+/// The batches of columns that a node has in memory. Each shows its span as storage does now, because a write there removes it.
+/// <see cref="RowStorage.NoteWritten"/> passes every change of versions to it. Not thread-safe. See docs/adr/0076.
 /// </summary>
 /// <param name="bytesMax">The memory for them. The last load may exceed it.</param>
 /// <param name="limits">The size of a batch, and the time for which a span is not loaded after a write.</param>
