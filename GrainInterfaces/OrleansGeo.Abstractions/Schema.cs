@@ -158,6 +158,14 @@ public sealed record TableSpec(
     /// <summary>True for a temporary table with ON COMMIT DROP.</summary>
     [StoredSince(3)]
     internal bool IsDroppedAtCommit { get; init; }
+
+    /// <summary>The object that its record defines.</summary>
+    [StoredSince(3)]
+    internal RecordKind Kind { get; init; } = RecordKind.Table;
+
+    /// <summary>The overloads in a record of <see cref="RecordKind.Routines"/>.</summary>
+    [StoredSince(3)]
+    internal ImmutableArray<RoutineSpec> Routines { get; init; } = [];
 }
 
 /// <summary>A partition of a table, with its own keys and ranges.</summary>

@@ -145,7 +145,7 @@ internal sealed record SystemView(
     /// <summary>Returns the tables of a database that users see in its list.</summary>
     public IEnumerable<TableRecord> ListedTablesOf(string database) =>
         Tables.Values.Where(table => table.Info.Database == database && !AdvisoryTable.IsName(table.Info.Spec.Name)
-            && !TemporaryNames.IsTable(table.Info.Spec.Name));
+            && !TemporaryNames.IsTable(table.Info.Spec.Name) && table.Info.Spec.Kind == RecordKind.Table);
 
     /// <summary>The open transactions that hold tables, by the ids of their drafts.</summary>
     public ImmutableSortedDictionary<string, DraftRecord> Drafts { get; init; } =

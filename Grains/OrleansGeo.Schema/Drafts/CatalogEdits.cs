@@ -10,7 +10,7 @@ internal sealed record CommentChange(TableRef Table, TableComment Comment);
 /// <summary>One change of a table or schema.</summary>
 /// <param name="Request">
 /// The request of REST with the same effect, or a <see cref="TableReplacement"/>, <see cref="SchemaChange"/>,
-/// <see cref="SequenceChange"/>, <see cref="CommentChange"/> or <see cref="ForeignKeyChange"/>.
+/// <see cref="DefinitionChange"/>, <see cref="SequenceChange"/>, <see cref="CommentChange"/> or <see cref="ForeignKeyChange"/>.
 /// </param>
 internal sealed record TableEdit(object Request)
 {
@@ -85,6 +85,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         ValidateForeignKey key => Change(key.Table, table => Constrain(table, ValidationPlans.OfValidation(table, key.Name, Operation))),
         TableReplacement change => Change(change.Table, table => Replace(table, change)),
         SchemaChange change => ChangeSchema(change),
+        DefinitionChange change => Change(change.Table, table => Redefine(table, change)),
         SequenceChange change => Change(change.Table, table => ChangeSequence(table, change)),
         CommentChange change => Change(change.Table, table => SetComment(table, change.Comment)),
         ForeignKeyChange change => Change(change.Table, table => ChangeForeignKey(table, change)),
@@ -111,6 +112,16 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         Schemas.Add(change);
         View = DraftViews.With(View, database.Name, [change]);
         return null;
+    }
+
+    private GeoError? Redefine(TableInfo record, DefinitionChange change)
+    {
+        if (record.Id != change.Planned.Id || (change.Next is not null && record.SchemaVersion != change.Planned.SchemaVersion))
+        {
+            return Successors.Changed;
+        }
+
+        return Write(record, change.Next is { } next ? IndexSteps.Newer(record) with { Spec = next } : DroppedTables.Kept(record));
     }
 
     private GeoError? SetComment(TableInfo table, TableComment comment)

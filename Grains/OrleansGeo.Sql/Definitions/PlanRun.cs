@@ -78,8 +78,8 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
 
     // The draft rewrites a table whose key was dropped.
     private static bool NeedsDraft(DefinitionStep step) =>
-        step.Request is SchemaChange or CommentChange or SequenceChange or ForeignKeyChange or TableReplacement
-            or CreateTable { Spec.Columns: [{ SequenceLimits: not null }] }
+        step.Request is SchemaChange or CommentChange or SequenceChange or ForeignKeyChange or TableReplacement or DefinitionChange
+            or CreateTable { Spec: { Columns: [{ SequenceLimits: not null }] } or { Kind: not RecordKind.Table } }
             or AlterTable { Alteration: TableAlteration.NamePrimaryKey { Name: "" } }
         || (step.Request is CreateTable create && create.Spec.Columns.Any(static column => column.SequenceName is not null));
 

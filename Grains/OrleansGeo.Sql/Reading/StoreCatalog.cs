@@ -51,7 +51,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     {
         var record = view.FindTable(new(database, name));
         Named[name] = record?.Info;
-        if (UnfinishedTables.IsName(name) || record is null)
+        if (UnfinishedTables.IsName(name) || record is not { Info.Spec.Kind: RecordKind.Table })
         {
             return null;
         }

@@ -34,6 +34,7 @@ internal static class StoredSizes
     /// <summary>Returns the tables of a database, by name.</summary>
     public static IEnumerable<TableInfo> TablesOf(SystemView view, string database) => view.Tables
         .Where(one => one.Key.Database == database).Select(static one => one.Value.Info)
+        .Where(static table => table.Spec.Kind == RecordKind.Table)
         .Where(static table => !SequenceObjects.Is(table.Spec) && !UnfinishedTables.IsUnlisted(table.Spec.Name));
 
     private static bool Cover(GatewayServices core, StoredIndex index, IEnumerable<ReplicaSize> sizes) =>

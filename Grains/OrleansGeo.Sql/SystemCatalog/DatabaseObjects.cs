@@ -160,10 +160,13 @@ internal sealed class DatabaseObjects
         ];
     }
 
-    private IEnumerable<TableInfo> Stored(bool areSequences) => _records.Values.Select(static table => table.Info)
+    private IEnumerable<TableInfo> Stored(bool areSequences) =>
+        Stored(RecordKind.Table).Where(table => SequenceObjects.Is(table.Spec) == areSequences);
+
+    private IEnumerable<TableInfo> Stored(RecordKind kind) => _records.Values.Select(static table => table.Info)
         .Where(table => table.Database == _database && !UnfinishedTables.IsName(table.Spec.Name))
         .Where(table => !TemporaryNames.IsTable(table.Spec.Name) || QualifiedNames.SchemaOf(table.Spec.Name) == _temporary)
-        .Where(table => SequenceObjects.Is(table.Spec) == areSequences).OrderBy(static table => table.Id);
+        .Where(table => table.Spec.Kind == kind).OrderBy(static table => table.Id);
 
     private CatalogSequence SequenceOf(TableInfo sequence) => new(
         ObjectOids.Of(sequence.Identity), sequence.Spec.Name, sequence.Spec.Columns[0], () => OwnerOf(sequence))

@@ -79,7 +79,7 @@ public sealed class DescriptorTests
                 .Select(static one => SystemRecords.Encode(3, (DatabaseSpec)one.Value)));
         byte[] all = [.. records.Where(static record => record[1] == (byte)ClusterVersion.Third).SelectMany(static record => record)];
 
-        Assert.Equal("e940f4f5f135614d", Convert.ToHexStringLower(SHA256.HashData(all))[..16]);
+        Assert.Equal("f8f1f2d2de810e7e", Convert.ToHexStringLower(SHA256.HashData(all))[..16]);
     }
 
     [Fact]
@@ -144,6 +144,7 @@ public sealed class DescriptorTests
         var plain when plain == typeof(ColumnValue) => new ColumnValue(2, Datum.Null, KeepsNull: true),
         var plain when plain == typeof(IndexOrder) => new IndexOrder(IsDescending: true, HasNullsFirst: false),
         var plain when plain == typeof(CollationSpec) => new CollationSpec("public", "ci", "und", IsDeterministic: true),
+        var plain when plain == typeof(RoutineSpec) => new RoutineSpec(1, "CREATE FUNCTION", "a comment"),
         var plain when plain == typeof(TableLocality) => new TableLocality.Global { Except = ["west"] },
         var plain when plain == typeof(ImmutableSortedDictionary<string, string>) => DatabaseSpec.NoTexts.Add("public", "x"),
         { IsEnum: true } plain => Enum.GetValues(plain).Cast<object>().Last(one => !one.Equals(value)),

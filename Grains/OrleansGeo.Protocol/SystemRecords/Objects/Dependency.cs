@@ -20,7 +20,7 @@ internal sealed record Dependency(ObjectId Dependent, ObjectId On, TableInfo Rec
 
     private string Description => Dependent.Kind switch
     {
-        ObjectKind.Table => $"table {Record.Spec.Name}",
+        ObjectKind.Table => RowlessObjects.Describe(Record.Spec),
         ObjectKind.ForeignKey => $"constraint {Dependent.Name} on table {Record.Spec.Name}",
         ObjectKind.Default => $"the default of column {Column.Name} of table {Record.Spec.Name}",
         ObjectKind.Column => $"column {Column.Name} of table {Record.Spec.Name}",
@@ -37,6 +37,11 @@ internal sealed record Dependency(ObjectId Dependent, ObjectId On, TableInfo Rec
         }
 
         yield return new(ObjectId.Of(record), ObjectId.OfSchema(QualifiedNames.SchemaOf(spec.Name)), record);
+        if (spec.Kind != RecordKind.Table)
+        {
+            yield break;
+        }
+
         foreach (var key in spec.ForeignKeys.Where(static key => key.Link is not null))
         {
             yield return new(new(ObjectKind.ForeignKey, record.Id, Name: key.Name), ObjectId.OfTable(key.Link!.Parent), record);

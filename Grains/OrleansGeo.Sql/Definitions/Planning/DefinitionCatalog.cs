@@ -116,7 +116,7 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
     /// <summary>Returns a table, or null.</summary>
     /// <exception cref="SqlException">The name is that of an index or a sequence.</exception>
     public TableSpec? FindTable(TableSyntax name) => Resolve(name) is not { } found ? null
-        : HasTable(found) && !HasSequence(found) ? SpecOf(InfoOf(found))
+        : HasTable(found) && !HasSequence(found) && InfoOf(found).Spec.Kind == RecordKind.Table ? SpecOf(InfoOf(found))
         : throw new SqlException(SqlStates.WrongObjectType, $"\"{name.Name.Text}\" is not a table", name.Offset);
 
     /// <summary>Returns the table of an index, or null.</summary>

@@ -69,7 +69,7 @@ internal abstract record DefinitionStep
     /// <summary>The existing table that it changes; null if there is none.</summary>
     public TableRef? Table => (Request as TableRequest<TableInfo>)?.Table ?? (Request as TableRequest<OperationInfo>)?.Table
         ?? (Request as TableReplacement)?.Table ?? (Request as CommentChange)?.Table ?? (Request as SequenceChange)?.Table
-        ?? (Request as ForeignKeyChange)?.Table;
+        ?? (Request as ForeignKeyChange)?.Table ?? (Request as DefinitionChange)?.Table;
 
     /// <summary>True if a draft can make the change. Those of databases and of placement move data, which no rollback undoes.</summary>
     public bool FitsDraft => this is not OnDatabase && Request is not (ChangeDatabase or MoveTable);
@@ -114,6 +114,16 @@ internal abstract record DefinitionStep
         public override object Request => Change;
 
         public override AuditName Audited => new("changeForeignKey", $"{Change.Table.Database}/{Change.Table.Table}/{Change.Name}");
+    }
+
+    /// <summary>Changes or drops a view, routines, a type or triggers. Only a draft can do that.</summary>
+    /// <param name="Change">The change.</param>
+    /// <param name="Action">Its name in the audit log.</param>
+    public sealed record OnDefinition(DefinitionChange Change, string Action) : DefinitionStep
+    {
+        public override object Request => Change;
+
+        public override AuditName Audited => new(Action, $"{Change.Table.Database}/{Change.Table.Table}");
     }
 
     /// <summary>Changes or drops a sequence. Only a draft can do that.</summary>

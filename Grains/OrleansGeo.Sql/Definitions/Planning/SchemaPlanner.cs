@@ -105,6 +105,10 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
                 {
                     sequences.Add(member.Record);
                 }
+                else if (member.Record.Spec.Kind != RecordKind.Table)
+                {
+                    plan.Add(new DefinitionStep.OnDefinition(new(member.Record, Next: null), "dropObject"));
+                }
                 else
                 {
                     tables.Add(new(name, name with { Text = QualifiedNames.LocalOf(member.Record.Spec.Name) }, name.Offset));

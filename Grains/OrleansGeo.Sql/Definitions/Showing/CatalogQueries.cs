@@ -104,7 +104,7 @@ internal sealed class CatalogQueries(GatewayServices core, KeptSamples samples, 
     private static SqlResult ListOf(SystemView view, string database) => Result(
         [Text("schema_name"), Text("table_name"), Text("type"), Text("locality")],
         view.Tables.Where(one => one.Key.Database == database).Select(static one => one.Value.Info.Spec)
-            .Where(static one => !SequenceObjects.Is(one) && !UnfinishedTables.IsUnlisted(one.Name))
+            .Where(static one => one.Kind == RecordKind.Table && !SequenceObjects.Is(one) && !UnfinishedTables.IsUnlisted(one.Name))
             .OrderBy(static one => QualifiedNames.SchemaOf(one.Name), StringComparer.Ordinal),
         static one =>
         [
