@@ -77,6 +77,10 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     [StoredSince(3)]
     internal string? SequenceName { get; init; }
 
+    /// <summary>The expression of SQL from which every write computes the value; null unless the column is generated.</summary>
+    [StoredSince(3)]
+    internal string? GeneratedAs { get; init; }
+
     /// <summary>The form in which values for the column are read from a text.</summary>
     internal ValueForm Form => ValueForms.Of(SqlType);
 

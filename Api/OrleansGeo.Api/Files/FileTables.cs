@@ -22,7 +22,7 @@ internal static class FileTables
     {
         var column = table.Spec.Columns[position];
         var hasDefault = column.Default is not null || column.DefaultFunction is not null || column.Sequence is not null
-            || column.Name == (table.Spec.Locality as TableLocality.RegionalByRow)?.Column;
+            || column.GeneratedAs is not null || column.Name == (table.Spec.Locality as TableLocality.RegionalByRow)?.Column;
         return new(column.Name, column.Type, column.Nullable && !table.IsKey(column.Name), hasDefault)
         {
             FormerNames = table.HistoryOf(position)?.FormerNames ?? [],

@@ -48,6 +48,10 @@ internal sealed record ColumnView(string Name, string Type, bool Nullable, JsonE
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? DefaultExpression { get; init; }
 
+    /// <summary>The expression of SQL from which every write computes the column; left out unless it is generated.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? GeneratedAs { get; init; }
+
     /// <summary>The declared type of SQL, whose limits and rounding hold for every write; left out if there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? SqlType { get; init; }
@@ -64,6 +68,7 @@ internal sealed record ColumnView(string Name, string Type, bool Nullable, JsonE
     public static ColumnView Of(ColumnSpec column) => new(column.Name, SchemaWords.Of(column.Type), column.Nullable, DefaultOf(column))
     {
         DefaultExpression = column.HasRandomUuid ? null : column.DefaultFunction,
+        GeneratedAs = column.GeneratedAs,
         SqlType = column.SqlType,
         Sequence = SequenceBody.Of(column.Sequence),
         Hidden = column.Hidden ? true : null,

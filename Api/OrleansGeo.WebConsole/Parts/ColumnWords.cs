@@ -27,10 +27,11 @@ internal static class ColumnWords
     public static string? Default(ColumnSpec column) =>
         column.DefaultFunction ?? (column.Default is { IsNull: false } value ? DatumText.Format(value) : null);
 
-    /// <summary>Returns the identity of a column, and the tables to which it refers.</summary>
+    /// <summary>Returns the identity or expression of a column, and the tables to which it refers.</summary>
     public static IEnumerable<string> Rules(TableInfo table, ColumnSpec column) =>
     [
         .. column.Sequence is { } sequence ? [Identity(sequence)] : Array.Empty<string>(),
+        .. column.GeneratedAs is { } expression ? [$"generated as {expression}"] : Array.Empty<string>(),
         .. table.Spec.ForeignKeys.Where(key => key.Columns.Contains(column.Name, StringComparer.Ordinal))
             .Select(static key => $"refers to {key.ReferencedTable}").Distinct(StringComparer.Ordinal),
     ];

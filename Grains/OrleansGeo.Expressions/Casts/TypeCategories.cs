@@ -9,6 +9,7 @@ internal enum TypeCategory
     String,
     DateTime,
     Timespan,
+    Network,
     Array,
     Record,
     Other,
@@ -33,13 +34,15 @@ internal static class TypeCategories
         TypeCategory.String => 'S',
         TypeCategory.DateTime => 'D',
         TypeCategory.Timespan => 'T',
+        TypeCategory.Network => 'I',
         TypeCategory.Array => 'A',
         TypeCategory.Record or TypeCategory.Pseudo => 'P',
         _ => 'U',
     };
 
     public static bool IsPreferred(this SqlType type) =>
-        type.Kind is TypeKind.Boolean or TypeKind.Double or TypeKind.Text or TypeKind.TimestampTz or TypeKind.Interval or TypeKind.Oid;
+        type.Kind is TypeKind.Boolean or TypeKind.Double or TypeKind.Text or TypeKind.TimestampTz or TypeKind.Interval or TypeKind.Oid
+            or TypeKind.Inet;
 
     /// <summary>Chooses the type of a UNION or CASE, with its collation and without modifiers. Null if the categories differ.</summary>
     public static SqlType? FindCommon(IEnumerable<SqlType> types)

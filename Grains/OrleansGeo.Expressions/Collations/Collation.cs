@@ -58,9 +58,10 @@ internal sealed record Collation
     /// <summary>Returns the order that decides which texts are equal; null if their characters decide it.</summary>
     public static TextOrder? EqualityOf(Collation? collation) => collation is { IsDeterministic: false } ? collation.Order : null;
 
-    /// <summary>True if an index has the same entries for both collations.</summary>
-    public static bool HaveSameKeys(Collation? left, Collation? right) =>
-        EqualityOf(left) == EqualityOf(right) && (EqualityOf(left) is null || left!.Version == right!.Version);
+    /// <summary>True if an index has the same entries for two types that are stored alike.</summary>
+    public static bool HaveSameKeys(SqlType left, SqlType right) =>
+        left.HasLooseEquality == right.HasLooseEquality && EqualityOf(left.Collation) == EqualityOf(right.Collation)
+        && (EqualityOf(left.Collation) is null || left.Collation!.Version == right.Collation!.Version);
 
     /// <summary>Returns the collation of a column that a build with other data may have declared.</summary>
     /// <exception cref="SqlException">The text is not a version.</exception>

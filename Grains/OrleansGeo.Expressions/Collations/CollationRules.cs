@@ -38,6 +38,7 @@ internal static class CollationRules
 
     /// <summary>Returns "type COLLATE collation", or fails with 42804.</summary>
     public static SqlType Declare(SqlType type, Collation? collation) => type.IsCollatable ? type.WithCollation(collation)
+        : (type.Element ?? type).Kind == TypeKind.Citext ? throw SqlException.Unsupported("COLLATE with citext")
         : throw new SqlException(SqlStates.DatatypeMismatch, $"collations are not supported by type {type.Name}");
 
     /// <summary>Removes a COLLATE that leaves the order as it is, so that the planner sees the column.</summary>

@@ -6,9 +6,9 @@ internal sealed class ComparisonOverload(string symbol, SqlType left, SqlType ri
 {
     public static void AddTo(FunctionCatalog catalog)
     {
-        // As in PostgreSQL, varchar has no operators of its own, and regclass and its like use those of oid.
+        // As in PostgreSQL, varchar and cidr have no operators of their own, and regclass and its like use those of oid.
         var types = Enum.GetValues<TypeKind>().Where(kind => kind is > TypeKind.Unknown and < TypeKind.Array and not TypeKind.VarChar)
-            .Except([TypeKind.RegClass, TypeKind.RegNamespace, TypeKind.RegProc, TypeKind.RegProcedure, TypeKind.Void])
+            .Except([TypeKind.RegClass, TypeKind.RegNamespace, TypeKind.RegProc, TypeKind.RegProcedure, TypeKind.Void, TypeKind.Cidr])
             .Select(kind => new SqlType(kind)).Append(SqlType.AnyArray).ToList();
         foreach (var left in types)
         {

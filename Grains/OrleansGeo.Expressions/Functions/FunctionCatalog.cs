@@ -28,6 +28,8 @@ internal sealed class FunctionCatalog
         ByteFunctions.AddTo(this);
         DigestFunctions.AddTo(this);
         UuidFunctions.AddTo(this);
+        CitextFunctions.AddTo(this);
+        NetworkFunctions.AddTo(this);
 
         // Times, JSON and arrays.
         TimeOperators.AddTo(this);

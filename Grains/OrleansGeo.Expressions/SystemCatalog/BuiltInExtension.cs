@@ -18,6 +18,9 @@ internal sealed record BuiltInExtension(long Oid, string Name, string Version, s
             uuid_ns_url uuid_ns_x500
             """)),
         new(FirstDumpedOid + 2, "pg_stat_statements", "1.10", "statistics of statements", Identifiers.Words("")),
+
+        // It is in pg_catalog, so that the checks in a dump find its operators without a search path.
+        new(FirstDumpedOid + 3, CitextBehavior.Name, "1.6", "texts that are compared without their case", Identifiers.Words("")),
     ];
 
     public static BuiltInExtension? Find(string name) => All.FirstOrDefault(one => one.Name == name);

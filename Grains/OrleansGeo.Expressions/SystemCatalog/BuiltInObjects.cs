@@ -70,13 +70,14 @@ internal static class BuiltInObjects
             (SqlType.VarChar, 1046, 2432), (SqlType.Char, 1044, 2430), (SqlType.Bytea, 1244, 2412), (SqlType.RegType, 2220, 2454),
             (SqlType.Oid, 1798, 2418), (SqlType.Xid, 50, 2440), (SqlType.RegClass, 2218, 2452), (SqlType.RegNamespace, 4084, 4087),
             (SqlType.RegProc, 44, 2444), (SqlType.RegProcedure, 2212, 2446), (SqlType.Identifier, 34, 2422), (SqlType.Letter, 1245, 2434),
-            (SqlType.Int2Vector, 40, 2410), (SqlType.OidVector, 54, 2420),
+            (SqlType.Int2Vector, 40, 2410), (SqlType.OidVector, 54, 2420), (SqlType.Citext, 16_002, 16_003),
         ];
         (SqlType Type, long Input, long Receive)[] separated =
         [
             (SqlType.Numeric, 1701, 2460), (SqlType.Uuid, 2952, 2961), (SqlType.Date, 1084, 2468), (SqlType.Time, 1143, 2470),
             (SqlType.Timestamp, 1312, 2474), (SqlType.TimestampTz, 1150, 2476), (SqlType.Interval, 1160, 2478),
             (SqlType.Jsonb, 3806, 3805), (SqlType.Json, 321, 323), (SqlType.Void, 2298, 3120), (SqlType.Record, 2290, 2402),
+            (SqlType.Inet, 910, 2496), (SqlType.Cidr, 1267, 2498),
         ];
         return joined.Select(one => Describe(one.Type, one.Input, one.Receive, ""))
             .Concat(separated.Select(one => Describe(one.Type, one.Input, one.Receive, "_")));

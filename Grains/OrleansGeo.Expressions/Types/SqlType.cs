@@ -26,6 +26,13 @@ internal enum TypeKind
     /// <summary>The value is its text.</summary>
     Json,
 
+    /// <summary>A text that is compared without its case.</summary>
+    Citext,
+
+    /// <summary>The value is a <see cref="NetworkAddress"/>, as for <see cref="Cidr"/>.</summary>
+    Inet,
+    Cidr,
+
     /// <summary>The result of pg_typeof.</summary>
     RegType,
 
@@ -92,6 +99,9 @@ internal sealed record SqlType(TypeKind Kind)
     public static readonly SqlType Interval = new(TypeKind.Interval);
     public static readonly SqlType Jsonb = new(TypeKind.Jsonb);
     public static readonly SqlType Json = new(TypeKind.Json);
+    public static readonly SqlType Citext = new(TypeKind.Citext);
+    public static readonly SqlType Inet = new(TypeKind.Inet);
+    public static readonly SqlType Cidr = new(TypeKind.Cidr);
     public static readonly SqlType RegType = new(TypeKind.RegType);
     public static readonly SqlType Oid = new(TypeKind.Oid);
     public static readonly SqlType Xid = new(TypeKind.Xid);
@@ -144,9 +154,17 @@ internal sealed record SqlType(TypeKind Kind)
 
     public bool IsFloat => Kind is TypeKind.Real or TypeKind.Double;
 
-    public bool IsString => Kind is TypeKind.Text or TypeKind.VarChar or TypeKind.Char or TypeKind.Name;
+    public bool IsString => Kind is TypeKind.Text or TypeKind.VarChar or TypeKind.Char or TypeKind.Name or TypeKind.Citext;
 
-    public bool IsCollatable => (Element ?? this) is { IsString: true } or { Kind: TypeKind.Unknown };
+    public bool IsNetwork => Kind is TypeKind.Inet or TypeKind.Cidr;
+
+    /// <summary>Whether this is citext, inet or cidr, or an array of one. Nodes below the cluster version Third lack these.</summary>
+    public bool IsSinceThird => (Element ?? this) is { IsNetwork: true } or { Kind: TypeKind.Citext };
+
+    /// <summary>Whether different texts can be equal. An index then has keys that are made from the texts.</summary>
+    public bool HasLooseEquality => Kind == TypeKind.Citext || Collation is { IsDeterministic: false };
+
+    public bool IsCollatable => (Element ?? this) is { IsString: true, Kind: not TypeKind.Citext } or { Kind: TypeKind.Unknown };
 
     public bool IsJson => Kind is TypeKind.Jsonb or TypeKind.Json;
 
@@ -186,8 +204,8 @@ internal sealed record SqlType(TypeKind Kind)
 
     /// <summary>Tells if values of both types can be compared and hashed together without a cast, given the same collation.</summary>
     public bool SharesBehaviorWith(SqlType other) =>
-        (IsInteger && other.IsInteger) || (IsFloat && other.IsFloat)
-        || (IsString && other.IsString && Kind != TypeKind.Char && other.Kind != TypeKind.Char)
+        (IsInteger && other.IsInteger) || (IsFloat && other.IsFloat) || (IsNetwork && other.IsNetwork)
+        || (Kind is TypeKind.Text or TypeKind.VarChar or TypeKind.Name && other.Kind is TypeKind.Text or TypeKind.VarChar or TypeKind.Name)
         || (Kind == other.Kind && (Element is null || Element.SharesBehaviorWith(other.Element!)));
 
     public int Compare(SqlValue left, SqlValue right) => Behavior.Compare(left, right);

@@ -64,7 +64,7 @@ internal sealed class UnknownBehavior : StringBehavior
 
 /// <summary>text, varchar and char.</summary>
 /// <param name="isPadded">The type is char(n), whose trailing spaces do not count and are not stored.</param>
-internal sealed class TextBehavior(bool isPadded) : StringBehavior
+internal class TextBehavior(bool isPadded) : StringBehavior
 {
     private const int PaddedCharsMax = 1_024;
 

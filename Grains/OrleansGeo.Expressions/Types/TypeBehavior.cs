@@ -33,6 +33,9 @@ internal abstract class TypeBehavior
     /// <summary>Whether keys have the order and the equality of SQL.</summary>
     public virtual bool KeepsOrder => Storage != DatumType.Json;
 
+    /// <summary>Whether a key or index finds the values that are equal in SQL, but gives no order and no ranges.</summary>
+    public virtual bool HasUnorderedKeys => false;
+
     public abstract int Compare(SqlValue left, SqlValue right);
 
     /// <summary>Returns a number by which a sort saves most comparisons. A value with a lower number is before one with a higher.</summary>

@@ -19,6 +19,8 @@ internal static class TypeBehaviors
         TypeKind.Unknown => new UnknownBehavior(),
         TypeKind.Text or TypeKind.VarChar => new TextBehavior(isPadded: false),
         TypeKind.Char => new TextBehavior(isPadded: true),
+        TypeKind.Citext => new CitextBehavior(),
+        TypeKind.Inet or TypeKind.Cidr => new NetworkBehavior(isCidr: kind == TypeKind.Cidr),
         TypeKind.Boolean => new BooleanBehavior(),
         TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt => new IntegerBehavior(new(kind)),
         TypeKind.Real or TypeKind.Double => new FloatBehavior(new(kind)),

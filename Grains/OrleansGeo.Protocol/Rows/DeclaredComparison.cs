@@ -27,7 +27,9 @@ internal static class DeclaredComparison
             or { Element: { IsInteger: true } or { Kind: TypeKind.Text or TypeKind.VarChar or TypeKind.Boolean } };
         var ordersWhole = comparison is { Path.IsEmpty: true, Operator: not (ScanOperator.Equal or ScanOperator.NotEqual) };
         var hasSqlOrder = column.Sql.Kind is TypeKind.Interval or TypeKind.Array or TypeKind.Jsonb or TypeKind.Json;
-        return hasSqlOrder && (ordersWhole || !isLikeJson) ? column.Sql.WithoutModifiers : null;
+        return (hasSqlOrder || column.Sql.Behavior.HasUnorderedKeys) && (ordersWhole || !isLikeJson)
+            ? column.Sql.WithoutModifiers
+            : null;
     }
 
     /// <summary>Fails unless the literal of a comparison is a value of the type, or of its elements.</summary>

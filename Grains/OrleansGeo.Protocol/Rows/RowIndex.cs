@@ -28,8 +28,8 @@ internal readonly record struct IndexEntry(Key Key, byte[] Value, bool IsSole)
 /// So equal values have the same entry, and null is equal to nothing, unless the index says that nulls are not distinct. Pure.
 /// </para>
 /// <para>
-/// For <c>lower(column)</c>, the key has the folded text, for <c>lowercase(column)</c> the text in lower case, and for a collation that is
-/// not deterministic its sort key. The entry then does not contain the column itself, unless that is also in the row's key or is stored.
+/// For <c>lower(column)</c>, the key has the folded text, for <c>lowercase(column)</c> and citext the text in lower case, and for a
+/// nondeterministic collation its sort key. The entry then does not contain the column itself, unless it is in the row's key or is stored.
 /// The same holds for the columns of an expression. A row for which the predicate is not true has no entry. See docs/adr/0071.
 /// </para>
 /// </summary>
@@ -54,7 +54,7 @@ internal sealed class RowIndex
         (_layout, Spec, State) = (layout, spec, state);
         _columns = [.. spec.Columns.Select(one => IndexSpec.IsExpression(one) ? -1 : layout.PositionOf(IndexSpec.ColumnOf(one)))];
         _inputs = [.. _columns.Where(static position => position >= 0).Union(spec.Inputs.Select(layout.PositionOf))];
-        _isDerived = [.. spec.Columns.Select((one, i) => _columns[i] < 0 || IndexSpec.IsLower(one) || KeyCollationAt(i) is not null)];
+        _isDerived = [.. spec.Columns.Select((one, i) => _columns[i] < 0 || IndexSpec.IsLower(one) || TypeAt(i).Sql.HasLooseEquality)];
         _isComputed = spec.IsComputed;
         Orders = [.. spec.Orders.Select(static order => new PartOrder(order.IsDescending, HasNullsLast: !order.HasNullsFirst))];
         int[] exact = [.. _columns.Where((_, i) => !_isDerived[i])];
@@ -321,5 +321,6 @@ internal sealed class RowIndex
     private Datum InKey(Datum value, int column) => _isDerived[column] && !value.IsNull ? Folded(value.AsString(), column) : value;
 
     private Datum Folded(string text, int column) => KeyCollationAt(column) is { } collation ? Datum.FromBytes(collation.KeyOf(text))
+        : !IndexSpec.IsLower(Spec.Columns[column]) ? Datum.FromString(CitextBehavior.KeyOf(text))
         : Datum.FromString(IndexSpec.IsLowerCase(Spec.Columns[column]) ? LowerCase.Of(text) : CaseFolding.Fold(text));
 }

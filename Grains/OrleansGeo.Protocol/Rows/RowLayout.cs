@@ -178,6 +178,9 @@ internal sealed class RowLayout
     /// <summary>True when a null may be written to a column.</summary>
     public bool AcceptsNull(int position) => Column(position).Nullable && _histories[position]?.NullCheck is null;
 
+    /// <summary>True when every write computes a column from others.</summary>
+    public bool IsGenerated(int position) => Column(position).GeneratedAs is not null;
+
     /// <summary>True when a column has several names.</summary>
     public bool HasFormerNames(int position) => _histories[position] is { FormerNames.IsEmpty: false };
 

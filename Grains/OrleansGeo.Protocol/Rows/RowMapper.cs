@@ -83,6 +83,12 @@ internal static class RowMapper
 
         foreach (var position in layout.ValuePositions)
         {
+            if (layout.IsGenerated(position))
+            {
+                row[position] = Datum.Null;
+                continue;
+            }
+
             if (CheckValue(layout, position, row[position], layout.Column(position).Name) is { } badColumn)
             {
                 return badColumn;
@@ -286,6 +292,12 @@ internal static class RowMapper
                 return new(GeoErrorKind.Unprocessable, "unknown-column", $"the table {layout.Table.Spec.Name} has no column {name}", name);
             }
 
+            // A client may write back a row that it has read or exported.
+            if (layout.IsGenerated(position) && write.Kind is WriteKind.Put or WriteKind.Insert or WriteKind.Merge)
+            {
+                continue;
+            }
+
             var column = layout.Column(position);
             var widened = DatumWidening.To(column.Type, value);
             if (given[position] && !(layout.HasFormerNames(position) && widened == values[position]))
@@ -343,7 +355,8 @@ internal static class RowMapper
         {
             var column = layout.Column(position);
             values[position] = given[position] ? values[position] : DefaultOf(layout, position, requestId);
-            if (values[position].IsNull && (!layout.AcceptsNull(position) || (!given[position] && RowDefaults.IsGenerated(column))))
+            if (values[position].IsNull && !layout.IsGenerated(position)
+                && (!layout.AcceptsNull(position) || (!given[position] && RowDefaults.IsGenerated(column))))
             {
                 return ConstraintFacts.NullIn(
                     layout.Table, column.Name, "missing-column", $"the column {column.Name} has no value and no default");
@@ -356,7 +369,7 @@ internal static class RowMapper
     private static GeoError? TryEncode(RowLayout layout, ImmutableArray<Datum> spelledKey, Datum[] values, out byte[] bytes)
     {
         bytes = [];
-        if (!layout.Constraints.IsEmpty && layout.Constraints.FitRow(values) is { } violation)
+        if (!layout.Constraints.IsEmpty && layout.Constraints.FitRow(values, spelledKey) is { } violation)
         {
             return violation.ToError(layout.Table);
         }
@@ -418,6 +431,11 @@ internal static class RowMapper
             }
 
             var column = layout.Column(position);
+            if (layout.IsGenerated(position))
+            {
+                return GeneratedColumns.CannotIncrement(layout.Table, column.Name);
+            }
+
             if (!RowPatch.IsNumber(column.Type))
             {
                 return new(

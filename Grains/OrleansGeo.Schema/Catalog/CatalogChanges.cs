@@ -309,7 +309,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
 
     private static string Describe(ColumnSpec column) =>
         $"{column.Name} {column.Type} {column.Nullable} "
-        + $"{(column.Default is { IsNull: false } value ? DatumText.Format(value) : "-")} {column.DefaultFunction}"
+        + $"{(column.Default is { IsNull: false } value ? DatumText.Format(value) : "-")} {column.DefaultFunction}{column.GeneratedAs}"
         + (!NewerDefinitions.HasFields(column) ? "" : $" as {column.SqlType} {column.Hidden} "
             + (column.Sequence is null ? "" : RequestIds.Hex(column.Sequence, StoreCodec.Write)));
 }

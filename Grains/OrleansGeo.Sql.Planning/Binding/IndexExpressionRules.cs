@@ -47,7 +47,8 @@ internal static class IndexExpressionRules
         }
     }
 
-    private static bool IsMutable(Expression node) => (node.OwnVolatility != Volatility.Immutable && ZoneOf(node) is null)
+    /// <summary>Tells if PostgreSQL counts a node, without its children, as not immutable.</summary>
+    public static bool IsMutable(Expression node) => (node.OwnVolatility != Volatility.Immutable && ZoneOf(node) is null)
         || TimeUses.Of(node) != TimeUse.None || (node is Call call && s_stable.Contains(call.Function.Name));
 
     private static Expression? ZoneOf(Expression node) =>
@@ -73,6 +74,11 @@ internal static class IndexExpressionRules
         if (type.Kind is TypeKind.Interval or TypeKind.Array or TypeKind.Record)
         {
             throw SqlException.Unsupported($"a key or index on the type {type.Name}", offset);
+        }
+
+        if (type.Kind == TypeKind.Citext)
+        {
+            throw SqlException.Unsupported("an index on an expression of the type citext", offset);
         }
 
         StoredType.Declared(type);

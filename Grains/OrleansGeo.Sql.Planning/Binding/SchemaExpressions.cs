@@ -9,6 +9,7 @@ internal static class SchemaExpressions
 {
     private static readonly Clause s_check = new("check constraints");
     private static readonly Clause s_predicate = new("index predicates");
+    private static readonly Clause s_generation = new("column generation expressions");
     private static readonly Clause s_default = new("DEFAULT expressions");
     private static readonly Clause s_conversion = new("transform expressions");
 
@@ -47,6 +48,21 @@ internal static class SchemaExpressions
         var bound = isPredicate ? ExpressionBinder.BindCondition(value, scope, "WHERE") : ExpressionBinder.Bind(value, scope);
         IndexExpressionRules.Check(bound, isPredicate, value.Offset);
         return bound;
+    }
+
+    /// <summary>Binds the expression of a generated column, with the cast to its type. The id of each column is its position.</summary>
+    /// <exception cref="SqlException">It is wrong, or its result does not follow from the row alone.</exception>
+    public static Expression BindGenerated(
+        ExpressionSyntax value, string table, IReadOnlyList<SqlColumn> columns, SqlType type, BindingContext statement)
+    {
+        var scope = ScopeOfRow(table, columns, statement) with { Clause = s_generation };
+        var bound = ExpressionBinder.Bind(value, scope);
+        if (bound.Contains(IndexExpressionRules.IsMutable))
+            throw new SqlException(SqlStates.InvalidObjectDefinition, "generation expression is not immutable", value.Offset);
+        var converted = scope.Resolver.Require(bound, type, "GENERATED ALWAYS AS");
+        return IndexExpressionRules.IsMutable(converted)
+            ? throw SqlException.Unsupported("a generated column whose cast depends on the settings of a session", value.Offset)
+            : converted;
     }
 
     /// <summary>Binds the USING of a new type, with the cast to that type. The id of each column is its position.</summary>

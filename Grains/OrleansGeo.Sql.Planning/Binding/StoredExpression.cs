@@ -53,6 +53,18 @@ internal sealed class StoredExpression
         return new(text, bound, statement.ResolvedNames) { Name = name == ResultNames.Unnamed ? "expr" : name };
     }
 
+    /// <summary>Binds the expression of a generated column, with the cast to its type. The id of each column is its position.</summary>
+    /// <exception cref="SqlException">The text is wrong, or may give another result for the same row later.</exception>
+    public static StoredExpression OfGenerated(string text, SqlType type, string table, IReadOnlyList<SqlColumn> columns)
+    {
+        var statement = new BindingContext(catalog: null, [], new());
+        var syntax = Parse(text, "column generation expression");
+        var bound = SchemaExpressions.BindGenerated(syntax, table, columns, type, statement);
+        RefuseRelativeTimes(
+            text, bound, context => SchemaExpressions.BindGenerated(syntax, table, columns, type, new(catalog: null, [], context)));
+        return new(text, bound, statement.ResolvedNames);
+    }
+
     /// <summary>Binds a default, with the cast to the type of its column.</summary>
     /// <exception cref="SqlException">The text is wrong.</exception>
     public static StoredExpression OfDefault(string text, SqlType type)

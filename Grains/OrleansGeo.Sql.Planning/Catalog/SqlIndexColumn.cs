@@ -10,7 +10,7 @@ internal enum TextCase
     /// <summary>The result of <see cref="CaseFolding"/>. Equal values of the part have the same, and a few others too.</summary>
     Folded,
 
-    /// <summary>The sort key of the column's collation, which is not deterministic. Texts have the same if they are equal.</summary>
+    /// <summary>The sort key of a nondeterministic collation, or the lower case of citext. Texts have the same if they are equal.</summary>
     Collated,
 }
 

@@ -79,7 +79,8 @@ internal sealed class AccessPaths
         var (path, next, sorted) = (access.Path, access.Path.Prefix.Length, 0);
         foreach (var wanted in order)
         {
-            if (wanted.Value.Type.Collation?.Order is not null || _finder.PartsOf(wanted.Value) is not [_, ..] parts)
+            if (wanted.Value.Type.Collation?.Order is not null || wanted.Value.Type.Behavior.HasUnorderedKeys
+                || _finder.PartsOf(wanted.Value) is not [_, ..] parts)
             {
                 break;
             }

@@ -47,9 +47,10 @@ internal static class FilterPushdown
 
     /// <summary>True if a condition may differ for equal values, as for the texts of 1.0 and 1.00. It could then divide a group.</summary>
     public static bool TellsEqualValuesApart(Expression condition) =>
-        condition.Contains(node => node is Call or Cast or Subquery or Case { Operand.Type.Collation: not null })
+        condition.Contains(node =>
+            node is Call or Cast or Subquery or Case { Operand.Type: { Collation: not null } or { Kind: TypeKind.Citext } })
         && condition.FindColumns().Exists(column => column.Type is { IsFloat: true } or { IsJson: true }
-            or { Collation.IsDeterministic: false }
+            or { HasLooseEquality: true }
             || column.Type.Kind is TypeKind.Numeric or TypeKind.Char or TypeKind.Interval or TypeKind.Array or TypeKind.Record);
 
     // The filter's own conjuncts have gone as far as they can. Those that can fail must stay last.

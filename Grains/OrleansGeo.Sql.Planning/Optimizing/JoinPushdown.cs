@@ -71,7 +71,7 @@ internal static class JoinPushdown
     {
         var (left, right) = (join.Left.ColumnIds(), join.Right.ColumnIds());
         var keys = Conjuncts.FindKeys(Conjuncts.Of(join.Condition), left.Contains, right.Contains)
-            .Where(key => key.Left.IsNullFor(left) && key.Right.IsNullFor(right) && key.Left.Type.Collation?.IsDeterministic != false)
+            .Where(key => key.Left.IsNullFor(left) && key.Right.IsNullFor(right) && !key.Left.Type.HasLooseEquality)
             .ToList();
         var sides = conjuncts.ConvertAll(item =>
             (Whole: item, Left: ForSide(item, static key => key.Left), Right: ForSide(item, static key => key.Right)));

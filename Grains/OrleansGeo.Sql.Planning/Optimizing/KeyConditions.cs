@@ -83,10 +83,10 @@ internal sealed class KeyConditions(ScanNode scan)
             or (TypeKind.VarChar, TypeKind.Text)
             ? column : operand;
 
-    // A key has a text in the order of code points, unless the collation of its column is not deterministic.
-    private static SqlIndexColumn? WithCollations(SqlIndexColumn part, Collation? own, Collation? compared, bool needsOrder) =>
-        Collation.EqualityOf(own) != Collation.EqualityOf(compared) || (needsOrder && compared?.Order is not null) ? null
-        : Collation.EqualityOf(own) is null ? part
+    // A key has a text in the order of code points, unless different texts can be equal in its column.
+    private static SqlIndexColumn? WithCollations(SqlIndexColumn part, SqlType own, Collation? compared, bool needsOrder) =>
+        Collation.EqualityOf(own.Collation) != Collation.EqualityOf(compared) || (needsOrder && compared?.Order is not null) ? null
+        : !own.HasLooseEquality ? part
         : part with { Case = TextCase.Collated };
 
     // A column without nulls is left to the filter, so that a span of a primary key never has a null.
@@ -107,12 +107,17 @@ internal sealed class KeyConditions(ScanNode scan)
         var isFolded = operand is Call call && call.Function == SqlIndexColumn.Folding;
         var value = isFolded ? operand.Children[0] : operand;
         var needsOrder = comparison != KeyComparison.Equal && form != KeyForm.Pattern;
+        if (needsOrder && operand.Type.Behavior.HasUnorderedKeys)
+        {
+            return [];
+        }
+
         var found = new List<KeyCondition>();
         foreach (var one in (Expression[])(Uncast(value) is var uncast && ReferenceEquals(uncast, value) ? [value] : [uncast, value]))
         {
             foreach (var part in PartsOf(one).Where(part => part.Case == TextCase.Folded ? comparison == KeyComparison.Equal : !isFolded))
             {
-                if (WithCollations(part, one.Type.Collation, operand.Type.Collation, needsOrder) is { } fitting)
+                if (WithCollations(part, one.Type, operand.Type.Collation, needsOrder) is { } fitting)
                 {
                     found.Add(new(fitting, operand, comparison, form, values));
                 }

@@ -42,7 +42,7 @@ internal sealed class ListSplit(PhysicalPlanner planner, Expression rows, double
 
     private ProjectNode? Split(ScanNode scan, List<Expression> conjuncts, Expression list, ImmutableArray<SortKey> order)
     {
-        if (ListOf(list) is not ({ Type.Collation: null } operand, { Type.Element: { } type } array)
+        if (ListOf(list) is not ({ Type: { Collation: null, Behavior.HasUnorderedKeys: false } } operand, { Type.Element: { } type } array)
             || array.Reads(scan.ColumnIds()) || !array.IsMovable())
         {
             return null;

@@ -142,7 +142,7 @@ internal sealed class Pushdown
     private Dependence Classify(Expression node, int depth)
     {
         if (--_nodesLeft < 0 || depth > ExpressionCodec.DepthMax || node is Subquery || node.OwnVolatility == Volatility.Volatile
-            || node.Type.HasRecords || NeedsCollation(node))
+            || node.Type.HasRecords || node.Type.IsSinceThird || NeedsCollation(node))
         {
             return Dependence.Query;
         }

@@ -46,7 +46,7 @@ internal static class SystemLookups
 
     private static SystemLookup? Create(SystemScanNode scan, Expression operand, Expression value)
     {
-        if (operand.Type.Collation is { IsDeterministic: false })
+        if (operand.Type.HasLooseEquality)
         {
             return null;
         }

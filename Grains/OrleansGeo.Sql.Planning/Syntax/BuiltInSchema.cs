@@ -7,7 +7,7 @@ internal static class BuiltInSchema
     public static string Resolve(Token schema, string name) => schema.Text switch
     {
         "pg_catalog" => name,
-        _ when BuiltInExtension.OfFunction(name) is not null => name,
+        _ when BuiltInExtension.OfFunction(name) is not null || name == CitextBehavior.Name => name,
         "public" => $"public.{name}",
         "information_schema" when $"{schema.Text}.{name}" == RecordFunctions.ExpandArray => RecordFunctions.ExpandArray,
         "information_schema" => throw SqlException.Unsupported("the schema information_schema", schema.Offset),

@@ -156,7 +156,9 @@ internal static class ExpressionParser
     private static string ParseQualifiedOperator(TokenCursor tokens)
     {
         tokens.Expect("(");
-        tokens.Accept("pg_catalog", ".");
+
+        // Dumps of PostgreSQL name the operators of citext with the schema public.
+        _ = tokens.Accept("pg_catalog", ".") || tokens.Accept("public", ".");
         var symbol = tokens.Current.Kind == TokenKind.Operator ? tokens.Take().Text : throw tokens.Unexpected();
         tokens.Expect(")");
         return symbol;

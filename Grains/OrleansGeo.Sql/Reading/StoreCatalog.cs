@@ -114,6 +114,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
                 : column.Sequence is { } sequence ?
                     new ColumnDefault.Sequence(sequence.Kind == SequenceKind.Always) { IsSerial = sequence.Kind == SequenceKind.Serial }
                 : SequenceObjects.NameIn(column) is { } used ? NextValueOf(column, used)
+                : column.GeneratedAs is { } generated ? new ColumnDefault.Computed(generated)
                 : column.DefaultFunction is { } text ? new ColumnDefault.Evaluated(text)
                 : column.Default is { IsNull: false } value ? new ColumnDefault.Fixed(type.ToSql(value, new()))
                 : null,

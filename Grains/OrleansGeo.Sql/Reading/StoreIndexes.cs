@@ -37,7 +37,8 @@ internal static class StoreIndexes
         foreach (var (position, part) in index.Columns.Index())
         {
             var type = TypeOf(layout, part);
-            var isUsable = type.Sql.Collation is { } collation ? collation.KeyRefusal is null : type.KeepsOrder;
+            var isUsable = type.Sql.Collation is { } collation ? collation.KeyRefusal is null
+                : type.KeepsOrder || type.Sql.Behavior.HasUnorderedKeys;
             if (!isUsable || type.HasNanoseconds)
             {
                 return index with { Columns = index.Columns[..(isUsable ? position + 1 : position)], IsUnique = false };
@@ -50,5 +51,5 @@ internal static class StoreIndexes
     private static bool IsFolded(string element) => IndexSpec.IsLower(element) && !IndexSpec.IsLowerCase(element);
 
     private static SqlIndexColumn PartOf(RowLayout layout, int position) =>
-        new(position, layout.Types[position].Sql.Collation is { IsDeterministic: false } ? TextCase.Collated : TextCase.Kept);
+        new(position, layout.Types[position].Sql.HasLooseEquality ? TextCase.Collated : TextCase.Kept);
 }

@@ -88,6 +88,7 @@ internal sealed class StoreScans
     private ImmutableArray<Datum> Folded(ImmutableArray<Datum> prefix) => [.. prefix.Select((value, i) => _columns[i] switch
     {
         { IsDerived: var isDerived } when !isDerived || value.IsNull => value,
+        { Case: TextCase.Collated } when TypeAt(i).Sql.Kind == TypeKind.Citext => Datum.FromString(CitextBehavior.KeyOf(value.AsString())),
         { Case: TextCase.Collated, Column: var column } => Datum.FromBytes(TypeOf(column).Sql.Collation!.KeyOf(value.AsString())),
         var column => Datum.FromString(column.KeyOf(SqlValue.Text(value.AsString())).AsText),
     })];

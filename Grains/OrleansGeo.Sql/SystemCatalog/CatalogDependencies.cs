@@ -77,7 +77,7 @@ internal sealed class CatalogDependencies
 
     private static IEnumerable<CatalogDependency> OfDefault(CatalogAddress self, CatalogColumn column, DatabaseObjects objects)
     {
-        yield return new(self, AddressOf(column), column.Rule is null ? 'a' : 'i');
+        yield return new(self, AddressOf(column), column.IsGenerated ? 'i' : 'a');
         var sequence = column.Spec!.Sequence is not null
             ? ((CatalogTable)column.Relation).Sequences.First(one => one.Owner!.Name == column.Name).Oid
             : objects.Graph.FindSequence(column.Spec.UsedSequence) is { } used ? ObjectOids.Of(used.Identity) : 0;

@@ -58,7 +58,9 @@ internal sealed record CatalogColumn(CatalogRelation Relation, int Number, strin
     /// <summary>The sequence of an identity; null for a serial and for other columns.</summary>
     public ColumnSequence? Identity => Spec?.Sequence is { Kind: not SequenceKind.Serial } identity ? identity : null;
 
-    public bool HasDefault => Rule is not null
+    public bool IsGenerated => Rule is not null || Spec?.GeneratedAs is not null;
+
+    public bool HasDefault => IsGenerated
         || Spec is { Sequence.Kind: SequenceKind.Serial } or { DefaultFunction: not null } or { Default.IsNull: false };
 }
 

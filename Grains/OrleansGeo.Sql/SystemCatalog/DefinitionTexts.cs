@@ -44,6 +44,7 @@ internal static class DefinitionTexts
     public static string? OfDefault(CatalogColumn column, CatalogSnapshot catalog) => column switch
     {
         { Rule: { } rule, Relation: CatalogTable table } => TablePrinter.RuleOf(rule, table.Spec),
+        { Spec: { GeneratedAs: not null } spec, Relation: CatalogTable table } => OfGenerated(spec, table.Spec, catalog),
         { Spec.Sequence.Kind: SequenceKind.Serial, Relation: CatalogTable table } =>
             OfNextValue(catalog.NameOf(table.Sequences.First(one => one.Owner!.Name == column.Name))),
         { Spec: { UsedSequence: not null } spec, Relation: CatalogTable } =>
@@ -83,6 +84,20 @@ internal static class DefinitionTexts
         var bound = SchemaExpressions.BindDefault(syntax, type, new());
         bound = bound is Cast cast && syntax is not CastSyntax ? cast.Operand : bound;
         return new ExpressionTexts([], isPretty: true).TryPrint(bound) ?? text;
+    }
+
+    private static string OfGenerated(ColumnSpec column, TableSpec table, CatalogSnapshot catalog)
+    {
+        var text = column.GeneratedAs!;
+        if (catalog.IsForDump)
+        {
+            var exported = StoredLiterals.Export(text, (syntax, context) => GeneratedColumns.Bind(syntax, column, table, context));
+            return DumpCatalog.Qualified(exported, catalog.Objects.ExtensionSchema);
+        }
+
+        var bound = GeneratedColumns.Bind(column, table).Bound;
+        bound = bound is Cast cast && SchemaExpressions.Parse(text) is not CastSyntax ? cast.Operand : bound;
+        return new ExpressionTexts([.. table.Columns.Select(static one => one.Name)], isPretty: false).TryPrint(bound) ?? text;
     }
 
     private static string OfNextValue(string sequence) => $"nextval('{sequence.Replace("'", "''", StringComparison.Ordinal)}'::regclass)";

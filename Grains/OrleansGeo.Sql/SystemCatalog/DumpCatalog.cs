@@ -42,16 +42,22 @@ internal sealed class DumpCatalog
     public static bool IsWantedBy(ImmutableSortedDictionary<string, string> settings) =>
         settings.GetValueOrDefault("synchronize_seqscans") == "off" && settings.GetValueOrDefault(SearchPath.Setting) == "";
 
-    /// <summary>Returns the extensions whose functions the defaults and checks of a table call.</summary>
-    public static IEnumerable<BuiltInExtension> ExtensionsOf(TableSpec table) =>
-        table.Columns.Select(static column => column.DefaultFunction).OfType<string>()
-            .Concat(table.Checks.Select(static check => check.Expression))
-            .SelectMany(CallsIn).Select(static call => BuiltInExtension.OfFunction(call.Name.Text)!);
+    /// <summary>Returns the extensions whose types or functions a table uses.</summary>
+    public static IEnumerable<BuiltInExtension> ExtensionsOf(TableSpec table)
+    {
+        var texts = table.Columns.SelectMany(static column => new[] { column.SqlType, column.DefaultFunction, column.GeneratedAs })
+            .Concat(table.Indexes.SelectMany(static index => index.Columns.Where(IndexSpec.IsExpression).Append(index.Predicate)))
+            .Concat(table.Checks.Select(static check => check.Expression)).OfType<string>().ToList();
+        var called = texts.SelectMany(CallsIn).Select(static call => BuiltInExtension.OfFunction(call.Name.Text)!);
+        return texts.Exists(static text => Lexer.Split(text).Exists(IsCitext))
+            ? called.Append(BuiltInExtension.Find(CitextBehavior.Name)!)
+            : called;
+    }
 
     /// <summary>Returns an expression as it was written, with the schema of the functions of extensions. A dump has no path.</summary>
     public static string Qualified(string expression, string schema)
     {
-        var (text, result, copied) = (TablePrinter.Trimmed(expression), new StringBuilder(), 0);
+        var (text, result, copied) = (WithoutSchemaOfCitext(TablePrinter.Trimmed(expression)), new StringBuilder(), 0);
         foreach (var (start, name) in CallsIn(text))
         {
             result.Append(text, copied, start - copied).Append(schema).Append('.');
@@ -75,6 +81,23 @@ internal sealed class DumpCatalog
         var table = column.Number == 1 ? TablePrinter.ClausesOf(((CatalogTable)column.Relation).Spec) : null;
         var isUsual = table is null || table == $"LOCALITY {TablePrinter.LocalityOf(new TableLocality.Regional())}";
         return $"{(column is { Number: > 0, Spec.Hidden: true } ? "NOT VISIBLE" : "")}{(isUsual ? "" : $" TABLE {table}")}".TrimStart();
+    }
+
+    private static bool IsCitext(Token token) => token is { Kind: TokenKind.Word or TokenKind.QuotedName, Text: CitextBehavior.Name };
+
+    // An expression from a dump of PostgreSQL names the type, its operators and its functions in public. Here they are in pg_catalog.
+    private static string WithoutSchemaOfCitext(string expression)
+    {
+        var tokens = Lexer.Split(expression);
+        for (var i = tokens.Count - 1; i >= 2; i--)
+        {
+            if (tokens[i - 1].Is(".") && (IsCitext(tokens[i]) || CitextFunctions.Has(tokens[i].Text)))
+            {
+                expression = expression[..tokens[i - 2].Offset] + BuiltInObjects.CatalogSchema + expression[tokens[i - 1].Offset..];
+            }
+        }
+
+        return expression;
     }
 
     // A call starts at its schema, if it has one.

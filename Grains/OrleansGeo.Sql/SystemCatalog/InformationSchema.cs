@@ -86,11 +86,12 @@ internal static class InformationSchema
             .With("column_name", static column => column.Name)
             .With("ordinal_position", static column => column.Number)
             .WithCatalog("column_default", static (column, catalog) =>
-                column.Rule is null ? DefinitionTexts.OfDefault(column, catalog) : null)
+                column.IsGenerated ? null : DefinitionTexts.OfDefault(column, catalog))
             .With("is_nullable", static column => YesOrNo(!column.IsRequired))
-            .With("data_type", static column => column.Type.Element is null ? column.Type.Name : "ARRAY")
+            .With("data_type", static column => column.Type.Kind == TypeKind.Citext ? "USER-DEFINED"
+                : column.Type.Element is null ? column.Type.Name : "ARRAY")
             .With("character_maximum_length", static column => column.Type.Length)
-            .With("character_octet_length", static column => column.Type is { IsString: true, Kind: not TypeKind.Name } text
+            .With("character_octet_length", static column => column.Type is { Kind: >= TypeKind.Text and <= TypeKind.Char } text
                 ? text.Length * CharacterBytesMax ?? TextBytesMax : null)
             .With("numeric_precision", static column => DigitsOf(column.Type).Precision)
             .With("numeric_precision_radix", static column => DigitsOf(column.Type).Radix)
@@ -110,9 +111,9 @@ internal static class InformationSchema
             .With("identity_increment", static column => column.Identity is { } identity ? $"{identity.Increment}" : null)
             .With("identity_maximum", static column => column.Identity is null ? null : $"{SequenceCounter.BoundsOf(column.Spec!).Max}")
             .With("identity_minimum", static column => column.Identity is null ? null : $"{SequenceCounter.BoundsOf(column.Spec!).Min}")
-            .With("is_generated", static column => column.Rule is null ? "NEVER" : "ALWAYS")
+            .With("is_generated", static column => column.IsGenerated ? "ALWAYS" : "NEVER")
             .WithCatalog("generation_expression", static (column, catalog) =>
-                column.Rule is null ? null : DefinitionTexts.OfDefault(column, catalog))
+                column.IsGenerated ? DefinitionTexts.OfDefault(column, catalog) : null)
             .With("is_updatable", static column => YesOrNo(column.Relation is CatalogTable))
             .WithConstant(BuiltInObjects.CatalogSchema, "udt_schema").WithConstant("NO", "is_self_referencing", "identity_cycle")
             .WithNameKey("table_name", static (objects, name) => ColumnsOf(objects.RelationsByName[name]))

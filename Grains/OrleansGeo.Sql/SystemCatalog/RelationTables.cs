@@ -53,7 +53,7 @@ internal static class RelationTables
             .With("attnotnull", static column => column.IsRequired)
             .With("atthasdef", static column => column.HasDefault)
             .With("attidentity", static column => column.Identity?.Kind switch { null => "", SequenceKind.Always => "a", _ => "d" })
-            .With("attgenerated", static column => column.Rule is null ? "" : "s")
+            .With("attgenerated", static column => column.IsGenerated ? "s" : "")
             .WithCatalog("attcollation", static (column, catalog) => CatalogCollations.OidOf(column.Type, catalog))
             .WithConstant(-1, "attstattarget", "attcacheoff").WithConstant(true, "attislocal")
             .WithOidKey("attrelid", static (objects, oid) => objects.RelationsWith(oid).SelectMany(static one => one.Columns))

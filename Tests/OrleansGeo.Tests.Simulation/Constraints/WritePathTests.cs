@@ -1,10 +1,11 @@
 using OrleansGeo.Tests.Simulation.Seeds;
+using OrleansGeo.Tests.Simulation.Sql;
 using static OrleansGeo.Tests.Simulation.Constraints.ConstraintStory;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Constraints;
 
-/// <summary>Checks and declared types hold on every path that writes, in every kind of table.</summary>
+/// <summary>Checks, declared types and generated columns hold on every path that writes, in every kind of table.</summary>
 public sealed class WritePathTests
 {
     private static readonly TableSpec s_spec = Table(
@@ -119,6 +120,40 @@ public sealed class WritePathTests
             [.. Enumerable.Repeat("23514 ordered", 5), .. Enumerable.Repeat("ok", 4)],
             results.Select(Describe).Order(StringComparer.Ordinal));
     }
+
+    [Theory]
+    [InlineData("REGIONAL")]
+    [ShowsPlantedBug(GeneratedColumns.BugSkipsPatches, "single: 3.00", "REGIONAL")]
+    public void Generated_columns_are_computed_on_each_path(string locality)
+    {
+        _story.Host.Expect("ok CREATE TABLE lines (k text PRIMARY KEY, qty int DEFAULT 2, price numeric(6,2), "
+            + $"total numeric GENERATED ALWAYS AS (qty * price) STORED NOT NULL UNIQUE CHECK (total < 100)) LOCALITY {locality}");
+        (RowWrite Write, string Result)[] steps =
+        [
+            (Write(WriteKind.Put, "a", ("price", 1.495m), ("total", 7m)), "3.00"),
+            (Write(WriteKind.Merge, "a", ("qty", 4)), "6.00"),
+            (Write(WriteKind.Increment, "a", ("price", 0.505m)), "8.04"),
+            (Write(WriteKind.Merge, "a", ("total", 900m)), "8.04"),
+            (Write(WriteKind.Increment, "a", ("total", 1m)), "428C9 total"),
+            (Write(WriteKind.Increment, "a", ("qty", 100)), "23514 lines_total_check"),
+            (Write(WriteKind.Merge, "a", ("qty", null)), "23502 total"),
+            (Write(WriteKind.Insert, "b", ("price", 4.02m)), "23505 lines_total_key"),
+        ];
+        foreach (var (name, send) in Paths(new(SqlHost.Database, "lines")))
+        {
+            foreach (var (write, expected) in steps)
+            {
+                var actual = send(write) is { } error ? Describe(error) : _story.Host.Query(1, "SELECT total::text FROM lines").Text();
+                Assert.Equal($"{name}: {expected}", $"{name}: {actual}");
+            }
+        }
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("REGIONAL BY ROW")]
+    [InlineData("GLOBAL")]
+    public void Other_kinds_of_tables_compute_them_too(string locality) => Generated_columns_are_computed_on_each_path(locality);
 
     private TableRef Create(string kind) => _story.Create(kind switch
     {

@@ -15,16 +15,11 @@ public sealed class StoreTranscriptTests
         var (transcript, store) = (TranscriptFiles.Read(name), new SimulatedStore(seed: 1));
         if (transcript.SchemaPath is { } schema)
         {
-            store.Prepare(ReadSchema(schema));
+            store.Prepare(File.ReadAllText(schema));
         }
 
         await transcript.CheckAsync(
-            entry => Task.FromResult(Compared(entry, store.Run(SqlCall.Plain with { Node = 7 }, entry.Sql)[0])),
-            entry => Compared(entry, entry.Expected));
+            entry => Task.FromResult(store.Run(SqlCall.Plain with { Node = 7 }, entry.Sql)[0]),
+            entry => entry.Expected);
     }
-
-    // The store refuses the computed column of the table bins, so it gets an ordinary one.
-    private static List<string> Compared(TranscriptEntry entry, List<string> result) => entry.Sql.Contains("bins") ? [] : result;
-
-    private static string ReadSchema(string path) => File.ReadAllText(path).Replace(" GENERATED ALWAYS AS (2 * amount) STORED", "");
 }

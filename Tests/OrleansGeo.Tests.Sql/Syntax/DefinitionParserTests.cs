@@ -97,7 +97,6 @@ public sealed class DefinitionParserTests
     [InlineData("ALTER TABLE t ADD CHECK (a > 0) §NOT VALID", "0A000", "NOT VALID")]
     [InlineData("ALTER TABLE t RENAME a TO b§, ADD c int", "42601", "\",\"")]
     [InlineData("ALTER TABLE t §DISABLE RULE r", "0A000", "DISABLE RULE")]
-    [InlineData("ALTER TABLE t ALTER a §DROP EXPRESSION", "0A000", "DROP EXPRESSION")]
     [InlineData("CREATE INDEX IF NOT EXISTS §ON t (a)", "42601", "\"ON\"")]
     [InlineData("CREATE INDEX ON t (a) WHERE a > 0 §INCLUDE (b)", "42601", "\"INCLUDE\"")]
     [InlineData("CREATE INDEX ON t (a §+ 1)", "42601", "\"+\"")]

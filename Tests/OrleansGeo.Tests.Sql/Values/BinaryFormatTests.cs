@@ -56,6 +56,9 @@ public sealed class BinaryFormatTests
         ("timestamptz", "2024-01-01 10:00:00+00", "0002b0de36ada800"),
         ("interval", "-1 years -2 mons +3 days 04:05:06.5", "000000036c9361a000000003fffffff2"),
         ("jsonb", "{\"a\": [1, null]}", "017b2261223a205b312c206e756c6c5d7d"),
+        ("citext", "aB", "6142"),
+        ("inet", "192.168.0.1/24", "02180004c0a80001"),
+        ("cidr", "2001:db8::/32", "0320011020010db8000000000000000000000000"),
         ("regtype", "integer", "00000017"),
         ("_int4", "{}", "000000000000000000000017"),
         ("_int4", "{1,NULL}", "00000001000000010000001700000002000000010000000400000001ffffffff"),
@@ -113,6 +116,8 @@ public sealed class BinaryFormatTests
     [InlineData("timestamp", "7ffffffffffffffe", "22008")]
     [InlineData("numeric", "00010000000000002710", "22P03")]
     [InlineData("numeric", "0000000012340000", "22P03")]
+    [InlineData("inet", "02210004c0a80001", "22P03")]
+    [InlineData("cidr", "02180104c0a80001", "22P03")]
     [InlineData("jsonb", "0231", "22P03")]
     [InlineData("jsonb", "017b", "22P02")]
     [InlineData("_int4", "000000000000000000000014", "42804")]

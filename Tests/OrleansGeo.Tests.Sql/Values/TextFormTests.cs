@@ -26,6 +26,13 @@ public sealed class TextFormTests
     }
 
     [Fact]
+    public void Changed_addresses_are_refused_or_read_back_as_printed()
+    {
+        Fuzz(SqlType.Inet, ["192.168.0.1/24", "2001:db8::1:0/64", "::ffff:1.2.3.4"]);
+        Fuzz(SqlType.Cidr, ["10.1", "1:2::/32"]);
+    }
+
+    [Fact]
     public void JSON_is_accepted_up_to_its_depth()
     {
         Assert.Equal(Nested(Jsonb.DepthMax), JsonText.Format(JsonParser.Parse(Nested(Jsonb.DepthMax))));

@@ -79,7 +79,7 @@ public sealed class DescriptorTests
                 .Select(static one => SystemRecords.Encode(3, (DatabaseSpec)one.Value)));
         byte[] all = [.. records.Where(static record => record[1] == (byte)ClusterVersion.Third).SelectMany(static record => record)];
 
-        Assert.Equal("f8f1f2d2de810e7e", Convert.ToHexStringLower(SHA256.HashData(all))[..16]);
+        Assert.Equal("d3c6a803f731b623", Convert.ToHexStringLower(SHA256.HashData(all))[..16]);
     }
 
     [Fact]

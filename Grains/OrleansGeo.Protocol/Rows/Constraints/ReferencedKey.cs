@@ -44,14 +44,16 @@ internal sealed class ReferencedKey
         var isAlike = from.Storage == to.Storage;
         var isComparable = Conversions.Exists(from.Sql, to.Sql, CastContext.Implicit)
             || (isAlike && Conversions.Exists(to.Sql, from.Sql, CastContext.Implicit));
+
+        // Only cidr stores the mask of a single host.
+        isAlike &= !from.Sql.IsNetwork || from.Sql == to.Sql;
         return !isComparable ? SqlStates.DatatypeMismatch : isAlike && !HasLooseEquality(child, parent) ? null
             : SqlStates.FeatureNotSupported;
     }
 
-    /// <summary>True if one of two columns has a collation in which different texts can be equal.</summary>
+    /// <summary>True if one of two columns has a type or collation in which different texts can be equal.</summary>
     public static bool HasLooseEquality(ColumnSpec child, ColumnSpec parent) =>
-        (Collation.EqualityOf(RowLayout.TypeOf(child).Sql.Collation) ?? Collation.EqualityOf(RowLayout.TypeOf(parent).Sql.Collation))
-        is not null;
+        RowLayout.TypeOf(child).Sql.HasLooseEquality || RowLayout.TypeOf(parent).Sql.HasLooseEquality;
 
     /// <summary>True if a column keeps trailing spaces, and refers to one that ignores them.</summary>
     public static bool IgnoresPadding(StoredType child, StoredType parent) =>

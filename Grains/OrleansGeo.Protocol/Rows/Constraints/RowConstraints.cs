@@ -50,8 +50,10 @@ internal sealed class RowConstraints
         // PostgreSQL reports the first violated check by name.
         _checks = [.. checks.OrderBy(static check => check.Name, StringComparer.Ordinal)];
         _hasLimits = [.. layout.Types.Select((type, position) => type.HasLimits || position == _changing)];
-        (_layout, IsEmpty) = (layout, _checks.Length == 0 && !_hasLimits.Contains(true));
-        AreCostly = !Array.TrueForAll(_checks, static check => check.HasFixedCost)
+        Generated = GeneratedColumns.Of(layout);
+        (_layout, IsEmpty) = (layout, _checks.Length == 0 && !_hasLimits.Contains(true) && Generated is null);
+        AreCostly = !Array.TrueForAll(_checks, static check => check.HasFixedCost) || Generated is { HasFixedCost: false }
+            || spec.Columns.Sum(static column => column.GeneratedAs?.Length) > CheapChecksCharsMax
             || spec.Checks.Concat(pending).Sum(static check => check.Expression.Length) > CheapChecksCharsMax;
         _sumsMax =
         [
@@ -67,6 +69,9 @@ internal sealed class RowConstraints
 
         // A sum that only the gateway can round or refuse.
         UnfittedSum,
+
+        // A generated column with an input that changes.
+        Generated,
     }
 
     /// <summary>True if every value of the stored types is allowed.</summary>
@@ -75,8 +80,12 @@ internal sealed class RowConstraints
     /// <summary>True if the checks of one row can take milliseconds. Several rows must then be tested beside the node's thread.</summary>
     public bool AreCostly { get; }
 
-    /// <summary>True if a check uses the column at a position.</summary>
-    public bool IsChecked(int position) => Array.Exists(_checks, check => check.Positions.Contains(position));
+    /// <summary>Null if the table has no generated column.</summary>
+    public GeneratedColumns? Generated { get; }
+
+    /// <summary>True if a check or a generated column uses the column at a position.</summary>
+    public bool IsChecked(int position) =>
+        Array.Exists(_checks, check => check.Positions.Contains(position)) || Generated?.DependentsOf(position).Any() == true;
 
     /// <summary>Tests a whole row, given by position, for NOT NULL and the checks. Its region may still be null.</summary>
     public GeoError? Check(ReadOnlySpan<Datum> row)
@@ -118,8 +127,8 @@ internal sealed class RowConstraints
     public RowViolation? TestNextType(ReadOnlySpan<Datum> row) =>
         TestNextType(row[_changing]) ?? Test(row, check => check.Positions.Contains(_changing));
 
-    /// <summary>Rounds the values of a whole row, given by position, to their types, and tests it.</summary>
-    public RowViolation? FitRow(Span<Datum> row)
+    /// <summary>Rounds the values of a whole row, given by position, to their types, adds the generated ones, and tests it.</summary>
+    public RowViolation? FitRow(Span<Datum> row, ImmutableArray<Datum> spelledKey)
     {
         for (var position = 0; position < row.Length; position++)
         {
@@ -139,7 +148,7 @@ internal sealed class RowConstraints
             }
         }
 
-        return Test(row, static _ => true);
+        return Generated?.Fill(row, spelledKey) ?? Test(row, static _ => true);
     }
 
     /// <summary>Rounds the given values of a merge to their types, and tests the checks that need no other values.</summary>
@@ -168,7 +177,7 @@ internal sealed class RowConstraints
     public bool NeedsStoredRow(RowWrite write) =>
         !IsEmpty && write.Kind is WriteKind.Merge or WriteKind.Increment && NeedsStoredRow(ChangesOf(write));
 
-    /// <summary>Tests the row that results from a write, and rounds the sums of an increment in it.</summary>
+    /// <summary>Tests the row that results from a write, and rounds its sums and computes its generated columns.</summary>
     /// <param name="key">The key of the row.</param>
     /// <param name="write">The write, as <see cref="RowMapper"/> has made it.</param>
     /// <param name="result">The encoded row after the write; null if it is deleted.</param>
@@ -197,7 +206,8 @@ internal sealed class RowConstraints
             result = rounded;
         }
 
-        return Test(row, check => IsTouched(check, changes));
+        var failure = Array.IndexOf(changes, Change.Generated) >= 0 ? Generated!.Refresh(row, ref result) : null;
+        return failure ?? Test(row, check => IsTouched(check, changes));
     }
 
     /// <summary>True if <see cref="TestResult"/> can take milliseconds for a write.</summary>
@@ -209,7 +219,8 @@ internal sealed class RowConstraints
     private bool IsDecided(CompiledCheck check, Change[] changes) =>
         Array.TrueForAll(check.Positions, position => changes[position] == Change.Given || _layout.KeyPositions.Contains(position));
 
-    private bool NeedsStoredRow(Change[] changes) => Array.IndexOf(changes, Change.UnfittedSum) >= 0
+    private bool NeedsStoredRow(Change[] changes) =>
+        Array.Exists(changes, static change => change is Change.UnfittedSum or Change.Generated)
         || Array.Exists(_checks, check => IsTouched(check, changes) && !IsDecided(check, changes));
 
     private Datum? BoundedSummand(int position, Datum value) => SumBounds.TryFit(value, _sumsMax[position]);
@@ -222,14 +233,15 @@ internal sealed class RowConstraints
         var changes = new Change[_hasLimits.Length];
         foreach (var (name, value) in write.Values)
         {
-            if (_layout.PositionOf(name) is >= 0 and var position && !_layout.KeyPositions.Contains(position))
+            if (_layout.PositionOf(name) is >= 0 and var position && !_layout.KeyPositions.Contains(position)
+                && !_layout.IsGenerated(position))
             {
                 changes[position] = write.Kind == WriteKind.Increment ? SumOf(position, BoundedSummand(position, value) is not null)
                     : RowMapper.IsJsonPatch(value) ? Change.FromStored : Change.Given;
             }
         }
 
-        return changes;
+        return WithGenerated(changes);
     }
 
     private Change[] ChangesOf(KeyWrite write)
@@ -240,6 +252,24 @@ internal sealed class RowConstraints
             var position = _layout.Table.ColumnIds.IndexOf(patch.ColumnId);
             changes[position] = patch.Action == PatchAction.Add ? SumOf(position, !patch.SumMax.IsNull)
                 : patch.Action == PatchAction.MergeJson ? Change.FromStored : Change.Given;
+        }
+
+        return WithGenerated(changes);
+    }
+
+    private Change[] WithGenerated(Change[] changes)
+    {
+        if (Generated is null || PlantedBug.Is(GeneratedColumns.BugSkipsPatches))
+        {
+            return changes;
+        }
+
+        for (var input = 0; input < changes.Length; input++)
+        {
+            foreach (var position in changes[input] == Change.None ? [] : Generated.DependentsOf(input))
+            {
+                changes[position] = Change.Generated;
+            }
         }
 
         return changes;

@@ -64,5 +64,6 @@ internal sealed class RowReferences
     }
 
     private bool AffectsKeys(int position) =>
-        _isUsed[position] || (_layout.Regions is { IsComputed: true } regions && _isUsed[regions.Position] && regions.DependsOn(position));
+        _isUsed[position] || (_layout.Regions is { IsComputed: true } regions && _isUsed[regions.Position] && regions.DependsOn(position))
+        || _layout.Constraints.Generated?.DependentsOf(position).Any(generated => _isUsed[generated]) == true;
 }

@@ -41,7 +41,8 @@ internal static class ColumnRules
         {
             TableAlteration.DropColumn => InUse(
                 name, "be dropped",
-                KeyUse(table, name) ?? RegionUse(table, name) ?? RuleUse(table, name) ?? IndexUse(table, name) ?? ExpiryUse(table, name)),
+                KeyUse(table, name) ?? RegionUse(table, name) ?? RuleUse(table, name) ?? IndexUse(table, name) ?? ExpiryUse(table, name)
+                    ?? GeneratedColumnRules.FindUse(table.Spec, name)),
             TableAlteration.RenameColumn rename =>
                 InUse(name, "be renamed", column.Hidden && table.Becomes is null ? null : RegionUse(table, name))
                 ?? CheckName(table, name, rename.Name),
@@ -51,6 +52,7 @@ internal static class ColumnRules
             TableAlteration.RestartSequence restart => ColumnDefinitions.CheckRestart(column, restart.Value),
             TableAlteration.SetSequence set => ColumnDefinitions.Check(ColumnChanges.WithSequence(column, set), out _),
             TableAlteration.WidenColumn widen => widen.Type == column.Type ? null : CheckWider(column, widen.Type)
+                ?? GeneratedColumnRules.CheckTypeChange(table.Spec, column)
                 ?? CheckStorageChange(table, name) ?? InUse(name, "be widened in this way", ConstraintUse(table, name)),
             TableAlteration.DropFormerType => table.HistoryOf(table.IndexOf(name)) is { ReturnsFormerType: true } ? null
                 : new(GeoErrorKind.NotFound, "former-type-not-found", $"the column {name} has no former type", "column"),

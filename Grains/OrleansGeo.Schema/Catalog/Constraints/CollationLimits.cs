@@ -2,7 +2,7 @@ using OrleansGeo.Expressions;
 
 namespace OrleansGeo.Schema;
 
-/// <summary>Refuses the uses of a column with a collation that would compare its stored texts in another way than SQL does. Pure.</summary>
+/// <summary>Refuses the uses of collations and of citext that would compare stored texts in another way than SQL does. Pure.</summary>
 internal static class CollationLimits
 {
     private const string Code = "wrong-collation";
@@ -10,14 +10,14 @@ internal static class CollationLimits
     /// <summary>Returns null if the keys, indexes and regions of a table whose columns are valid fit their collations.</summary>
     public static GeoError? Check(TableSpec table) => table.Columns.Where(static column => column.HasCollation)
         .Select(column => Check(table, column.Name, RowLayout.TypeOf(column).Sql.Collation!))
-        .FirstOrDefault(static error => error is not null);
+        .FirstOrDefault(static error => error is not null) ?? CheckCitext(table);
 
     /// <summary>Returns null if a column can change its collation while its rows and index entries stay as they are.</summary>
     public static GeoError? CheckChange(TableSpec table, string column, SqlType from, SqlType to) =>
-        !Collation.HaveSameKeys(from.Collation, to.Collation)
+        !Collation.HaveSameKeys(from, to)
         && (IsIndexed(table, column) || table.ForeignKeys.Any(key => key.Columns.Contains(column)))
             ? DefinitionErrors.Unsupported(
-                Code, $"the collation would change which values of {column} are equal: drop its indexes and foreign keys first", column)
+                Code, $"the new type would change which values of {column} are equal: drop its indexes and foreign keys first", column)
             : null;
 
     private static GeoError? Check(TableSpec table, string column, Collation collation)
@@ -36,11 +36,21 @@ internal static class CollationLimits
             : null;
     }
 
+    private static GeoError? CheckCitext(TableSpec table)
+    {
+        var column = table.Columns.Where(static one => one.SqlType == CitextBehavior.Name).Select(static one => one.Name)
+            .FirstOrDefault(name => IsInPrimaryKey(table, name) || DecidesRegion(table, name));
+        return column is null ? null : DefinitionErrors.Unsupported(
+            "wrong-type", $"the column {column} has the type citext: it can be unique, but not in the primary key or a rule for regions",
+            column);
+    }
+
     private static bool IsIndexed(TableSpec table, string column) => table.Indexes.Any(index => index.ColumnNames().Contains(column));
 
     private static bool IsInPrimaryKey(TableSpec table, string column) => table.PrimaryKey.Contains(column)
         || table.Indexes.Any(index => index.Role == IndexRole.PrimaryKey && index.ColumnNames().Contains(column));
 
-    private static bool DecidesRegion(TableSpec table, string column) => table.Locality is TableLocality.RegionalByRow byRow
+    /// <summary>True if a column holds the region of each row, or if that is computed from it.</summary>
+    public static bool DecidesRegion(TableSpec table, string column) => table.Locality is TableLocality.RegionalByRow byRow
         && (byRow.Column == column || byRow.As?.Cases.Any(one => one.When.Any(test => test.Column == column)) == true);
 }

@@ -72,6 +72,11 @@ internal static class ColumnDefinitions
     public static GeoError? TryValueOfExistingRows(ColumnSpec column, DefaultInputs inputs, out Datum value)
     {
         value = column.Default ?? Datum.Null;
+        if (column.GeneratedAs is not null)
+        {
+            return DefinitionErrors.Unsupported(GeneratedColumnRules.Code, $"only SQL can add the generated {column.Name}", column.Name);
+        }
+
         if (RowDefaults.IsGenerated(column))
         {
             if (SequenceObjects.IsNumbered(column) || RowDefaults.Bind(column) is not { IsVolatile: false } expression)

@@ -15,7 +15,7 @@ internal static class ConstraintRules
     {
         normal = table;
         if ((CheckLimits(table) ?? CheckNames(table) ?? CheckKeys(table) ?? CheckRegionColumn(table) ?? CollationLimits.Check(table)
-            ?? IndexRules.CheckExpressions(table)) is { } invalid)
+            ?? IndexRules.CheckExpressions(table) ?? GeneratedColumnRules.Check(table)) is { } invalid)
         {
             return invalid;
         }
@@ -38,7 +38,7 @@ internal static class ConstraintRules
             }
         }
 
-        normal = table with { Checks = [.. checks] };
+        normal = table with { Checks = [.. checks], Columns = GeneratedColumnRules.WithInputNames(table, static name => name) };
         return null;
     }
 
@@ -63,12 +63,16 @@ internal static class ConstraintRules
     /// <summary>Returns a table without the checks that use a column.</summary>
     public static TableInfo WithoutUses(TableInfo table, string column) => Without(table, check => Uses(table.Spec, check, column));
 
-    /// <summary>Returns a table whose checks use the new name of a column. The column itself is renamed afterwards.</summary>
+    /// <summary>Returns a table whose expressions use the new name of a column. The column itself is renamed afterwards.</summary>
     public static TableInfo Rename(TableInfo table, string column, string name)
     {
         return table with
         {
-            Spec = table.Spec with { Checks = [.. table.Spec.Checks.Select(Renamed)] },
+            Spec = table.Spec with
+            {
+                Checks = [.. table.Spec.Checks.Select(Renamed)],
+                Columns = GeneratedColumnRules.WithInputNames(table.Spec, one => one == column ? name : one),
+            },
             PendingChecks = [.. table.PendingChecks.Select(pending => pending with { Check = Renamed(pending.Check) })],
         };
 
@@ -87,6 +91,7 @@ internal static class ConstraintRules
             ForeignKeyRules.Field)
         : table.Checks.Length > GeoLimits.ChecksMax ? TooMany($"a table can have at most {GeoLimits.ChecksMax} checks")
         : table.Checks.Select(static check => check.Expression).Concat(table.Columns.Select(static column => column.DefaultFunction))
+            .Concat(table.Columns.Select(static column => column.GeneratedAs))
             .Concat(table.Indexes.SelectMany(static index => index.Columns.Where(IndexSpec.IsExpression).Append(index.Predicate)))
             .Sum(static text => (long)Encoding.UTF8.GetByteCount(text ?? "")) > GeoLimits.ExpressionBytesMax
             ? TooMany($"the expressions of checks, defaults and indexes of a table can have at most {GeoLimits.ExpressionBytesMax} bytes")

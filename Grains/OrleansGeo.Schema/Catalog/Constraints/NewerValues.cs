@@ -17,6 +17,11 @@ internal static class NewerValues
                 return $"the column {column.Name} has the type json";
             }
 
+            if (RowLayout.TypeOf(column).Sql.IsSinceThird)
+            {
+                return $"the column {column.Name} has the type {column.SqlType}";
+            }
+
             if (column.HasCollation)
             {
                 return $"the column {column.Name} has a collation";
@@ -47,7 +52,7 @@ internal static class NewerValues
         var checks = table.Checks.Select(check => (Spec: check, CompiledCheck.Bind(check, table).Bound)).ToList();
         if (checks.Find(static check => IsNewer(check.Bound)).Spec is { } found)
         {
-            return $"the check {found.Name} uses the type json, a collation, or a newer function";
+            return $"the check {found.Name} uses the type json, a collation, or a newer type or function";
         }
 
         if (checks.Find(static check => !ReleasedTimeForms.Suffice(check.Spec.Expression, check.Bound)).Spec is { } timed)
@@ -65,7 +70,7 @@ internal static class NewerValues
 
     private static bool IsNewer(Expression root) => root.Contains(static node =>
         (node.Type.Element ?? node.Type).Kind is TypeKind.Json or TypeKind.Record || node.Type.Collation is not null
-        || (node is Call call && call.Function.Traits.HasFlag(FunctionTraits.SinceThird)));
+        || node.Type.IsSinceThird || (node is Call call && call.Function.Traits.HasFlag(FunctionTraits.SinceThird)));
 
     // Older nodes read JSON in any form.
     private static bool IsOlder(Datum value) =>

@@ -16,7 +16,8 @@ internal static class TypeChanges
     {
         changed = IndexSteps.Newer(table);
         var (column, from) = (table.Spec.Columns[position], RowLayout.Of(table).Types[position]);
-        if ((ColumnDefinitions.TryParseType(column.Name, sqlType, out var to) ?? CheckConversion(table, column, from, to)) is { } refused)
+        if ((ColumnDefinitions.TryParseType(column.Name, sqlType, out var to) ?? GeneratedColumnRules.CheckTypeChange(table.Spec, column)
+            ?? CheckConversion(table, column, from, to)) is { } refused)
         {
             return refused;
         }

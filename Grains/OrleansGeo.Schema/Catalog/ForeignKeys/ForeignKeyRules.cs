@@ -103,6 +103,12 @@ internal static class ForeignKeyRules
             return (SqlStates.InvalidForeignKey, "it must have as many columns as it refers to");
         }
 
+        var assigns = key is { OnUpdate: ForeignKeyAction.Cascade or ForeignKeyAction.SetNull } or { OnDelete: ForeignKeyAction.SetNull };
+        if (assigns && ids.Any(id => FormsOf(child, id)[0].GeneratedAs is not null))
+        {
+            return (SqlStates.SyntaxError, "its action would set a generated column");
+        }
+
         if (ReferencedKey.Find(parent, parentIds) is null)
         {
             return (SqlStates.InvalidForeignKey,
@@ -114,7 +120,7 @@ internal static class ForeignKeyRules
         {
             if (ReferencedKey.CheckTypes(from, to) is { } state)
             {
-                return (state, ReferencedKey.HasLooseEquality(from, to) ? "a nondeterministic collation is not supported in it"
+                return (state, ReferencedKey.HasLooseEquality(from, to) ? "citext or a nondeterministic collation is not supported in it"
                     : $"{from.Name} ({RowLayout.TypeOf(from).Sql}) cannot refer to {to.Name} ({RowLayout.TypeOf(to).Sql})");
             }
         }

@@ -134,7 +134,8 @@ internal static class AlterTableParser
             : tokens.Accept("set", "visible") ? new TableAction.SetHidden(column, IsHidden: false)
             : tokens.Accept("add") ? new TableAction.AddIdentity(column, ColumnParser.ParseIdentity(tokens))
             : tokens.Accept("drop", "identity") ? new TableAction.DropIdentity(column, tokens.Accept("if", "exists"))
-            : throw (tokens.At("drop", "expression") || (tokens.Current.Word is "set" or "reset" or "options" && !tokens.At("set", "not"))
+            : tokens.Accept("drop", "expression") ? new TableAction.DropExpression(column, tokens.Accept("if", "exists"))
+            : throw (tokens.Current.Word is "set" or "reset" or "options" && !tokens.At("set", "not")
                 ? Unsupported("ALTER COLUMN", tokens) : tokens.Unexpected());
     }
 

@@ -90,7 +90,7 @@ internal static class ColumnParser
             return column with { Default = ParseWritten(tokens, ExpressionParser.ParseBeforeKeyword) };
         if (!tokens.Accept("generated", "always", "as", "(") && !tokens.Accept("as", "("))
             return column with { Identity = ParseIdentity(tokens) };
-        var computed = ExpressionParser.Parse(tokens);
+        var computed = ParseWritten(tokens, ExpressionParser.Parse);
         tokens.Expect(")", "stored");
         return column with { Computed = computed };
     }

@@ -13,7 +13,7 @@ internal sealed record ColumnDefinition(Identifier Name, TypeSyntax Type)
     public IdentitySyntax? Identity { get; init; }
 
     /// <summary>The expression of a generated column.</summary>
-    public ExpressionSyntax? Computed { get; init; }
+    public WrittenExpression? Computed { get; init; }
 
     public TableSyntax? Collation { get; init; }
 
@@ -168,6 +168,8 @@ internal abstract record TableAction
     public sealed record SetGenerated(Identifier Column, bool IsAlways) : TableAction;
 
     public sealed record RestartIdentity(Identifier Column, long? Value) : TableAction;
+
+    public sealed record DropExpression(Identifier Column, bool IfExists) : TableAction;
 
     public sealed record DropIdentity(Identifier Column, bool IfExists) : TableAction;
 

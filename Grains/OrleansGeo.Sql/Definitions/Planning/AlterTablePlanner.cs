@@ -76,7 +76,7 @@ internal sealed class AlterTablePlanner(TableSteps steps)
     private static Pass PassOf(TableAction action) => action switch
     {
         TableAction.DropColumn or TableAction.DropConstraint or TableAction.DropIdentity or TableAction.SetDefault { Value: null }
-            or TableAction.SetNullable { IsNullable: true } => Pass.Drop,
+            or TableAction.SetNullable { IsNullable: true } or TableAction.DropExpression => Pass.Drop,
         TableAction.SetType => Pass.Type,
         TableAction.AddColumn => Pass.AddColumn,
         TableAction.SetNullable => Pass.NotNull,

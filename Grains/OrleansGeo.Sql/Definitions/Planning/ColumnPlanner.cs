@@ -26,6 +26,12 @@ internal sealed class ColumnPlanner(TableSteps steps)
         }
 
         var column = ColumnSpecs.Of(add.Column, _table);
+        if (add.Column.Computed is not null)
+        {
+            GeneratedColumnSteps.Add(steps, column, add.Column);
+            return true;
+        }
+
         if (SequenceObjects.NameIn(column) is not null)
         {
             AddToEmptyTable(column, SqlException.Unsupported("a new column with nextval in a table that has rows", name.Offset));
@@ -92,6 +98,9 @@ internal sealed class ColumnPlanner(TableSteps steps)
                         ? throw SqlException.Unsupported("hiding or showing a generated rowid", set.Offset) : _table.ColumnOf(set.Column),
                     set.IsHidden);
                 break;
+            case TableAction.DropExpression drop:
+                GeneratedColumnSteps.DropExpression(steps, drop);
+                break;
             case TableAction.SetType set:
                 new TypePlanner(steps, set).Add();
                 break;
@@ -146,6 +155,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
             : null;
         var name = dependent is null ? column.Name : throw new SqlException(
             SqlStates.DependentObjects, $"cannot drop column \"{column.Name}\" because {dependent} depends on it", offset);
+        GeneratedColumnSteps.DroppedWith(steps, name, cascades, offset).ForEach(generated => Drop(generated, offset, cascades));
         steps.DropColumn(name, cascades);
     }
 
@@ -163,6 +173,11 @@ internal sealed class ColumnPlanner(TableSteps steps)
     // The sequence of a serial column is its default.
     private void SetDefault(ColumnSpec column, TableAction.SetDefault set)
     {
+        if (column.GeneratedAs is not null)
+        {
+            throw new SqlException(SqlStates.SyntaxError, $"column \"{column.Name}\" is a generated column", set.Column.Offset);
+        }
+
         var changed = ColumnSpecs.WithDefault(column, set.Value, _table) with { Sequence = null };
         if (column.Sequence is not null)
         {
@@ -192,7 +207,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
                 var name = OtherNameOf(add.Identity, column);
                 var sequence = ColumnSpecs.SequenceOf(name is null ? add.Identity : add.Identity with { Name = null }, column, _table);
                 steps.SetSequence(column.Name, column.Nullable ? throw Wrong(add.Column, "must be NOT NULL before identity can be added")
-                    : column is { Sequence: null, Default: null, DefaultFunction: null } ? sequence
+                    : column is { Sequence: null, Default: null, DefaultFunction: null, GeneratedAs: null } ? sequence
                     : throw Wrong(add.Column, "already has a default or an identity"));
                 NameSequence(column, name);
                 break;

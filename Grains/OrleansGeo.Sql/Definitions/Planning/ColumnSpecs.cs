@@ -12,11 +12,6 @@ internal static class ColumnSpecs
     public static ColumnSpec Of(ColumnDefinition definition, TableDraft table)
     {
         var (name, offset) = (DefinitionNames.CheckedColumn(definition.Name), definition.Name.Offset);
-        if (definition.Computed is { } computed)
-        {
-            throw SqlException.Unsupported("a generated column, other than the region column of a new table,", computed.Offset);
-        }
-
         if (table.HasRelation(definition.Type.Name) && IsUnknown(definition.Type))
         {
             throw SqlException.Unsupported("the row type of a table", definition.Type.Offset);
@@ -34,7 +29,7 @@ internal static class ColumnSpecs
             return WithDefault(column, definition.Default, table);
         }
 
-        if (definition.IsNullable == true || (serial is not null && definition is not { Default: null, Identity: null }))
+        if (definition.IsNullable == true || (serial is not null && definition is not { Default: null, Identity: null, Computed: null }))
         {
             throw new SqlException(SqlStates.SyntaxError, $"column \"{name}\" has a sequence, so it cannot have NULL or a default", offset);
         }

@@ -30,7 +30,7 @@ internal static class ForeignKeySpecs
         {
             if (ReferencedKey.HasLooseEquality(from, to))
             {
-                throw SqlException.Unsupported("a foreign key on a column with a nondeterministic collation", syntax.Offset);
+                throw SqlException.Unsupported("a foreign key on a column with citext or a nondeterministic collation", syntax.Offset);
             }
 
             if (ReferencedKey.CheckTypes(from, to) is { } state)

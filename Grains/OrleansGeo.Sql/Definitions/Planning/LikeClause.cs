@@ -80,6 +80,7 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
             UsedSequence = Has(LikeParts.Defaults) ? column.UsedSequence : null,
             Sequence = Has(LikeParts.Identity) && !isSerial ? column.Sequence : null,
             Comment = Has(LikeParts.Comments) ? column.Comment : null,
+            GeneratedAs = Has(LikeParts.Generated) ? column.GeneratedAs : null,
             SqlType = column.SqlType,
             Hidden = column.Hidden,
         };

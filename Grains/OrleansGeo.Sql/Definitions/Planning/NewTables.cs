@@ -36,6 +36,11 @@ internal static class NewTables
             table.AddColumn(RegionColumns.SpecOf(region, table), region.Name.Offset);
         }
 
+        foreach (var column in create.Columns.Where(column => column != region))
+        {
+            GeneratedColumnSteps.Define(table, column);
+        }
+
         foreach (var check in create.Constraints.OfType<CheckSyntax>())
         {
             table.AddCheck(check);
@@ -45,7 +50,7 @@ internal static class NewTables
         likes.ForEach(static like => like.AddConstraints());
         if (region is not null)
         {
-            var rule = region.Computed is { } computed ? new RegionRuleReader(table).Read(computed) : null;
+            var rule = region.Computed is { } computed ? new RegionRuleReader(table).Read(computed.Syntax) : null;
             table.Spec = table.Spec with { Locality = new TableLocality.RegionalByRow(region.Name.Text, rule) };
             RecommendUuid(table.Spec, notices);
         }

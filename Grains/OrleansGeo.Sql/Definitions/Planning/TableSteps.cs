@@ -147,8 +147,8 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         }
     }
 
-    /// <summary>True if an index or a check uses a column.</summary>
-    public bool IsUsed(string column) => IsIndexed(column) || IsChecked(column);
+    /// <summary>True if an index, a check or a generated column uses a column.</summary>
+    public bool IsUsed(string column) => IsIndexed(column) || IsChecked(column) || GeneratedColumns.DependentsOf(table.Spec, column).Any();
 
     public bool IsChecked(string column) => table.Spec.Checks.Any(check => ColumnsOf(check).Contains(column));
 

@@ -27,6 +27,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
 
     public void Add()
     {
+        GeneratedColumnSteps.CheckTypeChange(steps.Table, set, _to.Sql);
         if (_column.Sequence is { Kind: not SequenceKind.Serial })
         {
             ColumnSpecs.RequireIdentityType(_to.Sql, Offset);
@@ -101,10 +102,10 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         steps.Table.Context);
 
     // Keys and index entries have the encoding of their type, and an expression of an index may get another meaning.
-    private bool KeepsStoredValues() => (set.Using is not { } conversion || IsPlain(conversion))
+    private bool KeepsStoredValues() => _column.GeneratedAs is null && (set.Using is not { } conversion || IsPlain(conversion))
         && Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment)
         && (From == _to || !steps.Table.Spec.Indexes.Any(index => index.Inputs.Contains(_column.Name)))
-        && (Collation.HaveSameKeys(From.Sql.Collation, _to.Sql.Collation) || !steps.IsIndexed(_column.Name))
+        && (Collation.HaveSameKeys(From.Sql, _to.Sql) || !steps.IsIndexed(_column.Name))
         && (From.Storage == _to.Storage || (DatumWidening.Widens(From.Storage, _to.Storage)
             && !steps.Table.Spec.PrimaryKey.Contains(_column.Name) && !steps.IsIndexed(_column.Name) && !DecidesRegion
             && !steps.Table.Spec.ForeignKeys.Any(key => key.Columns.Contains(_column.Name)) && _column.Sequence is null));

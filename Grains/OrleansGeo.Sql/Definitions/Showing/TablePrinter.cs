@@ -65,6 +65,7 @@ internal static class TablePrinter
         var source = column switch
         {
             { Sequence: { } sequence } => isSerial ? "" : IdentityOf(sequence),
+            { GeneratedAs: { } expression } => $" GENERATED ALWAYS AS ({Trimmed(expression)}) STORED",
             { DefaultFunction: { } function } => $" DEFAULT {DefaultOf(Trimmed(function))}",
             { Default: { IsNull: false } value } => $" DEFAULT {LiteralOf(value, column)}",
             _ when table.Locality is TableLocality.RegionalByRow { As: { } rule } byRow && byRow.Column == column.Name =>

@@ -20,7 +20,7 @@ internal sealed class PostgresSession : IDisposable
 
     private readonly TcpClient _client;
     private readonly BinaryReader _reader;
-    private readonly Dictionary<int, string> _typeNames = [];
+    private Dictionary<int, string> _typeNames = [];
 
     public PostgresSession(string connectionString)
     {
@@ -29,8 +29,7 @@ internal sealed class PostgresSession : IDisposable
         _reader = new(_client.GetStream());
         Send([], [.. BytesOf(ProtocolVersion), .. BytesOf($"user\0{settings.Username}\0database\0{settings.Database}\0TimeZone\0UTC\0")]);
         Assert.Null(Receive().Error);
-        _typeNames = Run("SELECT oid, format_type(oid, NULL) FROM pg_type").Results[0].Rows
-            .ToDictionary(static row => int.Parse(row[0]!, CultureInfo.InvariantCulture), static row => row[1]!);
+        ReadTypeNames();
     }
 
     /// <summary>The statement that is sent when a transaction block has failed; null for none.</summary>
@@ -40,7 +39,13 @@ internal sealed class PostgresSession : IDisposable
     public ScriptAnswer Run(string sql)
     {
         Send("Q"u8, BytesOf(sql));
-        return Receive();
+        var answer = Receive();
+        if (answer is { Error: null, Results: [{ Tag: "CREATE EXTENSION" }] })
+        {
+            ReadTypeNames();
+        }
+
+        return answer;
     }
 
     public void Dispose()
@@ -52,6 +57,9 @@ internal sealed class PostgresSession : IDisposable
     private static byte[] BytesOf(string text) => Encoding.UTF8.GetBytes(text + '\0');
 
     private static byte[] BytesOf(int number) => [(byte)(number >> 24), (byte)(number >> 16), (byte)(number >> 8), (byte)number];
+
+    private void ReadTypeNames() => _typeNames = Run("SELECT oid, format_type(oid, NULL) FROM pg_type").Results[0].Rows
+        .ToDictionary(static row => int.Parse(row[0]!, CultureInfo.InvariantCulture), static row => row[1]!);
 
     private void Send(ReadOnlySpan<byte> kind, byte[] body) =>
         _client.GetStream().Write([.. kind, .. BytesOf(body.Length + sizeof(int)), .. body]);

@@ -42,7 +42,7 @@ SELECT n FROM log ORDER BY n;
 DO $$ BEGIN IF id > 0 FROM goods THEN NULL; END IF; END $$;
 > ERROR 21000
 -- A statement is bound when it is reached, but its syntax counts at once.
-DO $$ BEGIN IF false THEN UPDATE missing SET a = 1; CREATE EXTENSION citext; CREATE DATABASE other; END IF; END $$;
+DO $$ BEGIN IF false THEN UPDATE missing SET a = 1; CREATE EXTENSION ltree; CREATE DATABASE other; END IF; END $$;
 > DO
 DO $$ BEGIN IF false THEN UPDATE log SET; END IF; END $$;
 > ERROR 42601

@@ -1,0 +1,77 @@
+using OrleansGeo.Protocol;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Constraints;
+using OrleansGeo.Tests.Simulation.Scenarios;
+using static OrleansGeo.Tests.Simulation.Constraints.ConstraintStory;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+
+namespace OrleansGeo.Tests.Simulation.Sql.Schemas;
+
+/// <summary>Tests what the scripts citext.sql and networks.sql cannot compare with PostgreSQL.</summary>
+public sealed class CitextAndInetTests
+{
+    private static readonly TableRef s_hosts = new(SqlHost.Database, "hosts");
+
+    private readonly ConstraintStory _story = new(880_081);
+
+    private ScenarioHost Host => _story.Host;
+
+    [Fact]
+    public void Indexes_find_equal_values_and_give_no_order()
+    {
+        Fill("REGIONAL");
+        foreach (var (condition, index) in new[] { ("name = 'ANN'", "hosts_name_key"), ("net = '9/8'", "hosts_net_key") })
+        {
+            Assert.Equal("9.0.0.1 ann", Host.Query(1, $"SELECT a, name FROM hosts WHERE {condition}").Text());
+            Assert.Contains(index, Host.Query(1, $"EXPLAIN SELECT a FROM hosts WHERE {condition}").Text(), StringComparison.Ordinal);
+        }
+
+        Assert.Equal("ann; Bob", Host.Query(1, "SELECT name FROM hosts WHERE a > '8.0.0.0' ORDER BY a").Text());
+    }
+
+    [Long]
+    [Theory]
+    [InlineData("REGIONAL")]
+    [InlineData("REGIONAL BY ROW")]
+    public void REST_follows_the_types(string locality)
+    {
+        Fill(locality);
+        Assert.Equal("23505 hosts_name_key", Describe(_story.Send(s_hosts, Write(WriteKind.Insert, "::1", ("name", "BOB")), 7).Error));
+        Assert.Equal("23505 hosts_pkey", Describe(_story.Send(s_hosts, Write(WriteKind.Insert, "9.0.0.1/32"), 7).Error));
+        Assert.Equal("22P02 a", Describe(_story.Send(s_hosts, Write(WriteKind.Put, "nine")).Error));
+        Assert.Equal("refused: 0A000", _story.SetType(s_hosts, "name", "text"));
+        Ok(_story.Send(s_hosts, Write(WriteKind.Merge, "010.0.0.1", ("net", "10"))));
+        Assert.Equal("Bob", Names(Where(new ScanCondition("net", ScanOperator.Equal, Value("10/8")))));
+        Assert.Equal("Bob", Names(Where(new ScanCondition("a", ScanOperator.Greater, Value("9.0.0.1")))));
+        Assert.Equal("ann", Names(Where(new ScanCondition("name", ScanOperator.Equal, Value("ANN")))));
+        Assert.Equal("Bob", Names(Where() with { Index = "hosts_name_key", Prefix = [Value("bOB")] }));
+
+        static ScanRequest Where(params ImmutableArray<ScanCondition> conditions) => new([], null, null, conditions, false, 10, null);
+
+        string Names(ScanRequest scan) => string.Join(
+            ' ', Ok(Host.Ask(4, store => store.ScanAsync(s_hosts, scan, ReadBound.Strong, Patient, default))).Rows
+                .Select(static row => row.Row["name"]));
+    }
+
+    [Long]
+    [Fact]
+    public void Definitions_with_the_types_wait_for_cluster_version_three()
+    {
+        var host = new ScenarioHost(880_082, syncMicros: 200);
+        OlderBuild.Keep(host, ClusterVersion.TaggedFields);
+        host.Expect("""
+            55000 CREATE TABLE t (k citext)
+            55000 CREATE TABLE t (k inet[])
+            55000 CREATE TABLE t (k text CHECK (k::cidr IS NOT NULL))
+            ok CREATE TABLE t (k text); INSERT INTO t VALUES ('::01')
+            55000 ALTER TABLE t ALTER k TYPE citext
+            55000 ALTER TABLE t ADD a inet
+            """);
+        Assert.Equal("::1", host.Query(4, "SELECT min(k::inet) FROM t").Text());
+    }
+
+    private void Fill(string locality) => Host.Expect($"""
+        ok CREATE TABLE hosts (a inet PRIMARY KEY, name citext UNIQUE, net cidr UNIQUE) LOCALITY {locality}
+        ok INSERT INTO hosts VALUES ('9.0.0.1', 'ann', '9/8'), ('10.0.0.1', 'Bob', NULL)
+        """);
+}
