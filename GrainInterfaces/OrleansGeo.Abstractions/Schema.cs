@@ -167,6 +167,14 @@ public sealed record TableSpec(
     [StoredSince(3)]
     internal RecordKind Kind { get; init; } = RecordKind.Table;
 
+    /// <summary>The other records that it needs.</summary>
+    [StoredSince(3)]
+    internal ImmutableArray<ObjectUse> Uses { get; init; } = [];
+
+    /// <summary>The definition in a record of <see cref="RecordKind.View"/>.</summary>
+    [StoredSince(3)]
+    internal ViewSpec? View { get; init; }
+
     /// <summary>The overloads in a record of <see cref="RecordKind.Routines"/>.</summary>
     [StoredSince(3)]
     internal ImmutableArray<RoutineSpec> Routines { get; init; } = [];

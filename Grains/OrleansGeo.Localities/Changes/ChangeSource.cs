@@ -130,7 +130,8 @@ internal sealed record ChangeSource(DatabaseRecord Database, long Table, bool En
     private static bool IsReadable(IGatewayHost host, TableRecord dropped) => DroppedTables.MayBeKept(host.System, dropped.Info)
         || host.Clock < RemovedTable.Of(host.System, dropped).DroppedAt.AddMillis(RemovedTable.GraceMs);
 
-    private bool Has(TableInfo table) => Has(table.Identity, table.Database) && !UnfinishedTables.IsUnlisted(table.Spec.Name);
+    private bool Has(TableInfo table) =>
+        Has(table.Identity, table.Database) && table.Spec.Kind == RecordKind.Table && !UnfinishedTables.IsUnlisted(table.Spec.Name);
 
     // A table with a lower id belonged to an earlier database of this name.
     private bool Has(long table, string database) => Table != 0 ? table == Table : database == Database.Spec.Name && table > Database.Id;

@@ -91,8 +91,13 @@ internal sealed class CatalogReader(GatewayServices core)
 
         var (found, error) = await ReadAsync(
             scope, [SystemKeys.Table(name.Database, name.Table), SystemKeys.Database(name.Database), .. others]);
+        if (found?.Values[0].Value is { } bytes)
+        {
+            var table = SystemRecords.DecodeTable(bytes, found.Values[0].Version);
+            return RowlessObjects.CheckIsTable(table.Info.Spec) is { } other ? (null, found.Values, other) : (table, found.Values, null);
+        }
+
         return found is null ? (null, [], error)
-            : found.Values[0].Value is { } bytes ? (SystemRecords.DecodeTable(bytes, found.Values[0].Version), found.Values, null)
             : (null, found.Values, found.Values[1].Value is null ? NoDatabase(name.Database) : NoTable(name));
     }
 
@@ -176,9 +181,9 @@ internal sealed class CatalogReader(GatewayServices core)
 
     private (TableRecord? Table, GeoError? Error) Use(RequestState scope, TableRef name, TableRecord? table)
     {
-        if (table is null)
+        if (table is not { Info.Spec.Kind: RecordKind.Table })
         {
-            return (null, NoTable(name));
+            return (null, table is null ? NoTable(name) : RowlessObjects.CheckIsTable(table.Info.Spec));
         }
 
         // A request that has waited for its table must not name another row with its key. SQL is planned again instead.
@@ -247,7 +252,8 @@ internal sealed class CatalogReader(GatewayServices core)
         // This node does not know the table's ranges yet either, so refresh its directory before continuing.
         var table = SystemRecords.DecodeTable(bytes, found.Values[1].Version);
         scope.AddTable(table.Info);
-        return await core.RefreshSystemAsync(scope) is { } late ? (null, late) : (table.Under(core.View.Version), null);
+        error = RowlessObjects.CheckIsTable(table.Info.Spec) ?? await core.RefreshSystemAsync(scope);
+        return error is not null ? (null, error) : (table.Under(core.View.Version), null);
     }
 
     private async ValueTask<(DatabaseRecord? Database, GeoError? Error)> AskForDatabaseAsync(RequestState scope, string name)

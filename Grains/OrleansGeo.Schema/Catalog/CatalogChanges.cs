@@ -93,7 +93,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
             var table = SystemRecords.DecodeTable(bytes, found[0].Version);
             var changed = table.Info;
             var inputs = new DefaultInputs(core.Host.WallTime, scope.Region ?? core.Host.Self.Region, 0);
-            return (UnfinishedTables.Check(name) ?? TableEdits.TryAddColumns(change, inputs, ref changed)
+            return (UnfinishedTables.Check(name) ?? RowlessObjects.CheckIsTable(changed.Spec)
+                ?? TableEdits.TryAddColumns(change, inputs, ref changed)
                 ?? await DefinitionErrors.CheckVersionAsync(core, scope, changed.Spec)) is { } invalid
                 ? (null, invalid)
                 : (new([IndexRequests.Write(table, changed)]), null);
@@ -120,7 +121,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
             }
 
             var table = SystemRecords.DecodeTable(bytes, found[0].Version).Info;
-            var refusal = !SequenceObjects.Is(table.Spec) ? null
+            var refusal = !SequenceObjects.Is(table.Spec) ? RowlessObjects.CheckIsTable(table.Spec)
                 : await core.RefreshSystemAsync(scope) ?? TableEdits.CheckNoUsedSequence(core.View, table);
             if ((refusal ??= purge ? await CheckPurgeAsync(scope, name, found[0].Version) : null) is not null)
             {

@@ -122,7 +122,8 @@ internal sealed class CatalogCommit(GatewayServices core)
         {
             var (plan, error) = await decide();
             var isForced = plan?.IsForced is true;
-            if (plan is { Writes: var writes } && (SequenceLinks.AreConcerned(writes) || ForeignKeyRecords.AreConcerned(core.View, writes)))
+            if (plan is { Writes: var writes } && (SequenceLinks.AreConcerned(writes) || ForeignKeyRecords.AreConcerned(core.View, writes)
+                || UseLinks.AreConcerned(core.View, writes)))
             {
                 (plan, error) = await core.RefreshSystemAsync(scope) is { } late ? (null, late) : WithDependents(writes);
             }
@@ -143,9 +144,10 @@ internal sealed class CatalogCommit(GatewayServices core)
     private (CatalogPlan? Plan, GeoError? Error) WithDependents(ImmutableArray<KeyWrite> writes)
     {
         var (plan, error) = SequenceLinks.AreConcerned(writes) ? SequenceLinks.Follow(core.View, writes) : (new(writes), null);
-        return plan is not null && ForeignKeyRecords.AreConcerned(core.View, plan.Writes)
+        (plan, error) = plan is not null && ForeignKeyRecords.AreConcerned(core.View, plan.Writes)
             ? ForeignKeyRecords.Follow(core.View, plan.Writes)
             : (plan, error);
+        return plan is null ? (null, error) : UseLinks.Follow(core.View, plan.Writes);
     }
 
     private async Task<CatalogEnd> ReplayAsync(RequestState scope, CatalogRequest request, GeoError error)

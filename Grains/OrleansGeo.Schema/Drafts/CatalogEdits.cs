@@ -20,6 +20,9 @@ internal sealed record TableEdit(object Request)
     /// <inheritdoc cref="RequestOptions.RemovedForeignKeys"/>
     public IReadOnlyList<RemovedForeignKey>? RemovedForeignKeys { get; init; }
 
+    /// <summary>Other records from which the change was computed. It is refused if one of them has changed since.</summary>
+    public ImmutableArray<TableInfo> Sources { get; init; } = [];
+
     /// <summary>Returns the most ids that the change takes in a database.</summary>
     public int IdsIn(DatabaseSpec database) => Request switch
     {
@@ -47,11 +50,15 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
     /// <summary>Test builds only: foreign keys are not tested again after their values were converted.</summary>
     public const string BugTrustsConvertedKeys = "rewrites.trusts-foreign-keys";
 
+    /// <summary>Test builds only: the tables of a changed view still accept the nodes that have its former definition.</summary>
+    public const string BugLeavesTablesOfView = "views.leaves-tables-unfenced";
+
     // Stands for the operation that would test the rows. No published record has it.
     private const string Operation = "draft";
 
     private const int GenerationsMax = 1 << 30;
 
+    private readonly ObjectGraph _before = ObjectGraph.Of(view, database.Name);
     private long _nextId = firstId;
 
     /// <summary>The snapshot after the changes.</summary>
@@ -63,8 +70,8 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
     /// <summary>The schemas that the changes have created and dropped, in their order.</summary>
     public List<SchemaChange> Schemas { get; } = [];
 
-    /// <summary>The ids of the sequences that have got a dependent. The draft must hold them.</summary>
-    public List<long> NeededSequences { get; } = [];
+    /// <summary>The ids of the records that have got a dependent. The draft must hold them.</summary>
+    public List<long> Needed { get; } = [];
 
     /// <summary>The work on rows, in the order in which it must be done.</summary>
     public List<RowWork> Work { get; } = [];
@@ -72,6 +79,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
     /// <summary>Applies one change. Returns null, or the error that refuses it.</summary>
     public GeoError? Apply(TableEdit edit) => edit.Request switch
     {
+        _ when edit.Sources.Any(HasChanged) => Successors.Changed,
         CreateTable create => Create(create.Spec),
         DropTable drop => Change(drop.Table, table => Drop(table, edit)),
         ChangeTable add => Change(add.Table, table => AddColumns(table, add.Change)),
@@ -92,8 +100,27 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         _ => throw new ArgumentOutOfRangeException(nameof(edit)),
     };
 
+    /// <summary>Ends the changes of a statement. Returns null, or the error if a record has lost what it needs.</summary>
+    public GeoError? Finish()
+    {
+        var after = ObjectGraph.Of(View, database.Name);
+        var changed = Changed.Values.Select(static one => one.Identity).Distinct()
+            .ToImmutableSortedDictionary(static identity => identity, after.FindRecord);
+        var rules = new UseRules(_before, changed);
+        Needed.AddRange(rules.Needed.Select(static record => record.Id));
+
+        // No query asks the range of a view. So the ranges of its tables must refuse the nodes that have the former definition.
+        var tables = changed.Keys.Select(_before.FindRecord).OfType<TableInfo>().SelectMany(_before.SourcesOf)
+            .Where(one => one.Spec.Kind == RecordKind.Table && !changed.ContainsKey(one.Identity)).DistinctBy(static one => one.Id);
+        return rules.Check()
+            ?? WriteAll(PlantedBug.Is(BugLeavesTablesOfView) ? [] : [.. tables.Select(HeldTables.WithoutHold).Select(IndexSteps.Newer)]);
+    }
+
     private static KeyWrite WriteOf(TableInfo table, ReadOnlyMemory<byte> record) =>
         new(WriteKind.Put, DraftPublication.KeyOf(table), record, Precondition.None);
+
+    private bool HasChanged(TableInfo planned) =>
+        _before.FindRecord(planned.Identity) is not { } now || (now.Id, now.SchemaVersion) != (planned.Id, planned.SchemaVersion);
 
     // Another draft may hold the table. If the change is possible, it is applied again after that has ended.
     private GeoError? Change(TableRef name, Func<TableInfo, GeoError?> change) =>
@@ -294,7 +321,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
             }
 
             writes = links.Writes;
-            NeededSequences.AddRange(links.Needed.Select(static sequence => sequence.Info.Id));
+            Needed.AddRange(links.Needed.Select(static sequence => sequence.Info.Id));
         }
 
         var (plan, error) = ForeignKeyRecords.AreConcerned(View, writes) ? ForeignKeyRecords.Follow(View, writes) : (new(writes), null);

@@ -76,11 +76,13 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
         }
 
         var (others, successors) = (new List<KeyWrite>(), FindSuccessors());
+        var identities = NewIdentities(successors);
         foreach (var record in _held)
         {
             var (before, added) = (record.Info, record.Info.Hold!.Indexes.Union(addedIndexes(record.Info.Id)).ToArray());
             var next = result.GetValueOrDefault(before.Id);
             var after = next is null ? Restored(before) : InLine(before, Published(before, next, added, now), successors, now);
+            after = ObjectUses.Map(after, identities);
             var key = next is null ? HeldTables.KeyOf(view, before) : KeyOf(after);
             records[key] = new(
                 WriteKind.Put, key, SystemRecords.Encode(after), records.GetValueOrDefault(key)?.Precondition ?? Precondition.Absent);
@@ -118,6 +120,12 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
         .Select(record => result.GetValueOrDefault(record.Info.Id)).OfType<TableInfo>()
         .Where(table => table.Lineage is { } line && view.TableOf(line.Predecessor) is { } former && !HeldTables.IsHidden(former.Info))
         .ToDictionary(static table => table.Lineage!.Predecessor);
+
+    // A table that the draft has created and then rewritten is published without its lineage.
+    private Dictionary<long, long> NewIdentities(Dictionary<long, TableInfo> successors) => _held
+        .Where(static record => HeldTables.IsHidden(record.Info)).Select(record => result.GetValueOrDefault(record.Info.Id))
+        .OfType<TableInfo>().Where(table => table.Lineage is { } line && !successors.ContainsKey(line.Predecessor))
+        .ToDictionary(static table => table.Identity, static table => table.Id);
 
     // A table is replaced when the rows of its draft commit, and without rows by this write.
     private TableInfo InLine(TableInfo record, TableInfo published, Dictionary<long, TableInfo> successors, HlcTimestamp now) =>

@@ -41,7 +41,8 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
     }
 
     // No feed has the rows of a table that was being restored, or of a temporary one.
-    private bool HasFeed(TableInfo table) => HasDatabase(table.Database) && !UnfinishedTables.IsUnlisted(table.Spec.Name);
+    private bool HasFeed(TableInfo table) =>
+        HasDatabase(table.Database) && table.Spec.Kind == RecordKind.Table && !UnfinishedTables.IsUnlisted(table.Spec.Name);
 
     private bool HasDatabase(string name) => core.View.DatabaseOrDropped(name) is not null;
 

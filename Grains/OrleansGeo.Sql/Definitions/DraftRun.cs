@@ -67,7 +67,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             var deferred = PendingDefinitions.Follow(draft.Transaction.Writes.Deferred, plan, view, edits);
 
             var read = edits.Work.SelectMany(static work => work.Tables).Select(static table => table.Id);
-            error = await _holds.HoldAsync(scope, view, edits.Changed.Keys.Concat(read).Concat(edits.NeededSequences));
+            error = await _holds.HoldAsync(scope, view, edits.Changed.Keys.Concat(read).Concat(edits.Needed));
             if (!ReferenceEquals(error, DraftHolds.Outdated) || scope.IsOver)
             {
                 StepErrors.Require(error);
@@ -145,7 +145,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             causes.AddRange(Enumerable.Repeat(step, edits.Work.Count - causes.Count));
         }
 
-        return causes;
+        return edits.Finish() is { } broken ? throw StepErrors.Of(broken, plan.Offset) : causes;
     }
 
     private async Task CompleteAsync(

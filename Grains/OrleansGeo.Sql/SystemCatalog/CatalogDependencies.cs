@@ -15,9 +15,10 @@ internal sealed record CatalogDependency(CatalogAddress Dependent, CatalogAddres
 /// <summary>The dependencies between the objects of a database. pg_dump and pg_restore order their statements by them.</summary>
 internal sealed class CatalogDependencies
 {
-    private const long Classes = 1259;
+    public const long Classes = 1259;
+    public const long Constraints = 2606;
+
     private const long Defaults = 2604;
-    private const long Constraints = 2606;
     private const long Schemas = 2615;
 
     public CatalogDependencies(DatabaseObjects objects)
@@ -31,6 +32,7 @@ internal sealed class CatalogDependencies
             .. objects.Indexes.Where(static index => index.Spec.Role == IndexRole.Index)
                 .SelectMany(static index => OnColumns(AddressOf(index), ColumnsOf(index), 'a')),
             .. objects.Constraints.SelectMany(Of),
+            .. new CatalogUses(objects).List(),
             .. objects.Collations.Own.Select(one =>
                 new CatalogDependency(AddressOf(one), new(Schemas, objects.SchemaOids[one.Schema]), 'n')),
             .. objects.Tables.SelectMany(static table => table.Columns).Where(static one => one.Type.Collation is { IsPredefined: false })

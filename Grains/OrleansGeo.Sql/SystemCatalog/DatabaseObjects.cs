@@ -51,6 +51,9 @@ internal sealed class DatabaseObjects
 
     public IReadOnlyList<BuiltInObject> Schemas => field ??= ListSchemas();
 
+    /// <summary>The records of all kinds.</summary>
+    public IEnumerable<TableInfo> Records => Enum.GetValues<RecordKind>().SelectMany(Stored);
+
     public IReadOnlyList<CatalogTable> Tables => _tables.Value;
 
     public IEnumerable<CatalogIndex> Indexes => Tables.SelectMany(static table => table.Indexes);

@@ -79,7 +79,7 @@ public sealed class DescriptorTests
                 .Select(static one => SystemRecords.Encode(3, (DatabaseSpec)one.Value)));
         byte[] all = [.. records.Where(static record => record[1] == (byte)ClusterVersion.Third).SelectMany(static record => record)];
 
-        Assert.Equal("d3c6a803f731b623", Convert.ToHexStringLower(SHA256.HashData(all))[..16]);
+        Assert.Equal("6973077ccbdcc8e1", Convert.ToHexStringLower(SHA256.HashData(all))[..16]);
     }
 
     [Fact]
@@ -142,6 +142,9 @@ public sealed class DescriptorTests
         var plain when plain == typeof(HlcTimestamp) => HlcTimestamp.FromMillis(77),
         var plain when plain == typeof(Datum) => Datum.FromInt64(77),
         var plain when plain == typeof(ColumnValue) => new ColumnValue(2, Datum.Null, KeepsNull: true),
+        var plain when plain == typeof(ObjectUse) => new ObjectUse(5, 2, UserKind.Routine, 3),
+        var plain when plain == typeof(ViewSpec) =>
+            new ViewSpec("SELECT a FROM ", [new(14, 5, "t", [new(1, "a")])], [new("b", "a", "a comment")], ViewCheckOption.Local),
         var plain when plain == typeof(IndexOrder) => new IndexOrder(IsDescending: true, HasNullsFirst: false),
         var plain when plain == typeof(CollationSpec) => new CollationSpec("public", "ci", "und", IsDeterministic: true),
         var plain when plain == typeof(RoutineSpec) => new RoutineSpec(1, "CREATE FUNCTION", "a comment"),

@@ -37,6 +37,12 @@ internal sealed record Dependency(ObjectId Dependent, ObjectId On, TableInfo Rec
         }
 
         yield return new(ObjectId.Of(record), ObjectId.OfSchema(QualifiedNames.SchemaOf(spec.Name)), record);
+        yield return new(ObjectId.OfRecord(record.Identity), ObjectId.OfTable(record.Id), record);
+        foreach (var used in ObjectUses.Of(record).Select(static use => use.Record).Distinct())
+        {
+            yield return new(ObjectId.Of(record), ObjectId.OfRecord(used), record);
+        }
+
         if (spec.Kind != RecordKind.Table)
         {
             yield break;

@@ -29,6 +29,31 @@ internal sealed class ObjectGraph(DependencyIndex index, string database, Func<s
     public IEnumerable<TableInfo> OwnedBy(IEnumerable<ColumnSpec> columns) =>
         columns.Select(column => FindSequence(column.OwnedSequence)).OfType<TableInfo>();
 
+    /// <summary>Returns the record with an identity; null if the database does not have it.</summary>
+    public TableInfo? FindRecord(long identity) =>
+        index.Find(database, ObjectId.OfRecord(identity), isDependent: true).Select(recordOf).FirstOrDefault();
+
+    /// <summary>Returns the uses of a record and of its parts, each with the record that has it.</summary>
+    public IEnumerable<(TableInfo User, ObjectUse Use)> UsesOf(long identity) =>
+        from user in index.Find(database, ObjectId.OfRecord(identity), isDependent: false).Select(recordOf)
+        orderby user.Id
+        from use in ObjectUses.Of(user)
+        where use.Record == identity
+        select (user, use);
+
+    /// <summary>Returns the records that a view needs, directly or through other views.</summary>
+    public List<TableInfo> SourcesOf(TableInfo view)
+    {
+        var (found, seen) = (new List<TableInfo> { view }, new HashSet<long>());
+        for (var i = 0; i < found.Count; i++)
+        {
+            var uses = found[i].Spec.Kind == RecordKind.View ? found[i].Spec.Uses : [];
+            found.AddRange(uses.Select(static use => use.Record).Where(seen.Add).Select(FindRecord).OfType<TableInfo>());
+        }
+
+        return found[1..];
+    }
+
     private IEnumerable<Dependency> NeedsOf(ObjectId id) => Declared(id, isDependent: true).Where(one => one.Dependent == id);
 
     private IEnumerable<Dependency> Declared(ObjectId id, bool isDependent) =>

@@ -20,6 +20,9 @@ internal enum ObjectKind
     /// <summary>A secondary index, or that of the primary key.</summary>
     Index,
     Collation,
+
+    /// <summary>Any record, by its <see cref="TableInfo.Identity"/>. An <see cref="ObjectUse"/> refers to this.</summary>
+    Record,
 }
 
 /// <summary>Identifies an object within its database.</summary>
@@ -38,6 +41,8 @@ internal readonly record struct ObjectId(ObjectKind Kind, long Id = 0, int Colum
         new(ObjectKind.Collation, Name: QualifiedNames.Join(collation.Schema, collation.Name));
 
     public static ObjectId OfTable(long id) => new(ObjectKind.Table, id);
+
+    public static ObjectId OfRecord(long identity) => new(ObjectKind.Record, identity);
 
     public static ObjectId OfSequence(long id) => new(ObjectKind.Sequence, id);
 

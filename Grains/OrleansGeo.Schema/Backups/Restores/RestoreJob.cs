@@ -193,6 +193,16 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
         ];
 
         // A sequence that was not restored may have another name by now.
-        return new(job) { IsLast = true, Writes = SequenceLinks.Follow(core.View, writes).Plan?.Writes ?? writes };
+        writes = SequenceLinks.Follow(core.View, writes).Plan?.Writes ?? writes;
+        var (plan, missing) = UseLinks.Follow(core.View, writes);
+        if (plan is null)
+        {
+            return new(job with { Failure = missing!.Detail });
+        }
+
+        // A draft that holds a needed record may drop it.
+        return plan.Writes.Skip(writes.Length).Any(static write => ForeignKeyRecords.TableOf(write)!.Hold is not null)
+            ? new(job) { IsWaiting = true }
+            : new(job) { IsLast = true, Writes = plan.Writes };
     }
 }

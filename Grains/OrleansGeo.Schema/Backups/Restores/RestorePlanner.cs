@@ -56,6 +56,8 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
                 table.Parts.Where(part => part.Partition == partition.Id).SelectMany(part => Passes(part, pattern, isShared)));
         }
 
+        error ??= RestoredUses.Check(plan.Records, plan.IsSameDatabase ? ObjectGraph.Of(core.View, spec.Database) : null);
+
         // This comes last, because the checks of the tables name a more exact reason.
         if (error is null && manifest.Backup.Format >= BackupHeader.WithNewerValues)
         {
@@ -100,8 +102,9 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             SequencesOf = SavedSequences.HasAny(original) ? original.Id : null,
             IsSameDatabase = true,
         };
-        error ??= await AddAsync(
+        error ??= RowlessObjects.CheckIsTable(original.Spec) ?? await AddAsync(
             scope, plan, original, copy.Name, [], (partition, pattern, _) => [pattern with { Original = partition.Id }]);
+        error ??= RestoredUses.Check(plan.Records, ObjectGraph.Of(core.View, name.Database));
         if (error is not null)
         {
             return (null, error);
@@ -250,7 +253,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
                 at, [.. Tables], [.. Parts], location, folder, IsNew ? Database.Id : null, originals,
                 Sequences.Count == 0 ? null : [.. Sequences], SequencesOf, Schemas);
             var owner = CatalogChanges.Touch(Database);
-            var (tables, leftOut) = RestoredForeignKeys.Link(RestoredSequences.Link(Records, IsSameDatabase), Regions);
+            var (tables, leftOut) = RestoredForeignKeys.Link(RestoredSequences.Link(RestoredUses.Link(Records), IsSameDatabase), Regions);
             var records = tables.Select(static table => new KeyWrite(
                 WriteKind.Put, SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(table), Precondition.Absent));
             what += leftOut.Count == 0 ? "" : $", without the foreign keys to other tables ({string.Join(", ", leftOut.Take(10))})";

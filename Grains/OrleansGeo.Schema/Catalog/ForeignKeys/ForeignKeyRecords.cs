@@ -98,12 +98,14 @@ internal sealed class ForeignKeyRecords
 
     private static bool TakesPart(TableInfo? table) => table is not (null or { Spec.ForeignKeys.IsEmpty: true, Referrers.IsEmpty: true });
 
-    private static TableRef? NameOf(Key key) =>
+    /// <summary>Returns the table whose record has a key; null for another key.</summary>
+    public static TableRef? NameOf(Key key) =>
         SystemKeys.IsOfTable(key) && Encoding.UTF8.GetString(key.Span[2..]).Split('\0') is [var database, var table]
             ? new(database, table)
             : null;
 
-    private static TableInfo? TableOf(KeyWrite write) =>
+    /// <summary>Returns the table in a write of such a key; null if it removes the record.</summary>
+    public static TableInfo? TableOf(KeyWrite write) =>
         write.Value.IsEmpty ? null : SystemRecords.DecodeTable(write.Value.Span, HlcTimestamp.Zero).Info;
 
     private bool IsChanged(long table) => _positions.ContainsKey(table) || (_before.ContainsKey(table) && !_after.ContainsKey(table));
@@ -124,7 +126,7 @@ internal sealed class ForeignKeyRecords
             var key = given;
             var parent = key.Link is { } link ? _after.GetValueOrDefault(link.Parent)
                 : _after.Values.FirstOrDefault(table => table.Database == child.Database && table.Spec.Name == given.ReferencedTable
-                    && TemporaryNames.IsTable(table.Spec.Name) == TemporaryNames.IsTable(child.Spec.Name));
+                    && table.Spec.Kind == RecordKind.Table && TemporaryNames.IsTable(table.Spec.Name) == TemporaryNames.IsTable(child.Spec.Name));
             if (key.Link is not null && !IsChanged(child.Id) && !IsChanged(key.Link.Parent))
             {
                 keys.Add(key);

@@ -84,6 +84,13 @@ internal sealed class DatabaseDrops(GatewayServices core, CatalogCommit commit, 
                 $"the database {name} is not empty (tables: {listed}); drop its tables first, or drop it with cascade", "database"));
         }
 
+        if (reach == DropScope.Empty && Array.Find(tables, static one => !UnfinishedTables.IsUnlisted(one.Info.Spec.Name)) is { } other)
+        {
+            return (null, new(
+                GeoErrorKind.Unprocessable, "database-not-empty",
+                $"the database {name} has the {RowlessObjects.Describe(other.Info.Spec)}; drop that with SQL, or use cascade", "database"));
+        }
+
         var removal = new KeyWrite(WriteKind.Delete, SystemKeys.Database(name), default, Precondition.VersionIs(database.Version));
         if (await core.RequireVersionAsync(scope, ClusterVersion.Third, Need, "database") is { } tooOld)
         {

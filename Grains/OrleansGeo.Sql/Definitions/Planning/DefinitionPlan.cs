@@ -16,6 +16,9 @@ internal sealed class DefinitionPlan
     /// <summary>The foreign keys that count as new after the steps, so that no earlier SET CONSTRAINTS names them.</summary>
     public List<ForeignKeyName> RecreatedKeys { get; } = [];
 
+    /// <summary>The objects that the statement drops. <see cref="DependentDrops"/> completes the plan from them.</summary>
+    public List<ObjectDrop> Drops { get; } = [];
+
     /// <summary>The place in the text that the next steps come from.</summary>
     public int Offset { get; set; }
 
@@ -74,7 +77,10 @@ internal abstract record DefinitionStep
     /// <summary>True if a draft can make the change. Those of databases and of placement move data, which no rollback undoes.</summary>
     public bool FitsDraft => this is not OnDatabase && Request is not (ChangeDatabase or MoveTable);
 
-    public TableEdit Edit => new(Request) { DroppedId = DroppedId, RemovedForeignKeys = RemovedForeignKeys };
+    public TableEdit Edit => new(Request) { DroppedId = DroppedId, RemovedForeignKeys = RemovedForeignKeys, Sources = Sources };
+
+    /// <inheritdoc cref="TableEdit.Sources"/>
+    public ImmutableArray<TableInfo> Sources { get; init; } = [];
 
     /// <summary>The id of the database, table or index that the step drops. A newer one with the same name must stay.</summary>
     public long? DroppedId { get; init; }

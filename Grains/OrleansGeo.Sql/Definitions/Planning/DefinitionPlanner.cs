@@ -24,6 +24,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         {
             var catalog = new DefinitionCatalog(database!.Spec, view) { Version = version, Connection = connection };
             new DefinitionPlanner(catalog, context, plan).Add(statement);
+            new DependentDrops(catalog, context, plan).Add();
         }
 
         plan.WithRewrite = plan.MayRound
@@ -129,6 +130,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             }
 
             tables.Add(catalog.InfoOf(table.Name));
+            plan.Drops.Add(new(tables[^1], drop.Cascades));
             steps[tables[^1].Id] = new DefinitionStep.OnTable(new DropTable(new(catalog.Database.Name, table.Name)))
             {
                 Offset = name.Offset,

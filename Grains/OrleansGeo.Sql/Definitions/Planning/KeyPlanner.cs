@@ -63,6 +63,7 @@ internal sealed class KeyPlanner(TableSteps steps)
     {
         ForeignKeySteps.DropDependents(steps, _table.Spec with { PrimaryKeyName = "" }, what, cascades);
         steps.NamePrimaryKey("");
+        steps.Plan.Drops.Add(new(steps.Before, cascades, ObjectUse.PrimaryKey));
         if (!steps.CanRewrite)
         {
             steps.Plan.Notices.Add(

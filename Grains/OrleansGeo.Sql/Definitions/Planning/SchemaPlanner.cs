@@ -107,7 +107,7 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
                 }
                 else if (member.Record.Spec.Kind != RecordKind.Table)
                 {
-                    plan.Add(new DefinitionStep.OnDefinition(new(member.Record, Next: null), "dropObject"));
+                    plan.Drops.Add(new(member.Record, Cascades: true));
                 }
                 else
                 {

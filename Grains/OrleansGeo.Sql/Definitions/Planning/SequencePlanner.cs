@@ -55,6 +55,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
         foreach (var sequence in sequences.Where(one => dropped.Add(one.Id)))
         {
             Add(new SequenceChange.Drop(sequence, cascades));
+            plan.Drops.Add(new(sequence, cascades));
         }
     }
 

@@ -78,6 +78,11 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         ForeignKeySteps.DropDependents(
             this, table.Spec with { Indexes = table.Spec.Indexes.RemoveRange(indexes) }, $"column {name}", cascades);
         var checks = table.Spec.Checks.RemoveAll(check => !ColumnsOf(check).Contains(name));
+        if (Before.IndexOf(name) is >= 0 and var position)
+        {
+            plan.Drops.Add(new(Before, cascades, Before.ColumnIds[position]));
+        }
+
         _droppedColumns.Add((name, plan.Offset));
         _droppedIndexes.AddRange(indexes);
         _droppedChecks.AddRange(checks.Select(check => (check, ColumnsOf(check))));

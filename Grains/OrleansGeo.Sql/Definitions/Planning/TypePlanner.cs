@@ -63,6 +63,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
                 "a change of a column in a computed index that depends on TimeZone, DateStyle or IntervalStyle", Offset);
         }
 
+        RequireUnused();
         ForeignKeySteps.Recreate(steps, _column.Name);
         var uncast = FindUncastDefault();
         if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound) && !usesSettings && uncast is null)
@@ -94,6 +95,17 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         var cast = SchemaExpressions.BindDefault(SchemaExpressions.Parse(literal), _to.Sql, context);
         var isChanged = From.Sql.Kind == TypeKind.Numeric ? WithoutZeros(before) != WithoutZeros(after) : before != after;
         return isChanged || cast.Contains(static node => TimeUses.Of(node) != TimeUse.None) ? literal : null;
+    }
+
+    // As in PostgreSQL, this holds also if the type stays.
+    private void RequireUnused()
+    {
+        var id = steps.Before.ColumnIds.ElementAtOrDefault(steps.Before.IndexOf(_column.Name));
+        if (steps.Table.Catalog.Objects.UsesOf(steps.Before.Identity).FirstOrDefault(one => one.Use.Part == id) is ({ } user, var use))
+        {
+            throw new SqlException(
+                SqlStates.FeatureNotSupported, $"cannot alter type of a column used by {ObjectUses.DescribeUser(user, use)}", Offset);
+        }
     }
 
     private Expression BindConversion() => SchemaExpressions.BindConversion(

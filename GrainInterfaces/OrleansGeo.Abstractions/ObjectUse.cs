@@ -1,0 +1,23 @@
+namespace OrleansGeo;
+
+/// <summary>The parts of a record that can need another record. CASCADE drops that part.</summary>
+internal enum UserKind : byte
+{
+    /// <summary>A whole view or type.</summary>
+    Record = 1,
+    Column,
+    Routine,
+    Trigger,
+}
+
+/// <summary>A record, or a part of it, needs another record of its database. See docs/adr/0077.</summary>
+/// <param name="Record">The <see cref="TableInfo.Identity"/> of the other record.</param>
+/// <param name="Part">The id of its column or routine, <see cref="PrimaryKey"/>, or <see cref="Whole"/>.</param>
+/// <param name="User">The kind of the part that needs it.</param>
+/// <param name="UserId">The id of that part; zero for a whole record.</param>
+[Encoded]
+internal sealed record ObjectUse(long Record, int Part = ObjectUse.Whole, UserKind User = UserKind.Record, int UserId = 0)
+{
+    public const int Whole = 0;
+    public const int PrimaryKey = int.MaxValue;
+}

@@ -1,0 +1,69 @@
+namespace OrleansGeo.Protocol;
+
+/// <summary>The <see cref="ObjectUse"/>s of records. A new kind of part adds its cases here. See docs/adr/0077. Pure.</summary>
+internal static class ObjectUses
+{
+    /// <summary>Returns all that a record needs. A use ends with the column that has it.</summary>
+    public static IEnumerable<ObjectUse> Of(TableInfo record) =>
+        record.Spec.Uses.Where(use => use.User != UserKind.Column || record.ColumnIds.Contains(use.UserId));
+
+    /// <summary>Returns a record whose references follow the records that have got other identities.</summary>
+    public static TableInfo Map(TableInfo record, IReadOnlyDictionary<long, long> identities)
+    {
+        if (!Of(record).Any(use => identities.ContainsKey(use.Record)))
+        {
+            return record;
+        }
+
+        var spec = record.Spec with { Uses = [.. record.Spec.Uses.Select(use => use with { Record = Next(use.Record) })] };
+        if (spec.View is { } view)
+        {
+            spec = spec with { View = view with { Names = [.. view.Names.Select(name => name with { Record = Next(name.Record) })] } };
+        }
+
+        return record with { Spec = spec };
+
+        long Next(long identity) => identities.GetValueOrDefault(identity, identity);
+    }
+
+    /// <summary>True if a record has an <see cref="ObjectUse.Part"/>.</summary>
+    public static bool HasPart(TableInfo record, int part) => part == ObjectUse.Whole || record.Spec.Kind switch
+    {
+        RecordKind.Routines => record.Spec.Routines.Any(routine => routine.Id == part),
+        RecordKind.View => part <= record.Spec.View!.Columns.Length,
+        _ => part == ObjectUse.PrimaryKey ? KeyOf(record).Any() : record.ColumnIds.Contains(part),
+    };
+
+    /// <summary>Returns the sorted ids of the columns of a primary key; none if SQL has dropped it.</summary>
+    public static IEnumerable<int> KeyOf(TableInfo table)
+    {
+        var added = table.Spec.Indexes.FirstOrDefault(static index => index.Role == IndexRole.PrimaryKey);
+        var names = added?.ColumnNames() ?? (table.Spec.PrimaryKeyName is "" ? [] : table.Spec.PrimaryKey);
+        return names.Select(name => table.ColumnIds[table.IndexOf(name)]).Order();
+    }
+
+    /// <summary>Returns a definition without a routine or trigger, and without the uses of that.</summary>
+    public static TableSpec Without(TableSpec record, UserKind kind, int id) => record with
+    {
+        Uses = record.Uses.RemoveAll(use => (use.User, use.UserId) == (kind, id)),
+        Routines = record.Routines.RemoveAll(routine => kind == UserKind.Routine && routine.Id == id),
+    };
+
+    /// <summary>Names the part of a record that has a use, such as "column mood of table people".</summary>
+    public static string DescribeUser(TableInfo record, ObjectUse use) => use.User == UserKind.Trigger
+        ? $"a trigger on {RowlessObjects.Describe(record.Spec)}"
+        : Describe(record, use.UserId);
+
+    /// <summary>Does the same for an <see cref="ObjectUse.Part"/>.</summary>
+    public static string Describe(TableInfo record, int part)
+    {
+        var whole = SequenceObjects.Is(record.Spec) ? $"sequence {record.Spec.Name}" : RowlessObjects.Describe(record.Spec);
+        if (part == ObjectUse.Whole || record.Spec.Kind != RecordKind.Table)
+        {
+            return whole;
+        }
+
+        return part == ObjectUse.PrimaryKey ? $"the primary key of {whole}"
+            : $"column {record.Spec.Columns[record.ColumnIds.IndexOf(part)].Name} of {whole}";
+    }
+}

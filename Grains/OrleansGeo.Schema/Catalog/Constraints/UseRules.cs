@@ -1,0 +1,91 @@
+using OrleansGeo.Expressions;
+
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// Tests that a change of the catalog leaves every record what it needs (<see cref="ObjectUse"/>). Every change that a client asks for
+/// passes here. One that adds a use must also exclude concurrent changes of the needed record, which would not see that use. Pure.
+/// </summary>
+/// <param name="before">The objects of a database before the change.</param>
+/// <param name="changed">The changed records by their identities, with null for a dropped one.</param>
+internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, TableInfo?> changed)
+{
+    /// <summary>Test builds only: a new use does not exclude a concurrent drop of the needed record.</summary>
+    public const string BugIgnoresDrops = "objects.use-ignores-drops";
+
+    /// <summary>The unchanged records that have got a user. They must stay as they are.</summary>
+    public IEnumerable<TableInfo> Needed => PlantedBug.Is(BugIgnoresDrops) ? []
+        : NewUses.Select(static one => one.Use.Record).Except(changed.Keys).Select(before.FindRecord).OfType<TableInfo>();
+
+    private IEnumerable<(TableInfo User, ObjectUse Use)> NewUses =>
+        from user in changed.Values.OfType<TableInfo>()
+        let former = before.FindRecord(user.Identity)
+        from use in ObjectUses.Of(user).Except(former is null ? [] : ObjectUses.Of(former))
+        select (user, use);
+
+    /// <summary>Returns null, or the error that refuses the change.</summary>
+    public GeoError? Check()
+    {
+        var ofKept =
+            from identity in changed.Keys
+            from one in before.UsesOf(identity)
+            where After(one.User.Identity) is { } user && ObjectUses.Of(user).Contains(one.Use)
+            select CheckKept(one.User, one.Use);
+        return ofKept.Concat(NewUses.Select(one => CheckNew(one.User, one.Use))).FirstOrDefault(static error => error is not null);
+    }
+
+    private static GeoError InUse(string state, string change, TableInfo needed, int part, string user) => DefinitionErrors.Of(
+        state, "object-in-use",
+        $"cannot {change} {ObjectUses.Describe(needed, part)} because {user} depends on it; drop that first, with SQL", "table");
+
+    // The declaration of a column may follow a change of a type that it uses.
+    private bool IsRetyped(TableInfo table, int column, ColumnSpec then, ColumnSpec now) =>
+        table.PendingType?.ColumnId == column || ((then.Type, then.SqlType) != (now.Type, now.SqlType)
+            && !ObjectUses.Of(table).Any(use => (use.User, use.UserId) == (UserKind.Column, column) && changed.ContainsKey(use.Record)));
+
+    private TableInfo? After(long identity) => changed.TryGetValue(identity, out var record) ? record : before.FindRecord(identity);
+
+    private GeoError? CheckNew(TableInfo user, ObjectUse use)
+    {
+        if (After(use.Record) is not { } needed || !ObjectUses.HasPart(needed, use.Part))
+        {
+            return DefinitionErrors.Of(
+                SqlStates.UndefinedObject, "needed-object-missing",
+                $"{ObjectUses.DescribeUser(user, use)} needs an object or a column that was dropped; bring that back first", "table");
+        }
+
+        // The end of its connection would have to change the user.
+        return !TemporaryNames.IsTable(needed.Spec.Name) || TemporaryNames.IsTable(user.Spec.Name) ? null : DefinitionErrors.Of(
+            SqlStates.FeatureNotSupported, "invalid", "a permanent object that needs a temporary one is not supported", "sql");
+    }
+
+    private GeoError? CheckKept(TableInfo user, ObjectUse use)
+    {
+        if (before.FindRecord(use.Record) is not { } former || !ObjectUses.HasPart(former, use.Part))
+        {
+            return null;
+        }
+
+        var (next, name) = (changed[use.Record], ObjectUses.DescribeUser(user, use));
+        if (next is null || !ObjectUses.HasPart(next, use.Part)
+            || (use.Part == ObjectUse.PrimaryKey && !ObjectUses.KeyOf(former).SequenceEqual(ObjectUses.KeyOf(next))))
+        {
+            return InUse(SqlStates.DependentObjects, "drop", former, next is null ? ObjectUse.Whole : use.Part, name);
+        }
+
+        if (former.Spec.Kind != RecordKind.Table || use.Part is ObjectUse.Whole or ObjectUse.PrimaryKey)
+        {
+            return null;
+        }
+
+        var (then, now) = (former.Spec.Columns[former.ColumnIds.IndexOf(use.Part)], next.Spec.Columns[next.ColumnIds.IndexOf(use.Part)]);
+        if (IsRetyped(next, use.Part, then, now))
+        {
+            return InUse(SqlStates.FeatureNotSupported, "alter the type of", former, use.Part, name);
+        }
+
+        // A view keeps the names of its columns by an alias, which cannot name a hidden one.
+        var losesName = user.Spec.Kind == RecordKind.View && (then.Hidden != now.Hidden || (now.Hidden && then.Name != now.Name));
+        return losesName ? InUse(SqlStates.FeatureNotSupported, "hide, show or rename", former, use.Part, name) : null;
+    }
+}

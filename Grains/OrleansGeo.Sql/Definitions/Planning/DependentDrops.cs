@@ -1,0 +1,104 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>An object that a statement drops.</summary>
+/// <param name="Record">Its record.</param>
+/// <param name="Cascades">Whether the statement has CASCADE.</param>
+/// <param name="Part">The <see cref="ObjectUse.Part"/>.</param>
+internal sealed record ObjectDrop(TableInfo Record, bool Cascades, int Part = ObjectUse.Whole);
+
+/// <summary>
+/// Applies RESTRICT and CASCADE to the users of the <see cref="DefinitionPlan.Drops"/>, after all else is planned. It also adds the steps
+/// that drop views, routines and types. The planners of tables, columns and sequences add their own.
+/// </summary>
+internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContext context, DefinitionPlan plan)
+{
+    private readonly HashSet<(long Record, int Part)> _dropped = [.. plan.Drops.Select(static one => (one.Record.Identity, one.Part))];
+
+    // The columns, routines and triggers that go, by the stored names of their records.
+    private readonly SortedDictionary<string, SortedSet<(UserKind Kind, int Id)>> _parts = new(StringComparer.Ordinal);
+
+    public void Add()
+    {
+        // The list grows by the users that are dropped.
+        for (var i = 0; i < plan.Drops.Count; i++)
+        {
+            var drop = plan.Drops[i];
+            if (drop.Record.Spec.Kind != RecordKind.Table)
+            {
+                PartsOf(drop.Record).Add((drop.Part == ObjectUse.Whole ? UserKind.Record : UserKind.Routine, drop.Part));
+            }
+
+            var uses = catalog.Objects.UsesOf(drop.Record.Identity);
+            foreach (var (user, use) in uses.Where(one => drop.Part == ObjectUse.Whole || one.Use.Part == drop.Part))
+            {
+                Cascade(drop, user, use);
+            }
+        }
+
+        foreach (var (name, parts) in _parts)
+        {
+            Redefine(catalog.InfoOf(name), [.. parts.Where(static part => part.Kind != UserKind.Column)]);
+            DropColumns(catalog.InfoOf(name), [.. parts.Where(static part => part.Kind == UserKind.Column).Select(static part => part.Id)]);
+        }
+    }
+
+    private SortedSet<(UserKind Kind, int Id)> PartsOf(TableInfo record) =>
+        _parts.GetValueOrDefault(record.Spec.Name) ?? (_parts[record.Spec.Name] = []);
+
+    private void Cascade(ObjectDrop drop, TableInfo user, ObjectUse use)
+    {
+        var mayHaveUsers = use.User != UserKind.Trigger;
+        if (_dropped.Contains((user.Identity, ObjectUse.Whole)) || (mayHaveUsers && !_dropped.Add((user.Identity, use.UserId)))
+            || !PartsOf(user).Add((use.User, use.UserId)))
+        {
+            return;
+        }
+
+        var name = ObjectUses.DescribeUser(user, use);
+        plan.Notices.Add(drop.Cascades ? $"drop cascades to {name}" : throw new SqlException(
+            SqlStates.DependentObjects,
+            $"cannot drop {ObjectUses.Describe(drop.Record, drop.Part)} because {name} depends on it; use CASCADE to drop that too",
+            plan.Offset));
+        if (mayHaveUsers)
+        {
+            plan.Drops.Add(new(user, Cascades: true, use.UserId));
+        }
+    }
+
+    // The step comes first, because it requires that its record is as planned.
+    private void Redefine(TableInfo record, List<(UserKind Kind, int Id)> parts)
+    {
+        if (parts.Count == 0)
+        {
+            return;
+        }
+
+        var next = parts.Aggregate(record.Spec, static (spec, part) => ObjectUses.Without(spec, part.Kind, part.Id));
+        var isGone = _dropped.Contains((record.Identity, ObjectUse.Whole)) || next is { Kind: RecordKind.Routines, Routines.IsEmpty: true };
+        plan.Steps.Insert(0, new DefinitionStep.OnDefinition(new(record, isGone ? null : next), "dropObject")
+        {
+            Offset = plan.Offset,
+            Sources = [record],
+        });
+    }
+
+    // A rewrite replaces all steps of its plan, so each table gets its own.
+    private void DropColumns(TableInfo table, List<int> columns)
+    {
+        if (columns.Count == 0)
+        {
+            return;
+        }
+
+        var own = new DefinitionPlan { Offset = plan.Offset, Times = plan.Times };
+        own.DroppedKeys.UnionWith(plan.DroppedKeys);
+        var names = columns.Select(id => new Identifier(table.Spec.Columns[table.ColumnIds.IndexOf(id)].Name, IsQuoted: true, plan.Offset));
+        new AlterTablePlanner(new(new(catalog, table.Spec, context), own))
+            .Add([.. names.Select(static name => new TableAction.DropColumn(IfExists: false, name, Cascades: true))]);
+        plan.Steps.AddRange(own.Steps);
+        plan.Notices.AddRange(own.Notices);
+        plan.DroppedKeys.UnionWith(own.DroppedKeys);
+    }
+}

@@ -1,0 +1,36 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>The rows of pg_depend for the <see cref="ObjectUse"/>s of a database.</summary>
+internal sealed class CatalogUses(DatabaseObjects objects)
+{
+    public IEnumerable<CatalogDependency> List() =>
+        from user in objects.Records
+        from use in ObjectUses.Of(user)
+        let dependent = use.User == UserKind.Trigger ? null : AddressOf(user, use.UserId)
+        let referenced = objects.Graph.FindRecord(use.Record) is { } needed ? AddressOf(needed, use.Part) : null
+        where dependent is not null && referenced is not null
+        select new CatalogDependency(dependent.Value, referenced.Value, 'n');
+
+    // Null for an object that no system table lists.
+    private CatalogAddress? AddressOf(TableInfo record, int part) => record.Spec.Kind switch
+    {
+        RecordKind.Table => AddressInTable(ObjectOids.Of(record.Identity), part),
+        _ => null,
+    };
+
+    private CatalogAddress? AddressInTable(long oid, int part)
+    {
+        if (part == ObjectUse.Whole || objects.RelationsByOid[oid] is not CatalogTable table)
+        {
+            return new(CatalogDependencies.Classes, oid);
+        }
+
+        if (part != ObjectUse.PrimaryKey)
+        {
+            return table.Info.ColumnIds.Contains(part) ? new(CatalogDependencies.Classes, oid, table.ColumnWithId(part).Number) : null;
+        }
+
+        var key = table.Constraints.FirstOrDefault(static one => one.Kind == ConstraintKind.PrimaryKey);
+        return key is null ? null : new(CatalogDependencies.Constraints, key.Oid);
+    }
+}
