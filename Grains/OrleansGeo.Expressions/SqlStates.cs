@@ -85,6 +85,7 @@ internal static class SqlStates
     public const string InvalidCursorDefinition = "42P11";
     public const string InvalidTableDefinition = "42P16";
     public const string InvalidObjectDefinition = "42P17";
+    public const string CheckOptionViolation = "44000";
     public const string IndeterminateDatatype = "42P18";
     public const string InvalidRecursion = "42P19";
     public const string WindowingError = "42P20";

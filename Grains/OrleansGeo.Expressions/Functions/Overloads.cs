@@ -105,7 +105,7 @@ internal static class Overloads
 
     private static SqlException Missing(string name, SqlType[] arguments, bool isOperator) =>
         FunctionCatalog.BuiltIn.Find(name).Count == 0 && (PostgresNames.Contains(name) || DigestFunctions.IsMissing(name))
-            ? SqlException.Unsupported($"the {(isOperator ? "operator" : "function")} {name}")
+            ? Alternatives.Refusal($"the {(isOperator ? "operator" : "function")} {name}")
             : new(SqlStates.UndefinedFunction, $"{Describe(name, arguments, isOperator)} does not exist");
 
     private static string Describe(string name, SqlType[] arguments, bool isOperator) =>

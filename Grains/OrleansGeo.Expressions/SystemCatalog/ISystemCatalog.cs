@@ -36,8 +36,15 @@ internal interface ISystemCatalog
     /// <summary>Returns the order of a column of an index, by its number from 1.</summary>
     IndexColumnOrder? OrderOf(long oid, long column);
 
-    /// <summary>True for a table whose rows statements can change; false for any other oid.</summary>
-    bool IsWritable(long oid);
+    /// <summary>True if INSERT and UPDATE can give a value to a column of a relation; false for any other oid.</summary>
+    /// <param name="column">The number of the column; null for any.</param>
+    bool IsWritable(long oid, long? column);
+
+    /// <summary>True if DELETE can name a relation.</summary>
+    bool AllowsDelete(long oid);
+
+    /// <summary>Returns the query of a view of CREATE VIEW.</summary>
+    string? DescribeView(long oid);
 
     /// <summary>Returns a constraint as CREATE TABLE declares it, without its name.</summary>
     /// <param name="isPretty">Whether to leave out needless parentheses.</param>

@@ -6,8 +6,12 @@ internal sealed record IndexColumnOrder(bool IsKey, bool IsDescending, bool HasN
 /// <summary>The functions with which clients ask for the properties of a table or an index.</summary>
 internal static class RelationFunctions
 {
-    // The bits of UPDATE, INSERT and DELETE.
-    private const int AllWrites = 4 | 8 | 16;
+    /// <summary>The oid of the rule of a view is so much above that of the view, where no other object has one.</summary>
+    public const long RuleOffset = 1 << 29;
+
+    // The bits of pg_relation_is_updatable.
+    private const int UpdateAndInsert = 4 | 8;
+    private const int Delete = 16;
 
     // The oids of the database's default tablespace (0), pg_default and pg_global.
     private static readonly long[] s_tablespaces = [0, 1663, 1664];
@@ -16,11 +20,21 @@ internal static class RelationFunctions
     {
         var (relation, text, flag) = (SqlType.RegClass, SqlType.Text, SqlType.Boolean);
         Add("pg_relation_is_updatable", [relation, flag], SqlType.Integer,
-            static (known, call) => SqlValue.Int64(known.IsWritable(call[0].AsInt64) ? AllWrites : 0));
+            static (known, call) => SqlValue.Int64(
+                (known.IsWritable(call[0].AsInt64, null) ? UpdateAndInsert : 0) | (known.AllowsDelete(call[0].AsInt64) ? Delete : 0)));
         Add("pg_column_is_updatable", [relation, SqlType.SmallInt, flag], flag,
-            static (known, call) => SqlValue.Boolean(call[1].AsInt64 > 0 && known.IsWritable(call[0].AsInt64)));
+            static (known, call) => SqlValue.Boolean(known.IsWritable(call[0].AsInt64, call[1].AsInt64)));
         Add("pg_index_column_has_property", [relation, SqlType.Integer, text], flag,
             static (known, call) => known.OrderOf(call[0].AsInt64, call[1].AsInt64) is { } column ? Has(column, call[2].AsText) : default);
+
+        // The second argument asks for a layout, but a query keeps the one in which it was written.
+        Add("pg_get_viewdef", [SqlType.Oid], text, DescribeView);
+        Add("pg_get_viewdef", [SqlType.Oid, flag], text, DescribeView);
+        Add("pg_get_viewdef", [SqlType.Oid, SqlType.Integer], text, DescribeView);
+        Add("pg_get_viewdef", [text], text, DescribeNamedView);
+        Add("pg_get_viewdef", [text, flag], text, DescribeNamedView);
+        Add("pg_get_ruledef", [SqlType.Oid], text, DescribeRule);
+        Add("pg_get_ruledef", [SqlType.Oid, flag], text, DescribeRule);
 
         // No table is partitioned, and only the built-in tablespaces exist.
         Add("pg_get_partkeydef", [SqlType.Oid], text, static (_, _) => SqlValue.Null);
@@ -31,6 +45,19 @@ internal static class RelationFunctions
             catalog.Add(
                 name, parameters, result, call => body(CatalogFunctions.CatalogOf(call.Context), call),
                 FunctionTraits.ReadsDefinitions | FunctionTraits.SinceThird);
+    }
+
+    private static SqlValue DescribeView(ISystemCatalog known, Invocation call) => SqlValue.Text(known.DescribeView(call[0].AsInt64));
+
+    private static SqlValue DescribeNamedView(ISystemCatalog known, Invocation call) => known.FindRelation(call[0].AsText) is { } oid
+        ? SqlValue.Text(known.DescribeView(oid))
+        : throw new SqlException(SqlStates.UndefinedTable, $"relation \"{ValueLimits.Excerpt(call[0].AsText)}\" does not exist");
+
+    private static SqlValue DescribeRule(ISystemCatalog known, Invocation call)
+    {
+        var view = call[0].AsInt64 - RuleOffset;
+        return known.DescribeView(view) is not { } query ? default
+            : SqlValue.Text($"CREATE RULE \"_RETURN\" AS\n    ON SELECT TO {known.NameOfRelation(view)} DO INSTEAD {query}");
     }
 
     private static SqlValue Has(IndexColumnOrder column, string property) => property.ToLowerInvariant() switch

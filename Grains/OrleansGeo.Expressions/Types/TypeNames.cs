@@ -96,7 +96,7 @@ internal static class TypeNames
             _ when Array.FindIndex(s_types, known => known.Display == name) is > 0 and var index => new((TypeKind)index),
             _ when Array.Find(s_vectors, vector => vector.Name == name).Type is { } vector => vector,
             ['_', .. var element] when FindByShortName(element) is { } found && modifiers.IsEmpty => found.ToArray(),
-            _ => FindByShortName(name) ?? throw (IsUnsupported(name) ? SqlException.Unsupported($"the type {name}")
+            _ => FindByShortName(name) ?? throw (IsUnsupported(name) ? Alternatives.Refusal($"the type {name}")
                 : new SqlException(SqlStates.UndefinedObject, $"type \"{name}\" does not exist")),
         };
         return modifiers.IsEmpty ? type : Modify(type, modifiers);

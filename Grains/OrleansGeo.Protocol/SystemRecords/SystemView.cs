@@ -47,6 +47,7 @@ internal sealed record TableRecord(TableInfo Info, HlcTimestamp Version)
         : this;
 
     private bool HasNamesOf(TableInfo other) => other.ColumnIds.SequenceEqual(Info.ColumnIds)
+        && (Info.Spec.View is null || other.SchemaVersion == Info.SchemaVersion)
         && other.Spec.Columns.Zip(Info.Spec.Columns).All(static pair => pair.First.Name == pair.Second.Name);
 
     private bool HasPlacesOf(TableInfo other) => other.Partitions.SequenceEqual(Info.Partitions)

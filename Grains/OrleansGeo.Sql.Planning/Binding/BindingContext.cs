@@ -21,7 +21,10 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
     public ExpressionSyntax? AsOfSystemTime { get; init; }
 
     /// <summary>The names of columns and scalar subqueries, by their offset. The text alone does not always tell them.</summary>
-    public Dictionary<int, string> ResolvedNames { get; } = [];
+    public Dictionary<int, string> ResolvedNames { get; set; } = [];
+
+    /// <summary>Null unless the text that is being bound is the query of a new view.</summary>
+    public ViewRecorder? NewView { get; set; }
 
     /// <summary>The parts of the statement that may write.</summary>
     public ImmutableArray<WriteSyntax> Writes { get; init; } = [];

@@ -18,6 +18,7 @@ internal static class FromBinder
         var bound = from switch
         {
             TableSyntax table => BindTable(table, scope),
+            LockedViewSyntax locked => ViewBinder.Bind(locked.View, locked.Name, locked.Locks, scope),
             DerivedTableSyntax derived => BindDerived(derived, scope),
             FunctionTableSyntax function when CatalogRows.TryBind(function, scope) is { } rows => rows,
             FunctionTableSyntax function => FunctionTableBinder.Bind(function, scope),
@@ -68,7 +69,9 @@ internal static class FromBinder
             return BindSystemTable(system, syntax, scope);
         if (SequenceBinder.TryFind(syntax, scope.Statement.Catalog) is var (owner, counter))
             return BindSequence(owner, counter, syntax, scope);
-        var table = TableResolution.Find(syntax, scope.Statement.Catalog);
+        var table = TableResolution.FindTableOrView(syntax, scope.Statement.Catalog);
+        if (table.View is not null)
+            return ViewBinder.Bind(table, syntax, locks: [], scope);
         ImmutableArray<PlanColumn> columns = [.. table.Columns.Select((column, position) =>
             scope.Columns.WithSource(scope.AddColumn(column.Name, column.Type), new ShownColumn.Stored(table, position)))];
         var version = scope.AddColumn(RowVersion.ColumnName, SqlType.Xid);
@@ -80,6 +83,7 @@ internal static class FromBinder
             Version = table.HasRowVersions ? version.Reference : null,
             NotNull = columns.Where((_, position) => !table.Columns[position].IsNullable).FirstOrDefault()?.Reference,
         };
+        scope.Statement.NewView?.NoteTable(syntax, table, relation, scope);
         ImmutableArray<int> primaryKey = [.. (table.AddedPrimaryKey ?? table.PrimaryKey).Select(position => columns[position].Id)];
         columns = columns.Add(version);
         foreach (var column in columns)
@@ -98,6 +102,7 @@ internal static class FromBinder
     {
         ImmutableArray<PlanColumn> columns = [.. table.Columns.Select((column, position) =>
             scope.Columns.WithSource(scope.AddColumn(column.Name, column.Type), new ShownColumn.OfSystem(table, position)))];
+        scope.Statement.NewView?.NoteSystemTable(syntax, table);
         var count = table.Visible.Length;
         var visible = Expose(table.Name, columns[..count], syntax.Alias, scope, syntax.Offset);
         var hidden = Expose(visible.Name, columns[count..], alias: null, scope, syntax.Offset).Columns;

@@ -100,6 +100,8 @@ internal sealed class Grouping
                 offset);
         }
 
+        _scope.Statement.NewView?.NoteKey(origin.PrimaryKey[0]);
+
         // The primary key determines the column, so one more key leaves the groups as they are.
         AddKey(column);
     }

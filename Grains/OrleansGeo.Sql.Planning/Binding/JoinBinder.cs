@@ -97,6 +97,7 @@ internal static class JoinBinder
                 var named = first.IsImplicit ? second : first;
                 merged.Add(named with { Value = MergeValues(join.Form, first.Value, second.Value, scope.Resolver) });
                 equalities.Add(scope.Resolver.Operator("=", first.Value, second.Value));
+                scope.Statement.NewView?.NoteColumns(equalities[^1]);
             }
             catch (SqlException error)
             {

@@ -6,13 +6,15 @@ namespace OrleansGeo.Sql.Planning.Binding;
 /// <summary>Binds FOR UPDATE, FOR SHARE and their weaker forms. Rows are locked after ORDER BY and before LIMIT.</summary>
 internal static class Locking
 {
-    /// <summary>Passes the clauses of a query on to the subqueries in its FROM, which lock their own rows.</summary>
-    public static FromSyntax Inherit(FromSyntax from, ImmutableArray<LockSyntax> clauses)
+    /// <summary>Passes the clauses of a query on to the subqueries and views in its FROM, which lock their own rows.</summary>
+    public static FromSyntax Inherit(FromSyntax from, ImmutableArray<LockSyntax> clauses, Scope scope)
     {
         PlanTraversal.CheckStack();
         return clauses.IsEmpty ? from : from switch
         {
-            JoinSyntax join => join with { Left = Inherit(join.Left, clauses), Right = Inherit(join.Right, clauses) },
+            JoinSyntax join => join with { Left = Inherit(join.Left, clauses, scope), Right = Inherit(join.Right, clauses, scope) },
+            TableSyntax name when ViewBinder.TryFind(name, scope) is { } view => new LockedViewSyntax(
+                name, view, [.. Of((name.Alias?.Name ?? name.Name).Text, clauses).Select(one => one with { Tables = [] })]),
             DerivedTableSyntax { Query: SelectSyntax or SetOperationSyntax } derived => derived with
             {
                 Query = derived.Query with
@@ -72,7 +74,7 @@ internal static class Locking
                 scope.Budget.SpendOnSearch(scope.Relations.Length, table.Offset);
                 var relation = scope.Relations.FirstOrDefault(relation => relation.Name == table.Text)
                     ?? throw new SqlException(SqlStates.UndefinedTable, $"relation \"{table.Text}\" is not in FROM", table.Offset);
-                if (!relation.IsStored && !HasSubquery((query as SelectSyntax)?.From, table.Text))
+                if (!relation.IsStored && !relation.IsView && !HasSubquery((query as SelectSyntax)?.From, table.Text))
                     throw SqlException.Unsupported($"{clause.Name} OF a WITH query, a join, a function or a system table", table.Offset);
             }
         }

@@ -9,6 +9,7 @@ internal static class NameResolution
     {
         var found = column.Qualifier.IsEmpty ? FindUnqualified(column, scope) : FindQualified(column, scope);
         scope.Statement.ResolvedNames[column.Offset] = found.Name;
+        scope.Statement.NewView?.NoteColumns(found.Value);
         return Use(found.Value, scope, column.Offset);
     }
 
@@ -22,6 +23,7 @@ internal static class NameResolution
             throw new SqlException(SqlStates.SyntaxError, "SELECT * with no tables specified is not valid", star.Offset);
         var columns = star.Qualifier.IsEmpty ? VisibleColumns(scope.Relations) : FindRelation(star.Qualifier, scope).Columns;
         var shown = columns.Where(column => !column.IsHidden);
+        scope.Statement.NewView?.NoteStar(star, shown, star.Qualifier.IsEmpty ? scope.Relations : [FindRelation(star.Qualifier, scope)]);
         return [.. shown.Select(column => column with { Value = Use(column.Value, scope, star.Offset) })];
     }
 
@@ -93,8 +95,11 @@ internal static class NameResolution
     private static Relation FindRelation(ImmutableArray<Identifier> qualifier, Scope scope)
     {
         var name = qualifier[^1];
-        return FindRelation(name, scope, qualifier.Length == 1 ? null : qualifier[0].Text) ?? throw new SqlException(
+        var found = FindRelation(name, scope, qualifier.Length == 1 ? null : qualifier[0].Text) ?? throw new SqlException(
             SqlStates.UndefinedTable, $"missing FROM-clause entry for table \"{name.Text}\"", qualifier[0].Offset);
+        if (qualifier.Length > 1)
+            scope.Statement.NewView?.NoteSchema(qualifier, isNeeded: !ReferenceEquals(found, FindRelation(name, scope)));
+        return found;
     }
 
     private static Relation? FindRelation(Identifier name, Scope scope, string? schema = null)

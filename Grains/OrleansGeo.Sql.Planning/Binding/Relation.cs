@@ -52,6 +52,8 @@ internal sealed record Relation(string? Name, ImmutableArray<NamedValue> Columns
     /// <summary>Whether these are all columns of a stored row, which then also has a <see cref="RowVersion"/>.</summary>
     public bool IsStored { get; init; }
 
+    public bool IsView { get; init; }
+
     /// <summary>The version of the stored row; null if it is computed from the columns.</summary>
     public Expression? Version { get; init; }
 

@@ -16,7 +16,7 @@ internal static class SelectBinder
         var locked = new List<ScanNode>();
         if (select.From is not null)
         {
-            var from = FromBinder.Bind(Locking.Inherit(select.From, select.Locks), scope);
+            var from = FromBinder.Bind(Locking.Inherit(select.From, select.Locks, scope), scope);
             (plan, scope) = (Locking.Mark(from.Plan, select.Locks, scope, locked), scope with { Relations = from.Relations });
         }
         WindowBinder.Define(select.Windows, scope);

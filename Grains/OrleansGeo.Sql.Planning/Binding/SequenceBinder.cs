@@ -117,7 +117,7 @@ internal static class SequenceBinder
             throw Missing(call);
         if ((BindName(call, first, scope), BindName(call, second, scope)) is not ({ } tableName, { } columnName))
             return null;
-        var table = TableResolution.Find(ParseName(tableName, first.Offset, scope), scope.Statement.Catalog);
+        var table = TableResolution.FindTableOrView(ParseName(tableName, first.Offset, scope), scope.Statement.Catalog);
         var column = WriteTarget.FindColumn(table, new(columnName, IsQuoted: true, second.Offset));
         return table.Columns[column].Default is ColumnDefault.Sequence ? (table, column)
             : table.Columns[column].OwnedSequence is { } name && FindStored(name, scope) is { } owned ? (owned, 0)

@@ -39,6 +39,20 @@ internal static class StoredLiterals
         return Rewrite(written, bind(written.Syntax, new()), writer: new(), reader: new() { Times = s_foreign }, bind);
     }
 
+    /// <summary>Does the same for the text of a query, so that it has the meaning of one session in all others.</summary>
+    /// <param name="bind">Returns the expressions of a text in a context.</param>
+    /// <exception cref="SqlException">No text has the same meaning.</exception>
+    public static string FixQuery(string query, EvaluationContext session, Func<string, EvaluationContext, IEnumerable<Expression>> bind)
+    {
+        // The session may have the foreign settings itself.
+        foreach (var reader in (EvaluationContext[])[new(), new() { Times = s_foreign }])
+        {
+            query = Rewrite(query, offset: 0, bind(query, session), session, reader, text => bind(text, reader));
+        }
+
+        return query;
+    }
+
     /// <summary>Returns the usual text of the value that a literal has in a context; null if it has none.</summary>
     public static string? TryRead(string text, SqlType type, EvaluationContext context)
     {
@@ -53,17 +67,22 @@ internal static class StoredLiterals
     }
 
     private static string Rewrite(
-        WrittenExpression written, Expression bound, EvaluationContext writer, EvaluationContext reader, Binding bind)
+        WrittenExpression written, Expression bound, EvaluationContext writer, EvaluationContext reader, Binding bind) =>
+        Rewrite(written.Text, written.Syntax.Offset, [bound], writer, reader, text => [bind(SchemaExpressions.Parse(text), reader)]);
+
+    private static string Rewrite(
+        string written, int offset, IEnumerable<Expression> bound, EvaluationContext writer, EvaluationContext reader,
+        Func<string, IEnumerable<Expression>> read)
     {
-        var constants = ConstantsOf(bound).ToList();
+        var constants = bound.SelectMany(ConstantsOf).ToList();
         var times = constants.FindAll(static one => (one.Type.Element ?? one.Type).Kind is >= TypeKind.Date and <= TypeKind.Interval);
         if (times.Count == 0)
         {
-            return written.Text;
+            return written;
         }
 
         var (values, types) = (times.ToHashSet(), times.Select(static one => one.Type).Distinct().ToList());
-        var changes = Lexer.Split(written.Text).Where(static token => token.Kind == TokenKind.String)
+        var changes = Lexer.Split(written).Where(static token => token.Kind == TokenKind.String)
             .Select(token => (Token: token, Text: ChangedText(token.Text))).Where(static one => one.Text is not null).ToList();
 
         // One text may stand for values of several types, such as a date and an instant. Then only some of its places must change.
@@ -74,15 +93,14 @@ internal static class StoredLiterals
             (changes, wrong) = CountWrong(fewer) is var left && left < wrong ? (fewer, left) : (changes, wrong);
         }
 
-        return wrong == 0 ? Replace(written.Text, changes)
-            : throw SqlException.Unsupported("one text for values of several types of time in a definition", written.Syntax.Offset);
+        return wrong == 0 ? Replace(written, changes)
+            : throw SqlException.Unsupported("one text for values of several types of time in a definition", offset);
 
         string? ChangedText(string literal) => types.Select(type => (Type: type, Text: TryRead(literal, type, writer)))
             .FirstOrDefault(one => values.Contains(one) && one.Text != TryRead(literal, one.Type, reader)).Text;
 
         int CountWrong(List<(Token Token, string? Text)> some) =>
-            constants.Zip(ConstantsOf(bind(SchemaExpressions.Parse(Replace(written.Text, some)), reader)))
-                .Count(static one => one.First != one.Second);
+            constants.Zip(read(Replace(written, some)).SelectMany(ConstantsOf)).Count(static one => one.First != one.Second);
     }
 
     private static string Replace(string written, List<(Token Token, string? Text)> changes)

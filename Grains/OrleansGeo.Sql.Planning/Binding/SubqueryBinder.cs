@@ -16,6 +16,9 @@ internal static class SubqueryBinder
         var key = (syntax.Form, syntax.Text.ToString());
         if (isKey && scope.Level.Subqueries.TryGetValue(key, out var known))
         {
+            // Both texts must get the same changes.
+            if (scope.Statement.NewView is not null)
+                BindNew(syntax, scope);
             scope.Budget.Measure(known, syntax.Offset);
             return known;
         }

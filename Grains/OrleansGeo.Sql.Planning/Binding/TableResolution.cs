@@ -10,11 +10,22 @@ internal static class TableResolution
     /// <summary>Returns the system table that a name means, or null.</summary>
     public static SystemTable? FindSystem(TableSyntax syntax, ISqlCatalog? catalog) => Search(syntax, catalog).System;
 
-    /// <summary>Returns the table of the database that a name means, or null.</summary>
+    /// <summary>Returns the table or view of the database that a name means, or null.</summary>
     public static SqlTable? TryFind(TableSyntax syntax, ISqlCatalog? catalog) => Search(syntax, catalog).Table;
 
     /// <summary>Returns a table of the database.</summary>
-    public static SqlTable Find(TableSyntax syntax, ISqlCatalog? catalog)
+    public static SqlTable Find(TableSyntax syntax, ISqlCatalog? catalog) => FindTableOrView(syntax, catalog) is { View: null } table
+        ? table
+        : throw new SqlException(SqlStates.WrongObjectType, $"\"{syntax.Name.Text}\" is a view, and not a table", syntax.Offset);
+
+    /// <summary>Returns the table that a statement writes, directly or through a view.</summary>
+    public static SqlTable FindWritten(TableSyntax syntax, ISqlCatalog? catalog)
+    {
+        var named = FindTableOrView(syntax, catalog);
+        return named.View is null ? named : WritableView.TryOpen(named, catalog)?.Table ?? Find(syntax, catalog);
+    }
+
+    public static SqlTable FindTableOrView(TableSyntax syntax, ISqlCatalog? catalog)
     {
         CheckDatabase(syntax, catalog);
         var (table, system) = Search(syntax, catalog);

@@ -102,6 +102,9 @@ internal sealed record SqlTable(
     /// <summary>True for a sequence of CREATE SEQUENCE. Its only column has the counter.</summary>
     public bool IsSequence { get; init; }
 
+    /// <summary>Null unless it is a view. Its columns then have only names, because their types come from the query.</summary>
+    public SqlView? View { get; init; }
+
     /// <summary>Whether its rows must pass checks, which the sink knows.</summary>
     public bool HasChecks { get; init; }
 

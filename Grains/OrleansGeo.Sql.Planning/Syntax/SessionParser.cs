@@ -59,7 +59,7 @@ internal static class SessionParser
         _ = isLocal || tokens.At("session", "authorization") || tokens.Accept("session");
         if (tokens.Accept("transaction", "snapshot"))
             return ParseSnapshot(tokens);
-        tokens.Refuse("SET ROLE", "role");
+        tokens.RefuseWithAlternative("SET ROLE", "role");
         tokens.Refuse("SET XML OPTION", "xml", "option");
         if (tokens.Accept("transaction"))
             return new SetModes(TransactionParser.ParseModes(tokens), IsDefault: false);

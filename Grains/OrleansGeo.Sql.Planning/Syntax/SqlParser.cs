@@ -73,7 +73,7 @@ internal static class SqlParser
     {
         var start = tokens.Offset;
         if (Keywords.BeginsOtherStatement(tokens.Current))
-            throw SqlException.Unsupported(NameStatement(tokens), start);
+            throw Alternatives.Refusal(NameStatement(tokens), start);
         var query = tokens.At("truncate") ? WriteParser.ParseTruncate(tokens) : QueryParser.Parse(tokens, allowsWrite: true);
         return StatementOf(query, start, tokens);
     }

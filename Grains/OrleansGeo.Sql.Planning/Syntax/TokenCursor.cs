@@ -120,6 +120,13 @@ internal sealed class TokenCursor
             throw SqlException.Unsupported(feature, Offset);
     }
 
+    /// <summary>Does the same for a feature that has one of the <see cref="Alternatives"/>.</summary>
+    public void RefuseWithAlternative(string feature, string word)
+    {
+        if (At(word))
+            throw Alternatives.Refusal(feature, Offset);
+    }
+
     public Identifier TakeName() => Keywords.IsName(Current) ? TakeLabel() : throw Unexpected();
 
     /// <summary>Takes a name at a place where reserved words are names too: after AS in a select list, or after a dot.</summary>

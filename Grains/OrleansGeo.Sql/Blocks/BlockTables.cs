@@ -106,7 +106,8 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
         StepErrors.Require(await _wait.AwaitOpenAsync(scope, [.. block.State.Tables.All.Select(static table => table.Id)]));
 
     private static IEnumerable<TableInfo> TablesOf(SessionStatement.LockTable statement, StoreCatalog catalog) =>
-        statement.Tables.Select(name => StoreCatalog.InfoOf(TableResolution.Find(TableResolution.InSchema(name, catalog), catalog)));
+        statement.Tables.Select(name => TableResolution.FindTableOrView(TableResolution.InSchema(name, catalog), catalog))
+            .Select(static table => table.View is null ? StoreCatalog.InfoOf(table) : throw SqlException.Unsupported("LOCK of a view"));
 
     // The commit checks what foreign keys read of other tables, so these need not be closed yet. But new ones need their ranges.
     private async Task<bool> AdmitToDraftAsync(PartPlan plan, CatalogDraft draft)

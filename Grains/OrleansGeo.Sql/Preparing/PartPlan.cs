@@ -27,7 +27,7 @@ internal sealed class PartPlan
         (Casts, CallerRegion) = (context.ParameterCasts, catalog.CallerRegion);
         (Tables, UsedTables) = (TablesOf(Queries), PlanTables.Of(catalog.View, Queries));
         Results = [.. Queries.Select(static query => ResultShape.Of(query))];
-        FirstWritten = part.FirstWritten is { } first ? StoreCatalog.InfoOf(TableResolution.Find(first, catalog))
+        FirstWritten = part.FirstWritten is { } first ? StoreCatalog.InfoOf(TableResolution.FindWritten(first, catalog))
             : Queries.FirstOrDefault(static query => query.SetsSequences) is { } setting ? StoreCatalog.InfoOf(setting.SequenceTables[0])
             : null;
         ReadsRows = !Tables.IsEmpty && !part.Queries.All(static one => one is ExplainStatement { Analyze: false });
@@ -40,7 +40,7 @@ internal sealed class PartPlan
         Truncated = TablesOf(Queries.Where(static query => query.Truncates));
         FilledAt = Tables.IsEmpty ? HlcTimestamp.Zero : Tables.Max(static table => table.FilledAt);
         NeedsPresent = FirstWritten is not null || UsesSequences || LocksRows;
-        ReadsDefinitions = Queries.Any(static query => query.ReadsDefinitions);
+        ReadsDefinitions = Queries.Any(static query => query.ReadsDefinitions) || StoredViews.NeedPresentCatalog(catalog, this);
         IsLight = !ReadsDefinitions && PlanWeight.AreLight(Queries);
         BeginsOnNode = IsLight || (!ReadsDefinitions && PlanWeight.AreProbablyShort(Queries));
         IsBlindUpdate = IsLight && BlindUpdate.Fits(Queries)

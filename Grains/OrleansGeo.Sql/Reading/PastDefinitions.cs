@@ -35,6 +35,17 @@ internal sealed class PastDefinitions(ReadBound bound, HlcTimestamp oldest)
     public TableRecord StoredFor(string name, TableRecord today) =>
         _byName.TryGetValue(name, out var known) && known.Id == today.Info.Id && known.Stored.Info.Id != known.Id ? known.Stored : today;
 
+    /// <summary>Returns the definition that a table or view had, under its present name.</summary>
+    /// <exception cref="PastDefinitionNeededException">It has not been added yet.</exception>
+    public TableInfo DefinitionOf(TableRecord today)
+    {
+        var name = today.Info.Spec.Name;
+        var record = StoredFor(name, today);
+        var then = oldest >= record.NamedSince ? record.Info : _byName.GetValueOrDefault(name).Then;
+        return then?.Id == record.Info.Id ? then with { Spec = then.Spec with { Name = name } }
+            : throw new PastDefinitionNeededException(bound, name, record);
+    }
+
     /// <summary>Returns a table with the columns that it had.</summary>
     /// <exception cref="PastDefinitionNeededException">Its definition has not been added yet.</exception>
     public SqlTable Describe(string name, TableRecord record, SqlTable today)

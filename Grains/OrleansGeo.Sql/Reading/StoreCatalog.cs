@@ -51,6 +51,11 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     {
         var record = view.FindTable(new(database, name));
         Named[name] = record?.Info;
+        if (record is { Info: { Spec.Kind: RecordKind.View, Id: var id } } && !UnfinishedTables.IsName(name))
+        {
+            return _used.GetValueOrDefault(id) ?? (_used[id] = StoredViews.Describe(record, this) with { Tag = record.Info });
+        }
+
         if (UnfinishedTables.IsName(name) || record is not { Info.Spec.Kind: RecordKind.Table })
         {
             return null;

@@ -25,13 +25,14 @@ internal sealed class CatalogDependencies
     {
         All =
         [
-            .. objects.Tables.Concat<CatalogRelation>(objects.Sequences)
+            .. objects.Tables.Concat<CatalogRelation>(objects.Sequences).Concat(objects.Views)
                 .Select(one => new CatalogDependency(AddressOf(one), new(Schemas, objects.SchemaOids[one.Schema]), 'n')),
             .. objects.Sequences.Where(static one => one.Owner is not null)
                 .Select(static one => new CatalogDependency(AddressOf(one), AddressOf(one.Owner!), one.IsIdentity ? 'i' : 'a')),
             .. objects.Indexes.Where(static index => index.Spec.Role == IndexRole.Index)
                 .SelectMany(static index => OnColumns(AddressOf(index), ColumnsOf(index), 'a')),
             .. objects.Constraints.SelectMany(Of),
+            .. objects.Views.Select(static one => new CatalogDependency(CatalogView.RuleOf(one.Oid), AddressOf(one), 'i')),
             .. new CatalogUses(objects).List(),
             .. objects.Collations.Own.Select(one =>
                 new CatalogDependency(AddressOf(one), new(Schemas, objects.SchemaOids[one.Schema]), 'n')),

@@ -37,6 +37,12 @@ internal abstract class CatalogRelation(long oid, string schema, string name, Re
     /// <summary>The columns. Most queries need those of few relations, so they are listed on demand.</summary>
     public IReadOnlyList<CatalogColumn> Columns => field ??= [.. ListColumns()];
 
+    /// <summary>True if INSERT and UPDATE can name it.</summary>
+    public virtual bool IsWritable => this is CatalogTable;
+
+    /// <summary>True if they can give a value to the column with a number.</summary>
+    public virtual bool IsWritableAt(long column) => IsWritable && column > 0;
+
     protected abstract IEnumerable<CatalogColumn> ListColumns();
 }
 

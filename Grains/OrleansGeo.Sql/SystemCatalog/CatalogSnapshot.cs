@@ -91,7 +91,12 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
         return new(IsKey: column <= index.Spec.Columns.Length, order.IsDescending, order.HasNullsFirst);
     }
 
-    public bool IsWritable(long oid) => Objects.RelationsByOid.GetValueOrDefault(oid) is CatalogTable;
+    public bool IsWritable(long oid, long? column) =>
+        Objects.RelationsWith(oid).Any(relation => column is { } number ? relation.IsWritableAt(number) : relation.IsWritable);
+
+    public bool AllowsDelete(long oid) => Objects.RelationsByOid.GetValueOrDefault(oid) is CatalogTable or CatalogView { IsSimple: true };
+
+    public string? DescribeView(long oid) => (Objects.RelationsByOid.GetValueOrDefault(oid) as CatalogView)?.Describe(this);
 
     public string? DescribeConstraint(long oid, bool isPretty) =>
         Objects.ConstraintsByOid.GetValueOrDefault(oid) is not { } constraint ? null

@@ -6,15 +6,23 @@ internal sealed class CatalogUses(DatabaseObjects objects)
     public IEnumerable<CatalogDependency> List() =>
         from user in objects.Records
         from use in ObjectUses.Of(user)
-        let dependent = use.User == UserKind.Trigger ? null : AddressOf(user, use.UserId)
+        let dependent = AddressOfUser(user, use)
         let referenced = objects.Graph.FindRecord(use.Record) is { } needed ? AddressOf(needed, use.Part) : null
         where dependent is not null && referenced is not null
         select new CatalogDependency(dependent.Value, referenced.Value, 'n');
+
+    private CatalogAddress? AddressOfUser(TableInfo user, ObjectUse use) => use.User switch
+    {
+        UserKind.Trigger => null,
+        _ when user.Spec.Kind == RecordKind.View => CatalogView.RuleOf(ObjectOids.Of(user.Identity)),
+        _ => AddressOf(user, use.UserId),
+    };
 
     // Null for an object that no system table lists.
     private CatalogAddress? AddressOf(TableInfo record, int part) => record.Spec.Kind switch
     {
         RecordKind.Table => AddressInTable(ObjectOids.Of(record.Identity), part),
+        RecordKind.View => new CatalogAddress(CatalogDependencies.Classes, ObjectOids.Of(record.Identity), part),
         _ => null,
     };
 

@@ -10,19 +10,28 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class DatabaseObjects
 {
-    // The key is the collection of the tables, which views share until a table changes. No value refers to a view.
+    // The key is the collection of the tables, which views share until a table changes. No value keeps a whole view.
     private static readonly ConditionalWeakTable<object, ConcurrentDictionary<(string, bool), DatabaseObjects>> s_shared = [];
 
     private readonly ImmutableSortedDictionary<(string, string), TableRecord> _records;
     private readonly string _database;
     private readonly DatabaseSpec? _spec;
     private readonly string? _temporary;
+    private readonly SystemView _definitions;
     private readonly Lazy<List<CatalogTable>> _tables;
     private readonly Lazy<List<CatalogConstraint>> _constraints;
 
     private DatabaseObjects(SystemView view, string database, DatabaseSpec? spec, bool isForDump, string? temporary = null)
     {
         (_records, _database, _spec, IsForDump, _temporary) = (view.Tables, database, spec, isForDump, temporary);
+        _definitions = SystemView.Empty with
+        {
+            Version = view.Version,
+            Databases = view.Databases,
+            Tables = view.Tables,
+            TablesByPartition = view.TablesByPartition,
+            Dependencies = view.Dependencies,
+        };
         Graph = new(view.Dependencies, database, name => _records[(_database, name)].Info);
 
         // The foreign keys take their oids after all tables have taken theirs.
@@ -41,7 +50,7 @@ internal sealed class DatabaseObjects
 
     /// <summary>A dump creates only the extensions that its tables need.</summary>
     public IEnumerable<BuiltInExtension> Extensions => !IsForDump ? BuiltInExtension.All
-        : BuiltInExtension.All.Intersect(Tables.SelectMany(static table => DumpCatalog.ExtensionsOf(table.Spec)));
+        : BuiltInExtension.All.Intersect(Records.SelectMany(static table => DumpCatalog.ExtensionsOf(table.Spec)));
 
     public string ExtensionSchema => SchemaOids.ContainsKey(QualifiedNames.Public) ? QualifiedNames.Public : BuiltInObjects.CatalogSchema;
 
@@ -56,6 +65,8 @@ internal sealed class DatabaseObjects
 
     public IReadOnlyList<CatalogTable> Tables => _tables.Value;
 
+    public IReadOnlyList<CatalogView> Views => field ??= [.. Stored(RecordKind.View).Select(view => new CatalogView(view, ForQueries))];
+
     public IEnumerable<CatalogIndex> Indexes => Tables.SelectMany(static table => table.Indexes);
 
     public IReadOnlyList<CatalogSequence> Sequences =>
@@ -65,7 +76,7 @@ internal sealed class DatabaseObjects
 
     /// <summary>The relations, in the order in which a name finds those of one schema.</summary>
     public IReadOnlyList<CatalogRelation> Relations =>
-        field ??= [.. Tables, .. SystemTables.All.Select(static table => new SystemRelation(table)), .. Indexes, .. Sequences];
+        field ??= [.. Tables, .. Views, .. SystemTables.All.Select(static table => new SystemRelation(table)), .. Indexes, .. Sequences];
 
     /// <summary>The columns that have a default, with the oid of the default.</summary>
     public IReadOnlyList<(long Oid, CatalogColumn Column)> Defaults => field ??= ListDefaults();
@@ -130,6 +141,7 @@ internal sealed class DatabaseObjects
         .. Tables.Where(static table => table.Spec.Columns.Any(static column => column.Comment is not null))
             .SelectMany(static table => table.Columns)
             .Select(static column => new CatalogComment(column.Relation.Oid, "pg_class", column.Spec!.Comment, column.Number)),
+        .. Views.SelectMany(static view => view.Comments),
         .. Sequences.Select(static sequence => new CatalogComment(sequence.Oid, "pg_class", sequence.Comment)),
         .. Indexes.Select(static index => new CatalogComment(index.Oid, "pg_class", index.Spec.Comment)),
         .. Constraints.Select(static one => new CatalogComment(one.Oid, "pg_constraint", one.Comment)),
@@ -170,6 +182,9 @@ internal sealed class DatabaseObjects
         .Where(table => table.Database == _database && !UnfinishedTables.IsName(table.Spec.Name))
         .Where(table => !TemporaryNames.IsTable(table.Spec.Name) || QualifiedNames.SchemaOf(table.Spec.Name) == _temporary)
         .Where(table => table.Spec.Kind == kind).OrderBy(static table => table.Id);
+
+    private StoreCatalog ForQueries() =>
+        new(_definitions, _database, HlcTimestamp.Max, _spec!.PrimaryRegion, SearchPath.Of(null, user: "", _spec.Schemas, _temporary));
 
     private CatalogSequence SequenceOf(TableInfo sequence) => new(
         ObjectOids.Of(sequence.Identity), sequence.Spec.Name, sequence.Spec.Columns[0], () => OwnerOf(sequence))

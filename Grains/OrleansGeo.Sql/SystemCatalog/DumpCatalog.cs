@@ -42,12 +42,12 @@ internal sealed class DumpCatalog
     public static bool IsWantedBy(ImmutableSortedDictionary<string, string> settings) =>
         settings.GetValueOrDefault("synchronize_seqscans") == "off" && settings.GetValueOrDefault(SearchPath.Setting) == "";
 
-    /// <summary>Returns the extensions whose types or functions a table uses.</summary>
+    /// <summary>Returns the extensions whose types or functions a table or view uses.</summary>
     public static IEnumerable<BuiltInExtension> ExtensionsOf(TableSpec table)
     {
         var texts = table.Columns.SelectMany(static column => new[] { column.SqlType, column.DefaultFunction, column.GeneratedAs })
             .Concat(table.Indexes.SelectMany(static index => index.Columns.Where(IndexSpec.IsExpression).Append(index.Predicate)))
-            .Concat(table.Checks.Select(static check => check.Expression)).OfType<string>().ToList();
+            .Concat(table.Checks.Select(static check => check.Expression)).Append(table.View?.Query).OfType<string>().ToList();
         var called = texts.SelectMany(CallsIn).Select(static call => BuiltInExtension.OfFunction(call.Name.Text)!);
         return texts.Exists(static text => Lexer.Split(text).Exists(IsCitext))
             ? called.Append(BuiltInExtension.Find(CitextBehavior.Name)!)

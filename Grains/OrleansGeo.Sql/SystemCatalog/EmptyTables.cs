@@ -61,7 +61,6 @@ internal static class EmptyTables
             oid:oid oprname:name oprnamespace oprowner:oid oprkind:char oprcanmerge oprcanhash:bool oprleft oprright oprresult oprcom
             oprnegate:oid oprcode oprrest oprjoin:regproc
             """),
-        Empty(2618, "pg_rewrite", "oid:oid rulename:name ev_class:oid ev_type ev_enabled:char is_instead:bool ev_qual ev_action:text"),
         Empty(2753, "pg_opfamily", "oid opfmethod:oid opfname:name opfnamespace opfowner:oid"),
         Empty(2995, "pg_largeobject_metadata", "oid lomowner:oid lomacl:_text"),
         Empty(3118, "pg_foreign_table", "ftrelid ftserver:oid ftoptions:_text"),

@@ -53,7 +53,7 @@ internal static class InformationSchema
             .WithTable(static table => table)
             .With("table_type", static table =>
                 table.IsTemporary ? "LOCAL TEMPORARY" : table.Kind == RelationKind.Table ? "BASE TABLE" : "VIEW")
-            .With("is_insertable_into", static table => YesOrNo(table is CatalogTable))
+            .With("is_insertable_into", static table => YesOrNo(table.IsWritable))
             .WithConstant("NO", "is_typed")
             .WithNameKey("table_name", static (objects, name) => TablesOf(objects.RelationsByName[name]))
             .Of(static catalog => TablesOf(catalog.Objects.Relations));
@@ -64,9 +64,11 @@ internal static class InformationSchema
             is_trigger_deletable is_trigger_insertable_into:varchar
             """)
             .WithTable(static view => view)
-            .WithConstant("NONE", "check_option")
-            .WithConstant(
-                "NO", "is_updatable", "is_insertable_into", "is_trigger_updatable", "is_trigger_deletable", "is_trigger_insertable_into")
+            .WithCatalog("view_definition", static (view, catalog) => catalog.DescribeView(view.Oid))
+            .With("check_option", static view => (view as CatalogView)?.CheckOption ?? "NONE")
+            .With("is_updatable", static view => YesOrNo(view.IsWritable))
+            .With("is_insertable_into", static view => YesOrNo(view.IsWritable))
+            .WithConstant("NO", "is_trigger_updatable", "is_trigger_deletable", "is_trigger_insertable_into")
             .Of(static catalog => catalog.Objects.Relations.Where(static one => one.Kind == RelationKind.View));
 
     private static IEnumerable<CatalogRelation> TablesOf(IEnumerable<CatalogRelation> relations) =>
@@ -114,7 +116,7 @@ internal static class InformationSchema
             .With("is_generated", static column => column.IsGenerated ? "ALWAYS" : "NEVER")
             .WithCatalog("generation_expression", static (column, catalog) =>
                 column.IsGenerated ? DefinitionTexts.OfDefault(column, catalog) : null)
-            .With("is_updatable", static column => YesOrNo(column.Relation is CatalogTable))
+            .With("is_updatable", static column => YesOrNo(column.Relation.IsWritableAt(column.Number)))
             .WithConstant(BuiltInObjects.CatalogSchema, "udt_schema").WithConstant("NO", "is_self_referencing", "identity_cycle")
             .WithNameKey("table_name", static (objects, name) => ColumnsOf(objects.RelationsByName[name]))
             .Of(static catalog => ColumnsOf(catalog.Objects.Relations));

@@ -21,6 +21,8 @@ internal static class RelationTables
             .With("relam", static one =>
                 one.Kind switch { RelationKind.Table => ServerTables.HeapOid, RelationKind.Index => BuiltInObjects.BtreeOid, _ => 0 })
             .With("relhasindex", static one => one is CatalogTable { Indexes.IsEmpty: false })
+            .With("relhasrules", static one => one is CatalogView)
+            .With("reloptions", static one => (one as CatalogView)?.Options)
             .With("relkind", static one => one.Kind)
             .With("relnatts", static one => one.Columns.Select(static column => column.Number).Append(0).Max())
             .With("relchecks", static one => (one as CatalogTable)?.Spec.Checks.Length ?? 0)

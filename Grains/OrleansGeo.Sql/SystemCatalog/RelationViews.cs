@@ -15,6 +15,7 @@ internal static class RelationViews
         Tables(12179, "pg_statio_user_tables").Of(static catalog => catalog.Objects.Tables),
         Indexes(),
         Views(),
+        CatalogView.CreateRules(),
     ];
 
     private static SystemTableBuilder<CatalogRelation> Tables(long oid, string name) =>
@@ -40,6 +41,7 @@ internal static class RelationViews
         new SystemTableBuilder<CatalogRelation>(12028, "pg_views", "schemaname viewname viewowner:name definition:text")
             .With("schemaname", static view => view.Schema)
             .With("viewname", static view => view.Name)
+            .WithCatalog("definition", static (view, catalog) => catalog.DescribeView(view.Oid))
             .WithContext("viewowner", static (_, context) => context.User)
             .Of(static catalog => catalog.Objects.Relations.Where(static one => one.Kind == RelationKind.View));
 }

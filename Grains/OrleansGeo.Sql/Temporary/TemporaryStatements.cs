@@ -25,7 +25,8 @@ internal static class TemporaryStatements
         var path = SessionSettings.PathOf(define.Sql.Connection, DatabaseSchemas.In(view, database));
         if (spec is null || TargetsOf(statement) is not [_, ..] targets)
         {
-            return Creates(statement, path);
+            // Only the plan shows whether a view reads a temporary table.
+            return Creates(statement, path) || (statement is CreateViewStatement && path.Temporary is not null);
         }
 
         // A script drops its temporary table before it creates it, also if its caller may drop no other.
@@ -52,6 +53,7 @@ internal static class TemporaryStatements
     {
         CreateTableStatement create => create.Table,
         CreateTableAsStatement create => create.Create.Table,
+        CreateViewStatement create => create.Name,
         CreateSequenceStatement create => create.Name,
         _ => null,
     };
@@ -59,6 +61,8 @@ internal static class TemporaryStatements
     private static ImmutableArray<TableSyntax> TargetsOf(DefinitionStatement statement) => statement switch
     {
         AlterTableStatement alter => [alter.Table],
+        AlterViewStatement view => [view.Alter.Table],
+        DropViewStatement drop => drop.Names,
         DropTableStatement drop => drop.Tables,
         CreateIndexStatement create => [create.Table],
         RenameIndexStatement rename => [TargetOf(rename.Index)],
@@ -72,5 +76,6 @@ internal static class TemporaryStatements
     private static TableSyntax TargetOf(IndexName index) => new(index.Schema, index.Table ?? index.Name, index.Name.Offset);
 
     private static bool DropsIfExists(DefinitionStatement statement) => statement
-        is DropTableStatement { IfExists: true } or DropIndexStatement { IfExists: true } or DropSequenceStatement { IfExists: true };
+        is DropTableStatement { IfExists: true } or DropIndexStatement { IfExists: true } or DropSequenceStatement { IfExists: true }
+        or DropViewStatement { IfExists: true };
 }

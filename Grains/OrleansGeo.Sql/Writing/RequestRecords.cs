@@ -101,7 +101,7 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
         try
         {
             var catalog = StoreCatalog.OfNames(core.View, request.Whole.Database, request.Whole.Sql.Connection);
-            table = StoreCatalog.InfoOf(TableResolution.Find(request.Part.FirstWritten!, catalog));
+            table = StoreCatalog.InfoOf(TableResolution.FindWritten(request.Part.FirstWritten!, catalog));
         }
         catch (SqlException)
         {

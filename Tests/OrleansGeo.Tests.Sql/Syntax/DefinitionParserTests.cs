@@ -75,7 +75,7 @@ public sealed class DefinitionParserTests
     [InlineData("§CREATE TEMP VIEW v AS SELECT 1", "0A000", "CREATE TEMP VIEW")]
     [InlineData("CREATE TEMP TABLE §public.t ()", "42P16", "non-temporary schema")]
     [InlineData("§CREATE OR REPLACE VIEW v AS SELECT 1", "0A000", "CREATE OR REPLACE VIEW")]
-    [InlineData("§DROP VIEW v", "0A000", "DROP VIEW")]
+    [InlineData("§DROP RULE r ON t", "0A000", "DROP RULE")]
     [InlineData("GRANT EXECUTE ON §FUNCTION f TO x", "0A000", "GRANT ON FUNCTION")]
     [InlineData("CREATE SCHEMA s §CREATE TABLE t ()", "0A000", "CREATE SCHEMA")]
     [InlineData("§SHOW survival", "0A000", "SHOW survival")]

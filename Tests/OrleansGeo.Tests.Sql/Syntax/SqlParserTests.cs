@@ -53,7 +53,7 @@ public sealed class SqlParserTests
     [InlineData("EXPLAIN (§FORMAT yaml) SELECT 1", "0A000", "format")]
     [InlineData("§LISTEN news", "0A000", "LISTEN")]
     [InlineData("LOCK t IN §SHARE MODE", "0A000", "LOCK TABLE")]
-    [InlineData("SELECT 1; §create view v as table t", "0A000", "CREATE VIEW")]
+    [InlineData("SELECT 1; §create materialized view v as table t", "0A000", "CREATE MATERIALIZED VIEW")]
     [InlineData("SET §ROLE x", "0A000", "SET ROLE")]
     [InlineData("DELETE FROM t §WHERE CURRENT OF c", "0A000", "CURRENT OF")]
     [InlineData("UPDATE t SET a§[1] = 1", "0A000", "subscript")]

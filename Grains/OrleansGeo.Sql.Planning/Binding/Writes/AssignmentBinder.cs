@@ -91,8 +91,10 @@ internal sealed class AssignmentBinder(WriteTarget target, WritePlan plan, Store
     {
         if (values.Count != item.Columns.Length)
             throw new SqlException(SqlStates.SyntaxError, "number of columns does not match number of values", item.Value.Offset);
-        foreach (var (syntax, (value, offset)) in item.Columns.Zip(values))
+        foreach (var (syntax, (given, offset)) in item.Columns.Zip(values))
         {
+            // As in PostgreSQL, DEFAULT means that of the view here, which is null.
+            var value = given ?? (target.View is null ? null : Constant.Null);
             var (column, name) = (target.FindColumn(syntax), syntax.Name);
             if (!_values.TryAdd(column, value is null ? target.DefaultOf(column) : target.Assign(value, column, offset)))
                 throw new SqlException(SqlStates.SyntaxError, $"multiple assignments to same column \"{name.Text}\"", name.Offset);

@@ -28,7 +28,8 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
             throw SqlException.Unsupported("ON CONFLICT DO UPDATE that matches several different unique indexes", syntax.Offset);
 
         var stored = Join(arbiter);
-        var scope = target.Scope with { Relations = [target.Expose(stored), target.Expose(insert.Values, "excluded")] };
+        var excluded = target.Show(target.Expose(insert.Values, "excluded"));
+        var scope = target.Scope with { Relations = [target.Show(target.Expose(stored)), excluded] };
 
         // The plan needs WHERE first, but a parameter gets its type from SET.
         if (syntax.Where is not null && scope.Statement.DeducesTypes)
@@ -114,7 +115,7 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
             return [.. target.UniqueKeys];
 
         var row = target.Read().Values;
-        var scope = target.Scope with { Relations = [target.Expose(row)], Clause = Clause.IndexExpression };
+        var scope = target.Scope with { Relations = [target.Show(target.Expose(row))], Clause = Clause.IndexExpression };
         var parts = ExpressionBinder.BindAll(syntax.Keys, scope).Select(NormalForms.OfDefinition).ToHashSet();
         var condition = syntax.IndexCondition is { } written ? ExpressionBinder.Bind(written, scope) : Constant.True;
         var known = new Implication(condition.Type.Kind == TypeKind.Boolean ? [NormalForms.OfDefinition(condition)] : []);

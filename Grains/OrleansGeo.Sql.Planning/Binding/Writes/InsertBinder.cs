@@ -21,7 +21,7 @@ internal sealed class InsertBinder
     {
         (_syntax, _target, _given) = (syntax, target, new Expression?[target.Table.Columns.Length]);
         _listed = syntax.Source is CopyDataSyntax ? CopyBinder.ColumnsOf(target.Table, [.. syntax.Columns.Select(column => column.Name)])
-            : syntax.Columns.IsEmpty ? UnlistedColumnsOf(syntax, target)
+            : syntax.Columns.IsEmpty ? target.View?.Positions ?? UnlistedColumnsOf(syntax, target)
             : [.. syntax.Columns.Select(target.FindColumn)];
         var seen = new HashSet<int>();
         foreach (var (column, (name, _)) in _listed.Zip(syntax.Columns))
@@ -197,6 +197,8 @@ internal sealed class InsertBinder
     {
         if (values > _listed.Length)
             throw new SqlException(SqlStates.SyntaxError, "INSERT has more expressions than target columns", offset);
+        if (_syntax.Columns.IsEmpty)
+            _target.View?.RequireInsertable(values, offset);
         if (_syntax.Columns.Skip(values).ToList() is [{ Name: var unfilled }, ..])
             throw new SqlException(SqlStates.SyntaxError, "INSERT has more target columns than expressions", unfilled.Offset);
     }

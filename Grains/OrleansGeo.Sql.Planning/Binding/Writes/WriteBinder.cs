@@ -14,7 +14,7 @@ internal static class WriteBinder
             throw SqlException.Unsupported("a statement that writes in a WITH clause that is not at the top level", write.Offset);
         if (write is TruncateSyntax truncate)
             return BindTruncate(truncate, scope);
-        var target = new WriteTarget(write.Table, scope);
+        var target = WriteTarget.Of(write, scope);
         if (write is MergeSyntax merge)
         {
             var (plan, returning) = MergeBinder.Bind(merge, target);
@@ -27,9 +27,11 @@ internal static class WriteBinder
             UpdateSyntax update => BindUpdate(update, target),
             _ => BindDelete((DeleteSyntax)write, target),
         };
+        if (target.View is { } view && write is not DeleteSyntax)
+            rows = rows with { Plan = view.Check(rows.Plan, rows.Relations[0]) };
         var relations = write is DeleteSyntax || write.Returning.IsEmpty
             ? rows.Relations
-            : rows.Relations.SetItem(0, target.AsStored(rows.Relations[0]));
+            : rows.Relations.SetItem(0, target.Show(target.AsStored(rows.Relations[0])));
         return BindReturning(write.Returning, rows.Plan, target, scope with { Relations = relations, Clause = Clause.Returning });
     }
 
@@ -61,6 +63,8 @@ internal static class WriteBinder
     {
         var (stored, scope) = (target.Read(strength), target.Scope);
         var rows = new BoundFrom(stored.Scan, [target.Expose(stored)]);
+        if (target.View is { } view)
+            rows = new(view.Filter(rows.Plan, rows.Relations[0]), [view.Show(rows.Relations[0])]);
         if (from is not null)
         {
             var other = FromBinder.Bind(from, scope with { Relations = [rows.Relations[0] with { IsForbidden = true }] });
@@ -117,6 +121,8 @@ internal static class WriteBinder
     // The values of a written row are computed, so only the text tells that one is a column of the table.
     private static ShownColumn.Stored? SourceOf(ExpressionSyntax item, string name, WriteTarget target, Scope scope)
     {
+        if (target.View is not null)
+            return null;
         var (qualifier, column) = item switch
         {
             StarSyntax star when !star.Qualifier.IsEmpty || scope.Relations.Length == 1 => (star.Qualifier, name),

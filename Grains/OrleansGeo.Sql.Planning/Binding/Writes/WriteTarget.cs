@@ -6,25 +6,37 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql.Planning.Binding;
 
 /// <summary>The written table, and the rules for the values of its columns. A row has an expression for each column.</summary>
-internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
+internal sealed class WriteTarget(TableSyntax syntax, Scope scope, SqlTable? table = null)
 {
     private static readonly Clause s_definition = new("the definition of a column");
 
-    public SqlTable Table { get; } = TableResolution.Find(syntax, scope.Statement.Catalog);
+    public SqlTable Table { get; } = table ?? TableResolution.Find(syntax, scope.Statement.Catalog);
+
+    /// <summary>The view that the statement names instead of the table, or null.</summary>
+    public WritableView? View { get; private init; }
 
     /// <summary>The name that the statement gives to the table.</summary>
-    public string Name => syntax.Alias?.Name.Text ?? Table.LocalName;
+    public string Name => syntax.Alias?.Name.Text ?? (View is null ? Table.LocalName : syntax.Name.Text);
 
     /// <summary>The scope of the statement, without relations.</summary>
     public Scope Scope => scope;
 
     /// <summary>The parts of the statement that may write this table, including this one.</summary>
-    public IEnumerable<WriteSyntax> Writers =>
-        scope.Statement.Writes.Where(write => write.Table.Name.Text.Equals(Table.LocalName, StringComparison.OrdinalIgnoreCase));
+    public IEnumerable<WriteSyntax> Writers => scope.Statement.Writes.Where(write =>
+        write.Table.Name.Text.Equals(Table.LocalName, StringComparison.OrdinalIgnoreCase)
+        || TableResolution.TryFind(write.Table, scope.Statement.Catalog)?.View is not null);
 
     /// <summary>The primary key and the unique indexes.</summary>
     public IEnumerable<SqlIndex> UniqueKeys => Table.Indexes.Where(index => index.IsUnique).Concat(Table.ConflictKeys)
         .Prepend(new(Table.PrimaryKeyName, Table.KeyOf(null), IsUnique: true)).Where(index => !index.Columns.IsEmpty);
+
+    /// <summary>Returns the target of a statement, which may name a view.</summary>
+    public static WriteTarget Of(WriteSyntax write, Scope scope)
+    {
+        var named = TableResolution.FindTableOrView(write.Table, scope.Statement.Catalog);
+        var view = named.View is null ? null : WritableView.Open(named, write, scope);
+        return new(write.Table, scope, view?.Table ?? named) { View = view };
+    }
 
     /// <summary>Returns the position of the column that <see cref="NameMatch"/> prefers.</summary>
     public static int FindColumn(SqlTable table, Identifier name)
@@ -38,7 +50,7 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
     public int FindColumn(TargetSyntax target)
     {
         scope.Budget.SpendOnSearch(Table.Columns.Length, target.Name.Offset);
-        var column = FindColumn(Table, target.Name);
+        var column = View?.FindColumn(target.Name) ?? FindColumn(Table, target.Name);
         return !target.HasField ? column : throw new SqlException(
             SqlStates.DatatypeMismatch, $"column \"{target.Name.Text}\" is not of a composite type", target.Name.Offset);
     }
@@ -67,6 +79,9 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
 
     public Relation Expose(ImmutableArray<Expression> row, string name) =>
         new(name, [.. Table.Columns.Zip(row, NamedValue.Of)]) { Table = Table.LocalName };
+
+    /// <summary>Returns a row of the table with the columns that the statement can name.</summary>
+    public Relation Show(Relation row) => View?.Show(row) ?? row;
 
     /// <summary>Returns a written row as a later read sees it.</summary>
     public Relation AsStored(Relation written) => Table.Columns.All(column => column.AsStored is null) ? written : Expose(

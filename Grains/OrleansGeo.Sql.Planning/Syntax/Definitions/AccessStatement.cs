@@ -7,6 +7,7 @@ internal enum AccessKind
     TableOrSequence,
     Sequence,
     Index,
+    View,
 }
 
 /// <summary>GRANT, REVOKE, ALTER DEFAULT PRIVILEGES, or a new owner. None has an effect, but the objects must exist.</summary>

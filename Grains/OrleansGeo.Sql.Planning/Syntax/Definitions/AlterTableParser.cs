@@ -157,5 +157,5 @@ internal static class AlterTableParser
     }
 
     private static SqlException Unsupported(string statement, TokenCursor tokens) =>
-        SqlException.Unsupported($"{statement} … {tokens.Current.Text} {tokens.Peek(1).Word}".TrimEnd().ToUpperInvariant(), tokens.Offset);
+        Alternatives.Refusal($"{statement} … {tokens.Current.Text} {tokens.Peek(1).Word}".TrimEnd().ToUpperInvariant(), tokens.Offset);
 }

@@ -11,6 +11,7 @@ internal static class CommentParser
         {
             "schema" => new(CommentSubject.Schema, Unqualified(tokens.TakeName()), null, null),
             "table" => new(CommentSubject.Table, DefinitionParser.ParseName(tokens), null, null),
+            "view" => new(CommentSubject.View, DefinitionParser.ParseName(tokens), null, null),
             "index" => new(CommentSubject.Index, DefinitionParser.ParseName(tokens), null, null),
             "sequence" => new(CommentSubject.Sequence, DefinitionParser.ParseName(tokens), null, null),
             "column" => ParseColumn(tokens),

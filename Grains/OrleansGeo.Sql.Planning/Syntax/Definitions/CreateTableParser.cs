@@ -8,7 +8,7 @@ internal static class CreateTableParser
         var ifNotExists = tokens.Accept("if", "not", "exists");
         var table = PersistenceParser.ParseName(tokens, persistence);
         tokens.Refuse("a typed table", "of");
-        tokens.Refuse("PARTITION OF", "partition");
+        tokens.RefuseWithAlternative("PARTITION OF", "partition");
         if (HasQuery(tokens))
             return ParseWithQuery(tokens, new(table, ifNotExists, [], []));
         var (columns, constraints, likes) = (new List<ColumnDefinition>(), new List<ConstraintSyntax>(), new List<LikeSyntax>());
@@ -25,8 +25,8 @@ internal static class CreateTableParser
                 columns.Add(ColumnParser.Parse(tokens, constraints));
         }
         tokens.Expect(")");
-        tokens.Refuse("INHERITS", "inherits");
-        tokens.Refuse("PARTITION BY", "partition");
+        tokens.RefuseWithAlternative("INHERITS", "inherits");
+        tokens.RefuseWithAlternative("PARTITION BY", "partition");
         var (parameters, onCommit) = ParseStorage(tokens);
         var own = ParsePlacement(tokens, parameters);
         var noted = columns.Select(static column => column.Noted).FirstOrDefault(static clauses => clauses is not null);

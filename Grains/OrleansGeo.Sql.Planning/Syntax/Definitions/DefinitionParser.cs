@@ -16,6 +16,7 @@ internal static class DefinitionParser
         {
             "show" => ParseShow(tokens, verb.Offset),
             "vacuum" or "analyze" or "analyse" => ParseMaintenance(tokens, isVacuum: verb.Is("vacuum")),
+            "create" or "alter" or "drop" when ViewParser.TryParse(tokens, verb) is { } view => view,
             "create" when tokens.Accept("database") => DatabaseParser.ParseCreate(tokens),
             "create" when PersistenceParser.TryParse(tokens, "table") is { } persistence => CreateTableParser.Parse(tokens, persistence),
             "create" when tokens.At("index") || tokens.At("unique") => IndexParser.ParseCreate(tokens),
@@ -146,6 +147,6 @@ internal static class DefinitionParser
             or "statistics" or "subscription" or "system" or "table" or "tablespace" or "transform" or "trigger" or "type" or "user"
             or "view"))
             return tokens.Unexpected();
-        return SqlException.Unsupported(string.Join(' ', words.Append(tokens.Current.Text)).ToUpperInvariant(), verb.Offset);
+        return Alternatives.Refusal(string.Join(' ', words.Append(tokens.Current.Text)).ToUpperInvariant(), verb.Offset);
     }
 }

@@ -91,6 +91,7 @@ internal enum CommentSubject
     Schema,
     Table,
     Index,
+    View,
     Sequence,
     Column,
     Constraint,

@@ -7,7 +7,7 @@ internal static class ExtensionParser
     {
         tokens.Accept("if", "not", "exists");
         var name = tokens.TakeName().Text;
-        var extension = BuiltInExtension.Find(name) ?? throw SqlException.Unsupported($"CREATE EXTENSION {name}", start);
+        var extension = BuiltInExtension.Find(name) ?? throw Alternatives.Refusal($"CREATE EXTENSION {name}", start);
         var statement = new ExtensionStatement("CREATE EXTENSION", [$"{name} is built in, so nothing was created"]);
         tokens.Accept("with");
         while (tokens.Current.Word is "schema" or "version" or "cascade")

@@ -15,7 +15,7 @@ internal static class IndexParser
         if (tokens.Accept("using") && tokens.TakeName() is { Text: not "btree" } method)
         {
             throw method.Text is "hash" or "gin" or "gist" or "spgist" or "brin"
-                ? SqlException.Unsupported($"the index method {method.Text}", method.Offset)
+                ? Alternatives.Refusal($"the index method {method.Text}", method.Offset)
                 : new SqlException(SqlStates.UndefinedObject, $"access method \"{method.Text}\" does not exist", method.Offset);
         }
         return new(table, ifNotExists, ParseBody(tokens, name, form, offset)) { IsConcurrent = isConcurrent };

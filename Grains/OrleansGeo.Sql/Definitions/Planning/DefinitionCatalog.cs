@@ -85,6 +85,13 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
     /// <summary>The same, and also true for the sequence of a serial or identity column.</summary>
     public bool IsTaken(string name) => HasRelation(name) || SerialOf(name) is not null;
 
+    public bool IsView(TableSyntax name) => Resolve(name) is { } found && HasTable(found) && InfoOf(found).Spec.Kind == RecordKind.View;
+
+    /// <summary>Returns the same objects for the binder. The snapshot of a repeated statement has only its tables.</summary>
+    public StoreCatalog ForQueries() => new(
+        view with { Version = Version, Databases = view.Databases.SetItem(database.Name, new(0, database, HlcTimestamp.Zero)) },
+        database.Name, HlcTimestamp.Max, database.PrimaryRegion, Path);
+
     public bool IsIndexOrSequence(TableSyntax name) => Resolve(name) is { } found ? !HasTable(found) || HasSequence(found)
         : FindSerial(name) is not null;
 

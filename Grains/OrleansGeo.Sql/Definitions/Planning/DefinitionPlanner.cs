@@ -46,6 +46,9 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
     {
         switch (statement)
         {
+            case var _ when ViewPlanner.Concerns(statement, catalog):
+                new ViewPlanner(catalog, context, plan).Add(statement);
+                break;
             case CreateTableStatement create:
                 CreateTable(create);
                 break;

@@ -7,7 +7,8 @@ namespace OrleansGeo.Sql;
 internal sealed class LikeClause(TableDraft table, LikeSyntax like)
 {
     private readonly TableInfo _source =
-        table.Catalog.InfoOf((table.Catalog.FindTable(like.Table) ?? throw table.Catalog.Missing(like.Table)).Name);
+        table.Catalog.IsView(like.Table) ? throw SqlException.Unsupported("LIKE with a view", like.Table.Offset)
+        : table.Catalog.InfoOf((table.Catalog.FindTable(like.Table) ?? throw table.Catalog.Missing(like.Table)).Name);
 
     /// <inheritdoc cref="LikeSyntax.Position"/>
     public int Position => like.Position;

@@ -143,7 +143,8 @@ internal sealed class CatalogQueries(GatewayServices core, KeptSamples samples, 
         string? FindTables(DefinitionCatalog catalog)
         {
             var notice = ObjectChecks.Check(catalog, statement);
-            named.AddRange(statement.Tables.Select(one => catalog.InfoOf(catalog.FindTable(one.Table)!.Name)));
+            named.AddRange(statement.Tables.Where(one => !catalog.IsView(one.Table))
+                .Select(one => catalog.InfoOf(catalog.FindTable(one.Table)!.Name)));
             return notice;
         }
     }

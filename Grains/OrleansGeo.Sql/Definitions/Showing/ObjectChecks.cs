@@ -41,7 +41,7 @@ internal static class ObjectChecks
             }
 
             if ((statement.Kind, kind) is (AccessKind.Sequence, not RelationKind.Sequence) or (AccessKind.Index, not RelationKind.Index)
-                or (AccessKind.TableOrSequence, RelationKind.Index))
+                or (AccessKind.TableOrSequence, RelationKind.Index) or (AccessKind.View, not RelationKind.View))
             {
                 throw new SqlException(
                     SqlStates.WrongObjectType, $"\"{name.Name.Text}\" is of another kind than {statement.Command} needs", name.Offset);
@@ -60,11 +60,18 @@ internal static class ObjectChecks
         catalog.FindSerial(name) is not null ? RelationKind.Sequence
         : catalog.Resolve(name) is not { } stored ? null
         : catalog.HasSequence(stored) ? RelationKind.Sequence
+        : catalog.IsView(name) ? RelationKind.View
         : catalog.HasTable(stored) ? RelationKind.Table
         : RelationKind.Index;
 
     private static void CheckTable(DefinitionCatalog catalog, TableSyntax name, ImmutableArray<Identifier> columns)
     {
+        if (catalog.IsView(name))
+        {
+            columns.ToList().ForEach(column => ViewPlanner.PositionOf(catalog.InfoOf(catalog.Resolve(name)!), column));
+            return;
+        }
+
         var table = new TableDraft(catalog, catalog.FindTable(name) ?? throw catalog.Missing(name), new());
         foreach (var column in columns)
         {

@@ -167,6 +167,18 @@ public sealed class ConsoleTests(BrowserFixture browser)
     }
 
     [Fact]
+    [Long]
+    public async Task Views_are_listed_on_demand()
+    {
+        await PostAsync("/../sql", """{"sql":"CREATE VIEW answer AS SELECT 42"}""");
+        await using var window = await browser.OpenAsync("tables/movr");
+
+        await window.Page.GetByRole(AriaRole.Link, new() { Name = "List them" }).ClickAsync();
+
+        await Assertions.Expect(window.Page.Locator("#objects tr", new() { HasText = "answer" })).ToContainTextAsync("SELECT 42");
+    }
+
+    [Fact]
     public async Task Operation_shows_its_moment_as_a_time()
     {
         await using var window = await browser.OpenAsync("operations");

@@ -30,6 +30,10 @@ public sealed partial class PgDumpTests(ReferenceServer server) : IClassFixture<
         CREATE INDEX ON customers (lower(mail));
         CREATE UNIQUE INDEX ON customers ((doc ->> 'code') DESC, upper(mail)) NULLS NOT DISTINCT WHERE since > '2024-02-01';
         ALTER TABLE calls ADD UNIQUE NULLS NOT DISTINCT (ticket);
+        CREATE VIEW sales.rich (number) AS SELECT *, uuid_generate_v4() FROM customers WHERE credit > 1 WITH LOCAL CHECK OPTION;
+        CREATE VIEW counts AS SELECT c.id, mail, count(note) FROM customers c LEFT JOIN sales."Orders" ON customer = c.id GROUP BY c.id;
+        CREATE VIEW best AS SELECT * FROM counts JOIN sales.rich USING (mail) WHERE since > '2024-02-01';
+        COMMENT ON VIEW best IS 'a view'; COMMENT ON COLUMN best.mail IS 'its column';
         COMMENT ON SCHEMA sales IS 'a schema'; COMMENT ON COLUMN customers.mail IS 'a column';
         COMMENT ON SEQUENCE sales.tickets IS 'a sequence';
         INSERT INTO customers (mail, tags, seen) VALUES ('ann', '{a,"b c"}', '2024-03-01'), ('bo', NULL, NULL);

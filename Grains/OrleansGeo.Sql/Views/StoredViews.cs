@@ -1,0 +1,60 @@
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Gives the views of a catalog to the binder, and tells what a plan with them relies on. Pure.</summary>
+internal static class StoredViews
+{
+    /// <summary>Test builds only: a node does not ask whether a view without tables was replaced.</summary>
+    public const string BugTrustsViewWithoutTables = "views.trusts-view-without-tables";
+
+    /// <summary>Returns a view with the definition that it has at the timestamp of the statements.</summary>
+    public static SqlTable Describe(TableRecord view, StoreCatalog catalog)
+    {
+        var objects = ObjectGraph.Of(catalog.View, view.Info.Database);
+        return new ViewTexts(Then(view.Info).Spec.View!, identity => objects.FindRecord(identity) is { } today ? Then(today) : null)
+            .Describe(view.Info.Spec.Name);
+
+        TableInfo Then(TableInfo today) => catalog.Past is not { } past || today.Spec.Kind is not (RecordKind.Table or RecordKind.View)
+            ? today : past.DefinitionOf(catalog.View.Tables[(today.Database, today.Spec.Name)]);
+    }
+
+    /// <summary>Returns the columns of a view; null if its query does not fit its tables.</summary>
+    public static ImmutableArray<PlanColumn>? TryBind(SqlTable view, ISqlCatalog catalog)
+    {
+        try
+        {
+            return ViewBinder.BindAlone(view.View!.Query, catalog, new()).Columns;
+        }
+        catch (SqlException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>
+    /// True if a plan has a view, but reads and writes none of its tables. No range would then refuse a node that has missed a change.
+    /// </summary>
+    public static bool NeedPresentCatalog(StoreCatalog catalog, PartPlan plan)
+    {
+        foreach (var (_, record) in catalog.Named)
+        {
+            if (record is { Spec.Kind: RecordKind.View } && !UsesTableOf(record, catalog, plan))
+            {
+                return catalog.Past is null && !PlantedBug.Is(BugTrustsViewWithoutTables);
+            }
+        }
+
+        return false;
+    }
+
+    private static bool UsesTableOf(TableInfo view, StoreCatalog catalog, PartPlan plan)
+    {
+        var used = plan.Queries.SelectMany(static query => query.Plan.Descendants())
+            .Select(static node => (node as ScanNode)?.Table ?? (node as InsertNode)?.Table).OfType<SqlTable>()
+            .Select(static table => StoreCatalog.InfoOf(table).Identity).ToHashSet();
+        return ObjectGraph.Of(catalog.View, view.Database).SourcesOf(view).Exists(source => used.Contains(source.Identity));
+    }
+}
