@@ -21,6 +21,7 @@ public static class ValueForms
     {
         null => ValueForm.Canonical,
         "json" => ValueForm.Verbatim,
+        _ when sqlType.StartsWith("json DOMAIN ", StringComparison.Ordinal) => ValueForm.Verbatim,
         _ => ValueForm.Scaled,
     };
 }

@@ -6,6 +6,7 @@ await (args[0] switch
 {
     "cache" => CacheSteps.RunAsync(database),
     "cap" => CapSteps.RunAsync(database),
+    "enums" => EnumSteps.RunAsync(database),
     "locks" => LockSteps.RunAsync(database),
     "respawn" => RespawnSteps.RunAsync(database),
     "scaffolding" => ScaffoldingSteps.RunAsync(database),

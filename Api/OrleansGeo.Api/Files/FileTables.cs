@@ -14,14 +14,16 @@ internal static class FileTables
                 .. table.Spec.ForeignKeys.Where(key => key.ReferencedTable == table.Spec.Name).Select(key =>
                     new SelfReference([.. key.Columns.Select(table.IndexOf)], [.. key.ReferencedColumns.Select(table.IndexOf)])),
             ],
-            HasConstraints = !table.Spec.Checks.IsEmpty || table.Spec.Indexes.Any(static index => index.Unique),
+            HasConstraints = !table.Spec.Checks.IsEmpty || table.Spec.Indexes.Any(static index => index.Unique)
+                || table.Spec.Columns.Any(static column => DeclaredType.IsDefined(column.SqlType)),
         };
 
     /// <summary>Returns the column at a position. The store fills in the region of a row, like a default.</summary>
     public static FileColumn ColumnAt(TableInfo table, int position)
     {
         var column = table.Spec.Columns[position];
-        var hasDefault = column.Default is not null || column.DefaultFunction is not null || column.Sequence is not null
+        var hasDefault = DeclaredType.HasDefault(column.SqlType)
+            || column.Default is not null || column.DefaultFunction is not null || column.Sequence is not null
             || column.GeneratedAs is not null || column.Name == (table.Spec.Locality as TableLocality.RegionalByRow)?.Column;
         return new(column.Name, column.Type, column.Nullable && !table.IsKey(column.Name), hasDefault)
         {

@@ -25,7 +25,8 @@ internal sealed class TableSchema
         [
             .. table.Items("columns").Select(column => new FileColumn(
                 column.Name("name"), ColumnText.TypeOf(column.Text("type")) ?? DatumType.Json, column.IsTrue("nullable"),
-                column.Has("default") || column.Has("sequence") || column.Name("name") == region)
+                column.Has("default") || column.Has("sequence") || column.Name("name") == region
+                || (column.Has("sqlType") && DeclaredType.HasDefault(column.Text("sqlType"))))
             {
                 Declared = column.Has("sqlType") ? DeclaredType.Parse(column.Text("sqlType")) : null,
                 SequenceIncrement = column.Has("sequence") ? column.GetProperty("sequence").GetProperty("increment").GetInt64() : 0,
@@ -40,7 +41,8 @@ internal sealed class TableSchema
                 .. table.Items("foreignKeys").Where(key => key.Text("referencedTable") == table.Text("name"))
                     .Select(key => new SelfReference(PositionsOf(key, "columns"), PositionsOf(key, "referencedColumns"))),
             ],
-            HasConstraints = table.Items("checks").Any() || table.Items("indexes").Any(static index => index.IsTrue("unique")),
+            HasConstraints = table.Items("checks").Any() || table.Items("indexes").Any(static index => index.IsTrue("unique"))
+                || table.Items("columns").Any(static column => column.Has("sqlType") && DeclaredType.IsDefined(column.Text("sqlType"))),
         };
 
         ImmutableArray<int> PositionsOf(JsonElement item, string member) =>

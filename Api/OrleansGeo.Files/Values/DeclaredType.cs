@@ -41,10 +41,17 @@ internal sealed partial record DeclaredType(string Name, int? Precision, int? Sc
     /// <summary>The greatest value of a type of whole numbers.</summary>
     public long WholeMax => Name switch { "smallint" => short.MaxValue, "integer" => int.MaxValue, _ => long.MaxValue };
 
+    /// <summary>True for the text of an enum or domain. Only the store tests their labels and constraints.</summary>
+    public static bool IsDefined(string? text) => text?.Contains(" OID ", StringComparison.Ordinal) == true;
+
+    /// <summary>True for the text of a domain with a default.</summary>
+    public static bool HasDefault(string? text) =>
+        IsDefined(text) && text!.Split(" DOMAIN ") is [_, .., var last] && last.Contains(" DEFAULT '", StringComparison.Ordinal);
+
     /// <summary>Reads a type as the description of a table has it, such as <c>timestamp(3) with time zone[]</c>.</summary>
     public static DeclaredType Parse(string text)
     {
-        var parts = Parts().Match(text.Split(" COLLATE ")[0]).Groups;
+        var parts = Parts().Match(text.Split([" COLLATE ", " ENUM ", " DOMAIN "], StringSplitOptions.None)[0]).Groups;
         return new($"{parts["first"]}{parts["rest"]}", NumberOf(parts["precision"]), NumberOf(parts["scale"]), parts["array"].Success);
 
         static int? NumberOf(Group digits) => digits.Success ? int.Parse(digits.ValueSpan, CultureInfo.InvariantCulture) : null;

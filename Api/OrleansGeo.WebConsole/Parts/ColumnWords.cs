@@ -44,6 +44,13 @@ internal static class ColumnWords
             return null;
         }
 
+        // The definition of an enum or domain follows its name.
+        if (type.LastIndexOf(" OID ", StringComparison.Ordinal) is > 0 and var end)
+        {
+            var parts = type[..end].Split([" ENUM ", " DOMAIN "], StringSplitOptions.None);
+            return parts is [_, var name] && type.StartsWith("text[] ENUM ", StringComparison.Ordinal) ? $"{name}[]" : parts[^1];
+        }
+
         return type.Contains(" with time zone", StringComparison.Ordinal)
             ? type.Replace("timestamp", "timestamptz", StringComparison.Ordinal).Replace(" with time zone", "", StringComparison.Ordinal)
             : type.Replace(" without time zone", "", StringComparison.Ordinal)

@@ -20,7 +20,7 @@ internal static class ScalarAggregates
         [
             SqlType.SmallInt, SqlType.Integer, SqlType.BigInt, SqlType.Real, SqlType.Double, SqlType.Numeric, SqlType.Text, SqlType.Char,
             SqlType.Date, SqlType.Time, SqlType.Timestamp, SqlType.TimestampTz, SqlType.Interval, SqlType.Oid, SqlType.AnyArray,
-            SqlType.Citext, SqlType.Inet,
+            SqlType.Citext, SqlType.Inet, SqlType.AnyEnum,
         ];
         foreach (var type in ordered)
         {

@@ -14,9 +14,10 @@ internal static class ArraySlice
     public static Expression Resolve(Resolver resolver, Expression array, Expression? lower, Expression? upper)
     {
         array = VectorCasts.KeepBounds(array);
+        var type = array.Type.WithoutDomain with { IsVector = false };
         return array.Type.Element is not null
             ? CollationRules.Apply(
-                new Call(s_function, [array, Bound(lower, 0), Bound(upper, int.MaxValue)], array.Type with { IsVector = false }))
+                new Call(s_function, [array, Bound(lower, 0), Bound(upper, int.MaxValue)], type))
             : throw new SqlException(SqlStates.DatatypeMismatch, $"cannot take a slice of type {array.Type.Name}");
 
         Expression Bound(Expression? given, int omitted) =>

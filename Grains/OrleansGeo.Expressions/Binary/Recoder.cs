@@ -72,7 +72,7 @@ internal sealed class Recoder(ClientEncoding encoding, bool isInput)
 
         while (reader.BytesLeft > 0)
         {
-            CopyField(ref reader, type.Element ?? TypeNames.FindByOid(CopyNumber(ref reader, output))!, output);
+            CopyField(ref reader, type.Element ?? TypeNames.ForOutput(CopyNumber(ref reader, output)), output);
         }
 
         return output.WrittenSpan;

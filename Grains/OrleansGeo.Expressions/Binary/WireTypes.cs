@@ -23,6 +23,9 @@ internal static class WireTypes
         _ => -1,
     };
 
+    /// <summary>Returns the modifier that goes with <see cref="TypeNames.DeclaredOid"/>.</summary>
+    public static int DeclaredModifierOf(SqlType type) => type.Domain is null ? ModifierOf(type) : -1;
+
     /// <summary>The reverse of <see cref="ModifierOf"/>. It ignores a number that means nothing for the type.</summary>
     public static SqlType WithModifier(SqlType type, int modifier) => type.Kind switch
     {

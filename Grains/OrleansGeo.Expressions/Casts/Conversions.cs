@@ -16,6 +16,7 @@ internal static class Conversions
 {
     public static bool Exists(SqlType from, SqlType to, CastContext context) =>
         from.Kind == TypeKind.Unknown || (from.Element is { } source && to.Element is { } target ? Exists(source, target, context)
+            : from.Enum is { } labels && to.Enum is { } others ? labels.Identity.Oid == others.Identity.Oid
             : from.Kind == to.Kind || (FunctionCatalog.BuiltIn.FindCast(from.Kind, to.Kind) is { } cast ? cast.Context <= context
                 : to.IsString ? context >= CastContext.Assignment : from.IsString && context == CastContext.Explicit));
 
@@ -35,7 +36,7 @@ internal static class Conversions
             return CreateWithoutModifiers(source, target) is { } convert ? (value, context) => ConvertAll(value, convert, context) : null;
         }
 
-        if (from.Kind == to.Kind)
+        if (from.Kind == to.Kind && Equals(from.Enum, to.Enum))
         {
             return null;
         }

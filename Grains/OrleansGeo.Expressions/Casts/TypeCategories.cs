@@ -12,6 +12,7 @@ internal enum TypeCategory
     Network,
     Array,
     Record,
+    Enum,
     Other,
     Pseudo,
 }
@@ -36,6 +37,7 @@ internal static class TypeCategories
         TypeCategory.Timespan => 'T',
         TypeCategory.Network => 'I',
         TypeCategory.Array => 'A',
+        TypeCategory.Enum => 'E',
         TypeCategory.Record or TypeCategory.Pseudo => 'P',
         _ => 'U',
     };

@@ -7,10 +7,21 @@ internal static class ValueCodec
 {
     private const int ModifiersMax = 2;
 
+    // The oid of anyenum. The definition follows it.
+    private const int EnumOid = 3500;
+
     /// <summary>Writes a type by its number in PostgreSQL, which never changes.</summary>
     public static void WriteType(this CodecWriter writer, SqlType type)
     {
         var scalar = type.Element ?? type;
+        if (scalar.Enum is { } labels)
+        {
+            writer.WriteInt32(EnumOid);
+            writer.WriteBool(type.Element is not null);
+            labels.Write(writer);
+            return;
+        }
+
         writer.WriteInt32(TypeNames.Oid(type));
         writer.WriteList<int>(
             new[] { scalar.Length, scalar.Precision, scalar.Scale }.OfType<int>().ToList(), static (w, number) => w.WriteInt32(number));
@@ -21,6 +32,11 @@ internal static class ValueCodec
     public static SqlType ReadType(this ref CodecReader reader)
     {
         var oid = reader.ReadInt32();
+        if (oid == EnumOid)
+        {
+            return reader.ReadBool() ? EnumType.Read(ref reader).Type.ToArray() : EnumType.Read(ref reader).Type;
+        }
+
         var type = TypeNames.FindByOid(oid) ?? throw new CodecException($"this build does not know the type {oid}");
         var modifiers = reader.ReadArray(static (ref r) => r.ReadInt32());
         if (modifiers.Length == 0)

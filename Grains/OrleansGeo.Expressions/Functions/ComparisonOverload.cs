@@ -9,7 +9,7 @@ internal sealed class ComparisonOverload(string symbol, SqlType left, SqlType ri
         // As in PostgreSQL, varchar and cidr have no operators of their own, and regclass and its like use those of oid.
         var types = Enum.GetValues<TypeKind>().Where(kind => kind is > TypeKind.Unknown and < TypeKind.Array and not TypeKind.VarChar)
             .Except([TypeKind.RegClass, TypeKind.RegNamespace, TypeKind.RegProc, TypeKind.RegProcedure, TypeKind.Void, TypeKind.Cidr])
-            .Select(kind => new SqlType(kind)).Append(SqlType.AnyArray).ToList();
+            .Select(kind => new SqlType(kind)).Append(SqlType.AnyArray).Append(SqlType.AnyEnum).ToList();
         foreach (var left in types)
         {
             foreach (var right in types.Where(left.SharesBehaviorWith))

@@ -40,6 +40,7 @@ internal sealed class FunctionCatalog
         VerbatimJsonBuilding.AddTo(this);
         ArrayFunctions.AddTo(this);
         RecordFunctions.AddTo(this);
+        EnumFunctions.AddTo(this);
 
         // The system tables.
         SystemCasts.AddTo(this);

@@ -15,6 +15,7 @@ internal static class Overloads
 
         arguments = Array.ConvertAll(arguments, type => type.Plain);
         var candidates = FunctionCatalog.BuiltIn.Find(name).Where(routine => routine.IsOperator == isOperator
+            && !LacksEnum(routine, arguments)
             && (routine.Parameters.Length == arguments.Length || (routine.IsVariadic && routine.Parameters.Length < arguments.Length)))
             .ToList();
         var chosen = FindExact(candidates, arguments, isOperator);
@@ -100,6 +101,10 @@ internal static class Overloads
 
     private static int Count(Routine routine, SqlType[] arguments, Func<SqlType, SqlType, bool> matches) =>
         arguments.Where((argument, i) => matches(argument, routine.ParameterAt(i))).Count();
+
+    // Unknown literals alone choose no enum.
+    private static bool LacksEnum(Routine routine, SqlType[] arguments) =>
+        routine.Parameters is [{ Kind: TypeKind.AnyEnum }, ..] && !Array.Exists(arguments, static type => type.Kind == TypeKind.Enum);
 
     private static bool IsUnknown(SqlType type) => type.Kind == TypeKind.Unknown;
 

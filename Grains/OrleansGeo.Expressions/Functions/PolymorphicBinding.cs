@@ -18,7 +18,8 @@ internal sealed record PolymorphicBinding(SqlType? Element, SqlType Compatible)
             }
 
             var takesArray = kind is TypeKind.AnyArray or TypeKind.AnyCompatibleArray;
-            if (argument.Element is null ? takesArray : kind == TypeKind.AnyNonArray)
+            if ((argument.Element is null ? takesArray : kind == TypeKind.AnyNonArray)
+                || (kind == TypeKind.AnyEnum && argument.Kind != TypeKind.Enum))
             {
                 return null;
             }
@@ -38,7 +39,7 @@ internal sealed record PolymorphicBinding(SqlType? Element, SqlType Compatible)
 
     public SqlType Replace(SqlType type) => type.Kind switch
     {
-        TypeKind.AnyElement or TypeKind.AnyNonArray => KnownElement(),
+        TypeKind.AnyElement or TypeKind.AnyNonArray or TypeKind.AnyEnum => KnownElement(),
         TypeKind.AnyArray => ArrayOf(KnownElement()),
         TypeKind.AnyCompatible => Compatible,
         TypeKind.AnyCompatibleArray => ArrayOf(Compatible),

@@ -57,7 +57,7 @@ internal sealed class Resolver(EvaluationContext context)
         if (operand is Constant { Type.Kind: TypeKind.Unknown } literal)
         {
             var plain = type.WithoutModifiers;
-            return literal.Value.IsNull ? new Constant(SqlValue.Null, type)
+            return literal.Value.IsNull && type.Domain is null ? new Constant(SqlValue.Null, type)
                 : Cast(new Constant(literal.ReadAs(plain, LiteralContext ?? context), plain), type, castContext);
         }
 
@@ -223,11 +223,11 @@ internal sealed class Resolver(EvaluationContext context)
             return Case(null, [new(Equal(left, right), Constant.Null)], left);
         }
 
-        var call = CollationRules.Apply(new Call(SpecialForms.NullIf, operands, operands[0].Type));
+        var call = CollationRules.Apply(new Call(SpecialForms.NullIf, operands, operands[0].Type.WithoutDomain));
 
         // PostgreSQL compares dates and timestamps without a cast, so the result keeps the type of the first.
         return left.Type.Category() == TypeCategory.DateTime && call.Type.Category() == TypeCategory.DateTime
-            ? Cast(call, left.Type, CastContext.Assignment) : call;
+            ? Cast(call, left.Type.WithoutDomain, CastContext.Assignment) : call;
     }
 
     public Expression Greatest(ImmutableArray<Expression> operands) => Extreme(SpecialForms.Greatest, operands, "GREATEST");

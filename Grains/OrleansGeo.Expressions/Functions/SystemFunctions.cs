@@ -10,7 +10,8 @@ internal static class SystemFunctions
         catalog.Add("random", [], SqlType.Double, call => SqlValue.Double(call.Context.Random.NextDouble()), FunctionTraits.Volatile);
         catalog.Add("gateway_region", [], SqlType.Text, call => SqlValue.Text(call.Context.GatewayRegion), FunctionTraits.Stable);
         catalog.Add(
-            "pg_typeof", [SqlType.Any], SqlType.RegType, call => SqlValue.Int64(TypeNames.Oid(call.TypeOf(0))),
+            "pg_typeof", [SqlType.Any], SqlType.RegType,
+            call => RegTypeBehavior.ValueOf(TypeNames.DeclaredOid(call.TypeOf(0)), call.Context),
                 FunctionTraits.AcceptsNulls);
         foreach (var (name, isNull) in new[] { ("num_nulls", true), ("num_nonnulls", false) })
         {

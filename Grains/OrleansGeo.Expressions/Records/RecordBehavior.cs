@@ -22,7 +22,7 @@ internal sealed class RecordBehavior : TypeBehavior
         for (var i = 0; i < a.Values.Length && i < b.Values.Length; i++)
         {
             var (type, other) = (a.Shape.Fields[i].Type, b.Shape.Fields[i].Type);
-            if (type.Kind != other.Kind || type.Element?.Kind != other.Element?.Kind)
+            if (!type.HasKindOf(other))
             {
                 throw new SqlException(
                     SqlStates.DatatypeMismatch, $"cannot compare rows whose field {i + 1} has the types {type.Name} and {other.Name}");

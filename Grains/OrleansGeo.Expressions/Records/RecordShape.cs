@@ -39,6 +39,5 @@ internal sealed class RecordShape : IEquatable<RecordShape>
 
     public override int GetHashCode() => _hash;
 
-    private static bool Differ(SqlType left, SqlType right) =>
-        left.Kind != right.Kind || left.Element?.Kind != right.Element?.Kind || AreIncomparable(left, right);
+    private static bool Differ(SqlType left, SqlType right) => !left.HasKindOf(right) || AreIncomparable(left, right);
 }

@@ -6,6 +6,11 @@ namespace OrleansGeo.Expressions;
 /// <param name="IsDeclared">Whether all stored values fit <paramref name="Sql"/> exactly.</param>
 internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclared)
 {
+    /// <summary>The type with its domain. The conversions here ignore that, because its constraints are checks of a row.</summary>
+    public SqlType WithDomain { get; private init; } = Sql;
+
+    public SqlType Sql { get => WithDomain.WithoutDomain; init => WithDomain = value; }
+
     /// <summary>Whether nodes may run that read no NaN or infinite number, and keep only <see cref="ValueForm.Canonical"/>.</summary>
     public bool HasOlderReaders { get; init; }
 
@@ -137,7 +142,8 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
     }
 
     /// <summary>Whether every stored value of another type is a value of this one, as it is.</summary>
-    public bool Holds(StoredType other) => !other.HasNanoseconds && Sql.Behavior.Holds(Sql, other.Sql);
+    public bool Holds(StoredType other) =>
+        !other.HasNanoseconds && Sql.Behavior.Holds(Sql, other.Sql) && WithDomain.Domain?.IsMetBy(other.WithDomain) != false;
 
     /// <summary>Returns the greatest stored value that SQL sees as equal to a result of <see cref="TryStore"/>.</summary>
     public Datum LastOf(Datum least) => HasNanoseconds && !least.IsNull ? StoredScalars.LastNanosecondOf(least) : least;

@@ -22,6 +22,9 @@ internal sealed record BuiltInType(long Oid, string Name, SqlType Type, BuiltInF
 
     /// <summary>The oid of the arrays of this type; 0 if there are none.</summary>
     public long ArrayOid { get; init; }
+
+    /// <summary>The enum or domain that it is, or that its elements are; null for a type of pg_catalog.</summary>
+    public DefinedType? Definition { get; init; }
 }
 
 /// <summary>The schemas, types and functions that every database has, with the oids that they have in PostgreSQL 15.</summary>
@@ -45,6 +48,14 @@ internal static class BuiltInObjects
 
     private static readonly BuiltInFunction s_inputArray = new(750, "array_in", $"cstring{ModifierParameters}", "anyarray");
     private static readonly BuiltInFunction s_receiveArray = new(2400, "array_recv", $"internal{ModifierParameters}", "anyarray");
+    private static readonly BuiltInFunction[] s_ofEnums =
+        [new(3506, "enum_in", "cstring,oid", "anyenum"), new(3532, "enum_recv", "internal,oid", "anyenum")];
+
+    private static readonly BuiltInFunction[] s_ofDomains =
+    [
+        new(2597, "domain_in", $"cstring{ModifierParameters}", "\"any\""),
+        new(2598, "domain_recv", $"internal{ModifierParameters}", "\"any\""),
+    ];
 
     public static ImmutableArray<BuiltInObject> Schemas { get; } =
         [new(11, CatalogSchema), new(2200, PublicSchema), new(13_207, InformationSchema)];
@@ -53,13 +64,21 @@ internal static class BuiltInObjects
 
     /// <summary>The functions that pg_type refers to.</summary>
     public static ImmutableArray<BuiltInFunction> Functions { get; } =
-        [.. Types.SelectMany(static type => new[] { type.Input, type.Receive }).Distinct()];
+        [.. Types.SelectMany(static type => new[] { type.Input, type.Receive }).Distinct(), .. s_ofEnums, .. s_ofDomains];
 
     public static BuiltInFunction? FindFunction(long oid) => Functions.FirstOrDefault(function => function.Oid == oid);
 
     public static BuiltInType? FindType(long oid) => Types.FirstOrDefault(type => type.Oid == oid);
 
     public static long OidOfSchema(string name) => Schemas.First(schema => schema.Name == name).Oid;
+
+    /// <summary>Returns the rows of pg_type for an enum or domain and for its arrays.</summary>
+    public static IEnumerable<BuiltInType> Describe(DefinedType type)
+    {
+        var (identity, functions) = (type.Identity, type is EnumType ? s_ofEnums : s_ofDomains);
+        return WithArray(new(identity.Oid, identity.Name, type.Type, functions[0], functions[1]) { ArrayOid = identity.ArrayOid })
+            .Select(row => row with { Name = NameLength.Truncate(row.Name), Definition = type });
+    }
 
     private static IEnumerable<BuiltInType> ListScalars()
     {
@@ -101,6 +120,7 @@ internal static class BuiltInObjects
     private static BuiltInType[] WithArray(BuiltInType type) => type.ArrayOid == 0 ? [type] :
     [
         type,
-        new(type.ArrayOid, $"_{type.Name}", type.Type.ToArray(), s_inputArray, s_receiveArray) { ElementOid = type.Oid },
+        new(type.ArrayOid, $"_{type.Name}", type.Type.WithoutDomain.ToArray(), s_inputArray, s_receiveArray)
+            { ElementOid = type.Oid },
     ];
 }

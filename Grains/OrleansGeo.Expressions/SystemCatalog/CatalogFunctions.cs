@@ -12,8 +12,7 @@ internal static class CatalogFunctions
     {
         var (oid, text) = (SqlType.Oid, SqlType.Text);
         catalog.Add("format_type", [oid, SqlType.Integer], text, FormatType, FunctionTraits.AcceptsNulls);
-        catalog.Add("pg_type_is_visible", oid, SqlType.Boolean,
-            type => BuiltInObjects.FindType(type.AsInt64) is null ? default : SqlValue.True);
+        catalog.Add("pg_type_is_visible", [oid], SqlType.Boolean, IsTypeVisible);
         catalog.Add("quote_ident", text, text, name => SqlValue.Text(Identifiers.Quote(name.AsText)));
         catalog.Add("quote_literal", text, text, value => SqlValue.Text(LiteralOf(value.AsText)));
         catalog.Add("quote_literal", [SqlType.AnyElement], text, QuoteValue, FunctionTraits.Stable);
@@ -36,6 +35,22 @@ internal static class CatalogFunctions
         {
             return default;
         }
+    }
+
+    /// <summary>Returns the name of an enum, a domain or an array of one; null for any other oid.</summary>
+    /// <exception cref="SqlException">Only a catalog can tell, and the context has none. So no plan keeps the result.</exception>
+    public static string? NameOfDefinedType(long oid, EvaluationContext context) =>
+        TypeIdentity.IsPossible(oid) ? CatalogOf(context).NameOfType(oid) : null;
+
+    private static SqlValue IsTypeVisible(Invocation call)
+    {
+        var oid = call[0].AsInt64;
+        if (!TypeIdentity.IsPossible(oid))
+        {
+            return BuiltInObjects.FindType(oid) is null ? default : SqlValue.True;
+        }
+
+        return CatalogOf(call.Context).IsTypeVisible(oid) is { } visible ? SqlValue.Boolean(visible) : default;
     }
 
     private static void AddDefinitions(FunctionCatalog catalog)
@@ -139,9 +154,10 @@ internal static class CatalogFunctions
 
     // The name "character" would mean char(1), so a column without a length shows "bpchar".
     private static string NameOfType(Invocation call) =>
-        BuiltInObjects.FindType(call[0].AsInt64) is not { } known ? call[0].AsInt64 == 0 ? "-" : "???"
+        call[1].AsInt64 < -1 && call.Context.Catalog?.DescribeNotedType(call[1].AsInt64) is { } noted ? noted
+        : NameOfDefinedType(call[0].AsInt64, call.Context) is { } defined ? defined
+        : BuiltInObjects.FindType(call[0].AsInt64) is not { } known ? call[0].AsInt64 == 0 ? "-" : "???"
         : call[1].IsNull ? known.Display
-        : call[1].AsInt64 < -1 && call.Context.Catalog?.DescribeNotedType(call[1].AsInt64) is { } noted ? noted
         : WireTypes.WithModifier(known.Type, (int)call[1].AsInt64) is { HasModifiers: true } modified ? modified.ToString()
         : (known.Type.Element ?? known.Type).Kind == TypeKind.Char ? known.Display.Replace("character", "bpchar")
         : known.Display;

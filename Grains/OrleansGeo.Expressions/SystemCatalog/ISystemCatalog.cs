@@ -28,6 +28,15 @@ internal interface ISystemCatalog
     /// <summary>Does the same for a collation.</summary>
     bool? IsCollationVisible(long oid);
 
+    /// <summary>Does the same for an enum, a domain, or an array of one.</summary>
+    bool? IsTypeVisible(long oid);
+
+    /// <summary>Returns the name of such a type as a statement must write it.</summary>
+    string? NameOfType(long oid);
+
+    /// <summary>Returns the enum or domain that a name means. Without a schema, it is looked for on the path.</summary>
+    SqlType? FindType(string? schema, string name);
+
     /// <summary>Returns the statement that creates an index, or one of its columns.</summary>
     /// <param name="column">The number of the column from 1, or 0 for the statement.</param>
     /// <param name="isPretty">Whether to leave out the schema.</param>

@@ -1,6 +1,6 @@
 namespace OrleansGeo.Expressions;
 
-/// <summary>A type as a value. The value is its number in PostgreSQL.</summary>
+/// <summary>A type as a value. The value is its oid. That of an enum or domain keeps its name, as a regclass does.</summary>
 internal sealed class RegTypeBehavior() : NamedOidBehavior(SqlType.RegType)
 {
     // No value has these types. Clients compare the results of functions with them.
@@ -12,7 +12,7 @@ internal sealed class RegTypeBehavior() : NamedOidBehavior(SqlType.RegType)
         var written = WrittenType.Parse(text);
         try
         {
-            return SqlValue.Int64(OidOf(written));
+            return Find(written, context);
         }
         catch (SqlException missing) when (missing.State == SqlStates.UndefinedObject)
         {
@@ -21,10 +21,32 @@ internal sealed class RegTypeBehavior() : NamedOidBehavior(SqlType.RegType)
         }
     }
 
-    protected override SqlValue Find(string text, EvaluationContext context) => SqlValue.Int64(OidOf(WrittenType.Parse(text)));
+    public static SqlValue ValueOf(long oid, EvaluationContext context) =>
+        CatalogFunctions.NameOfDefinedType(oid, context) is { } name ? SqlValue.Object(name, oid) : SqlValue.Int64(oid);
 
-    protected override string? NameOf(SqlValue value) =>
-        BuiltInObjects.FindType(value.AsInt64)?.Display ?? Array.Find(s_pseudo, one => one.Oid == value.AsInt64)?.Name;
+    public override SqlValue FromOid(long oid, EvaluationContext context) => ValueOf(oid, context);
+
+    public override void Encode(CodecWriter writer, SqlValue value) => SqlType.RegNamespace.Behavior.Encode(writer, value);
+
+    public override SqlValue Decode(ref CodecReader reader) => SqlType.RegNamespace.Behavior.Decode(ref reader);
+
+    protected override SqlValue Find(string text, EvaluationContext context) => Find(WrittenType.Parse(text), context);
+
+    protected override string? NameOf(SqlValue value) => value.Reference as string
+        ?? BuiltInObjects.FindType(value.AsInt64)?.Display ?? Array.Find(s_pseudo, one => one.Oid == value.AsInt64)?.Name;
+
+    private static SqlValue Find(WrittenType written, EvaluationContext context)
+    {
+        try
+        {
+            return SqlValue.Int64(OidOf(written));
+        }
+        catch (SqlException missing) when (missing.State == SqlStates.UndefinedObject
+            && context.Catalog?.FindType(written.Schema, written.Name) is { Definition: { } defined } type)
+        {
+            return ValueOf(written.IsArray ? defined.Identity.ArrayOid : TypeNames.DeclaredOid(type), context);
+        }
+    }
 
     private static long OidOf(WrittenType written)
     {

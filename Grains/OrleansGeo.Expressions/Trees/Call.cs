@@ -64,7 +64,8 @@ internal sealed record Cast(Expression Operand, SqlType Type, bool Truncates = f
     public bool IsCollate { get; init; }
 
     /// <summary>True for a COLLATE, and for a change that the collation of another operand has caused.</summary>
-    public bool ChangesCollation => IsCollate || (Type.Kind == Operand.Type.Kind && Type.Collation != Operand.Type.Collation);
+    public bool ChangesCollation =>
+        IsCollate || (Type.Domain is null && Type.Kind == Operand.Type.Kind && Type.Collation != Operand.Type.Collation);
 
     /// <summary>The text of a time can be "now", and a regclass has the present name of its relation.</summary>
     public override Volatility OwnVolatility => (Type.Element ?? Type).Kind is var kind
@@ -76,6 +77,11 @@ internal sealed record Cast(Expression Operand, SqlType Type, bool Truncates = f
 
     public override Evaluator CreateEvaluator(ExpressionCompiler compiler)
     {
+        if (Type.Domain is { } domain && !domain.Equals(Operand.Type.Domain))
+        {
+            return domain.Checking((this with { Type = Type.WithoutDomain }).CreateEvaluator(compiler));
+        }
+
         var operand = compiler.Compile(Operand);
         return Conversions.Create(Operand.Type, Type, Truncates) is not { } convert ? operand : (row, context) =>
         {

@@ -35,7 +35,7 @@ internal sealed class ParameterCasts(int given)
     /// <summary>False if a text may be a number with an exponent, name a time zone, or be nested: all are much work to read.</summary>
     public static bool IsCheap(string text, SqlType type) =>
         type is { IsString: true } or { IsInteger: true } or { IsFloat: true }
-            or { Kind: TypeKind.Uuid or TypeKind.Boolean or TypeKind.Unknown }
+            or { Kind: TypeKind.Uuid or TypeKind.Boolean or TypeKind.Unknown or TypeKind.Enum }
         || !text.AsSpan().ContainsAnyExcept(s_plainChars);
 
     /// <summary>True if <see cref="Apply"/> is little work for these values, provided that they are small.</summary>

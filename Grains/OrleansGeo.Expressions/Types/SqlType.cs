@@ -61,6 +61,9 @@ internal enum TypeKind
     Record,
     Array,
 
+    /// <summary>A type of CREATE TYPE. The value is its label.</summary>
+    Enum,
+
     // The kinds below occur only in the signatures of functions.
 
     /// <summary>A type of PostgreSQL that OrleansGeo lacks. Its overloads can make a call with an unknown literal ambiguous.</summary>
@@ -69,6 +72,7 @@ internal enum TypeKind
     AnyElement,
     AnyNonArray,
     AnyArray,
+    AnyEnum,
     AnyCompatible,
     AnyCompatibleArray,
 }
@@ -121,10 +125,14 @@ internal sealed record SqlType(TypeKind Kind)
     public static readonly SqlType AnyElement = new(TypeKind.AnyElement);
     public static readonly SqlType AnyNonArray = new(TypeKind.AnyNonArray);
     public static readonly SqlType AnyArray = new(TypeKind.AnyArray);
+    public static readonly SqlType AnyEnum = new(TypeKind.AnyEnum);
     public static readonly SqlType AnyCompatible = new(TypeKind.AnyCompatible);
     public static readonly SqlType AnyCompatibleArray = new(TypeKind.AnyCompatibleArray);
 
     private static readonly EvaluationContext s_noSession = new();
+
+    // No type has both a shape and a definition, and a further field would make every type larger.
+    private readonly object? _detail;
 
     /// <summary>The n of varchar(n) and char(n), in code points.</summary>
     public int? Length { get; init; }
@@ -139,7 +147,22 @@ internal sealed record SqlType(TypeKind Kind)
     public SqlType? Element { get; init; }
 
     /// <summary>The fields of a record; null if they can differ from value to value.</summary>
-    public RecordShape? Shape { get; init; }
+    public RecordShape? Shape { get => _detail as RecordShape; init => _detail = value; }
+
+    /// <summary>The enum or domain that this type is, or that its elements are; null for a built-in type.</summary>
+    public DefinedType? Definition { get => _detail as DefinedType ?? Element?.Definition; init => _detail = value; }
+
+    /// <summary>The enum of a type of that kind, also below a domain; else null.</summary>
+    public EnumType? Enum => _detail as EnumType ?? Domain?.Base.Enum;
+
+    /// <summary>The domain, which counts as a modifier, or null. The elements of an array have none.</summary>
+    public DomainType? Domain => _detail as DomainType;
+
+    /// <summary>The type below all domains, with its other modifiers.</summary>
+    public SqlType WithoutDomain => _detail is DomainType domain ? domain.Base.WithoutDomain.WithCollation(Collation) : this;
+
+    /// <summary>The type that has the same values in the order of keys.</summary>
+    public SqlType InKeyOrder => Kind == TypeKind.Enum ? Text : WithCollation(null);
 
     /// <summary>Whether this is int2vector or oidvector: an array that begins at 0, and whose text is like "1 2".</summary>
     public bool IsVector { get; init; }
@@ -171,16 +194,26 @@ internal sealed record SqlType(TypeKind Kind)
     /// <summary>Whether this is a record, or an array of records.</summary>
     public bool HasRecords => (Element ?? this).Kind == TypeKind.Record;
 
-    public bool HasModifiers => Length is not null || Precision is not null || Element is { HasModifiers: true };
+    public bool HasModifiers => Length is not null || Precision is not null || Element is { HasModifiers: true } || Domain is not null;
 
     public SqlType WithoutModifiers => !HasModifiers ? this
+        : Domain is not null ? WithoutDomain.WithoutModifiers
         : Element is null ? new(Kind) { Collation = Collation } : Element.WithoutModifiers.ToArray();
 
     /// <summary>The type with neither modifiers nor a collation, as functions and parameters have it.</summary>
     public SqlType Plain => WithoutModifiers.WithCollation(null);
 
-    /// <summary>The text in the definition of a column, with its collation.</summary>
-    public string Declaration => Collation is { } collation ? $"{this} COLLATE {collation.Declaration}" : ToString();
+    /// <summary>The text in the definition of a column, with its collation or its whole <see cref="Definition"/>.</summary>
+    public string Declaration => this switch
+    {
+        { Definition: EnumType labels, Element: not null } => labels.ArrayDeclaration,
+        { Definition: { } defined } => defined.Declaration,
+        { Collation: { } collation } => $"{this} COLLATE {collation.Declaration}",
+        _ => ToString(),
+    };
+
+    /// <summary>The text that means the type and its modifiers with any search path.</summary>
+    public string QualifiedName => Definition is { } defined ? TypeNames.Display(this, defined.Identity.QualifiedName) : ToString();
 
     /// <summary>The name that pg_typeof prints, such as "character varying". <see cref="ToString"/> adds the modifiers.</summary>
     public string Name => TypeNames.Display(WithoutModifiers);
@@ -196,7 +229,7 @@ internal sealed record SqlType(TypeKind Kind)
     public static SqlType Named(string name, params ReadOnlySpan<int> modifiers) => TypeNames.Find(name, modifiers);
 
     /// <summary>Returns the type of arrays of this type. An array type stays as it is.</summary>
-    public SqlType ToArray() => Kind == TypeKind.Array ? this : new(TypeKind.Array) { Element = this };
+    public SqlType ToArray() => Kind == TypeKind.Array ? this : new(TypeKind.Array) { Element = WithoutDomain };
 
     /// <summary>Returns the type with another collation. A type that can have none stays as it is.</summary>
     public SqlType WithCollation(Collation? collation) => Collation == collation || !IsCollatable ? this
@@ -206,7 +239,10 @@ internal sealed record SqlType(TypeKind Kind)
     public bool SharesBehaviorWith(SqlType other) =>
         (IsInteger && other.IsInteger) || (IsFloat && other.IsFloat) || (IsNetwork && other.IsNetwork)
         || (Kind is TypeKind.Text or TypeKind.VarChar or TypeKind.Name && other.Kind is TypeKind.Text or TypeKind.VarChar or TypeKind.Name)
-        || (Kind == other.Kind && (Element is null || Element.SharesBehaviorWith(other.Element!)));
+        || (Kind == other.Kind && Equals(Enum, other.Enum) && (Element is null || Element.SharesBehaviorWith(other.Element!)));
+
+    /// <summary>True if both types, and their elements, have the same kind and the same enum.</summary>
+    public bool HasKindOf(SqlType other) => Kind == other.Kind && Equals(Enum, other.Enum) && Element?.HasKindOf(other.Element!) != false;
 
     public int Compare(SqlValue left, SqlValue right) => Behavior.Compare(left, right);
 
@@ -233,10 +269,18 @@ internal sealed record SqlType(TypeKind Kind)
 
     /// <summary>Applies the modifiers: it rounds, pads, or fails. Only an explicit cast truncates text.</summary>
     public SqlValue Fit(SqlValue value, bool truncates) => !HasModifiers ? value
+        : Domain is { } domain ? FitDomain(domain, value, truncates)
         : Element is null ? Behavior.Fit(value, this, truncates)
         : Element.FitAll(value.AsArray, truncates);
 
     public override string ToString() => TypeNames.Display(this);
+
+    private SqlValue FitDomain(DomainType domain, SqlValue value, bool truncates)
+    {
+        value = WithoutDomain.Fit(value, truncates);
+        domain.Check(value);
+        return value;
+    }
 
     private SqlValue FitAll(SqlValue[] items, bool truncates) =>
         SqlValue.Array(Array.ConvertAll(items, item => item.IsNull ? item : Fit(item, truncates)));

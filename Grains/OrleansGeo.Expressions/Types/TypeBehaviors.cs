@@ -10,7 +10,9 @@ internal static class TypeBehaviors
         [.. s_ofScalars.Select((element, kind) => new ArrayBehavior(new SqlType((TypeKind)kind).ToArray(), element))];
 
     public static TypeBehavior Of(SqlType type) => type.Collation?.Order is { } order ? order.BehaviorOf(type)
+        : type.Kind == TypeKind.Enum ? type.Enum!.Behavior
         : type.Element is not { } element ? s_ofScalars[(int)type.Kind]
+        : element.Enum is { } labels ? labels.ArrayBehavior
         : type.IsVector ? new VectorBehavior(type, Of(element))
         : s_ofArrays[(int)element.Kind];
 

@@ -44,12 +44,20 @@ internal static class TypeNames
         .Concat(s_vectors.Select(static vector => vector.Oid)).Where(static oid => oid != 0).Distinct()
         .ToDictionary(static oid => (long)oid, Create);
 
-    public static string Short(SqlType type) => type.IsVector ? Display(type) : s_types[(int)(type.Element ?? type).Kind].Short;
+    public static string Short(SqlType type) =>
+        type.Definition?.Identity.Name ?? (type.IsVector ? Display(type) : s_types[(int)(type.Element ?? type).Kind].Short);
+
+    /// <summary>Returns the oid that the system tables show. In the protocol, a domain has the <see cref="Oid"/> of its base.</summary>
+    public static int DeclaredOid(SqlType type) => type.Domain?.Identity.Oid ?? Oid(type);
 
     public static int Oid(SqlType type) => type.IsVector ? Array.Find(s_vectors, vector => vector.Type == type).Oid
-        : type.Element is { } element ? s_types[(int)element.Kind].ArrayOid : s_types[(int)type.Kind].Oid;
+        : type.Element is { } element ? element.Enum?.Identity.ArrayOid ?? s_types[(int)element.Kind].ArrayOid
+        : type.Enum?.Identity.Oid ?? s_types[(int)type.Kind].Oid;
 
     public static SqlType? FindByOid(long oid) => ByOid.GetValueOrDefault(oid);
+
+    /// <summary>Returns a type that can decode and print the values of a result with an oid.</summary>
+    public static SqlType ForOutput(int oid) => FindByOid(oid) ?? EnumType.ForOutput(oid);
 
     /// <summary>Returns the type that has this name in pg_type, or null.</summary>
     public static SqlType? FindByShortName(string name) =>
@@ -60,8 +68,16 @@ internal static class TypeNames
             ? s_types[index].Oid == oid ? new((TypeKind)index) : new SqlType((TypeKind)index).ToArray()
             : Array.Find(s_vectors, vector => vector.Oid == oid).Type;
 
+    /// <summary>Returns the text of a type, given the name of its <see cref="SqlType.Definition"/>.</summary>
+    public static string Display(SqlType type, string name) => type is { Element: not null, Domain: null } ? $"{name}[]" : name;
+
     public static string Display(SqlType type)
     {
+        if (type.Definition is { } defined)
+        {
+            return Display(type, defined.Identity.Display);
+        }
+
         if (type.Kind >= TypeKind.Array)
         {
             return type.IsVector ? Array.Find(s_vectors, vector => vector.Type == type).Name

@@ -95,7 +95,7 @@ internal sealed class StoredColumns
                 SqlValue.Int64(KeyValue(position).AsInt64()),
             _ => ReadAny(slot, type, context),
         },
-        { Kind: TypeKind.Text or TypeKind.VarChar } => (_, context) =>
+        { Kind: TypeKind.Text or TypeKind.VarChar or TypeKind.Enum } => (_, context) =>
             FieldOf(slot) is [(byte)DatumType.String, ..] field ? SqlValue.Text(TextOf(field)) : ReadAny(slot, type, context),
         { Kind: TypeKind.Numeric, Scale: var declared } => (_, context) =>
             RowFields.TryReadDecimal(FieldOf(slot), out var digits, out var scale)

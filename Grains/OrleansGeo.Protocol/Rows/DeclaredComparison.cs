@@ -4,7 +4,8 @@ namespace OrleansGeo.Protocol;
 
 /// <summary>
 /// Compares values in a condition of REST as SQL does, where their stored forms have another order or equality: an interval is stored as
-/// text, an array as JSON, and a text without its collation. Ranges do so from <see cref="ClusterVersion.Third"/>. Pure.
+/// text, an array as JSON, a text without its collation, and a label without its position. Ranges do so from
+/// <see cref="ClusterVersion.Third"/>. Pure.
 /// </summary>
 internal static class DeclaredComparison
 {
@@ -14,6 +15,11 @@ internal static class DeclaredComparison
         if (!column.IsDeclared || column.KeepsOrder || comparison.Operator > ScanOperator.GreaterOrEqual)
         {
             return null;
+        }
+
+        if (column.Sql.Enum is not null)
+        {
+            return comparison.Operator is ScanOperator.Equal or ScanOperator.NotEqual ? null : column.Sql;
         }
 
         if (column.Sql.Collation is { Order: not null } collation)

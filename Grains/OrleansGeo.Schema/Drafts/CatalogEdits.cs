@@ -103,6 +103,11 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
     /// <summary>Ends the changes of a statement. Returns null, or the error if a record has lost what it needs.</summary>
     public GeoError? Finish()
     {
+        if (new TypeUpdates(this, database.Name).Apply() is { } error)
+        {
+            return error;
+        }
+
         var after = ObjectGraph.Of(View, database.Name);
         var changed = Changed.Values.Select(static one => one.Identity).Distinct()
             .ToImmutableSortedDictionary(static identity => identity, after.FindRecord);

@@ -13,7 +13,7 @@ internal enum SpanEnd
 internal sealed class BoundOrder(SqlTable table, SqlIndexColumn column)
 {
     // Keys have the order of code points.
-    private readonly TypeBehavior _values = column.TypeIn(table).WithCollation(null).Behavior;
+    private readonly TypeBehavior _values = column.TypeIn(table).InKeyOrder.Behavior;
 
     public bool Admits(SpanBound? bound, SpanEnd end, SqlValue value) => bound is not { } limit
         || (!value.IsNull && (int)end * Math.Sign(_values.Compare(limit.Value, value)) >= (limit.Inclusive ? 0 : 1));

@@ -24,7 +24,8 @@ internal sealed class KeyValues : IRunState
     {
         // Keys have the order of code points, but equal texts share their entries.
         column = column.Collation is { IsDeterministic: true } ? column.WithCollation(null) : column;
-        (_condition, _values, _order) = (condition, values, new([new(0, column.Behavior, Descending: false, NullsFirst: true)]));
+        var order = (column.Enum is null ? column : column.InKeyOrder).Behavior;
+        (_condition, _values, _order) = (condition, values, new([new(0, order, Descending: false, NullsFirst: true)]));
         _isConstant = !condition.Values.Any(value => value.Contains(node => node is ColumnRef or Subquery));
         _isDate = column.Kind == TypeKind.Date;
         _valueType = condition.Form switch

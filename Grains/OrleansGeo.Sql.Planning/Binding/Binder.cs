@@ -55,5 +55,10 @@ internal static class Binder
 
     /// <summary>Binds an argument of EXECUTE, which may have neither columns nor subqueries.</summary>
     public static Expression BindArgument(ExpressionSyntax value, SqlType type, EvaluationContext context) => ExpressionBinder.BindAs(
-        value, Scope.Outermost(new(catalog: null, [], context)) with { Clause = new("EXECUTE parameters") }, type, "EXECUTE");
+        value,
+        Scope.Outermost(new(catalog: null, [], context)) with
+        {
+            Clause = new("EXECUTE parameters") { Types = (schema, name) => context.Catalog?.FindType(schema, name) },
+        },
+        type, "EXECUTE");
 }

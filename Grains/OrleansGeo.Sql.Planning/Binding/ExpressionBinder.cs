@@ -171,10 +171,9 @@ internal static class ExpressionBinder
             var type = SqlType.Named(syntax.Name, syntax.Modifiers.AsSpan());
             return syntax.IsArray ? type.ToArray() : type;
         }
-        catch (SqlException error)
-            when (error.State == SqlStates.UndefinedObject && scope.Statement.Catalog?.FindTable(syntax.Name) is not null)
+        catch (SqlException error) when (error.State == SqlStates.UndefinedObject)
         {
-            throw SqlException.Unsupported("the row type of a table", syntax.Offset);
+            return TypeResolution.FindDefined(syntax, scope, error);
         }
         catch (SqlException error)
         {

@@ -31,7 +31,7 @@ internal static class ResultNames
 
     private static string FallbackName(ExpressionSyntax syntax) => syntax switch
     {
-        CastSyntax cast => cast.Type.Name.Trim('"'),
+        CastSyntax cast => cast.Type.LocalName,
         CaseSyntax => "case",
         CollateSyntax collate => FallbackName(collate.Operand),
         SubscriptSyntax subscript => FallbackName(subscript.Operand),

@@ -17,7 +17,7 @@ internal static class SchemaExpressions
     /// <exception cref="SqlException">The text is not a supported type.</exception>
     public static SqlType ParseType(string text) => Whole(text, static tokens =>
     {
-        var type = TypeOf(TypeParser.Parse(tokens));
+        var type = TypeDeclarations.ParseDefinitions(tokens, TypeOf(TypeParser.Parse(tokens)));
         return tokens.At("collate") ? CollationRules.Declare(type, CollationResolution.ParseDeclared(tokens)) : type;
     });
 
@@ -68,14 +68,19 @@ internal static class SchemaExpressions
     /// <summary>Binds the USING of a new type, with the cast to that type. The id of each column is its position.</summary>
     /// <exception cref="SqlException">The expression is wrong.</exception>
     public static Expression BindConversion(
-        ExpressionSyntax value, string table, IReadOnlyList<SqlColumn> columns, SqlType type, EvaluationContext context) =>
-        BindWithoutSession(
-            value, ScopeOfRow(table, columns, new(catalog: null, [], context)) with { Clause = s_conversion }, type, "USING");
+        ExpressionSyntax value, string table, IReadOnlyList<SqlColumn> columns, SqlType type, EvaluationContext context, TypeLookup types)
+    {
+        var scope = ScopeOfRow(table, columns, new(catalog: null, [], context));
+        return BindWithoutSession(value, scope with { Clause = s_conversion with { Types = types } }, type, "USING");
+    }
 
     /// <summary>Binds the default of a column, with the cast to its type.</summary>
     /// <exception cref="SqlException">The expression is wrong.</exception>
-    public static Expression BindDefault(ExpressionSyntax value, SqlType type, EvaluationContext context) =>
-        BindWithoutSession(value, Scope.Outermost(new(catalog: null, [], context)) with { Clause = s_default }, type, "DEFAULT");
+    public static Expression BindDefault(ExpressionSyntax value, SqlType type, EvaluationContext context)
+    {
+        var clause = type.Definition is null ? s_default : s_default with { Types = TypeResolution.Among([type]) };
+        return BindWithoutSession(value, Scope.Outermost(new(catalog: null, [], context)) with { Clause = clause }, type, "DEFAULT");
+    }
 
     private static Scope ScopeOfRow(string table, IReadOnlyList<SqlColumn> columns, BindingContext statement)
     {

@@ -22,6 +22,9 @@ internal sealed record Clause(string Name, bool AllowsAggregates = false, bool A
     public static readonly Clause Returning = new("RETURNING");
     public static readonly Clause IndexExpression = new("index expressions");
     public static readonly Clause AsOfSystemTime = new("AS OF SYSTEM TIME");
+
+    /// <summary>Finds enums and domains where there is no catalog; null to find those of the visible columns.</summary>
+    public TypeLookup? Types { get; init; }
 }
 
 /// <summary>The names that are visible at one place of a statement. Those of the parent are visible unless these hide them.</summary>

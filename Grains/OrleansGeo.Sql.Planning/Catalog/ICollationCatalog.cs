@@ -2,7 +2,7 @@ using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Sql.Planning.Catalog;
 
-/// <summary>The schemas and collations that a statement can name.</summary>
+/// <summary>The schemas, collations and types that a statement can name.</summary>
 internal interface ICollationCatalog
 {
     /// <summary>The path of the session.</summary>
@@ -13,4 +13,7 @@ internal interface ICollationCatalog
 
     /// <summary>Returns a collation of CREATE COLLATION, or null.</summary>
     Collation? FindCollation(string schema, string name) => null;
+
+    /// <summary>Returns an enum or a domain, or null.</summary>
+    SqlType? FindType(string schema, string name) => null;
 }

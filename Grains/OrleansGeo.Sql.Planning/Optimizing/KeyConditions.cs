@@ -75,6 +75,7 @@ internal sealed class KeyConditions(ScanNode scan)
     /// <summary>Removes a cast that keeps the order of all values, and keeps different values apart. It ignores collations.</summary>
     /// <remarks>A cast that shifts unevenly nearly does so. Its bounds are widened when they are evaluated.</remarks>
     private static Expression Uncast(Expression operand) => operand is Cast { ChangesCollation: true } relabel ? Uncast(relabel.Operand)
+        : operand is Cast { Operand.Type.Domain: not null } plain && plain.Type == plain.Operand.Type.WithoutModifiers ? plain.Operand
         : operand is Cast { Type.HasModifiers: false, Operand: var column } cast && (column.Type.Kind, cast.Type.Kind) is
             (TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt, TypeKind.BigInt or TypeKind.Numeric)
             or (TypeKind.SmallInt or TypeKind.Integer, TypeKind.Integer or TypeKind.Double)

@@ -1,10 +1,21 @@
+using OrleansGeo.Primitives;
+
 namespace OrleansGeo.Sql.Planning.Syntax;
 
 /// <summary>A name. Without quotes, its ASCII letters are in lower case.</summary>
 internal readonly record struct Identifier(string Text, bool IsQuoted, int Offset);
 
 /// <summary>A type by its name in PostgreSQL's catalog, such as <c>int4</c> for INTEGER.</summary>
-internal sealed record TypeSyntax(string Name, ImmutableArray<int> Modifiers, bool IsArray, int Offset);
+internal sealed record TypeSyntax(string Name, ImmutableArray<int> Modifiers, bool IsArray, int Offset)
+{
+    /// <summary>The schema in its name; null for none, and for pg_catalog.</summary>
+    public string? Schema => QuotedNames.IndexOf(Name, '.') < 0 ? null : QualifiedNames.SchemaOf(Name);
+
+    public string LocalName => QuotedNames.IndexOf(Name, '.') < 0 ? QualifiedNames.NameOf(Name) : QualifiedNames.LocalOf(Name);
+
+    /// <summary>Returns the <see cref="Name"/> of a type that is written with a schema.</summary>
+    public static string NameOf(string schema, string name) => $"{QualifiedNames.PartOf(schema)}.{QualifiedNames.PartOf(name)}";
+}
 
 /// <summary>An expression as it was written. The offset is that of the operator if there is one, else that of the first token.</summary>
 internal abstract record ExpressionSyntax(int Offset);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Sql.Planning.Syntax;
 
@@ -77,7 +78,7 @@ internal static class TypeParser
         if (Keywords.IsFunctionOrTypeName(tokens.Current))
         {
             var first = tokens.Take();
-            var name = tokens.Accept(".") ? BuiltInSchema.Resolve(first, tokens.TakeLabel().Text) : first.Text;
+            var name = tokens.Accept(".") ? Qualify(first, tokens.TakeLabel().Text) : QualifiedNames.PartOf(first.Text);
             return Named(name == "char" ? SqlType.Letter.Name : name, ParseModifiers(tokens));
         }
         if (tokens.Accept("national") && tokens.Current.Word is not ("character" or "char"))
@@ -117,6 +118,10 @@ internal static class TypeParser
                 return Named(type, []);
         }
     }
+
+    private static string Qualify(Token schema, string name) => SearchPath.IsBuiltIn(schema.Text) || name == CitextBehavior.Name
+        ? BuiltInSchema.Resolve(schema, name)
+        : TypeSyntax.NameOf(schema.Text, name);
 
     private static string ParseFloat(TokenCursor tokens)
     {

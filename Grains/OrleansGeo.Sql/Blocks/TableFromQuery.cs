@@ -89,6 +89,11 @@ internal sealed class TableFromQuery(SqlServices sql, PartRequest request, Creat
     private ColumnDefinition ColumnOf(Identifier name, SqlType type)
     {
         var element = type.Element ?? type;
+        if (type.Definition?.Identity is var (schema, local, _))
+        {
+            return new(name, new(TypeSyntax.NameOf(schema, local), [], IsArray: type is { Element: not null, Domain: null }, Offset));
+        }
+
         if (element.Kind >= TypeKind.Array)
         {
             throw new SqlException(

@@ -63,7 +63,7 @@ internal sealed class DeclaredRows(ResultShape shape, SettingsUsed settings) : I
         var (types, values) = (new SqlType[count], new SqlValue[count]);
         for (var i = 0; i < count; i++)
         {
-            types[i] = type.Element ?? TypeNames.FindByOid(reader.ReadInt32())!;
+            types[i] = type.Element ?? TypeNames.ForOutput(reader.ReadInt32());
             values[i] = Read(ref reader, types[i]);
         }
 

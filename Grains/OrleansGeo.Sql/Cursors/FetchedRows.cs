@@ -19,7 +19,7 @@ internal sealed class FetchedRows : IStoredResult
     public FetchedRows(OpenCursor cursor, SqlConnection connection, bool isBinary)
     {
         _cursor = cursor;
-        _shape = new([.. cursor.Columns.Select(static column => (column.Name, TypeNames.FindByOid(column.TypeOid)!))]);
+        _shape = new([.. cursor.Columns.Select(static column => (column.Name, TypeNames.ForOutput(column.TypeOid)))]);
         _rows = ConnectionRows.Create(
             _shape, isBinary ? [true] : connection.BinaryColumns, new() { Times = SessionTimes.Of(connection) }, connection.Settings);
         _empty = new(cursor.Columns, []) { Command = "FETCH", Subject = isBinary ? ISqlCursors.BinaryRows : null };

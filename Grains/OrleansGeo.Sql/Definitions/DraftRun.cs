@@ -145,7 +145,13 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             causes.AddRange(Enumerable.Repeat(step, edits.Work.Count - causes.Count));
         }
 
-        return edits.Finish() is { } broken ? throw StepErrors.Of(broken, plan.Offset) : causes;
+        if (edits.Finish() is { } broken)
+        {
+            throw StepErrors.Of(broken, plan.Offset);
+        }
+
+        // The columns of a changed domain may need tests too.
+        return [.. causes, .. edits.Work.Skip(causes.Count).Select(_ => plan.Steps[^1])];
     }
 
     private async Task CompleteAsync(

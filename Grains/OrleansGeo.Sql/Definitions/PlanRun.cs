@@ -81,7 +81,8 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
         step.Request is SchemaChange or CommentChange or SequenceChange or ForeignKeyChange or TableReplacement or DefinitionChange
             or CreateTable { Spec: { Columns: [{ SequenceLimits: not null }] } or { Kind: not RecordKind.Table } }
             or AlterTable { Alteration: TableAlteration.NamePrimaryKey { Name: "" } }
-        || (step.Request is CreateTable create && create.Spec.Columns.Any(static one => (one.SequenceName ?? one.GeneratedAs) is not null));
+        || (step.Request is CreateTable create && create.Spec.Columns.Any(static one => (one.SequenceName ?? one.GeneratedAs) is not null))
+        || (step.Request is SetSqlType set && TypeRecords.Parse(set.SqlType) is not null);
 
     private bool CancelsBuild(DefinitionStep step) => step.Request is WorkOnIndex { Work: IndexWork.Drop } drop
         && origin.FindTable(drop.Table.Table)?.IndexStates.Any(index => index.Id == step.DroppedId && index.Phase != IndexPhase.Ready)

@@ -46,7 +46,8 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
 {
     /// <summary>The types of the parameters of the request, or of those that stand for its literals.</summary>
     public SqlType[] ParameterTypes { get; } =
-        part.Template is { } template ? template.ToArray(static one => one.Type) : StatementParameters.TypesOf(request.Sql);
+        part.Template is { } template ? template.ToArray(static one => one.Type)
+        : StatementParameters.TypesOf(request.Sql, node.View, request.Database);
 
     /// <summary>After <see cref="TryBindForAll"/>, the parameters whose values decide whether an index serves.</summary>
     public ImmutableArray<int> NeededByIndexes { get; private set; } = [];
@@ -95,7 +96,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         var context = CreateContext(deducedTypes: []);
         return [.. execute.Arguments.Zip(oids, (argument, oid) =>
         {
-            var (type, bytes) = (TypeNames.FindByOid(oid)!, new ArrayBufferWriter<byte>());
+            var (type, bytes) = (StatementParameters.TypeOf(oid, node.View, request.Database), new ArrayBufferWriter<byte>());
             var value = ExpressionCompiler.Evaluate(Binder.BindArgument(argument, type, context), context);
             if (value.IsNull)
             {

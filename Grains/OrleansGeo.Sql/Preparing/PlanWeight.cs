@@ -57,6 +57,7 @@ internal static class PlanWeight
     {
         Call { Arguments: var arguments } => arguments.All(static one => one.Type.IsInteger || one.Type.IsFloat) is var isSimple
             && ((isSimple && !part.Type.IsString && part.Type.Kind != TypeKind.Numeric) || ((Call)part).Function.Name is "+" or "-"),
+        Cast { Type.Domain.AllChecks.IsEmpty: false } => false,
         Cast { Operand.Type.IsString: true } => part.Type is { IsString: true, Kind: not TypeKind.Char },
         Cast => part.Type.Kind != TypeKind.Char,
         _ => part is Constant or ColumnRef or Parameter or Comparison or Junction or Not or IsNull or Coalesce or SequenceCall,

@@ -69,11 +69,8 @@ internal sealed class Preparer(
         {
             return await bind(this, request);
         }
-        catch (SqlException unknown) when (!FixedTimestampReads.IsLocalOnly(request.Whole.Bound)
-            && unknown.State is SqlStates.UndefinedTable or SqlStates.UndefinedColumn or SqlStates.InvalidColumnReference
-                or SqlStates.UndefinedSchema or SqlStates.WrongObjectState)
+        catch (SqlException unknown) when (!FixedTimestampReads.IsLocalOnly(request.Whole.Bound) && MayBeOutdated(unknown, request))
         {
-            // Other nodes may know a table, a column, a unique index or the temporary tables of the connection already.
             await RefreshAsync(request);
 
             if (ReferenceEquals(known.Tables, core.View.Tables) && ReferenceEquals(known.Databases, core.View.Databases))
@@ -84,6 +81,12 @@ internal sealed class Preparer(
             return await bind(this, request);
         }
     }
+
+    // Other nodes may know a table, a column, a unique index, a type, a label or the temporary tables of the connection already.
+    private bool MayBeOutdated(SqlException error, PartRequest request) =>
+        error.State is SqlStates.UndefinedTable or SqlStates.UndefinedColumn or SqlStates.InvalidColumnReference
+            or SqlStates.UndefinedSchema or SqlStates.WrongObjectState or SqlStates.UndefinedObject
+        || (error.State == SqlStates.InvalidTextRepresentation && TypeRecords.AnyIn(core.View, request.Whole.Database));
 
     // A table that is committed and not yet published may hide one that is later on the path.
     private bool MayMissHidingTable(PartRequest request) =>

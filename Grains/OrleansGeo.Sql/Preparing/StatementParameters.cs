@@ -12,9 +12,10 @@ internal static class StatementParameters
 
     /// <summary>Returns the types. A text of the type unknown gets one from its place.</summary>
     /// <exception cref="SqlException">A type is not supported.</exception>
-    public static SqlType[] TypesOf(SqlText sql) => ImmutableCollectionsMarshal.AsArray(
+    public static SqlType[] TypesOf(SqlText sql, SystemView view, string database) => ImmutableCollectionsMarshal.AsArray(
         sql.Connection is not { ParameterTypes: var oids } ? ImmutableArray.CreateRange(sql.Parameters, TypeOf)
-        : oids.Length == sql.Parameters.Length ? ImmutableArray.CreateRange(oids, TypeOf)
+        : oids.Length == sql.Parameters.Length
+            ? ImmutableArray.CreateRange(oids, static (oid, place) => TypeOf(oid, place.view, place.database), (view, database))
         : throw new SqlException(SqlStates.ProtocolViolation, $"{sql.Parameters.Length} parameters have {oids.Length} types"))!;
 
     /// <summary>Returns the values.</summary>
@@ -26,6 +27,10 @@ internal static class StatementParameters
         {
             values[i] = sql.Connection is { ParameterTypes: var oids } ? Read(sql.Parameters[i], types[i], oids[i], context)
                 : Read(sql.Parameters[i], context);
+            if (values[i].IsNull)
+            {
+                types[i].Domain?.Check(values[i]);
+            }
         }
 
         return values;
@@ -36,7 +41,8 @@ internal static class StatementParameters
     {
         for (var i = 0; i < sql.Parameters.Length && sql.Connection is not null; i++)
         {
-            if (sql.Parameters[i].Type == DatumType.String && !ParameterCasts.IsCheap(sql.Parameters[i].AsString(), types[i]))
+            if (types[i].Domain is not null
+                || (sql.Parameters[i].Type == DatumType.String && !ParameterCasts.IsCheap(sql.Parameters[i].AsString(), types[i])))
             {
                 return false;
             }
@@ -71,8 +77,11 @@ internal static class StatementParameters
         var type => StoredType.Of(type).Sql,
     };
 
-    private static SqlType TypeOf(int oid) =>
-        oid == 0 ? SqlType.Unknown : WireTypes.TypeOf(oid) ?? throw SqlException.Unsupported($"a parameter of the type with the oid {oid}");
+    /// <summary>Returns the type of a parameter of a connection.</summary>
+    /// <exception cref="SqlException">The database has no such type.</exception>
+    public static SqlType TypeOf(int oid, SystemView view, string database) => TypeIdentity.IsPossible(oid)
+        ? TypeRecords.Find(view, database, oid) ?? throw new SqlException(SqlStates.UndefinedObject, $"type with OID {oid} does not exist")
+        : WireTypes.TypeOf(oid) ?? throw SqlException.Unsupported($"a parameter of the type with the oid {oid}");
 
     private static SqlValue Read(Datum value, EvaluationContext context) => value.Type == DatumType.Json
         ? JsonParser.ParseStored(value.AsJson()).WithSentText(value.AsJson()).ToValue()

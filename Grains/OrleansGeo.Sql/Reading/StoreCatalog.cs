@@ -76,6 +76,12 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     public Collation? FindCollation(string schema, string name) =>
         DatabaseCollations.Find(NamedCollations ??= DatabaseCollations.In(view, database), schema, name);
 
+    public SqlType? FindType(string schema, string name)
+    {
+        var stored = QualifiedNames.Join(schema, name);
+        return TypeRecords.Of(Named[stored] = view.FindTable(new(database, stored))?.Info)?.Type;
+    }
+
     public SystemTable? FindSystemTable(string schema, string name) => SystemTables.Find(schema, name);
 
     private SqlTable Describe(TableInfo table)
@@ -107,7 +113,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     {
         var (column, type) = (layout.Column(position), layout.Types[position]);
         var isRegion = layout.Regions?.Position == position;
-        return new(column.Name, type.Sql, column.Nullable && !layout.Table.IsKey(column.Name) && !isRegion)
+        return new(column.Name, type.WithDomain, column.Nullable && !layout.Table.IsKey(column.Name) && !isRegion)
         {
             IsHidden = column.Hidden,
             IsRowId = PrimaryKeys.IsRowId(column),
@@ -120,7 +126,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
                     new ColumnDefault.Sequence(sequence.Kind == SequenceKind.Always) { IsSerial = sequence.Kind == SequenceKind.Serial }
                 : SequenceObjects.NameIn(column) is { } used ? NextValueOf(column, used)
                 : column.GeneratedAs is { } generated ? new ColumnDefault.Computed(generated)
-                : column.DefaultFunction is { } text ? new ColumnDefault.Evaluated(text)
+                : (column.DefaultFunction ?? DomainColumns.DefaultOf(column)) is { } text ? new ColumnDefault.Evaluated(text)
                 : column.Default is { IsNull: false } value ? new ColumnDefault.Fixed(type.ToSql(value, new()))
                 : null,
         };

@@ -30,7 +30,7 @@ internal static class StoreIndexes
     /// <summary>
     /// Returns the first parts of an index, as far as a query can read them. Stored times that SQL sees as equal can differ in their
     /// nanoseconds. So the parts after a time have no order, and the index is not unique for SQL. JSON has another order in keys than in
-    /// SQL. So may a text with a collation, but the planner knows that.
+    /// SQL. So may a label or a text with a collation, but the planner knows that.
     /// </summary>
     public static SqlIndex Readable(RowLayout layout, SqlIndex index)
     {

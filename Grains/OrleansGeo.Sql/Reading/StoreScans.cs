@@ -148,7 +148,8 @@ internal sealed class StoreScans
     private ScanCondition? ConditionOf(ColumnCondition hint)
     {
         var (name, type) = (_table.Spec.Columns[hint.Column].Name, TypeOf(hint.Column));
-        if (!type.KeepsOrder || hint.Values.Length > ScanCondition.ComparisonsMax / ConditionsMax
+        var isComparable = type.KeepsOrder || (type.Sql.Enum is not null && hint.Comparison == KeyComparison.Equal);
+        if (!isComparable || hint.Values.Length > ScanCondition.ComparisonsMax / ConditionsMax
             || hint.Values.Sum(static value => value.Bytes) > ConditionBytesMax)
         {
             return null;

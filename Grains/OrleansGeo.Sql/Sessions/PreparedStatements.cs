@@ -43,11 +43,11 @@ internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
     // A short text with * can have many columns, which take memory too.
     private static int CharsOf(SqlPreparedStatement one) => one.Text.Length + (ColumnChars * one.Description.Columns.Length);
 
-    private static int OidOf(TypeSyntax type)
+    private static int OidOf(TypeSyntax type, StoreCatalog catalog)
     {
         try
         {
-            return type.Name == SqlType.Unknown.Name ? 0 : TypeNames.Oid(SchemaExpressions.TypeOf(type));
+            return type.Name == SqlType.Unknown.Name ? 0 : TypeNames.DeclaredOid(TypeResolution.Find(type, catalog));
         }
         catch (SqlException error)
         {
@@ -58,8 +58,10 @@ internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
     private async Task PrepareAsync(PartRequest request, SessionStatement.Prepare prepare)
     {
         var link = Session.Link ?? throw SqlException.Unsupported("PREPARE on a SQL port in a process without a node", prepare.Offset);
+        var catalog = StoreCatalog.OfNames(request.Scope.View, request.Whole.Database, request.Whole.Sql.Connection);
         var described = await sql.Descriptions.DescribeAsync(
-            request.Scope.Fork(), new(request.Whole.Database, Session, prepare.Text, [.. prepare.Types.Select(OidOf)]));
+            request.Scope.Fork(),
+            new(request.Whole.Database, Session, prepare.Text, [.. prepare.Types.Select(type => OidOf(type, catalog))]));
         var description = described.Value
             ?? throw new StoreFailedException(SqlErrors.InText(described.Error!, request.Whole.Sql.Text, prepare.Start));
         var all = link.Prepared ??= new(StringComparer.Ordinal);

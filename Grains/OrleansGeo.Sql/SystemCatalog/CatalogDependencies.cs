@@ -18,8 +18,9 @@ internal sealed class CatalogDependencies
     public const long Classes = 1259;
     public const long Constraints = 2606;
 
+    public const long Schemas = 2615;
+
     private const long Defaults = 2604;
-    private const long Schemas = 2615;
 
     public CatalogDependencies(DatabaseObjects objects)
     {
@@ -34,6 +35,7 @@ internal sealed class CatalogDependencies
             .. objects.Constraints.SelectMany(Of),
             .. objects.Views.Select(static one => new CatalogDependency(CatalogView.RuleOf(one.Oid), AddressOf(one), 'i')),
             .. new CatalogUses(objects).List(),
+            .. objects.Types.ListDependencies(),
             .. objects.Collations.Own.Select(one =>
                 new CatalogDependency(AddressOf(one), new(Schemas, objects.SchemaOids[one.Schema]), 'n')),
             .. objects.Tables.SelectMany(static table => table.Columns).Where(static one => one.Type.Collation is { IsPredefined: false })

@@ -78,6 +78,12 @@ internal sealed record CatalogConstraint(long Oid, string Name, ConstraintKind K
 
     public CheckSpec? Check { get; init; }
 
+    /// <summary>The domain that has the check; null for a constraint of a table.</summary>
+    public DomainType? Domain { get; init; }
+
+    /// <summary>The oid of its table; 0 for the check of a domain.</summary>
+    public long TableOid => Domain is null ? Table.Oid : 0;
+
     public CatalogReference? Reference { get; init; }
 
     public string? Comment => Check?.Comment ?? Index?.Spec.ConstraintComment ?? Reference?.Key.Comment;

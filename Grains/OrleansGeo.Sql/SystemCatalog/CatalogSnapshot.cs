@@ -1,4 +1,5 @@
 using OrleansGeo.Rights;
+using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -73,6 +74,20 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
     public bool? IsVisible(long oid) => Objects.RelationsByOid.GetValueOrDefault(oid) is { } relation ? IsOnPath(relation) : null;
 
     public bool? IsCollationVisible(long oid) => Objects.Collations.IsVisible(oid, Path);
+
+    public bool? IsTypeVisible(long oid) => Objects.Types.IsVisible(oid, Path);
+
+    public string? NameOfType(long oid) => Objects.Types.NameOf(oid, Path);
+
+    public SqlType? FindType(string? schema, string name) => Objects.Types.Find(schema, name, Path);
+
+    /// <summary>Returns a printed expression whose enums have their schemas unless the path leads to them.</summary>
+    public string WithTypesOnPath(string text) => Objects.Types.All.Count == 0 ? text : TypeMentions.Replace(
+        text,
+        (schema, name) => (schema is not null || !TypeResolution.IsBuiltIn(name))
+            && FindType(schema ?? QualifiedNames.Public, name) is { } type
+            ? NameOfType(TypeNames.DeclaredOid(type))
+            : null);
 
     public string? DescribeIndex(long oid, long column, bool isPretty) =>
         Objects.RelationsByOid.GetValueOrDefault(oid) is not CatalogIndex index ? null

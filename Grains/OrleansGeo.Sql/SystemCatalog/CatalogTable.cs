@@ -76,7 +76,7 @@ internal sealed class CatalogTable : CatalogRelation
         check.Expression, (syntax, context) => SchemaExpressions.BindCheck(syntax, Spec.Name, DescribeColumns(), context));
 
     private ImmutableArray<SqlColumn> DescribeColumns() =>
-        [.. Columns.Select(static column => new SqlColumn(column.Name, column.Type, !column.IsRequired))];
+        [.. Columns.Select(static column => new SqlColumn(column.Name, column.Type.WithoutDomain, !column.IsRequired))];
 
     // pg_dump accepts no gaps in the numbers, and must see the values of hidden columns. PostgreSQL gives no region to a new row.
     protected override IEnumerable<CatalogColumn> ListColumns()
@@ -86,7 +86,7 @@ internal sealed class CatalogTable : CatalogRelation
         {
             var isRegion = byRow?.Column == column.Name;
             var number = _isForDump && !PrimaryKeys.IsRowId(column) ? ++dumped : NumberOf(Info, position);
-            yield return new(this, number, column.Name, RowLayout.TypeOf(column).Sql)
+            yield return new(this, number, column.Name, RowLayout.TypeOf(column).WithDomain)
             {
                 IsRequired = Info.IsKey(column.Name) || (isRegion ? !(_isForDump && column.Hidden) : !column.Nullable),
                 Spec = column,

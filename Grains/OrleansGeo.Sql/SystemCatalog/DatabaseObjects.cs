@@ -37,7 +37,8 @@ internal sealed class DatabaseObjects
         // The foreign keys take their oids after all tables have taken theirs.
         var oids = new ObjectOids();
         _tables = new(() => [.. Stored(areSequences: false).Select(table => new CatalogTable(table, oids, isForDump))]);
-        _constraints = new(() => [.. Tables.SelectMany(static table => table.Constraints), .. ListForeignKeys(oids)]);
+        _constraints = new(() =>
+            [.. Tables.SelectMany(static table => table.Constraints), .. ListForeignKeys(oids), .. Types.ListChecks(oids)]);
     }
 
     public ObjectGraph Graph { get; }
@@ -50,7 +51,8 @@ internal sealed class DatabaseObjects
 
     /// <summary>A dump creates only the extensions that its tables need.</summary>
     public IEnumerable<BuiltInExtension> Extensions => !IsForDump ? BuiltInExtension.All
-        : BuiltInExtension.All.Intersect(Records.SelectMany(static table => DumpCatalog.ExtensionsOf(table.Spec)));
+        : BuiltInExtension.All.Intersect(Records.SelectMany(static table => DumpCatalog.ExtensionsOf(table.Spec))
+            .Concat(Types.All.SelectMany(DumpCatalog.ExtensionsOf)));
 
     public string ExtensionSchema => SchemaOids.ContainsKey(QualifiedNames.Public) ? QualifiedNames.Public : BuiltInObjects.CatalogSchema;
 
@@ -72,7 +74,15 @@ internal sealed class DatabaseObjects
     public IReadOnlyList<CatalogSequence> Sequences =>
         field ??= [.. Tables.SelectMany(static table => table.Sequences), .. Stored(areSequences: true).Select(SequenceOf)];
 
-    public IReadOnlyList<CatalogConstraint> Constraints => _constraints.Value;
+    public CatalogTypes Types => field ??= new(this, Stored(RecordKind.Type));
+
+    /// <summary>The constraints of tables and of domains.</summary>
+    public IReadOnlyList<CatalogConstraint> AllConstraints => _constraints.Value;
+
+    /// <summary>The constraints of tables.</summary>
+    public IReadOnlyList<CatalogConstraint> Constraints => field ??= [.. AllConstraints.Where(static one => one.Domain is null)];
+
+    public IReadOnlyList<CatalogConstraint> DomainChecks => field ??= [.. AllConstraints.Where(static one => one.Domain is not null)];
 
     /// <summary>The relations, in the order in which a name finds those of one schema.</summary>
     public IReadOnlyList<CatalogRelation> Relations =>
@@ -94,12 +104,12 @@ internal sealed class DatabaseObjects
     public ILookup<long, (long Oid, CatalogColumn Column)> DefaultsByTable =>
         field ??= Defaults.ToLookup(static one => one.Column.Relation.Oid);
 
-    public IReadOnlyDictionary<long, CatalogConstraint> ConstraintsByOid => field ??= Constraints.ToDictionary(static one => one.Oid);
+    public IReadOnlyDictionary<long, CatalogConstraint> ConstraintsByOid => field ??= AllConstraints.ToDictionary(static one => one.Oid);
 
     public ILookup<string, CatalogConstraint> ConstraintsByName =>
         field ??= Constraints.ToLookup(static one => one.Name, StringComparer.Ordinal);
 
-    public ILookup<long, CatalogConstraint> ConstraintsByTable => field ??= Constraints.ToLookup(static one => one.Table.Oid);
+    public ILookup<long, CatalogConstraint> ConstraintsByTable => field ??= AllConstraints.ToLookup(static one => one.TableOid);
 
     public ILookup<string, CatalogConstraint> ConstraintsByTableName =>
         field ??= Constraints.ToLookup(static one => one.Table.Name, StringComparer.Ordinal);
@@ -110,7 +120,7 @@ internal sealed class DatabaseObjects
 
     /// <summary>The foreign keys by the oids of their parents, and all other constraints under 0.</summary>
     public ILookup<long, CatalogConstraint> ConstraintsByParent =>
-        field ??= Constraints.ToLookup(static one => one.Reference?.Parent.Oid ?? 0);
+        field ??= AllConstraints.ToLookup(static one => one.Reference?.Parent.Oid ?? 0);
 
     private Dictionary<long, CatalogTable> TablesById => field ??= Tables.ToDictionary(static one => one.Info.Id);
 
@@ -145,6 +155,7 @@ internal sealed class DatabaseObjects
         .. Sequences.Select(static sequence => new CatalogComment(sequence.Oid, "pg_class", sequence.Comment)),
         .. Indexes.Select(static index => new CatalogComment(index.Oid, "pg_class", index.Spec.Comment)),
         .. Constraints.Select(static one => new CatalogComment(one.Oid, "pg_constraint", one.Comment)),
+        .. Types.Comments,
     ];
 
     private ImmutableSortedDictionary<string, string> SchemaComments()

@@ -17,7 +17,7 @@ internal static class DefinitionTexts
         { Index: { } index } => KeywordsOf(constraint.Kind) + IndexTexts.OfConstraint(index, catalog),
         { Check: { } check } when catalog.IsForDump =>
             $"CHECK ({DumpCatalog.Qualified(constraint.Table.Export(check), catalog.Objects.ExtensionSchema)})",
-        _ => $"{KeywordsOf(constraint.Kind)} ({OfCondition(constraint, isPretty)})",
+        _ => $"{KeywordsOf(constraint.Kind)} ({catalog.WithTypesOnPath(OfCondition(constraint, isPretty))})",
     };
 
     public static string KeywordsOf(ConstraintKind kind) => kind switch
@@ -38,7 +38,9 @@ internal static class DefinitionTexts
 
     public static string OfCondition(CatalogConstraint check, bool isPretty) =>
         new ExpressionTexts([.. check.Table.Columns.Select(static column => column.Name)], isPretty)
-            .TryPrint(check.Table.Bind(check.Check!).Bound) ?? check.Check!.Expression;
+        {
+            IsOfDomain = check.Domain is not null,
+        }.TryPrint(check.Table.Bind(check.Check!).Bound) ?? check.Check!.Expression;
 
     /// <summary>Returns the default of a column, or the expression that computes it; null if it has neither.</summary>
     public static string? OfDefault(CatalogColumn column, CatalogSnapshot catalog) => column switch
@@ -49,12 +51,19 @@ internal static class DefinitionTexts
             OfNextValue(catalog.NameOf(table.Sequences.First(one => one.Owner!.Name == column.Name))),
         { Spec: { UsedSequence: not null } spec, Relation: CatalogTable } =>
             catalog.NameOfSequenceIn(spec) is { } name ? OfNextValue(name) : spec.DefaultFunction,
-        { Spec.DefaultFunction: { } text } when catalog.IsForDump =>
-            TablePrinter.DefaultOf(DumpCatalog.Qualified(Export(text, column.Type), catalog.Objects.ExtensionSchema)),
-        { Spec.DefaultFunction: { } text } => OfComputedDefault(text, column.Type),
-        { Spec: { Default: { IsNull: false } value } spec } => OfFixedDefault(RowLayout.TypeOf(spec).ToSql(value, new()), column.Type),
+        { Spec.DefaultFunction: { } text } => OfDefault(text, column.Type.WithoutDomain, catalog),
+        { Spec: { Default: { IsNull: false } value } spec } =>
+            catalog.WithTypesOnPath(OfFixedDefault(RowLayout.TypeOf(spec).ToSql(value, new()), column.Type.WithoutDomain)),
         _ => null,
     };
+
+    /// <summary>Does the same for a domain.</summary>
+    public static string? OfDefault(DomainType? domain, CatalogSnapshot catalog) =>
+        domain?.Rules.Default is { } text ? OfDefault(text, domain.Type.WithoutDomain, catalog) : null;
+
+    private static string OfDefault(string text, SqlType type, CatalogSnapshot catalog) => catalog.IsForDump
+        ? TablePrinter.DefaultOf(DumpCatalog.Qualified(Export(text, type), catalog.Objects.ExtensionSchema))
+        : catalog.WithTypesOnPath(OfComputedDefault(text, type));
 
     private static string QualifiedNameOf(CatalogTable table) =>
         table.IsTemporary ? $"{TemporaryNames.Alias}.{Identifiers.Quote(table.Name)}" : table.QualifiedName;
@@ -97,7 +106,8 @@ internal static class DefinitionTexts
 
         var bound = GeneratedColumns.Bind(column, table).Bound;
         bound = bound is Cast cast && SchemaExpressions.Parse(text) is not CastSyntax ? cast.Operand : bound;
-        return new ExpressionTexts([.. table.Columns.Select(static one => one.Name)], isPretty: false).TryPrint(bound) ?? text;
+        return catalog.WithTypesOnPath(
+            new ExpressionTexts([.. table.Columns.Select(static one => one.Name)], isPretty: false).TryPrint(bound) ?? text);
     }
 
     private static string OfNextValue(string sequence) => $"nextval('{sequence.Replace("'", "''", StringComparison.Ordinal)}'::regclass)";

@@ -28,7 +28,7 @@ internal sealed class DumpCatalog
             if (ClausesOf(column) is { Length: > 0 } clauses)
             {
                 _modifiers[(column.Relation.Oid, column.Number)] = FirstModifier - _notedTypes.Count;
-                _notedTypes.Add($"{column.Type} {DumpNote.Write(clauses)}");
+                _notedTypes.Add($"{column.Type.QualifiedName} {DumpNote.Write(clauses)}");
             }
         }
     }
@@ -48,11 +48,20 @@ internal sealed class DumpCatalog
         var texts = table.Columns.SelectMany(static column => new[] { column.SqlType, column.DefaultFunction, column.GeneratedAs })
             .Concat(table.Indexes.SelectMany(static index => index.Columns.Where(IndexSpec.IsExpression).Append(index.Predicate)))
             .Concat(table.Checks.Select(static check => check.Expression)).Append(table.View?.Query).OfType<string>().ToList();
+        return ExtensionsIn(texts);
+    }
+
+    private static IEnumerable<BuiltInExtension> ExtensionsIn(List<string> texts)
+    {
         var called = texts.SelectMany(CallsIn).Select(static call => BuiltInExtension.OfFunction(call.Name.Text)!);
         return texts.Exists(static text => Lexer.Split(text).Exists(IsCitext))
             ? called.Append(BuiltInExtension.Find(CitextBehavior.Name)!)
             : called;
     }
+
+    /// <summary>Does the same for a domain.</summary>
+    public static IEnumerable<BuiltInExtension> ExtensionsOf(DefinedType type) => type is not DomainType { Rules: var rules } ? []
+        : ExtensionsIn([rules.Default ?? "", .. rules.Checks.Select(static check => check.Text)]);
 
     /// <summary>Returns an expression as it was written, with the schema of the functions of extensions. A dump has no path.</summary>
     public static string Qualified(string expression, string schema)

@@ -12,7 +12,6 @@ internal static class EmptyTables
         Empty(3541, "pg_range", """
             rngtypid rngsubtype rngmultitypid rngcollation rngsubopc:oid rngcanonical rngsubdiff:regproc
             """),
-        Empty(3501, "pg_enum", "oid enumtypid:oid enumsortorder:float4 enumlabel:name"),
         Empty(2611, "pg_inherits", """
             inhrelid inhparent:oid inhseqno:int4 inhdetachpending:bool
             """),

@@ -20,6 +20,9 @@ internal sealed class ExpressionTexts(IReadOnlyList<string> columns, bool isPret
         Atom,
     }
 
+    /// <summary>True for the check of a domain, whose only column is VALUE.</summary>
+    public bool IsOfDomain { get; init; }
+
     public static string Print(Constant constant)
     {
         var text = constant.Value.IsNull ? null : constant.Type.Format(constant.Value);
@@ -44,7 +47,7 @@ internal sealed class ExpressionTexts(IReadOnlyList<string> columns, bool isPret
     {
         var (text, level) = node switch
         {
-            ColumnRef column => (Identifiers.Quote(columns[column.Column]), Level.Atom),
+            ColumnRef column => (IsOfDomain ? "VALUE" : Identifiers.Quote(columns[column.Column]), Level.Atom),
             Constant constant => (PrintWidened(constant), Level.Atom),
             Cast { ChangesCollation: false } cast => (WithCast(cast.Operand, cast.Type), Level.Atom),
             And all => (string.Join(" AND ", all.Operands.Select(one => Print(one, Level.And))), Level.And),

@@ -5,10 +5,6 @@ namespace OrleansGeo.Sql;
 /// <summary>The views of information_schema. Their columns have the base types of PostgreSQL's domains.</summary>
 internal static class InformationSchema
 {
-    private const int TextBytesMax = 1 << 30;
-    private const int CharacterBytesMax = 4;
-    private const int SecondDigits = 6;
-
     public static SystemTable[] Create() =>
     [
         Schemas(), Tables(), Views(), Columns(), Constraints(), Checks(), References(), KeyColumns(), ConstraintColumns(),
@@ -22,7 +18,7 @@ internal static class InformationSchema
         .With("table_schema", item => table(item).Schema)
         .With("table_name", item => table(item).Name);
 
-    private static SystemTableBuilder<T> WithConstraint<T>(
+    public static SystemTableBuilder<T> WithConstraint<T>(
         this SystemTableBuilder<T> view, Func<T, (string Schema, string Name)?> name, string prefix = "") => view
         .WithContext($"{prefix}constraint_catalog", (item, context) => name(item) is null ? null : context.Database)
         .With($"{prefix}constraint_schema", item => name(item)?.Schema)
@@ -89,23 +85,10 @@ internal static class InformationSchema
             .With("ordinal_position", static column => column.Number)
             .WithCatalog("column_default", static (column, catalog) =>
                 column.IsGenerated ? null : DefinitionTexts.OfDefault(column, catalog))
-            .With("is_nullable", static column => YesOrNo(!column.IsRequired))
-            .With("data_type", static column => column.Type.Kind == TypeKind.Citext ? "USER-DEFINED"
-                : column.Type.Element is null ? column.Type.Name : "ARRAY")
-            .With("character_maximum_length", static column => column.Type.Length)
-            .With("character_octet_length", static column => column.Type is { Kind: >= TypeKind.Text and <= TypeKind.Char } text
-                ? text.Length * CharacterBytesMax ?? TextBytesMax : null)
-            .With("numeric_precision", static column => DigitsOf(column.Type).Precision)
-            .With("numeric_precision_radix", static column => DigitsOf(column.Type).Radix)
-            .With("numeric_scale", static column => column.Type.IsInteger ? 0 : column.Type.Scale)
-            .With("datetime_precision", static column => column.Type.Kind == TypeKind.Date ? 0
-                : column.Type.Kind is >= TypeKind.Time and <= TypeKind.Interval ? column.Type.Precision ?? SecondDigits : null)
-            .WithContext("collation_catalog", static (column, context) => column.Type.Collation is null ? null : context.Database)
-            .WithCatalog("collation_schema", static (column, catalog) => CatalogCollations.Of(column.Type, catalog)?.Schema)
-            .With("collation_name", static column => column.Type.Collation?.Name)
-            .WithContext("udt_catalog", static (_, context) => context.Database)
-            .With("udt_name", static column => BuiltInObjects.FindType(TypeNames.Oid(column.Type))!.Name)
-            .With("dtd_identifier", static column => $"{column.Number}")
+            .With("is_nullable", static column => YesOrNo(!column.IsRequired && column.Type.Domain?.Rules.IsRequired != true))
+            .WithType(static column => column.Type.Domain?.Base ?? column.Type)
+        .WithDomain(static column => column.Type.Domain)
+        .With("dtd_identifier", static column => $"{column.Number}")
             .With("is_identity", static column => YesOrNo(column.Identity is not null))
             .With("identity_generation", static column =>
                 column.Identity?.Kind switch { null => null, SequenceKind.Always => "ALWAYS", _ => "BY DEFAULT" })
@@ -117,21 +100,12 @@ internal static class InformationSchema
             .WithCatalog("generation_expression", static (column, catalog) =>
                 column.IsGenerated ? DefinitionTexts.OfDefault(column, catalog) : null)
             .With("is_updatable", static column => YesOrNo(column.Relation.IsWritableAt(column.Number)))
-            .WithConstant(BuiltInObjects.CatalogSchema, "udt_schema").WithConstant("NO", "is_self_referencing", "identity_cycle")
+            .WithConstant("NO", "is_self_referencing", "identity_cycle")
             .WithNameKey("table_name", static (objects, name) => ColumnsOf(objects.RelationsByName[name]))
             .Of(static catalog => ColumnsOf(catalog.Objects.Relations));
 
     private static IEnumerable<CatalogColumn> ColumnsOf(IEnumerable<CatalogRelation> relations) =>
         TablesOf(relations).SelectMany(static table => table.Columns).Where(static column => column.Number > 0);
-
-    private static (int? Precision, int? Radix) DigitsOf(SqlType type) => type.Kind switch
-    {
-        TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt => (8 * type.Behavior.Length, 2),
-        TypeKind.Real => (24, 2),
-        TypeKind.Double => (53, 2),
-        TypeKind.Numeric => (type.Precision, 10),
-        _ => (null, null),
-    };
 
     private static SystemTable Constraints() =>
         new SystemTableBuilder<CatalogConstraint>(13411, "information_schema.table_constraints", """
@@ -155,7 +129,9 @@ internal static class InformationSchema
             """)
             .WithConstraint(static one => (one.Table.Schema, one.Name))
             .With("check_clause", static one => $"({DefinitionTexts.OfCondition(one, isPretty: false)})")
-            .OfConstraints(static all => all.Where(static one => one.Check is not null));
+            .WithNameKey("constraint_name", static (objects, name) => objects.ConstraintsByName[name]
+                .Where(static one => one.Check is not null).Concat(objects.DomainChecks.Where(one => one.Name == name)))
+            .Of(static catalog => catalog.Objects.AllConstraints.Where(static one => one.Check is not null));
 
     private static SystemTable References() =>
         new SystemTableBuilder<CatalogConstraint>(13339, "information_schema.referential_constraints", """

@@ -11,6 +11,7 @@ internal static class OperatorClasses
         (3124, 1976, SqlType.BigInt), (3125, 1988, SqlType.Numeric), (3126, 1994, SqlType.Text), (3127, 434, SqlType.TimestampTz),
         (3128, 434, SqlType.Timestamp), (10_003, 424, SqlType.Boolean), (10_004, 426, SqlType.Char), (10_006, 428, SqlType.Bytea),
         (10_012, 1970, SqlType.Real), (10_038, 1996, SqlType.Time), (10_065, 2968, SqlType.Uuid), (10_088, 4033, SqlType.Jsonb),
+        (10_069, 3522, new EnumType(new(BuiltInObjects.CatalogSchema, "enum", 3500), []).Type),
         (10_015, 1974, SqlType.Inet), (16_004, 16_005, SqlType.Citext),
     ];
 

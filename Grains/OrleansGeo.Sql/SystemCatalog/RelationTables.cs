@@ -43,12 +43,12 @@ internal static class RelationTables
             """)
             .With("attrelid", static column => column.Relation.Oid).WithRole("attrelid", SystemColumnRole.Relation)
             .With("attname", static column => column.Name)
-            .With("atttypid", static column => TypeNames.Oid(column.Type))
+            .With("atttypid", static column => TypeNames.DeclaredOid(column.Type))
             .With("attlen", static column => column.Type.Behavior.Length)
             .With("attnum", static column => column.Number)
-            .With("attndims", static column => column.Type.Element is null ? 0 : 1)
+            .With("attndims", static column => column.Type is { Element: not null, Domain: null } ? 1 : 0)
             .WithCatalog("atttypmod", static (column, catalog) =>
-                catalog.Objects.Dump?.ModifierOf(column) ?? WireTypes.ModifierOf(column.Type))
+                catalog.Objects.Dump?.ModifierOf(column) ?? WireTypes.DeclaredModifierOf(column.Type))
             .With("attbyval", static column => column.Type.Behavior.IsPassedByValue)
             .With("attalign", static column => column.Type.Behavior.Alignment)
             .With("attstorage", static column => column.Type.Behavior.StorageStrategy)
@@ -112,10 +112,11 @@ internal static class RelationTables
             .With("conname", static one => one.Name)
             .WithCatalog("connamespace", static (one, catalog) => catalog.Objects.SchemaOids[one.Table.Schema])
             .With("contype", static one => one.Kind)
-            .With("conrelid", static one => one.Table.Oid)
+            .With("conrelid", static one => one.TableOid)
+        .With("contypid", static one => one.Domain?.Identity.Oid ?? 0)
             .With("conindid", static one => (one.Index ?? one.Reference?.Index)?.Oid ?? 0)
             .With("connoinherit", static one => one.Check is null)
-            .With("conkey", static one => one.Columns.Select(static column => column.Number))
+            .With("conkey", static one => one.Domain is null ? one.Columns.Select(static column => column.Number) : null)
             .With("conbin", static one => one.Check is null ? null : DefinitionTexts.OfCondition(one, isPretty: true))
             .With("condeferrable", static one => one.Reference?.Key.IsDeferrable ?? false)
             .With("condeferred", static one => one.Reference?.Key.IsInitiallyDeferred ?? false)
@@ -128,7 +129,7 @@ internal static class RelationTables
             .WithConstant(true, "conislocal")
             .WithOidKey("conrelid", static (objects, oid) => objects.ConstraintsByTable[oid])
             .WithOidKey("confrelid", static (objects, oid) => objects.ConstraintsByParent[oid])
-            .Of(static catalog => catalog.Objects.Constraints);
+            .Of(static catalog => catalog.Objects.AllConstraints);
 
     private static char LetterOf(ForeignKeyAction? action) => action switch
     {
@@ -164,6 +165,7 @@ internal static class RelationTables
             """)
             .With("classid", static one => one.Dependent.Table)
             .With("objid", static one => one.Dependent.Oid)
+            .With("objsubid", static one => one.Dependent.Column)
             .With("refclassid", static one => one.Referenced.Table)
             .With("refobjid", static one => one.Referenced.Oid)
             .With("refobjsubid", static one => one.Referenced.Column)

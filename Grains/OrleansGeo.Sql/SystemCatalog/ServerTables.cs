@@ -16,7 +16,7 @@ internal static class ServerTables
 
     public static SystemTable[] Create() =>
     [
-        Types(), Functions(), Databases(), DatabaseSettings(), Roles(), Users(), CatalogCollations.CreateTable(), Settings(),
+        .. TypeTables.Create(), Functions(), Databases(), DatabaseSettings(), Roles(), Users(), CatalogCollations.CreateTable(), Settings(),
         Named("nspname", 2615, "pg_namespace", "oid:oid nspname:name nspowner:oid nspacl:_text")
             .WithCatalog("nspowner", static (schema, catalog) => IsDumpedPublic(schema, catalog) ? DumpCatalog.DatabaseOwnerOid : Role)
             .WithCatalog("nspacl", static (schema, catalog) => IsDumpedPublic(schema, catalog) ? DumpCatalog.PublicPrivileges : null)
@@ -36,32 +36,6 @@ internal static class ServerTables
 
     private static bool IsDumpedPublic(BuiltInObject schema, CatalogSnapshot catalog) =>
         catalog.IsForDump && schema.Name == QualifiedNames.Public;
-
-    private static SystemTable Types() =>
-        new SystemTableBuilder<BuiltInType>(1247, "pg_type", """
-            oid:oid typname:name typnamespace typowner:oid typlen:int2 typbyval:bool typtype typcategory:char typispreferred
-            typisdefined:bool typdelim:char typrelid:oid typsubscript:regproc typelem typarray:oid typinput typoutput typreceive typsend
-            typmodin typmodout typanalyze:regproc typalign typstorage:char typnotnull:bool typbasetype:oid typtypmod typndims:int4
-            typcollation:oid typdefaultbin typdefault:text typacl:_text
-            """)
-            .With("oid", static type => type.Oid)
-            .With("typname", static type => type.Name)
-            .With("typlen", static type => type.Type.Behavior.Length)
-            .With("typbyval", static type => type.Type.Behavior.IsPassedByValue)
-            .With("typtype", static type => type.Type.Kind is TypeKind.Unknown or TypeKind.Void || type.Type.HasRecords ? 'p' : 'b')
-            .With("typcategory", static type => type.Type.Behavior.CategoryLetter)
-            .With("typispreferred", static type => type.Type.IsPreferred())
-            .With("typelem", static type => type.ElementOid)
-            .With("typarray", static type => type.ArrayOid)
-            .With("typinput", static type => type.Input.Oid)
-            .With("typreceive", static type => type.Receive.Oid)
-            .With("typalign", static type => type.Type.Behavior.Alignment)
-            .With("typstorage", static type => type.Type.Behavior.StorageStrategy)
-            .With("typcollation", static type => type.Type.Behavior.CollationOid)
-            .WithConstant(s_catalog, "typnamespace").WithConstant(Role, "typowner").WithConstant(true, "typisdefined")
-            .WithConstant(',', "typdelim").WithConstant(-1, "typtypmod")
-            .WithRole("typrelid", SystemColumnRole.CompositeRelation)
-            .Of(BuiltInObjects.Types);
 
     private static SystemTable Functions() =>
         Named("proname", 1255, "pg_proc", """

@@ -155,6 +155,40 @@ public sealed class WritePathTests
     [InlineData("GLOBAL")]
     public void Other_kinds_of_tables_compute_them_too(string locality) => Generated_columns_are_computed_on_each_path(locality);
 
+    [Theory]
+    [Long]
+    [InlineData("REGIONAL")]
+    [InlineData("REGIONAL BY ROW")]
+    [InlineData("GLOBAL")]
+    public void Enums_and_domains_hold_on_each_path(string locality)
+    {
+        _story.Host.Expect($"""
+            ok CREATE TYPE mood AS ENUM ('sad', 'ok'); CREATE DOMAIN positive AS int NOT NULL DEFAULT 2 CHECK (VALUE > 0)
+            ok CREATE TABLE t (k mood PRIMARY KEY, n positive, m mood, past mood[]) LOCALITY {locality}
+            """);
+        (RowWrite Write, string Result)[] steps =
+        [
+            (Write(WriteKind.Put, "ok", ("m", "sad"), ("past", Datum.FromJson("""["ok"]"""))), """ok 2 sad ["ok"]"""),
+            (Write(WriteKind.Increment, "ok", ("n", -1)), """ok 1 sad ["ok"]"""),
+            (Write(WriteKind.Increment, "ok", ("n", -1)), "23514 positive_check"),
+            (Write(WriteKind.Insert, "sad", ("n", 0)), "23514 positive_check"),
+            (Write(WriteKind.Put, "ok", ("n", null)), "23502 n"),
+            (Write(WriteKind.Merge, "ok", ("n", null)), "23502 n"),
+            (Write(WriteKind.Merge, "ok", ("m", "OK")), "22P02 m"),
+            (Write(WriteKind.Put, "ok", ("past", Datum.FromJson("""["angry"]"""))), "22P02 past"),
+            (Write(WriteKind.Insert, "angry"), "22P02 k"),
+        ];
+
+        foreach (var (name, send) in Paths(new(SqlHost.Database, "t")))
+        {
+            foreach (var (write, expected) in steps)
+            {
+                var actual = send(write) is { } error ? Describe(error) : _story.Host.Query(1, "TABLE t").Text();
+                Assert.Equal($"{name}: {expected}", $"{name}: {actual}");
+            }
+        }
+    }
+
     private TableRef Create(string kind) => _story.Create(kind switch
     {
         "by row" => s_spec with { Locality = new TableLocality.RegionalByRow("region") },

@@ -25,6 +25,9 @@ internal sealed class CompiledCheck
 
     public string Name { get; }
 
+    /// <summary>The result for a row that fails it; null for the violation of a check with its name.</summary>
+    public RowViolation? Violation { get; init; }
+
     /// <inheritdoc cref="RowExpression.Positions"/>
     public int[] Positions => _condition.Positions;
 
@@ -44,7 +47,9 @@ internal sealed class CompiledCheck
     {
         try
         {
-            return _condition.Evaluate(row, inputs) is { IsNull: false, IsTrue: false } ? new(SqlStates.CheckViolation, null, Name) : null;
+            return _condition.Evaluate(row, inputs) is { IsNull: false, IsTrue: false }
+                ? Violation ?? new(SqlStates.CheckViolation, null, Name)
+                : null;
         }
         catch (SqlException error)
         {

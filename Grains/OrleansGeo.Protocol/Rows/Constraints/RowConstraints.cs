@@ -38,6 +38,7 @@ internal sealed class RowConstraints
         var (table, spec) = (layout.Table, layout.Table.Spec);
         var pending = PlantedBug.Is(BugIgnoresPendingChecks) ? [] : table.PendingChecks.Select(static one => one.Check);
         var checks = spec.Checks.Concat(pending).Select(check => new CompiledCheck(check, spec)).ToList();
+        var ofDomains = spec.Columns.SelectMany(column => DomainColumns.ChecksOf(column, spec)).ToList();
         if (table.PendingType is { } next)
         {
             _changing = table.ColumnIds.IndexOf(next.ColumnId);
@@ -45,16 +46,18 @@ internal sealed class RowConstraints
             var later = spec with { Columns = spec.Columns.SetItem(_changing, column) };
             _nextType = RowLayout.TypeOf(column) with { HasOlderReaders = table.HasOlderReaders };
             checks.AddRange(spec.Checks.Select(check => new CompiledCheck(check, later)).Where(one => one.Positions.Contains(_changing)));
+            ofDomains.AddRange(DomainColumns.ChecksOf(column, later));
         }
 
         // PostgreSQL reports the first violated check by name.
-        _checks = [.. checks.OrderBy(static check => check.Name, StringComparer.Ordinal)];
+        _checks = [.. ofDomains, .. checks.OrderBy(static check => check.Name, StringComparer.Ordinal)];
         _hasLimits = [.. layout.Types.Select((type, position) => type.HasLimits || position == _changing)];
         Generated = GeneratedColumns.Of(layout);
         (_layout, IsEmpty) = (layout, _checks.Length == 0 && !_hasLimits.Contains(true) && Generated is null);
         AreCostly = !Array.TrueForAll(_checks, static check => check.HasFixedCost) || Generated is { HasFixedCost: false }
             || spec.Columns.Sum(static column => column.GeneratedAs?.Length) > CheapChecksCharsMax
-            || spec.Checks.Concat(pending).Sum(static check => check.Expression.Length) > CheapChecksCharsMax;
+            || spec.Checks.Concat(pending).Sum(static check => check.Expression.Length)
+            + layout.Types.Sum(static type => type.WithDomain.Domain?.AllChecks.Sum(static one => one.Text.Length)) > CheapChecksCharsMax;
         _sumsMax =
         [
             .. layout.Types.Select((type, position) => position == _changing || IsChecked(position) ? Datum.Null : SumBounds.MaxOf(type)),

@@ -37,12 +37,13 @@ internal sealed class RowDefaults
 
     /// <summary>True if a gateway has to generate the default of a column.</summary>
     public static bool IsGenerated(ColumnSpec column) =>
-        column is { Sequence: not null } or { DefaultFunction: not null, HasRandomUuid: false };
+        column is { Sequence: not null } or { DefaultFunction: not null, HasRandomUuid: false }
+        || DomainColumns.DefaultOf(column) is not null;
 
     /// <summary>Binds the default function of a column.</summary>
     /// <exception cref="SqlException">The default function of the column is not valid.</exception>
     public static Expression Bind(ColumnSpec column) =>
-        StoredExpression.OfDefault(column.DefaultFunction!, RowLayout.TypeOf(column).Sql).Bound;
+        StoredExpression.OfDefault(column.DefaultFunction ?? DomainColumns.DefaultOf(column)!, RowLayout.TypeOf(column).Sql).Bound;
 
     /// <summary>Returns the value of a bound default.</summary>
     /// <exception cref="SqlException">The expression fails, or its value does not fit.</exception>

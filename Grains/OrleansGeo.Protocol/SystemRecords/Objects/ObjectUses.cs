@@ -5,7 +5,8 @@ internal static class ObjectUses
 {
     /// <summary>Returns all that a record needs. A use ends with the column that has it.</summary>
     public static IEnumerable<ObjectUse> Of(TableInfo record) =>
-        record.Spec.Uses.Where(use => use.User != UserKind.Column || record.ColumnIds.Contains(use.UserId));
+        record.Spec.Uses.Where(use => use.User != UserKind.Column || record.ColumnIds.Contains(use.UserId))
+            .Concat(TypeRecords.UsesIn(record));
 
     /// <summary>Returns a record whose references follow the records that have got other identities.</summary>
     public static TableInfo Map(TableInfo record, IReadOnlyDictionary<long, long> identities)
@@ -21,7 +22,7 @@ internal static class ObjectUses
             spec = spec with { View = view with { Names = [.. view.Names.Select(name => name with { Record = Next(name.Record) })] } };
         }
 
-        return record with { Spec = spec };
+        return record with { Spec = TypeCopies.Map(spec, Next) };
 
         long Next(long identity) => identities.GetValueOrDefault(identity, identity);
     }

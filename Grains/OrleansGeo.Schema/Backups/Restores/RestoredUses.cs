@@ -13,12 +13,14 @@ internal static class RestoredUses
     public static GeoError? Check(List<RestoredTable> tables, ObjectGraph? existing)
     {
         var restored = tables.Select(static one => one.Original.Identity).ToHashSet();
+        TableInfo? Kept(long identity) => restored.Contains(identity) ? null : existing?.FindRecord(identity);
+        var outdated = tables.Select(one => TypeLinks.Check(one.Original, Kept, out _)).FirstOrDefault(static error => error is not null);
         var users =
             from table in tables
             from use in ObjectUses.Of(table.Original)
             where !restored.Contains(use.Record) && existing?.FindRecord(use.Record) is null
             select ObjectUses.DescribeUser(table.Original, use);
-        return users.FirstOrDefault() is not { } user ? null : DefinitionErrors.Of(
+        return users.FirstOrDefault() is not { } user ? outdated : DefinitionErrors.Of(
             SqlStates.UndefinedObject, "needed-object-missing",
             $"{user} needs an object that the database does not have; restore that with it, or the whole database", "tables");
     }

@@ -9,7 +9,7 @@ internal static class CollationLimits
 
     /// <summary>Returns null if the keys, indexes and regions of a table whose columns are valid fit their collations.</summary>
     public static GeoError? Check(TableSpec table) => table.Columns.Where(static column => column.HasCollation)
-        .Select(column => Check(table, column.Name, RowLayout.TypeOf(column).Sql.Collation!))
+        .Select(column => RowLayout.TypeOf(column).Sql.Collation is { } collation ? Check(table, column.Name, collation) : null)
         .FirstOrDefault(static error => error is not null) ?? CheckCitext(table);
 
     /// <summary>Returns null if a column can change its collation while its rows and index entries stay as they are.</summary>

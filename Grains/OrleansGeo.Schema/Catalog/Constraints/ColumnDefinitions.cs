@@ -32,7 +32,7 @@ internal static class ColumnDefinitions
                 column, $"{type.Sql} is stored as {ColumnType.NameOf(type.Storage)}, but the column {column.Name} has another type");
         }
 
-        normal = column with { SqlType = type.IsDeclared ? type.Sql.Declaration : null };
+        normal = column with { SqlType = type.IsDeclared ? type.WithDomain.Declaration : null };
         return (column.Default is { IsNull: false }, column.DefaultFunction is not null, column.Sequence is not null) switch
         {
             (false, false, false) => null,
@@ -72,6 +72,12 @@ internal static class ColumnDefinitions
     public static GeoError? TryValueOfExistingRows(ColumnSpec column, DefaultInputs inputs, out Datum value)
     {
         value = column.Default ?? Datum.Null;
+        if (!DomainColumns.FitsExistingRows(column))
+        {
+            return DefinitionErrors.Unsupported(
+                "default-needed", $"the domain of {column.Name} must test or fill the existing rows: use ALTER TABLE of SQL", column.Name);
+        }
+
         if (column.GeneratedAs is not null)
         {
             return DefinitionErrors.Unsupported(GeneratedColumnRules.Code, $"only SQL can add the generated {column.Name}", column.Name);

@@ -139,8 +139,8 @@ internal static class ConstraintRules
 
     private static GeoError? CheckRegionColumn(TableSpec table) =>
         table.Locality is TableLocality.RegionalByRow { Column: var name } && table.Columns.First(one => one.Name == name) is var column
-        && (column.DefaultFunction is not null || RowLayout.TypeOf(column).Sql.Kind is not (TypeKind.Text or TypeKind.VarChar))
+        && (column.DefaultFunction is not null || !RegionTypes.IsAllowed(column))
             ? DefinitionErrors.Unsupported(
-                "wrong-type", $"the region column {name} must be text, and its default can only be a region", name)
+                "wrong-type", $"the region column {name} must be text or an enum, and its default can only be a region", name)
             : null;
 }

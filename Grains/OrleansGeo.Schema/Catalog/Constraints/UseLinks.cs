@@ -15,7 +15,7 @@ internal static class UseLinks
         var known = view.Tables.GetValueOrDefault((name.Database, name.Table));
         return (write.Precondition.IfMatch is [var read] && known?.Version != read)
             || (known is not null && ObjectGraph.Of(view, name.Database).UsesOf(known.Info.Identity).Any())
-            || (ForeignKeyRecords.TableOf(write) is { } next && ObjectUses.Of(next).Any());
+            || (ForeignKeyRecords.TableOf(write) is { } next && (ObjectUses.Of(next).Any() || next.Spec.Kind == RecordKind.Type));
     });
 
     /// <summary>Returns the writes, which then also require that the newly needed records are unchanged; or the refusal.</summary>
@@ -44,7 +44,8 @@ internal static class UseLinks
         }
 
         var rules = new UseRules(ObjectGraph.Of(view, database), changed);
-        return rules.Check() is { } error ? (null, error)
-            : (new([.. writes, .. rules.Needed.Select(one => IndexRequests.Write(view.TableOf(one.Id)!, one))]), null);
+        var (linked, outdated) = TypeLinks.Follow(view, writes);
+        return (rules.Check() ?? outdated) is { } error ? (null, error)
+            : (new([.. linked!.Writes, .. rules.Needed.Select(one => IndexRequests.Write(view.TableOf(one.Id)!, one))]), null);
     }
 }

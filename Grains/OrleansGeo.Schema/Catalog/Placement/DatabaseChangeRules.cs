@@ -22,6 +22,8 @@ internal static class DatabaseChangeRules
         var refused = change switch
         {
             DatabaseChange.Set set => CheckSet(before, set),
+            DatabaseChange.AddRegion add => tables.Select(table => RegionTypes.CheckLabels(table.Spec, table.Spec.Locality, [add.Region]))
+                .FirstOrDefault(static error => error is not null),
             DatabaseChange.DropRegion drop => CheckDrop(before, tables, drop, regions),
             DatabaseChange.DropSuperRegion { Name: var name } when before.SuperRegions.All(group => group.Name != name) =>
                 new(GeoErrorKind.NotFound, "super-region-not-found", $"{before.Name} has no super region {name}", "superRegion"),

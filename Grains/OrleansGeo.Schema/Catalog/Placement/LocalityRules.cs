@@ -35,6 +35,7 @@ internal static class LocalityRules
         var isKey = spec.PrimaryKey.Contains(locality.Column);
         return CatalogRules.CheckName(locality.Column, $"{Field}.column", NameKind.Member)
             ?? CheckColumn(column, locality, database)
+            ?? RegionTypes.CheckLabels(spec, locality, database.Regions)
             ?? (locality.As is { } rule ? CheckRule(spec, locality.Column, rule, database) : null)
             ?? (locality.Rehome == RehomePolicy.Never ? null
                 : locality.Rehome is not (RehomePolicy.OnWrite or RehomePolicy.OnAccess)

@@ -128,7 +128,7 @@ internal sealed class RowConversion
     }
 
     private static Expression? DefaultOf(ColumnSpec? added) =>
-        added is { DefaultFunction: not null, HasRandomUuid: false } ? RowDefaults.Bind(added) : null;
+        added is { Sequence: null } && RowDefaults.IsGenerated(added) ? RowDefaults.Bind(added) : null;
 
     private static string Show(IEnumerable<Datum> values) =>
         string.Join('/', values.Select(static value => value.IsNull ? "null" : DatumText.Format(value)));

@@ -106,12 +106,14 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope, SqlTable? tab
         try
         {
             var converted = scope.Resolver.Cast(value, type, CastContext.Assignment);
-            if (converted is Cast { Operand: Parameter } ofParameter)
+            if (converted is Cast { Operand: Parameter, Type.Domain: null } ofParameter)
             {
                 scope.Statement.CheckBeforeRun(ofParameter);
             }
 
-            return converted is Cast { Operand: Constant } ? new Constant(scope.Statement.Evaluate(converted, offset), type) : converted;
+            return converted is Cast { Operand: Constant, Type.Domain: null }
+                ? new Constant(scope.Statement.Evaluate(converted, offset), type)
+                : converted;
         }
         catch (SqlException error)
         {

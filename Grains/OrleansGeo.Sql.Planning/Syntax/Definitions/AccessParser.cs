@@ -103,14 +103,15 @@ internal static class AccessParser
 
         // These words can also be the name of a table.
         var kind = tokens.Peek(1).Word is "to" or "from" || tokens.Peek(1).Kind == TokenKind.Punctuation ? "" : tokens.Current.Word;
-        if (kind is "function" or "procedure" or "routine" or "type" or "domain" or "language" or "large" or "foreign" or "tablespace"
+        if (kind is "function" or "procedure" or "routine" or "language" or "large" or "foreign" or "tablespace"
             or "parameter")
             throw SqlException.Unsupported($"{statement.Command} ON {kind.ToUpperInvariant()}", tokens.Offset);
-        _ = kind is "schema" or "database" or "sequence" or "table" && tokens.Accept(kind);
+        _ = kind is "schema" or "database" or "sequence" or "table" or "type" or "domain" && tokens.Accept(kind);
         return kind switch
         {
             "schema" => (statement with { Schemas = ParseNames(tokens) }, ["usage", "create"]),
             "database" => (statement with { Databases = ParseNames(tokens) }, ["create", "connect", "temporary", "temp"]),
+            "type" or "domain" => (statement with { Types = tokens.TakeList(DefinitionParser.ParseName) }, ["usage"]),
             "sequence" => (WithRelations(AccessKind.Sequence), s_ofSequences),
             _ => (WithRelations(AccessKind.TableOrSequence), [.. s_ofTables, "usage"]),
         };

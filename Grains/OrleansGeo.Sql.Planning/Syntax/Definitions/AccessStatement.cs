@@ -32,6 +32,9 @@ internal sealed record AccessStatement(string Command) : DefinitionStatement(Com
     public ImmutableArray<Identifier> Databases { get; init; } = [];
 
     public TableSyntax? Collation { get; init; }
+
+    /// <summary>The enums and domains.</summary>
+    public ImmutableArray<TableSyntax> Types { get; init; } = [];
 }
 
 /// <summary>CREATE, DROP or COMMENT ON of extensions that every database has.</summary>

@@ -6,9 +6,13 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 internal static class ColumnParser
 {
     /// <summary>Parses a column, and adds its checks and keys to a list.</summary>
-    public static ColumnDefinition Parse(TokenCursor tokens, List<ConstraintSyntax> constraints)
+    public static ColumnDefinition Parse(TokenCursor tokens, List<ConstraintSyntax> constraints) =>
+        ParseAfterName(tokens, tokens.TakeName(), constraints);
+
+    /// <summary>Does the same from its type on.</summary>
+    public static ColumnDefinition ParseAfterName(TokenCursor tokens, Identifier columnName, List<ConstraintSyntax> constraints)
     {
-        var column = new ColumnDefinition(tokens.TakeName(), TypeParser.Parse(tokens));
+        var column = new ColumnDefinition(columnName, TypeParser.Parse(tokens));
         if (DumpNote.TryParse(tokens) is { } note)
             column = column with { IsHidden = note.IsHidden, Noted = note.Table };
         if (tokens.Accept("compression"))

@@ -50,7 +50,7 @@ internal static class CommentParser
         var name = tokens.TakeName();
         tokens.Expect("on");
         return tokens.At("domain") && !tokens.Peek(1).Is("is") && !tokens.Peek(1).Is(".")
-            ? throw SqlException.Unsupported("a domain", tokens.Offset)
+            ? throw SqlException.Unsupported("a comment on a constraint of a domain", tokens.Offset)
             : new(CommentSubject.Constraint, DefinitionParser.ParseName(tokens), name, null);
     }
 }

@@ -15,6 +15,7 @@ internal static class DefinitionParser
         DefinitionStatement statement = verb.Text switch
         {
             "show" => ParseShow(tokens, verb.Offset),
+            _ when TypeStatementParser.Follows(tokens, verb) => TypeStatementParser.Parse(tokens, verb),
             "vacuum" or "analyze" or "analyse" => ParseMaintenance(tokens, isVacuum: verb.Is("vacuum")),
             "create" or "alter" or "drop" when ViewParser.TryParse(tokens, verb) is { } view => view,
             "create" when tokens.Accept("database") => DatabaseParser.ParseCreate(tokens),

@@ -12,7 +12,7 @@ internal static class ColumnSpecs
     public static ColumnSpec Of(ColumnDefinition definition, TableDraft table)
     {
         var (name, offset) = (DefinitionNames.CheckedColumn(definition.Name), definition.Name.Offset);
-        if (table.HasRelation(definition.Type.Name) && IsUnknown(definition.Type))
+        if (table.HasRelation(definition.Type.Name) && IsUnknown(definition.Type, table.Catalog))
         {
             throw SqlException.Unsupported("the row type of a table", definition.Type.Offset);
         }
@@ -21,7 +21,7 @@ internal static class ColumnSpecs
         var type = TypeOf(serial is null ? definition.Type : definition.Type with { Name = serial }, definition.Collation, table.Catalog);
         var column = new ColumnSpec(name, type.Storage, definition.IsNullable ?? true)
         {
-            SqlType = type.Sql.Declaration,
+            SqlType = type.WithDomain.Declaration,
             Hidden = definition.IsHidden,
         };
         if (serial is null && definition.Identity is null)
@@ -42,11 +42,11 @@ internal static class ColumnSpecs
         };
     }
 
-    private static bool IsUnknown(TypeSyntax syntax)
+    private static bool IsUnknown(TypeSyntax syntax, DefinitionCatalog catalog)
     {
         try
         {
-            _ = SchemaExpressions.TypeOf(syntax);
+            _ = TypeResolution.Find(syntax, catalog);
             return false;
         }
         catch (SqlException error)
@@ -59,10 +59,11 @@ internal static class ColumnSpecs
     {
         var type = At(syntax.Offset, () => RegionColumns.IsRegionType(syntax)
             ? throw SqlException.Unsupported("crdb_internal_region, other than for the region column of a new table,")
-            : StoredType.Declared(SchemaExpressions.TypeOf(syntax)));
+            : StoredType.Declared(TypeResolution.Find(syntax, catalog)));
         var element = type.Sql.Element ?? type.Sql;
         return element is { Kind: TypeKind.Char, Length: null } ? throw SqlException.Unsupported("bpchar without a length", syntax.Offset)
             : collation is null ? type
+            : type.WithDomain.Domain is not null ? throw SqlException.Unsupported("a domain with a collation", collation.Offset)
             : At(
                 collation.Offset, () => type with { Sql = CollationRules.Declare(type.Sql, CollationResolution.Find(collation, catalog)) });
     }
@@ -82,6 +83,7 @@ internal static class ColumnSpecs
             return column with { DefaultFunction = next };
         }
 
+        written = StoredTypeNames.Qualify(written, table.Catalog, column);
         var bound = SchemaExpressions.BindDefault(written.Syntax, type.Sql, context);
 
         // A cast such as that from date to timestamptz takes the zone of the session that inserts.
@@ -94,7 +96,7 @@ internal static class ColumnSpecs
                     written, bound, context, (syntax, other) => SchemaExpressions.BindDefault(syntax, type.Sql, other)),
             }
             : ValueOf(bound, type, written.Syntax.Offset, context) is { IsNull: false } value ? column with { Default = value }
-            : column;
+            : column with { DefaultFunction = type.WithDomain.Domain is null ? null : "NULL" };
     }
 
     public static bool IsImmutable(Expression expression) =>
@@ -108,7 +110,7 @@ internal static class ColumnSpecs
 
     public static ColumnSequence SequenceOf(IdentitySyntax identity, ColumnSpec column, TableDraft table)
     {
-        var type = RowLayout.TypeOf(column).Sql;
+        var type = RowLayout.TypeOf(column).WithDomain;
         RequireIdentityType(type, identity.Offset);
         RequireName(identity.Name, SerialNames.Of(table.Spec, column), table);
         var increment = identity.Increment ?? 1;
@@ -135,7 +137,7 @@ internal static class ColumnSpecs
 
     public static void RequireIdentityType(SqlType type, int offset)
     {
-        if (!type.IsInteger)
+        if (!type.IsInteger || type.Domain is not null)
         {
             throw new SqlException(SqlStates.InvalidParameterValue, "identity column type must be smallint, integer, or bigint", offset);
         }

@@ -35,6 +35,12 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
 
     public Collation? FindCollation(string schema, string name) => DatabaseCollations.Find(Database.Collations, schema, name);
 
+    public SqlType? FindType(string schema, string name) =>
+        QualifiedNames.Join(schema, name) is var stored && HasTable(stored) ? TypeRecords.Of(InfoOf(stored))?.Type : null;
+
+    /// <summary>True for the stored name of an enum or domain. No relation can take that name, and it finds none.</summary>
+    public bool HasType(string name) => HasTable(name) && InfoOf(name).Spec.Kind == RecordKind.Type;
+
     /// <summary>Returns the error for a schema that cannot have tables of users; otherwise null.</summary>
     public SqlException? CheckSchema(Identifier? schema) => schema switch
     {
@@ -72,7 +78,8 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
     /// <param name="name">The name.</param>
     /// <param name="created">The stored name of a table that the statement creates, or null.</param>
     public string? Resolve(TableSyntax name, string? created = null) => Path.For(name.Schema?.Text)
-        .Select(schema => QualifiedNames.Join(schema, name.Name.Text)).FirstOrDefault(one => one == created || HasRelation(one));
+        .Select(schema => QualifiedNames.Join(schema, name.Name.Text))
+        .FirstOrDefault(one => one == created || (HasRelation(one) && !HasType(one)));
 
     /// <summary>Returns an existing table as it was before the statement.</summary>
     public TableInfo InfoOf(string table) =>

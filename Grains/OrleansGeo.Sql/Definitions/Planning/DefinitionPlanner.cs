@@ -55,6 +55,9 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             case SchemaStatement ofSchema:
                 new SchemaPlanner(catalog, context, plan).Add(ofSchema);
                 break;
+            case TypeStatement ofType:
+                new TypeStatementPlanner(new(catalog, context, plan)).Add(ofType);
+                break;
             case CollationStatement ofCollation:
                 new CollationPlanner(catalog, context, plan).Add(ofCollation);
                 break;
@@ -103,6 +106,11 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
 
     private void CreateTable(CreateTableStatement create)
     {
+        if (catalog.HasType(catalog.NewNameOf(create.Table)))
+        {
+            throw TypeSteps.Exists(create.Table.Name);
+        }
+
         var exists = DefinitionCatalog.Exists(create.Table.Name);
         if (catalog.HasRelation(catalog.NewNameOf(create.Table)))
         {

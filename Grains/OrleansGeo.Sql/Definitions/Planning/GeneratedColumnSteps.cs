@@ -22,6 +22,7 @@ internal static class GeneratedColumnSteps
 
         var column = table.ColumnOf(definition.Name);
         StoredExpression.RefuseSubqueries(written.Text, "column generation expression", written.Syntax.Offset);
+        written = StoredTypeNames.Qualify(written, table);
         var bound = Bind(written.Syntax, table.Context);
         table.SetColumn(column with { GeneratedAs = StoredLiterals.Fix(written, bound, table.Context, Bind) });
 

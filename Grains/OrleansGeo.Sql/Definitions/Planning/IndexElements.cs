@@ -47,6 +47,7 @@ internal sealed class IndexElements(TableDraft table, EvaluationContext written)
     private (string Text, Expression Bound) Store(WrittenExpression expression, bool isPredicate)
     {
         StoredExpression.RefuseSubqueries(expression.Text, isPredicate ? "index predicate" : "index expression", expression.Syntax.Offset);
+        expression = StoredTypeNames.Qualify(expression, table);
         var bound = Bind(expression.Syntax, written);
         var text = written.Times.Changed == TimeUse.None ? expression.Text : StoredLiterals.Fix(expression, bound, written, Bind);
         return (text, bound);

@@ -1,3 +1,5 @@
+using OrleansGeo.Schema;
+using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -52,30 +54,35 @@ internal static class RegionColumns
             Computed = null,
         };
         var column = ColumnSpecs.Of(plain, table);
-        if (RowLayout.TypeOf(column).Sql.Kind is not (TypeKind.Text or TypeKind.VarChar))
+        if (!RegionTypes.IsAllowed(column))
         {
             throw new SqlException(
-                SqlStates.InvalidTableDefinition, $"the region column \"{column.Name}\" must have the type text", plain.Type.Offset);
+                SqlStates.InvalidTableDefinition, $"the region column \"{column.Name}\" must be text or an enum", plain.Type.Offset);
         }
 
         // Without a default, a row gets the region of the called node.
-        return definition.Default is not { Syntax: var value } || IsGatewayRegion(value)
+        return definition.Default is not { Syntax: var value } || IsGatewayRegion(value, table.Catalog)
             ? column : column with { Default = Datum.FromString(RegionOf(value, table.Catalog)) };
     }
 
     /// <summary>Returns the region that a constant names.</summary>
     public static string RegionOf(ExpressionSyntax value, DefinitionCatalog catalog) =>
-        WithoutCasts(value) is LiteralSyntax { Kind: LiteralKind.String } literal
+        WithoutCasts(value, catalog) is LiteralSyntax { Kind: LiteralKind.String } literal
             ? catalog.RegionOf(new(literal.Text, IsQuoted: true, literal.Offset))
             : throw SqlException.Unsupported("a region that is not a quoted name", value.Offset);
 
-    public static ExpressionSyntax WithoutCasts(ExpressionSyntax value) =>
-        value is CastSyntax cast && (IsRegionType(cast.Type) || cast.Type is { Name: "text", IsArray: false })
-            ? WithoutCasts(cast.Operand) : value;
+    public static ExpressionSyntax WithoutCasts(ExpressionSyntax value, DefinitionCatalog catalog) =>
+        value is CastSyntax cast && (IsRegionType(cast.Type) || IsTextOrEnum(cast.Type, catalog))
+            ? WithoutCasts(cast.Operand, catalog)
+            : value;
 
-    private static bool IsGatewayRegion(ExpressionSyntax value) => WithoutCasts(value) switch
+    private static bool IsTextOrEnum(TypeSyntax type, DefinitionCatalog catalog) =>
+        !type.IsArray
+        && (type.Name == "text" || TypeResolution.In(catalog)(type.Schema, type.LocalName) is { Enum: not null, Domain: null });
+
+    private static bool IsGatewayRegion(ExpressionSyntax value, DefinitionCatalog catalog) => WithoutCasts(value, catalog) switch
     {
-        CallSyntax { Name: "default_to_database_primary_region", Arguments: [var region] } => IsGatewayRegion(region),
+        CallSyntax { Name: "default_to_database_primary_region", Arguments: [var region] } => IsGatewayRegion(region, catalog),
         var other => other is CallSyntax { Name: "gateway_region", Arguments.IsEmpty: true },
     };
 }

@@ -13,7 +13,7 @@ internal sealed class RegionRuleReader(TableDraft table)
     /// <summary>Returns the rule. A CASE without ELSE also adds a check to the table, because a rule gives every row a region.</summary>
     public RegionRule Read(ExpressionSyntax computed)
     {
-        if (RegionColumns.WithoutCasts(computed) is not CaseSyntax choice)
+        if (RegionColumns.WithoutCasts(computed, table.Catalog) is not CaseSyntax choice)
         {
             return computed is LiteralSyntax or CastSyntax ? new([new(RegionOf(computed), [])]) : throw Unsupported(computed);
         }

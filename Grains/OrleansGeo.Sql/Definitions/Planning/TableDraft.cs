@@ -104,6 +104,7 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
             throw new SqlException(SqlStates.LimitExceeded, $"tables can have at most {GeoLimits.ChecksMax} checks", syntax.Offset);
         }
 
+        syntax = syntax with { Condition = StoredTypeNames.Qualify(syntax.Condition, this) };
         var condition = Bind(syntax.Condition.Syntax, written);
         if (!ColumnSpecs.IsImmutable(condition))
         {

@@ -30,7 +30,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         GeneratedColumnSteps.CheckTypeChange(steps.Table, set, _to.Sql);
         if (_column.Sequence is { Kind: not SequenceKind.Serial })
         {
-            ColumnSpecs.RequireIdentityType(_to.Sql, Offset);
+            ColumnSpecs.RequireIdentityType(_to.WithDomain, Offset);
         }
 
         if (SequenceObjects.NameIn(_column) is not null && !_to.Sql.IsInteger)
@@ -83,7 +83,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
     private string? FindUncastDefault()
     {
         if (_column.Default is not { } value || !steps.CanRewrite || !MayRound || (From.Sql.Element ?? From.Sql).IsString
-            || !Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment))
+            || From.Sql.Definition is not null || !Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment))
         {
             return null;
         }
@@ -111,7 +111,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
     private Expression BindConversion() => SchemaExpressions.BindConversion(
         set.Using ?? new ColumnSyntax([], set.Column, set.Column.Offset), steps.Before.Spec.Name,
         [.. steps.Before.Spec.Columns.Select(static one => new SqlColumn(one.Name, RowLayout.TypeOf(one).Sql, one.Nullable))], _to.Sql,
-        steps.Table.Context);
+        steps.Table.Context, TypeResolution.In(steps.Table.Catalog));
 
     // Keys and index entries have the encoding of their type, and an expression of an index may get another meaning.
     private bool KeepsStoredValues() => _column.GeneratedAs is null && (set.Using is not { } conversion || IsPlain(conversion))
@@ -124,7 +124,8 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
 
     // A cast cuts a text that is too long, where an assignment refuses it.
     private bool IsPlain(ExpressionSyntax conversion) => conversion is CastSyntax cast
-        ? IsColumn(cast.Operand) && SchemaExpressions.TypeOf(cast.Type) is var type && type.Plain == _to.Sql.Plain
+        ? IsColumn(cast.Operand) && TypeResolution.Find(cast.Type, steps.Table.Catalog) is { Domain: null } type
+            && type.Plain == _to.Sql.Plain
             && (cast.Type.Modifiers.IsEmpty
                 || (type == _to.Sql.WithCollation(null) && !(steps.CanRewrite && MayRound && (type.Element ?? type).IsString)))
         : IsColumn(conversion);
@@ -136,7 +137,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
     {
         var name = _column.Name;
         steps.FreeColumn(name);
-        var call = new SetSqlType(steps.Table.Name, name, _to.Sql.Declaration);
+        var call = new SetSqlType(steps.Table.Name, name, _to.WithDomain.Declaration);
         steps.Plan.Add(steps.StepOf(call, now => now.Spec.Columns.Any(one => one.Name == name && one.SqlType == call.SqlType)));
         steps.Plan.MayRound |= MayRound && steps.CanRewrite;
         if (From.Storage != _to.Storage)
@@ -190,5 +191,5 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
     }
 
     private ColumnSpec Converted(Datum? constant) =>
-        _column with { Type = _to.Storage, SqlType = _to.Sql.Declaration, Default = constant };
+        _column with { Type = _to.Storage, SqlType = _to.WithDomain.Declaration, Default = constant };
 }

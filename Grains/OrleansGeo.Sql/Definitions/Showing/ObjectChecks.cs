@@ -28,6 +28,11 @@ internal static class ObjectChecks
             Check(catalog, schema);
         }
 
+        if (statement.Types.FirstOrDefault(type => TypeSteps.Find(catalog, type, needsDomain: false) is null) is { } unknown)
+        {
+            throw TypeSteps.Missing(catalog, unknown);
+        }
+
         if (statement.Collation is { } collation)
         {
             CollationResolution.Find(collation, catalog);

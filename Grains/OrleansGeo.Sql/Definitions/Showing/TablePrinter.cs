@@ -1,3 +1,4 @@
+using OrleansGeo.Schema;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -58,9 +59,9 @@ internal static class TablePrinter
 
     private static string ColumnOf(ColumnSpec column, TableSpec table)
     {
-        var type = RowLayout.TypeOf(column).Sql;
+        var type = RowLayout.TypeOf(column).WithDomain;
         var isSerial = column.Sequence == new ColumnSequence(SequenceKind.Serial);
-        var name = !isSerial ? type.Collation is { } collation ? $"{type} COLLATE {collation.QuotedName}" : $"{type}"
+        var name = !isSerial ? type.Collation is { } collation ? $"{type} COLLATE {collation.QuotedName}" : type.QualifiedName
             : type.Kind switch { TypeKind.SmallInt => "smallserial", TypeKind.Integer => "serial", _ => "bigserial" };
         var source = column switch
         {
@@ -96,7 +97,8 @@ internal static class TablePrinter
     /// <summary>Returns the expression that computes the region.</summary>
     public static string RuleOf(RegionRule rule, TableSpec table) => rule.Cases is [var only] ? Quoted(only.Region)
         : $"CASE {string.Concat(rule.Cases[..^1].Select(one => $"WHEN {ConditionOf(one, table)} THEN {Quoted(one.Region)} "))}"
-            + $"ELSE {Quoted(rule.Cases[^1].Region)} END";
+            + $"ELSE {Quoted(rule.Cases[^1].Region)}"
+            + $"{(RegionTypes.EnumOf(table, table.Locality) is { } type ? $"::{type.Identity.QualifiedName}" : "")} END";
 
     /// <summary>Returns the words after a part of an index, without those that are implied.</summary>
     public static string OrderOf(IndexOrder order) => order switch

@@ -40,7 +40,7 @@ internal sealed class PostgresSession : IDisposable
     {
         Send("Q"u8, BytesOf(sql));
         var answer = Receive();
-        if (answer is { Error: null, Results: [{ Tag: "CREATE EXTENSION" }] })
+        if (answer.Error is null && answer.Results.Exists(static one => one.Tag is "CREATE EXTENSION" or "CREATE TYPE" or "ALTER TYPE"))
         {
             ReadTypeNames();
         }

@@ -25,6 +25,10 @@ public sealed partial class PgDumpTests(ReferenceServer server) : IClassFixture<
         CREATE EXTENSION citext SCHEMA pg_catalog;
         CREATE TABLE peers (name citext UNIQUE CHECK (name ~ '^a'), address inet, net cidr GENERATED ALWAYS AS (network(address)) STORED);
         INSERT INTO peers VALUES ('Ann', '10.1.2.3/8');
+        CREATE TYPE sales.state AS ENUM ('open', 'it''s done');
+        CREATE DOMAIN year AS int NOT NULL DEFAULT 2000 CHECK (VALUE > 1900);
+        CREATE TABLE tasks (s sales.state DEFAULT 'open' CHECK (s IN ('open', 'it''s done')), past sales.state[], due year);
+        INSERT INTO tasks (past) VALUES ('{open}');
         CREATE TABLE calls (ticket bigint DEFAULT nextval('sales.tickets'), data bytea);
         CREATE INDEX ON sales."Orders" (customer DESC) INCLUDE (note);
         CREATE INDEX ON customers (lower(mail));

@@ -51,6 +51,7 @@ public sealed class ClientSoftwareTests(ClientFixture clients) : IClassFixture<C
     [Theory]
     [InlineData("cache")]
     [InlineData("cap")]
+    [InlineData("enums")]
     [InlineData("locks")]
     [InlineData("respawn")]
     [InlineData("scaffolding")]

@@ -9,6 +9,7 @@ function migrate(indexed) {
     table.increments();
     table.string("label", 9).unique();
     table.integer("beds");
+    table.enu("state", ["free", "taken"], { useNative: true, enumName: "room_state" });
     table.index(indexed);
   });
   const migrationSource = { getMigrations: () => ["rooms"], getMigrationName: name => name, getMigration: () => ({ up, down() {} }) };

@@ -23,11 +23,11 @@ function start(moreColumns) {
   return new DataSource({ type: "postgres", url, entities: [room, stay], synchronize: true }).initialize();
 }
 
-const first = await start({});
+const first = await start({ state: { type: "enum", enum: ["free", "taken"], default: "free" } });
 await first.getRepository("room").save({ label: "attic", stays: [{ price: 80.5 }, {}] });
 await first.destroy();
 
-const second = await start({ beds: { type: "int", default: 2 } });
+const second = await start({ beds: { type: "int", default: 2 }, state: { type: "enum", enum: ["booked", "free"], default: "free" } });
 assert.deepEqual((await second.driver.createSchemaBuilder().log()).upQueries, []);
 const [rooms, count] = await second.getRepository("room").findAndCount({ relations: { stays: true }, take: 5 });
 assert.deepEqual([count, rooms[0].beds, rooms[0].stays.map(stay => stay.price).sort()], [1, 2, ["0.00", "80.50"]]);

@@ -1,0 +1,34 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>A check of a domain. Any thread may use it.</summary>
+/// <param name="text">Its condition on VALUE.</param>
+/// <param name="bind">Binds that. Most uses of a domain never need it.</param>
+internal sealed class DomainCheck(string name, string text, Func<Expression> bind)
+{
+    // The same as for the checks of a table.
+    private const long WorkBytesMax = 16 << 20;
+
+    // An evaluator keeps state, so a thread takes it out while it uses it.
+    private Instance? _idle;
+
+    public string Name => name;
+
+    public string Text => text;
+
+    /// <summary>The condition. Its only column is the value.</summary>
+    public Expression Bound => field ??= bind();
+
+    /// <summary>Returns false if the condition is false for a value, and adds the work to a sum.</summary>
+    public bool Allows(SqlValue value, ref long workBytes)
+    {
+        var instance = Interlocked.Exchange(ref _idle, null)
+            ?? new(ExpressionCompiler.Compile(Bound, static _ => 0), new() { EvaluationBytesMax = WorkBytesMax });
+        instance.Context.WorkBytes = 0;
+        var result = instance.Context.EvaluateBounded(instance.Evaluate, [value]);
+        workBytes += instance.Context.WorkBytes;
+        Volatile.Write(ref _idle, instance);
+        return workBytes <= WorkBytesMax ? !result.IsFalse : throw ValueLimits.TooManySteps("checking a value of a domain");
+    }
+
+    private sealed record Instance(Evaluator Evaluate, EvaluationContext Context);
+}

@@ -1,0 +1,60 @@
+using OrleansGeo.Expressions;
+using OrleansGeo.Sql.Planning.Binding;
+
+namespace OrleansGeo.Protocol;
+
+/// <summary>The constraints and the default that a column gets from its domain. Pure.</summary>
+internal static class DomainColumns
+{
+    public static DomainType? DomainOf(ColumnSpec column) => TypeRecords.Parse(column.SqlType)?.Domain;
+
+    /// <summary>Returns the default of the domain of a column that has none of its own; otherwise null.</summary>
+    public static string? DefaultOf(ColumnSpec column) =>
+        column is { Default: null or { IsNull: true }, DefaultFunction: null, Sequence: null, GeneratedAs: null }
+            ? DomainOf(column)?.Rules.Default
+            : null;
+
+    /// <summary>Returns the constraints of the domain of a column as checks of its table, so that every write obeys them.</summary>
+    public static IEnumerable<CompiledCheck> ChecksOf(ColumnSpec column, TableSpec table)
+    {
+        if (DomainOf(column) is not { } domain)
+        {
+            yield break;
+        }
+
+        if (domain.RefusesNull)
+        {
+            yield return new(new(domain.Identity.Name, $"{QuotedNames.Quote(column.Name)} IS NOT NULL"), table)
+            {
+                Violation = new(SqlStates.NotNullViolation, column.Name, null)
+                {
+                    Message = $"domain {domain.Identity.Display} does not allow null values",
+                },
+            };
+        }
+
+        foreach (var check in domain.AllChecks)
+        {
+            yield return new(new(check.Name, TypeDeclarations.Bind(check.Text, domain.Base).WithColumnNames(_ => column.Name)), table);
+        }
+    }
+
+    /// <summary>False if the domain of a new column computes its values in the existing rows, or may refuse them.</summary>
+    public static bool FitsExistingRows(ColumnSpec column)
+    {
+        if (DomainOf(column) is not { } domain)
+        {
+            return true;
+        }
+
+        try
+        {
+            domain.Check(RowLayout.TypeOf(column).ToSql(column.Default ?? Datum.Null, new()));
+            return (column.DefaultFunction ?? DefaultOf(column)) is null;
+        }
+        catch (SqlException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,105 @@
+using OrleansGeo.Expressions;
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Protocol;
+
+/// <summary>Brings the copies of enums and domains in a record up to date. Pure.</summary>
+/// <param name="find">Returns the record with an identity, or null. The copies of a type without a record stay as they are.</param>
+internal sealed class TypeCopies(Func<long, TableInfo?> find)
+{
+    /// <summary>Returns a definition whose copies refer to the records that have got other identities.</summary>
+    public static TableSpec Map(TableSpec spec, Func<long, long> next)
+    {
+        return WithTypes(spec, [.. spec.Columns.Select(one => TypeRecords.Parse(one.SqlType) is { } type ? Mapped(type) : null)]);
+
+        SqlType Mapped(SqlType type) => type.Definition is not { } old ? type
+            : Replace(type, Rebased(old, Mapped).With(old.Identity with { Oid = TypeRecords.OidOf(next(TypeRecords.IdOf(old))) }));
+    }
+
+    /// <summary>Returns a definition with other types for some columns. Its expressions follow the names of their enums.</summary>
+    /// <param name="spec">The definition.</param>
+    /// <param name="types">For each column another version of its type, or null.</param>
+    public static TableSpec WithTypes(TableSpec spec, SqlType?[] types)
+    {
+        (SqlType? From, SqlType? To)[] changes = [.. spec.Columns.Select(static one => TypeRecords.Parse(one.SqlType)).Zip(types)];
+        return spec with
+        {
+            Columns =
+            [
+                .. spec.Columns.Zip(types, (column, type) => column with
+                {
+                    SqlType = type?.Declaration ?? column.SqlType,
+                    DefaultFunction = Text(column.DefaultFunction),
+                    GeneratedAs = Text(column.GeneratedAs),
+                }),
+            ],
+            Checks = [.. spec.Checks.Select(check => check with { Expression = Text(check.Expression)! })],
+            Indexes =
+            [
+                .. spec.Indexes.Select(index => index with
+                {
+                    Columns = [.. index.Columns.Select(part => IndexSpec.IsExpression(part) ? Text(part)! : part)],
+                    Predicate = Text(index.Predicate),
+                }),
+            ],
+        };
+
+        string? Text(string? text) => text is null ? null : Renamed(text, changes);
+    }
+
+    /// <summary>Returns the type that a column or domain has with another version of its definition.</summary>
+    public static SqlType Replace(SqlType type, DefinedType next) =>
+        type is { Element: not null, Domain: null } ? next.Type.ToArray() : next.Type;
+
+    /// <summary>True if another version of a type has all its stored values, apart from the constraints of domains.</summary>
+    public static bool KeepsValues(SqlType copy, SqlType next) => (copy.WithoutDomain, next.WithoutDomain) switch
+    {
+        ({ Definition: EnumType from }, { Definition: EnumType to }) => copy.Kind == next.Kind && to.Extends(from),
+        var (from, to) => from == to,
+    };
+
+    /// <summary>True if another version of a type has no further constraint. Its checks may have a new name of their enum.</summary>
+    public static bool MeetsConstraints(SqlType copy, SqlType next)
+    {
+        return next.Domain?.IsMetBy(OnNextBase(copy)) != false;
+
+        SqlType OnNextBase(SqlType type) => type.Domain is { } domain ? Rebased(domain, OnNextBase).Type : next.WithoutDomain;
+    }
+
+    /// <summary>Returns for each column the present version of its type; null if the column has that already.</summary>
+    public SqlType?[] ChangesOf(TableInfo record) =>
+    [
+        .. record.Spec.Columns.Select(column => TypeRecords.Parse(column.SqlType) is { } copy
+            && (record.Spec.Kind == RecordKind.Type ? DefinitionOf(record)!.Type : Current(copy)) is var next
+            && next.Declaration != column.SqlType ? next : null),
+    ];
+
+    private static DefinedType Rebased(DefinedType type, Func<SqlType, SqlType> change)
+    {
+        if (type is not DomainType { Base.Definition: not null, Rules: var rules } domain)
+        {
+            return type;
+        }
+
+        var next = change(domain.Base);
+        return new DomainType(domain.Identity, next, rules with
+        {
+            Default = rules.Default is { } text ? Renamed(text, (domain.Base, next)) : null,
+            Checks = [.. rules.Checks.Select(one => TypeDeclarations.CheckOf(one.Name, Renamed(one.Text, (domain.Base, next)), next))],
+        });
+    }
+
+    private static string Renamed(string text, params (SqlType? From, SqlType? To)[] changes) => TypeMentions.Replace(
+        text,
+        (schema, name) => EnumOf(Array.Find(changes, one => EnumOf(one.From) is { } old && (old.Schema, old.Name) == (schema, name)).To)
+            ?.QualifiedName);
+
+    private static TypeIdentity? EnumOf(SqlType? type) => type?.WithoutDomain.Definition?.Identity;
+
+    private SqlType Current(SqlType copy) =>
+        DefinitionOf(find(TypeRecords.IdOf(copy.Definition!))) is { } next ? Replace(copy, next) : copy;
+
+    private DefinedType? DefinitionOf(TableInfo? record) => TypeRecords.Of(record) is not { } stored ? null : Rebased(stored, Current)
+        .With(new(QualifiedNames.SchemaOf(record!.Spec.Name), QualifiedNames.LocalOf(record.Spec.Name), TypeRecords.OidOf(record.Id)));
+}

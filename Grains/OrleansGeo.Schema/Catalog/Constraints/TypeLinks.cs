@@ -1,0 +1,69 @@
+using OrleansGeo.Expressions;
+
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// Gives the records of a change outside of a draft the present definitions of their enums and domains. A table that comes back or is
+/// restored may have earlier ones. <see cref="UseLinks"/> then excludes concurrent changes of these types. Pure.
+/// </summary>
+internal static class TypeLinks
+{
+    /// <summary>Test builds only: a table that comes back keeps the definitions that its types had at its drop.</summary>
+    public const string BugKeepsOldCopies = "types.keeps-old-copies";
+
+    /// <summary>Returns the writes with these definitions, or the refusal.</summary>
+    public static (CatalogPlan? Plan, GeoError? Error) Follow(SystemView view, ImmutableArray<KeyWrite> writes)
+    {
+        var written = writes.Index()
+            .Where(static one => ForeignKeyRecords.NameOf(one.Item.Key) is { } name && !UnfinishedTables.IsName(name.Table))
+            .Select(static one => (one.Index, Table: ForeignKeyRecords.TableOf(one.Item)!)).Where(static one => one.Table is not null)
+            .ToList();
+        var byIdentity = written.ToLookup(static one => one.Table.Identity, static one => one.Table);
+        foreach (var (index, table) in PlantedBug.Is(BugKeepsOldCopies) ? [] : written)
+        {
+            var objects = ObjectGraph.Of(view, table.Database);
+            if (Check(table, id => byIdentity[id].FirstOrDefault() ?? objects.FindRecord(id), out var changes) is { } error)
+            {
+                return (null, error);
+            }
+
+            if (Array.Exists(changes, static type => type is not null))
+            {
+                var next = IndexSteps.Newer(table) with { Spec = TypeCopies.WithTypes(table.Spec, changes) };
+                writes = writes.SetItem(index, writes[index] with { Value = SystemRecords.Encode(next) });
+            }
+        }
+
+        return (new(writes), null);
+    }
+
+    /// <summary>Returns null if a table can get the present definitions without a look at its rows.</summary>
+    /// <param name="table">The table.</param>
+    /// <param name="find">Returns the record with an identity, or null.</param>
+    /// <param name="changes">See <see cref="TypeCopies.ChangesOf"/>.</param>
+    public static GeoError? Check(TableInfo table, Func<long, TableInfo?> find, out SqlType?[] changes)
+    {
+        changes = new TypeCopies(find).ChangesOf(table);
+        if (TypeRecords.UsesIn(table).Any(use => find(use.Record) is { Spec.Kind: not RecordKind.Type }))
+        {
+            return DefinitionErrors.Of(SqlStates.UndefinedObject, "bad-sql-type", "no enum or domain has the oid in a type", "sqlType");
+        }
+
+        foreach (var (column, next) in table.Spec.Columns.Zip(changes))
+        {
+            if (next is not null && TypeRecords.Parse(column.SqlType) is { } copy
+                && !(TypeCopies.KeepsValues(copy, next) && TypeCopies.MeetsConstraints(copy, next)))
+            {
+                return Changed(table, column);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the error for a column whose values may not fit its type any more. A statement can be planned again.</summary>
+    public static GeoError Changed(TableInfo table, ColumnSpec column) => DefinitionErrors.Of(
+        SqlStates.SerializationFailure, "type-changed",
+        $"the type of column {column.Name} of {RowlessObjects.Describe(table.Spec)} has lost a label or got a constraint; "
+        + "change the type back first", column.Name);
+}

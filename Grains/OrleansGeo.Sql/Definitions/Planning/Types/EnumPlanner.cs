@@ -1,0 +1,44 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Plans CREATE TYPE … AS ENUM, and the changes of labels.</summary>
+internal sealed class EnumPlanner(TypeSteps steps)
+{
+    public void Create(CreateEnumStatement create)
+    {
+        var (identity, seen) = (steps.IdentityOf(create.Name), new HashSet<string>(StringComparer.Ordinal));
+        if (create.Labels.FirstOrDefault(label => !seen.Add(label)) is { } repeated)
+        {
+            throw new SqlException(SqlStates.UniqueViolation, $"enum label \"{repeated}\" is listed twice", create.Offset);
+        }
+
+        steps.Create(new EnumType(identity, create.Labels));
+    }
+
+    public void AddLabel(TableInfo record, EnumType type, TypeAction.AddLabel add)
+    {
+        if (type.Labels.Contains(add.Label))
+        {
+            steps.Plan.Skip(add.IfNotExists, Exists(add.Label));
+            return;
+        }
+
+        var position = add.Neighbor is null ? type.Labels.Length : PositionOf(type, add.Neighbor) + (add.IsBefore ? 0 : 1);
+        steps.Redefine(record, new EnumType(type.Identity, type.Labels.Insert(position, add.Label)));
+    }
+
+    public void RenameLabel(TableInfo record, EnumType type, TypeAction.RenameLabel rename)
+    {
+        var next = new EnumType(type.Identity, type.Labels.SetItem(PositionOf(type, rename.Label), rename.Next));
+        steps.Redefine(record, type.Labels.Contains(rename.Next) ? throw Exists(rename.Next) : next);
+        new LabelRewrites(steps, type, next, rename).Add(record);
+    }
+
+    private int PositionOf(EnumType type, string label) => type.Labels.IndexOf(label) is >= 0 and var position ? position
+        : throw new SqlException(
+            SqlStates.InvalidParameterValue, $"\"{ValueLimits.Excerpt(label)}\" is not an existing enum label", steps.Plan.Offset);
+
+    private SqlException Exists(string label) =>
+        new(SqlStates.DuplicateObject, $"enum label \"{label}\" already exists", steps.Plan.Offset);
+}

@@ -1,0 +1,105 @@
+using OrleansGeo.Schema;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Plans the work of RENAME VALUE on the users of an enum. Rows store labels, so each table is rewritten.</summary>
+internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to, TypeAction.RenameLabel rename)
+{
+    public void Add(TableInfo type)
+    {
+        var (found, seen) = (new List<TableInfo> { type }, new HashSet<long>());
+        for (var i = 0; i < found.Count; i++)
+        {
+            var users = steps.Catalog.Objects.UsesOf(found[i].Identity).Select(static one => one.User);
+            found.AddRange(users.Where(user => seen.Add(user.Identity)));
+        }
+
+        foreach (var user in found[1..])
+        {
+            if (FindObstacle(user) is { } use)
+            {
+                throw SqlException.Unsupported($"a new name for a label in {use}{RowlessObjects.Describe(user.Spec)}", steps.Plan.Offset);
+            }
+
+            if (user.Spec.Columns.Any(HasEnum))
+            {
+                Rewrite(user);
+            }
+        }
+    }
+
+    private static IEnumerable<string?> TextsOf(TableSpec record) =>
+    [
+        record.View?.Query, .. record.Checks.Select(static one => one.Expression),
+        .. record.Columns.Select(static one => one.DefaultFunction ?? one.GeneratedAs),
+        .. record.Indexes.SelectMany(static index => index.Columns.Where(IndexSpec.IsExpression).Append(index.Predicate)),
+    ];
+
+    private bool HasEnum(ColumnSpec column) => TypeRecords.Parse(column.SqlType)?.Definition?.Identity.Oid == from.Identity.Oid;
+
+    private string? FindObstacle(TableInfo user)
+    {
+        var ids = user.ColumnIds.Where((_, i) => HasEnum(user.Spec.Columns[i])).ToHashSet();
+        if (user.Spec.Kind == RecordKind.Type)
+        {
+            return "the base of ";
+        }
+
+        if (user.Spec.ForeignKeys.Any(key => ids.Overlaps(key.Link!.ColumnIds)) || user.Referrers.Any(one => ids.Overlaps(one.ColumnIds)))
+        {
+            return "a foreign key of ";
+        }
+
+        if (from.Equals(RegionTypes.EnumOf(user.Spec, user.Spec.Locality)))
+        {
+            return "the region column of ";
+        }
+
+        return TextsOf(user.Spec).OfType<string>().SelectMany(static text => Lexer.Split(text)).Any(HasLabel) ? "an expression of " : null;
+    }
+
+    // A text is bound again later, and its literal would then fail, or mean another label.
+    private bool HasLabel(Token token)
+    {
+        try
+        {
+            return token.Kind == TokenKind.String
+                && (token.Text == rename.Label || (token.Text.Contains('{') && ArrayText.Parse(token.Text).Contains(rename.Label)));
+        }
+        catch (SqlException)
+        {
+            return false;
+        }
+    }
+
+    // A rewrite replaces all steps of its plan, so each table gets its own.
+    private void Rewrite(TableInfo table)
+    {
+        var own = new TableSteps(new(steps.Catalog, table.Spec, steps.Context), new() { Offset = steps.Plan.Offset });
+        foreach (var (position, column) in table.Spec.Columns.Index().Where(one => HasEnum(one.Item)))
+        {
+            var before = RowLayout.TypeOf(column);
+            var after = StoredType.Declared(TypeCopies.Replace(before.Sql, to));
+            var function = new ScalarFunction("relabel", [before.Sql], after.Sql, FunctionTraits.None, _ => call => Renamed(call[0]));
+            own.Rewrite.TryNoteConversion(column.Name, new Call(function, [new ColumnRef(position, before.Sql)], after.Sql));
+            own.Table.SetColumn(column with
+            {
+                SqlType = after.Sql.Declaration,
+                Default = column.Default is { } value ? after.Store(Renamed(before.ToSql(value, steps.Context))) : null,
+            });
+        }
+
+        own.Rewrite.IsNeeded = true;
+        own.FinishRewrite();
+        steps.Plan.Steps.AddRange(own.Plan.Steps);
+        steps.Plan.Notices.AddRange(own.Plan.Notices);
+    }
+
+    private SqlValue Renamed(SqlValue value) => value.Reference switch
+    {
+        SqlValue[] elements => SqlValue.Array(Array.ConvertAll(elements, Renamed)),
+        string label when label == rename.Label => SqlValue.Text(rename.Next),
+        _ => value,
+    };
+}

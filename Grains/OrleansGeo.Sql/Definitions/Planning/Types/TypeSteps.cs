@@ -1,0 +1,79 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>The steps that create and change the record of an enum or domain. The catalog then updates the columns that have it.</summary>
+internal sealed class TypeSteps(DefinitionCatalog catalog, EvaluationContext context, DefinitionPlan plan)
+{
+    // The rest is for longer names of the type and of those that it is based on.
+    private const int DefinitionCharsMax = GeoLimits.ExpressionBytesMax / 4 * 3;
+
+    public DefinitionCatalog Catalog => catalog;
+
+    public EvaluationContext Context => context;
+
+    public DefinitionPlan Plan => plan;
+
+    public static SqlException Exists(Identifier name) =>
+        new(SqlStates.DuplicateObject, $"type \"{name.Text}\" already exists", name.Offset);
+
+    /// <summary>Returns the record of the enum or domain that a name means, or null.</summary>
+    /// <exception cref="SqlException">It means another type.</exception>
+    public static TableInfo? Find(DefinitionCatalog catalog, TableSyntax name, bool needsDomain)
+    {
+        var record = catalog.Path.For(name.Schema?.Text).Select(schema => QualifiedNames.Join(schema, name.Name.Text))
+            .Where(catalog.HasTable).Select(catalog.InfoOf).FirstOrDefault(static one => !SequenceObjects.Is(one.Spec));
+        var isBuiltIn = name.Schema is null or { Text: BuiltInObjects.CatalogSchema } && TypeResolution.IsBuiltIn(name.Name.Text);
+        if (record is null && !isBuiltIn)
+        {
+            return null;
+        }
+
+        var type = isBuiltIn ? null : TypeRecords.Of(record);
+        if (needsDomain && type is not DomainType)
+        {
+            throw new SqlException(SqlStates.WrongObjectType, $"\"{name.Name.Text}\" is not a domain", name.Offset);
+        }
+
+        return type is not null ? record : throw SqlException.Unsupported("a change of a built-in type or of a row type", name.Offset);
+    }
+
+    public static SqlException Missing(DefinitionCatalog catalog, TableSyntax name) => catalog.CheckQualifier(name.Schema)
+        ?? new(SqlStates.UndefinedObject, $"type \"{name.Name.Text}\" does not exist", name.Offset);
+
+    /// <summary>Returns the identity of a new type, which has no oid yet.</summary>
+    public TypeIdentity IdentityOf(TableSyntax name)
+    {
+        var stored = FreeName(catalog.NewNameOf(name));
+        return TemporaryNames.IsTable(stored) ? throw SqlException.Unsupported("a temporary type", name.Offset)
+            : new(QualifiedNames.SchemaOf(stored), name.Name.Text, Oid: 0);
+    }
+
+    public void Create(DefinedType type)
+    {
+        var record = TypeRecords.TableOf(QualifiedNames.Join(type.Identity.Schema, type.Identity.Name), Limited(type));
+        plan.Add(new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, record)));
+    }
+
+    public void Redefine(TableInfo record, DefinedType next) =>
+        plan.Add(new DefinitionStep.OnDefinition(new(record, TypeRecords.With(record.Spec, Limited(next))), "changeType"));
+
+    public void Rename(TableInfo record, string name) =>
+        new AlterTablePlanner(new(new(catalog, record.Spec, context), plan)).Rename(FreeName(name));
+
+    private string FreeName(string stored)
+    {
+        if (catalog.HasTable(stored) && !catalog.HasSequence(stored))
+        {
+            throw Exists(new(QualifiedNames.LocalOf(stored), IsQuoted: true, plan.Offset));
+        }
+
+        return catalog.IsTaken(stored) ? throw SqlException.Unsupported("a type with the name of an index or sequence", plan.Offset)
+            : stored;
+    }
+
+    private DefinedType Limited(DefinedType type) => type.Declaration.Length <= DefinitionCharsMax ? type : throw new SqlException(
+        SqlStates.LimitExceeded, $"the definition of a type can have at most {DefinitionCharsMax} characters", plan.Offset);
+}

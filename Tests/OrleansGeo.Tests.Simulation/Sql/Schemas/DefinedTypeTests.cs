@@ -1,0 +1,256 @@
+using OrleansGeo.Protocol;
+using OrleansGeo.Schema;
+using OrleansGeo.Schema.Drafts;
+using OrleansGeo.Simulation.Cluster;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Sql;
+using OrleansGeo.Tests.Simulation.Backups;
+using OrleansGeo.Tests.Simulation.Constraints;
+using OrleansGeo.Tests.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Seeds;
+using static OrleansGeo.Tests.Simulation.Constraints.ConstraintStory;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+
+namespace OrleansGeo.Tests.Simulation.Sql.Schemas;
+
+/// <summary>Tests what enums.sql and domains.sql cannot compare with PostgreSQL. <see cref="WritePathTests"/> has the writes.</summary>
+public sealed class DefinedTypeTests
+{
+    private const string Types = "CREATE TYPE mood AS ENUM ('sad', 'ok', 'happy'); CREATE DOMAIN positive AS int CHECK (VALUE > 0)";
+    private const string People = "CREATE TABLE people (id positive PRIMARY KEY, m mood UNIQUE)";
+
+    private static readonly TableRef s_people = new(SqlHost.Database, "people");
+
+    private ConstraintStory Story => field ??= new(880_078);
+
+    private ScenarioHost Host => Story.Host;
+
+    [Fact]
+    [ShowsPlantedBug(TypeUpdates.BugTrustsRows, "expected 23514, got ok")]
+    public void Columns_follow_the_changes_of_their_enum_and_their_domain()
+    {
+        Fill();
+
+        Host.Expect("""
+            22P02 INSERT INTO people VALUES (4, 'calm')
+            ok ALTER TYPE mood ADD VALUE 'calm' AFTER 'ok'
+            23514 INSERT INTO people VALUES (0, 'calm')
+            ok INSERT INTO people VALUES (4, 'calm')
+            23514 ALTER DOMAIN positive ADD CHECK (VALUE < 4)
+            """);
+        Assert.Equal("ok; calm; happy", Host.Query(7, "SELECT m FROM people WHERE m > 'sad' ORDER BY m").Text());
+    }
+
+    [Long]
+    [Fact]
+    public void Indexes_find_labels_and_replicas_compare_them()
+    {
+        Fill();
+
+        Assert.Contains("people_m_key", Host.Query(1, "EXPLAIN SELECT id FROM people WHERE m = 'ok'").Text(), StringComparison.Ordinal);
+        Assert.Contains(
+            "filter, partial aggregates", Host.Query(1, "EXPLAIN SELECT min(m) FROM people WHERE m > 'sad'").Text(),
+            StringComparison.Ordinal);
+        Assert.Equal("ok", Host.Query(2, "SELECT min(m) FROM people WHERE m > $1", null, Value("sad")).Text());
+    }
+
+    [Long]
+    [Theory]
+    [InlineData(null)]
+    [InlineData("people_m_key")]
+    public void Conditions_of_REST_have_the_order_of_the_labels(string? index)
+    {
+        Fill();
+
+        Assert.Equal([Value(3)], Ok(Scan(ScanOperator.Greater, "ok")).Rows.Select(static row => row.Key[0]));
+        Assert.Equal([Value(1)], Ok(Scan(ScanOperator.Equal, "sad")).Rows.Select(static row => row.Key[0]));
+        Assert.False(Scan(ScanOperator.Equal, "angry").IsOk);
+        Assert.False(Scan(ScanOperator.Less, "angry").IsOk);
+
+        GeoResult<ScanPage> Scan(ScanOperator comparison, string label) => Host.Ask(4, store => store.ScanAsync(
+            s_people, new([], null, null, [new("m", comparison, Value(label))], false, 10, null) { Index = index }, ReadBound.Strong,
+            Patient, default));
+    }
+
+    [Long]
+    [Fact]
+    public void A_parameter_can_have_the_oid_of_an_enum()
+    {
+        Fill();
+        var oid = (int)Ok(Host.Query(1, "SELECT 'mood'::regtype::int")).Items[0].Rows[0][0].AsInt64();
+        var session = new SqlClientSession(Host, 7);
+
+        Assert.Equal("happy", Send("ok"u8).Text);
+        Assert.Equal(oid, Send("ok"u8).Results.First().Columns[0].TypeOid);
+        Assert.Equal("22P02", Send("calm"u8).Text);
+        Host.Expect("ok ALTER TYPE mood ADD VALUE 'calm' AFTER 'ok'");
+        Assert.Equal("happy", Send("calm"u8).Text);
+
+        SimSqlAnswer Send(ReadOnlySpan<byte> label) =>
+            session.Send(new SqlCommand("SELECT m FROM people WHERE m > $1", [Datum.FromBytes(label.ToArray())], [oid]));
+    }
+
+    [Long]
+    [Fact]
+    public void REST_can_use_only_the_types_that_the_database_has()
+    {
+        Fill();
+        var (id, mood) = (Story.SpecOf(s_people).Columns[0], Story.SpecOf(s_people).Columns[1]);
+        var other = Story.Create(Table("other", Column("n", DatumType.Int64), mood));
+
+        Assert.Equal("refused: 0A000", Story.SetType(other, "n", id.SqlType!));
+        Assert.Equal("type-changed", Refusal(mood.SqlType!.Replace("sad", "mad", StringComparison.Ordinal)));
+        Assert.Equal("needed-object-missing", Refusal("text ENUM public.mood OID 5 ('a')"));
+        Assert.Equal("bad-sql-type", Refusal($"text ENUM public.mood OID {TypeRecords.OidOf(Host.TableOf("people").Id)} ('a')"));
+        Assert.Equal("bad-sql-type", Refusal("text ENUM public.mood OID 5 (a)"));
+        Host.Expect("ok DROP TABLE people\n2BP01 DROP TYPE mood");
+
+        string? Refusal(string type) => Story.Cluster.Try((store, options) =>
+            store.CreateTableAsync(SqlHost.Database, Table("t", mood with { SqlType = type }), options, default)).Error?.Code;
+    }
+
+    [Long]
+    [Fact]
+    public void The_enum_of_a_region_column_has_all_regions()
+    {
+        const string Rule = "CASE WHEN id = 1 THEN 'us-west1'::place ELSE 'us-east1'::place END";
+        Host.Expect("""ok CREATE DATABASE two PRIMARY REGION "us-east1" REGIONS "us-west1" """);
+        Host.Expect(
+            $"""
+            ok CREATE TYPE place AS ENUM ('us-west1')
+            42P16 CREATE TABLE t (id int PRIMARY KEY, r place) LOCALITY REGIONAL BY ROW AS r
+            ok ALTER TYPE place ADD VALUE 'us-east1'
+            ok CREATE TABLE t (id int PRIMARY KEY, r place DEFAULT gateway_region()::place) LOCALITY REGIONAL BY ROW AS r
+            ok CREATE TABLE u (id int PRIMARY KEY, r place AS ({Rule}) STORED) LOCALITY REGIONAL BY ROW AS r
+            ok INSERT INTO t VALUES (1, 'us-west1'), (2, DEFAULT), (3, DEFAULT); INSERT INTO u VALUES (1), (2)
+            42P16 ALTER DATABASE two ADD REGION "europe-west1"
+            0A000 ALTER TYPE place RENAME VALUE 'us-west1' TO 'west'
+            ok ALTER TYPE place ADD VALUE 'europe-west1'
+            """,
+            "two");
+        Ok(Host.Define("ALTER DATABASE two ADD REGION \"europe-west1\"", "two"));
+        Ok(Host.Define("UPDATE t SET r = 'europe-west1' WHERE id = 3", "two"));
+
+        Assert.Equal("2 us-east1; 3 europe-west1", Host.Define("SELECT * FROM t WHERE r > 'us-west1' ORDER BY r", "two").Text());
+        Assert.Equal("1", Host.Define("SELECT id FROM u WHERE r = 'us-west1'", "two").Text());
+        Assert.DoesNotContain(
+            "europe", Host.Define("EXPLAIN SELECT id FROM t WHERE r = 'us-west1'", "two").Text(), StringComparison.Ordinal);
+        Ok(Host.Define($"DROP TABLE u; {Host.ShowCreate("u", "two")}", "two"));
+    }
+
+    [Long]
+    [Fact]
+    [ShowsPlantedBug(TypeLinks.BugKeepsOldCopies, "type-changed")]
+    public void A_table_that_comes_back_gets_the_present_types()
+    {
+        Fill();
+        Host.Expect("ok DROP TABLE people; ALTER TYPE mood ADD VALUE 'wild'; ALTER DOMAIN positive ADD CONSTRAINT c CHECK (VALUE < 2)");
+        Assert.Equal("type-changed", Undrop("people"));
+        Host.Expect("ok ALTER DOMAIN positive DROP CONSTRAINT c; DROP TYPE mood");
+        Assert.Equal("needed-object-missing", Undrop("people"));
+
+        Assert.Null(Undrop("mood", "feeling"));
+        Assert.Null(Undrop("people"));
+
+        Assert.Equal("feeling", Host.Define("INSERT INTO people VALUES (4, 'wild'::feeling) RETURNING pg_typeof(m)").Text());
+
+        string? Undrop(string name, string? next = null) =>
+            Story.Cluster.Try((store, options) => store.UndropTableAsync(new(SqlHost.Database, name), next, options, default)).Error?.Code;
+    }
+
+    [Long]
+    [Fact]
+    public void A_restored_table_uses_the_types_of_its_database()
+    {
+        Fill();
+        Host.Expect("ok CREATE DOMAIN good AS mood CHECK (VALUE > 'sad'::mood); ALTER TABLE people ADD g good");
+        Story.Cluster.BackUp(BackupStory.Spec("full"));
+        Host.Expect("ok ALTER TYPE mood ADD VALUE 'wild'");
+        var alone = new RestoreSpec(new("main", "full"), SqlHost.Database) { Tables = BackupStory.Pairs(("people", "again")) };
+
+        Story.Cluster.End(Story.Cluster.BeginRestore("full", "other"));
+        Story.Cluster.End(Story.Cluster.Do((store, options) => store.RestoreBackupAsync(alone, options, default)));
+
+        Host.Expect("ok INSERT INTO again VALUES (4, 'wild'::mood, 'wild'); SELECT FROM again JOIN people USING (m)");
+        Host.Expect(
+            """
+            22P02 INSERT INTO people VALUES (4, 'wild')
+            ok ALTER TYPE mood ADD VALUE 'calm'
+            ok UPDATE people SET g = 'calm' WHERE m = 'ok'::mood
+            23514 UPDATE people SET g = 'sad'
+            2BP01 DROP DOMAIN positive
+            """,
+            "other");
+    }
+
+    [Long]
+    [Fact]
+    public void A_read_of_the_past_shows_the_label_of_that_time()
+    {
+        Fill();
+        Host.RunFor(20_000);
+
+        Host.Expect("ok ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'");
+
+        Assert.Equal("sad; ok; happy", Host.Query(1, "SELECT m FROM people AS OF SYSTEM TIME '-15s' ORDER BY m").Text());
+    }
+
+    [Long]
+    [Theory]
+    [InlineData(People, "ALTER TYPE mood ADD VALUE 'fine'")]
+    [InlineData(People, "ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'")]
+    [InlineData("ALTER TYPE mood ADD VALUE 'fine'", People)]
+    [InlineData("ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'", People)]
+    public void A_new_table_gets_a_concurrent_change_of_its_enum(string block, string other)
+    {
+        var story = new LockStory();
+        Ok(story.Host.Define(Types));
+        var open = story.Begin(LockStory.Europe, LockStory.Serializable, block);
+
+        var later = story.StartWaiting(story.Connect(1), other);
+
+        Assert.Null(story.Finish(story.Start(open, "COMMIT")).Error);
+        Assert.Null(story.Finish(later).Error);
+        story.Host.Expect("ok INSERT INTO people VALUES (1, 'fine')");
+    }
+
+    [Long]
+    [Fact]
+    public void Forms_that_are_not_built_are_refused()
+    {
+        Fill();
+
+        Host.Expect("""
+            0A000 CREATE TYPE pair AS (a int, b int)
+            0A000 CREATE TYPE people_m_key AS ENUM ('a')
+            0A000 SELECT '{1}'::positive[]
+            0A000 CREATE DOMAIN d AS text COLLATE "C"
+            0A000 CREATE DOMAIN d AS date CHECK (VALUE < current_date)
+            0A000 CREATE DOMAIN d AS timestamptz CHECK (VALUE::date > '2020-01-01')
+            0A000 CREATE DOMAIN d AS int DEFAULT nextval('s')
+            0A000 ALTER DOMAIN positive ADD CHECK (VALUE > 1) NOT VALID
+            0A000 CREATE TABLE t (s text CHECK (s::mood > 'sad'))
+            0A000 CREATE TABLE t (n positive CHECK (n > 1::positive))
+            ok CREATE TABLE t (m mood CHECK (m <> ALL('{sad}')))
+            0A000 ALTER TYPE mood RENAME VALUE 'sad' TO 'low'
+            ok ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'
+            ok CREATE VIEW glad AS SELECT id FROM people WHERE m = 'happy'
+            0A000 ALTER TYPE mood RENAME VALUE 'happy' TO 'glad'
+            ok ALTER TYPE mood RENAME VALUE 'fine' TO 'good'; TABLE glad
+            ok ALTER TABLE t ADD FOREIGN KEY (m) REFERENCES people (m)
+            0A000 ALTER TYPE mood RENAME VALUE 'good' TO 'ok'
+            """);
+    }
+
+    [Long]
+    [Fact]
+    public void Types_wait_for_cluster_version_three()
+    {
+        var host = new ScenarioHost(880_078, syncMicros: 200);
+        OlderBuild.Keep(host, ClusterVersion.TaggedFields);
+
+        host.Expect("55000 CREATE TYPE mood AS ENUM ('ok')\n55000 CREATE DOMAIN d AS int");
+    }
+
+    private void Fill() => Host.Expect($"ok {Types}; {People}; INSERT INTO people VALUES (1, 'sad'), (2, 'ok'), (3, 'happy')");
+}
