@@ -6,11 +6,14 @@ internal static class SqlStates
     public const string ProtocolViolation = "08P01";
     public const string FeatureNotSupported = "0A000";
     public const string InvalidGrant = "0LP01";
+    public const string NoActiveHandler = "0Z002";
+    public const string CaseNotFound = "20000";
     public const string CardinalityViolation = "21000";
     public const string DataException = "22000";
     public const string StringTooLong = "22001";
     public const string NumericOutOfRange = "22003";
     public const string NullNotAllowed = "22004";
+    public const string ErrorInAssignment = "22005";
     public const string InvalidDatetimeFormat = "22007";
     public const string DatetimeOverflow = "22008";
     public const string InvalidTimeZoneOffset = "22009";
@@ -46,6 +49,7 @@ internal static class SqlStates
     public const string UndefinedStatement = "26000";
     public const string InvalidPassword = "28P01";
     public const string DependentObjects = "2BP01";
+    public const string NoReturnStatement = "2F005";
     public const string UndefinedCursor = "34000";
     public const string ExternalRoutineFailed = "39000";
     public const string UndefinedSavepoint = "3B001";
@@ -63,6 +67,7 @@ internal static class SqlStates
     public const string UndefinedObject = "42704";
     public const string DuplicateObject = "42710";
     public const string DuplicateAlias = "42712";
+    public const string DuplicateFunction = "42723";
     public const string AmbiguousFunction = "42725";
     public const string GroupingError = "42803";
     public const string DatatypeMismatch = "42804";
@@ -83,6 +88,7 @@ internal static class SqlStates
     public const string AmbiguousAlias = "42P09";
     public const string InvalidColumnReference = "42P10";
     public const string InvalidCursorDefinition = "42P11";
+    public const string InvalidFunctionDefinition = "42P13";
     public const string InvalidTableDefinition = "42P16";
     public const string InvalidObjectDefinition = "42P17";
     public const string CheckOptionViolation = "44000";
@@ -108,4 +114,8 @@ internal static class SqlStates
     public const string CannotConnectNow = "57P03";
     public const string IoError = "58030";
     public const string SnapshotTooOld = "72000";
+    public const string RaiseException = "P0001";
+    public const string NoDataFound = "P0002";
+    public const string TooManyRows = "P0003";
+    public const string AssertFailure = "P0004";
 }

@@ -24,6 +24,13 @@ internal interface IQueryHost
 
     /// <summary>Returns the value of a function of the gateway, or throws to end the statement. Strict ones get no null.</summary>
     ValueTask<SqlValue> CallAsync(GatewayFunction function, SqlValue[] arguments);
+
+    /// <summary>Does the same for a routine of a user.</summary>
+    /// <param name="routine">The routine.</param>
+    /// <param name="arguments">The values of its inputs.</param>
+    /// <param name="hasChanges">True if the statement has changed rows that its sink does not know yet.</param>
+    ValueTask<SqlValue> CallAsync(Planning.Plans.BoundRoutine routine, SqlValue[] arguments, bool hasChanges) =>
+        throw new NotSupportedException($"{GetType().Name} has no routines");
 }
 
 internal sealed record QueryLimits

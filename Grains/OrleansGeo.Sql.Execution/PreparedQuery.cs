@@ -60,6 +60,7 @@ internal sealed class PreparedQuery
         (SetsSequences, SequenceTables) = (Executes && bound.SetsSequences, bound.SequenceTables);
         Columns = _explain is null ? bound.Columns : [new(0, _explain.Options.IsJson ? SqlType.Json : SqlType.Text, "QUERY PLAN")];
         (Sources, ChangesSequences) = (_explain is null ? bound.Sources : [null], Executes && bound.ChangesSequences);
+        Routines = Executes ? bound.Routines : [];
         InsertsByMerge = Executes && MergeNode.Expand(nodes).Any(static node => node is InsertNode { IsOfMerge: true });
         CursorSettings = query.Cursor is null ? default : SettingsUsed.By(nodes);
         Copy = query.Copy is not { } copy ? null
@@ -84,13 +85,17 @@ internal sealed class PreparedQuery
     public ImmutableArray<ShownColumn?> Sources { get; }
 
     /// <summary>False for a write without RETURNING. Other statements may return rows without columns.</summary>
-    public bool ReturnsRows => _explain is not null || _syntax is not (WriteSyntax { Returning.IsEmpty: true } or SetConstraintsSyntax);
+    public bool ReturnsRows => _syntax.Procedure is not null ? !Columns.IsEmpty
+        : _explain is not null || _syntax is not (WriteSyntax { Returning.IsEmpty: true } or SetConstraintsSyntax);
 
     /// <summary>The form of the data that a COPY reads or returns; null for other statements.</summary>
     public CopyLayout? Copy { get; }
 
     /// <summary>The tables whose rows or sequences the bound statement uses, also where the optimiser found that it needs none.</summary>
     public ImmutableArray<SqlTable> Tables { get; }
+
+    /// <summary>The routines that a run may call. That of a CALL is the last.</summary>
+    public ImmutableArray<BoundRoutine> Routines { get; }
 
     /// <summary>The tables whose rows a run may change.</summary>
     public ImmutableArray<SqlTable> WrittenTables { get; }
@@ -136,6 +141,7 @@ internal sealed class PreparedQuery
         MergeSyntax => "MERGE",
         TruncateSyntax => "TRUNCATE TABLE",
         SetConstraintsSyntax => "SET CONSTRAINTS",
+        { Procedure: not null } => "CALL",
         _ => "SELECT",
     };
 

@@ -54,7 +54,7 @@ internal sealed class SqlRequests(SqlServices sql)
             return scope.ForwardedAs is { } name ? await sql.Transactions.RunAsync(new(scope, request, parts[0], name))
                 : await RefusalOfAsync(scope, request, parts) is { } refusal ? scope.Fail<SqlResults>(refusal)
                 : ParserNotices.AddTo(
-                    scope.IdempotencyKey is { } key && parts.Any(MayChange)
+                    scope.IdempotencyKey is { } key && parts.Any(static part => part.MayChange || MayChange(part))
                         ? await RunOnceAsync(scope, request, parts, key)
                         : await RunPartsAsync(scope, request, parts, static _ => RequestName.None),
                     parts);
@@ -90,7 +90,7 @@ internal sealed class SqlRequests(SqlServices sql)
         var isSmall = request.Sql.Text.Length + HeapSize.Of(request.Sql.Parameters) <= 2 * StatementParameters.CheapBytesMax;
         var hash = isSmall ? HashOf(request.Sql) : await _core.Host.RunBesideAsync(() => HashOf(request.Sql));
         return await sql.Rows.Idempotency.RunAsync(
-            scope, NameAt(0), () => RunPartsAsync(scope, request, parts, part => part.Changes ? NameAt(part.First) : RequestName.None));
+            scope, NameAt(0), () => RunPartsAsync(scope, request, parts, part => part.MayChange ? NameAt(part.First) : RequestName.None));
 
         RequestName NameAt(int position) => IdempotencyTable.NameOf(RequestIds.FromKey(request.Database, idempotencyKey, position), hash);
     }
@@ -136,7 +136,7 @@ internal sealed class SqlRequests(SqlServices sql)
             results.AddRange(done.Value?.Items ?? []);
             bytes += done.Value?.Items.Sum(static result => result.Rows.Sum(HeapSize.Of)) ?? 0;
             executed += part.Statements.Length;
-            completed = part.Changes ? executed : completed;
+            completed = part.MayChange ? executed : completed;
 
             // The next part is a request of its own.
             scope.HasOpenWrite = false;

@@ -43,6 +43,8 @@ internal sealed class SqlServices
 
     public Preparer Preparer { get; }
 
+    public KeptEffects Effects => field ??= new(Core);
+
     public SharedLimit Memory { get; } = SharedLimit.OfMemory();
 
     public TransactionRunner Transactions { get; }

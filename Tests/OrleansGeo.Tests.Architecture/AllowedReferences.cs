@@ -55,6 +55,7 @@ public static class AllowedReferences
         ["Expressions"] = ["Primitives"],
         ["Sql.Planning"] = ["Primitives", "Expressions"],
         ["Sql.Execution"] = ["Primitives", "Expressions", "Sql.Planning"],
+        ["Sql.Procedures"] = ["Primitives", "Expressions", "Sql.Planning"],
         ["Protocol"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Expressions", "Sql.Planning"],
 
         // Ranges and Localities must not reference each other.
@@ -67,7 +68,7 @@ public static class AllowedReferences
         ["Sql"] =
         [
             "Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Localities", "Expressions", "Sql.Planning",
-            "Sql.Execution", "Schema",
+            "Sql.Execution", "Sql.Procedures", "Schema",
         ],
         ["BackupLocations"] = ["Primitives", "Abstractions", "Protocol", "Storage"],
         ["Hosting"] =

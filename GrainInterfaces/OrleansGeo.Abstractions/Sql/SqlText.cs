@@ -16,7 +16,17 @@ internal sealed partial record SqlText(string Text, ImmutableArray<Datum> Parame
     public const int ParametersMax = ushort.MaxValue;
 
     /// <summary>The words of which every statement that writes has one, as a regular expression.</summary>
-    public const string WriteWords = $@"insert|update|delete|upsert|merge(?=\s+into\b)|truncate|nextval|setval|{SchemaWords}";
+    public const string WriteWords =
+        $@"insert|update|delete|upsert|merge(?=\s+into\b)|truncate|nextval|setval|{SchemaWords}|{CallWords}";
+
+    // A function of a user may write. So any name before a parenthesis counts, unless it is one of the usual words of a query.
+    private const string CallWords = $@"call|(?!(?:{QueryWords})\s*\()\w+(?=[$""]*\s*\()";
+
+    private const string QueryWords = "select|from|where|and|or|not|in|on|as|by|join|using|exists|any|all|some|values|over|filter|union"
+        + "|except|intersect|having|when|then|else|case|between|distinct|lateral|materialized|limit|offset|explain|array|row|cast"
+        + "|coalesce|nullif|greatest|least|extract|substring|trim|numeric|decimal|varchar|count|sum|avg|min|max|array_agg|string_agg"
+        + "|row_number|rank|lower|upper|length|abs|round|now|date_trunc|to_char|unnest|generate_series|pg_sleep|current_setting"
+        + "|gateway_region|follower_read_timestamp|with_max_staleness";
 
     // Many columns have the name comment. An INTO without a verb before it may be that of a SELECT. Escapes can hide the words in a DO.
     private const string SchemaWords = @"create|alter|drop|comment(?=\s+on\b|\s*(?:/\*|--))|into(?<!\b(?:insert|upsert|merge)\s+into)"

@@ -6,7 +6,8 @@ internal static class Overloads
     private const int ArgumentsMax = 100;
 
     /// <summary>Returns the overload, and its parameters and result with polymorphic types replaced.</summary>
-    public static (Routine Routine, SqlType[] Parameters, SqlType Result) Choose(string name, SqlType[] arguments, bool isOperator)
+    public static (Routine Routine, SqlType[] Parameters, SqlType Result) Choose(
+        string name, SqlType[] arguments, bool isOperator, IEnumerable<Routine>? ofUsers = null)
     {
         if (arguments.Length > ArgumentsMax)
         {
@@ -18,6 +19,7 @@ internal static class Overloads
             && !LacksEnum(routine, arguments)
             && (routine.Parameters.Length == arguments.Length || (routine.IsVariadic && routine.Parameters.Length < arguments.Length)))
             .ToList();
+        candidates.AddRange([.. (ofUsers ?? []).Where(own => !candidates.Exists(other => other.Parameters.SequenceEqual(own.Parameters)))]);
         var chosen = FindExact(candidates, arguments, isOperator);
         if (chosen is null)
         {

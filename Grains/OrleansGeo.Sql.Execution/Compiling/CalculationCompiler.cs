@@ -35,9 +35,9 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
 
     private static bool IsEffect(Expression node) => Effects.IsCall(node) || (node is Subquery query && query.Plan.HasEffects());
 
-    private static IDeferredValues RunnerOf(WaitingCall call, StatementRun statement) => call is GatewayCall { Function: var function }
-        ? new GatewayRunner(function, function.HasEffects ? null : statement.Track(new RecentOutcomes()))
-        : new SequenceRunner((SequenceCall)call);
+    private static IDeferredValues RunnerOf(WaitingCall call, StatementRun statement) => call is SequenceCall sequence
+        ? new SequenceRunner(sequence)
+        : new GatewayRunner(call, call.HasEffects ? null : statement.Track(new RecentOutcomes()));
 
     // Rows are evaluated column by column, and their subqueries side by side. Two calls for one sequence would then get their values in
     // another order than in PostgreSQL, and a row would get its lock although an earlier row fails.

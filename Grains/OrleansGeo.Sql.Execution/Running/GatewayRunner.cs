@@ -1,14 +1,15 @@
 namespace OrleansGeo.Sql.Execution;
 
-/// <summary>Answers one call of a function of the gateway for the rows that need it, one after the other.</summary>
-/// <param name="function">The function.</param>
+/// <summary>Answers one call of a function of the gateway, or of a routine, for the rows that need it, one after the other.</summary>
+/// <param name="call">The function.</param>
 /// <param name="recent">Its results; null if it has effects. Each call changes the thread, and a join may need one for each pair.</param>
-internal sealed class GatewayRunner(GatewayFunction function, RecentOutcomes? recent) : IDeferredValues
+internal sealed class GatewayRunner(WaitingCall call, RecentOutcomes? recent) : IDeferredValues
 {
     public Outcome? Shared => null;
 
     public Outcome? Recall(SqlValue[] arguments) =>
-        function.IsStrict && Array.Exists(arguments, argument => argument.IsNull) ? new(SqlValue.Null) : recent?.Find(arguments);
+        call is GatewayCall { Function.IsStrict: true } && Array.Exists(arguments, argument => argument.IsNull) ? new(SqlValue.Null)
+        : recent?.Find(arguments);
 
     public async ValueTask AnswerAsync(Frame frame, List<SubqueryRequest> requests, MemoryBudget.Reservation memory)
     {
@@ -28,7 +29,7 @@ internal sealed class GatewayRunner(GatewayFunction function, RecentOutcomes? re
     {
         try
         {
-            return new(await run.CallAsync(function, arguments));
+            return new(await run.CallAsync(call, arguments));
         }
         catch (SqlException error) when (error.IsCausedByRow())
         {

@@ -102,7 +102,9 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
     /// <summary>Makes the next <see cref="Spend"/> ask for a yield.</summary>
     public void PauseSoon() => _pauseAt = 0;
 
-    public ValueTask<SqlValue> CallAsync(GatewayFunction function, SqlValue[] arguments) => _host.CallAsync(function, arguments);
+    public ValueTask<SqlValue> CallAsync(WaitingCall call, SqlValue[] arguments) => call is Planning.Plans.RoutineCall routine
+        ? _host.CallAsync(routine.Target, arguments, _changes?.Bytes > 0)
+        : _host.CallAsync(((GatewayCall)call).Function, arguments);
 
     public WorkReading ReadWork() => _host.ReadWork();
 

@@ -30,6 +30,7 @@ internal static class Binder
             AsOfSystemTime = statement.AsOfSystemTime,
             Writes = statement.Writes,
             MarkedItems = markedItems,
+            Variables = statement.Variables,
         };
         var query = QueryBinder.Bind(statement.Query, Scope.Outermost(binding));
 
@@ -49,6 +50,7 @@ internal static class Binder
             ChangesSequences = binding.ChangesSequences,
             SetsSequences = binding.SetsSequences,
             LocksRows = binding.LocksRows,
+            Routines = binding.Routines,
             ReadsDefinitions = binding.Resolver.UsedTraits.HasFlag(FunctionTraits.ReadsDefinitions),
         };
     }

@@ -41,6 +41,12 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
 
     public bool LocksRows { get; set; }
 
+    /// <summary>The routines that the statement calls.</summary>
+    public ImmutableArray<BoundRoutine> Routines { get; set; } = [];
+
+    /// <inheritdoc cref="QueryStatement.Variables"/>
+    public VariableNames? Variables { get; set; }
+
     /// <summary>Whether the plan is discarded, because the caller needs only the types of the parameters.</summary>
     public bool DeducesTypes => context.Deduction is not null;
 
@@ -75,10 +81,12 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
         return value;
     }
 
+    public Parameter ParameterAt(int index) => new(index, parameterTypes[index]);
+
     public Expression BindParameter(ParameterSyntax parameter)
     {
-        var index = parameter.Number - 1;
-        if (index >= parameterTypes.Count)
+        var index = Variables?.Paths.IndexOf($"${parameter.Number}") ?? parameter.Number - 1;
+        if (index < 0 || index >= parameterTypes.Count)
             throw new SqlException(SqlStates.UndefinedParameter, $"there is no parameter ${parameter.Number}", parameter.Offset);
         if (parameterTypes[index].Kind != TypeKind.Unknown)
             return new Parameter(index, parameterTypes[index]);

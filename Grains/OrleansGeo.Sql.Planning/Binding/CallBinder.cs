@@ -8,6 +8,8 @@ internal static class CallBinder
 {
     public static Expression Bind(CallSyntax call, Scope scope)
     {
+        if (RoutineBinder.TryBind(call, scope) is { } routine)
+            return routine;
         if ((SequenceBinder.TryBind(call, scope) ?? MergeBinder.TryBindAction(call, scope)) is { } special)
         {
             RequirePlain(call);
@@ -25,7 +27,10 @@ internal static class CallBinder
             return CollationRules.Inherit(result, DerivedCollation.Of(arguments));
         }
         if (Resolver.IsTableFunction(call.Name))
-            return CollationRules.Inherit(BindSetFunction(call, arguments, scope), DerivedCollation.Of(arguments));
+        {
+            var column = AddSetFunction(call, scope.Resolver.Table(call.Name, arguments), scope);
+            return CollationRules.Inherit(column, DerivedCollation.Of(arguments));
+        }
         var function = scope.Resolver.Function(call.Name, arguments);
         RequirePlain(call);
 
@@ -101,9 +106,10 @@ internal static class CallBinder
         return result;
     }
 
-    private static Expression BindSetFunction(CallSyntax syntax, ImmutableArray<Expression> arguments, Scope scope)
+    /// <summary>Returns the column that has the values of a table function outside of FROM.</summary>
+    public static Expression AddSetFunction(CallSyntax syntax, TableCall call, Scope scope)
     {
-        var call = scope.Resolver.Table(syntax.Name, arguments);
+        var arguments = call.Arguments;
         RequirePlain(syntax);
         if (!scope.Clause.AllowsSetFunctions)
             throw SqlException.Unsupported($"a set-returning function in {scope.Clause.Name}");
@@ -119,7 +125,7 @@ internal static class CallBinder
         return scope.Columns.Place(column, syntax.Offset);
     }
 
-    private static void RequirePlain(CallSyntax call)
+    public static void RequirePlain(CallSyntax call)
     {
         var part = call switch
         {

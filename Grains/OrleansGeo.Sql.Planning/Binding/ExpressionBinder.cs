@@ -58,7 +58,7 @@ internal static class ExpressionBinder
     {
         LiteralSyntax literal => BindLiteral(literal, scope),
         ParameterSyntax parameter => scope.Statement.BindParameter(parameter),
-        ColumnSyntax column => NameResolution.BindColumn(column, scope),
+        ColumnSyntax column => VariableBinder.TryBind(column, scope) ?? NameResolution.BindColumn(column, scope),
         OperatorSyntax operation => BindOperator(operation, scope),
         LogicalSyntax logical => BindLogical(logical, scope),
         NotSyntax not => new Not(BindCondition(not.Operand, scope, "NOT")),
@@ -80,6 +80,7 @@ internal static class ExpressionBinder
         SliceSyntax { Operand: not (SubscriptSyntax or SliceSyntax) } slice => ArraySlice.Resolve(
             scope.Resolver, Bind(slice.Operand, scope),
             slice.Lower is null ? null : Bind(slice.Lower, scope), slice.Upper is null ? null : Bind(slice.Upper, scope)),
+        ArgumentSyntax argument => throw SqlException.Unsupported(argument.Name is null ? "VARIADIC" : "a named argument"),
         DefaultSyntax => throw new SqlException(SqlStates.SyntaxError, "DEFAULT is not allowed in this context"),
         SubscriptSyntax or SliceSyntax => throw SqlException.Unsupported("more than one subscript"),
         RowSyntax row => RowBinder.BindConstructor(row, scope),

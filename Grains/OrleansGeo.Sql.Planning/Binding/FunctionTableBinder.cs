@@ -43,9 +43,12 @@ internal static class FunctionTableBinder
 
     private static ImmutableArray<TableCall> BindCalls(TableFunctionSyntax function, Scope scope)
     {
-        var calls = function.Call is CallSyntax named && Resolver.IsTableFunction(named.Name)
-            ? CallBinder.BindTableCalls(named, scope)
-            : [TableCall.OfValue(ExpressionBinder.BindKnown(function.Call, scope))];
+        var calls = function.Call switch
+        {
+            CallSyntax named when RoutineBinder.TryBindTable(named, scope) is { } routine => [routine],
+            CallSyntax named when Resolver.IsTableFunction(named.Name) => CallBinder.BindTableCalls(named, scope),
+            _ => [TableCall.OfValue(ExpressionBinder.BindKnown(function.Call, scope))],
+        };
         var offset = function.Call.Offset;
         if (function.Columns.IsEmpty)
         {

@@ -15,7 +15,7 @@ internal static class NameResolution
 
     /// <summary>Binds <c>table.*</c> as one value.</summary>
     public static Expression BindStar(StarSyntax star, Scope scope) =>
-        RowBinder.BindWholeRow(FindRelation(star.Qualifier, scope), scope, star.Offset);
+        VariableBinder.TryBind(star, scope) ?? RowBinder.BindWholeRow(FindRelation(star.Qualifier, scope), scope, star.Offset);
 
     public static ImmutableArray<NamedValue> ExpandStar(StarSyntax star, Scope scope)
     {
@@ -36,10 +36,16 @@ internal static class NameResolution
     /// <summary>Tells whether any visible FROM clause has a declared column with exactly this name.</summary>
     public static bool IsColumn(Identifier name, Scope scope) => FindOutwards(scope, name, NameMatch.Exact) is not null;
 
+    /// <summary>Tells whether a name is exactly that of a visible column or relation.</summary>
+    public static bool Exists(ColumnSyntax column, Scope scope) => column.Qualifier is [.., var table]
+        ? FindRelation(table, scope)?.Find(column.Name.Text, NameMatch.Exact).Any() == true
+        : IsColumn(column.Name, scope) || FindRelation(column.Name, scope) is not null;
+
     /// <summary>Returns the relation whose whole row an expression means, or null.</summary>
     public static Relation? FindWholeRow(ExpressionSyntax syntax, Scope scope) => syntax switch
     {
-        StarSyntax { Qualifier.IsEmpty: false } star => FindRelation(star.Qualifier, scope),
+        StarSyntax { Qualifier.IsEmpty: false } star when VariableBinder.TryBind(star, scope) is null =>
+            FindRelation(star.Qualifier, scope),
         ColumnSyntax { Qualifier.IsEmpty: true, Name: var name } when !IsColumn(name, scope) => FindRelation(name, scope),
         _ => null,
     } is { IsScalar: false } relation ? relation : null;

@@ -49,6 +49,9 @@ internal sealed class QueryLevel(int depth)
     /// <summary>The subqueries of the select list, by their text.</summary>
     public Dictionary<(SubqueryForm Form, string Text), Subquery> Subqueries => field ??= [];
 
+    /// <summary>The subqueries that make the calls of stable routines whose arguments have no columns.</summary>
+    public Dictionary<RoutineCall, Subquery> StableCalls => field ??= [];
+
     /// <summary>The offset at which FROM names the recursive query that this one is a part of, or null.</summary>
     public int? SelfReferenceOffset { get; set; }
 

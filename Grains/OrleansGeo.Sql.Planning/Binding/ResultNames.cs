@@ -16,7 +16,7 @@ internal static class ResultNames
         ColumnSyntax or SubquerySyntax { Form: SubqueryForm.Scalar } => statement.ResolvedNames.GetValueOrDefault(syntax.Offset),
         SubquerySyntax { Form: SubqueryForm.Exists } => "exists",
         SubquerySyntax or ArraySyntax => "array",
-        CallSyntax call => call.Name[(call.Name.LastIndexOf('.') + 1)..],
+        CallSyntax call => call.RoutineName.Name,
         RowSyntax => "row",
         StarSyntax star => star.Qualifier[^1].Text,
         FieldSyntax field => field.Name?.Text,

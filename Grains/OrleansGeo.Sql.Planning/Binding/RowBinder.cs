@@ -31,6 +31,7 @@ internal static class RowBinder
     /// <summary>Returns the values of <c>*</c>, <c>table.*</c> or <c>(record).*</c> in a list; null for any other expression.</summary>
     public static ImmutableArray<NamedValue>? TryExpand(ExpressionSyntax item, Scope scope) => item switch
     {
+        StarSyntax star when VariableBinder.TryBind(star, scope) is { } record => FieldsOf(record, scope, star.Offset),
         StarSyntax star => NameResolution.ExpandStar(star, scope),
         FieldSyntax { Name: null } all when QualifierOf(all.Operand, scope) is { } table =>
             NameResolution.ExpandStar(new(table, all.Operand.Offset), scope),

@@ -16,6 +16,9 @@ internal interface ISqlCatalog : ICollationCatalog
 
     /// <summary>Returns a table of pg_catalog or information_schema, or null.</summary>
     SystemTable? FindSystemTable(string schema, string name) => null;
+
+    /// <summary>Returns the functions and procedures with a name.</summary>
+    ImmutableArray<SqlRoutine> FindRoutines(string schema, string name) => [];
 }
 
 internal sealed record SqlColumn(string Name, SqlType Type, bool IsNullable)

@@ -12,7 +12,8 @@ internal static class Effects
     public static bool IsStepwise(this PlanNode plan) =>
         plan.Descendants(entersSubqueries: false).Any(node => node.Expressions().Exists(IsStepwise));
 
-    public static bool IsStepwise(this Expression expression) => expression.Contains(node => node is GatewayCall { HasEffects: true }
+    public static bool IsStepwise(this Expression expression) => expression.Contains(node =>
+        node is WaitingCall { HasEffects: true } and not SequenceCall
         || (node is Subquery { OwnVolatility: Volatility.Volatile } query && query.Plan.IsStepwise()));
 
     public static bool HasEffects(this Expression expression) => expression.Contains(node =>

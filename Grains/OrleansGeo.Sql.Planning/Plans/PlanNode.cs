@@ -61,6 +61,9 @@ internal sealed record BoundQuery(PlanNode Root, ImmutableArray<PlanColumn> Colu
     /// <summary>False if the statement only reads the state of its sequences.</summary>
     public bool ChangesSequences { get; init; }
 
+    /// <summary>The routines that the statement calls. That of a CALL is the last.</summary>
+    public ImmutableArray<BoundRoutine> Routines { get; init; } = [];
+
     /// <summary>Whether the statement calls setval.</summary>
     public bool SetsSequences { get; init; }
 

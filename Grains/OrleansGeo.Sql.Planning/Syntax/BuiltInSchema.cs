@@ -8,10 +8,15 @@ internal static class BuiltInSchema
     {
         "pg_catalog" => name,
         _ when BuiltInExtension.OfFunction(name) is not null || name == CitextBehavior.Name => name,
-        "public" => $"public.{name}",
         "information_schema" when $"{schema.Text}.{name}" == RecordFunctions.ExpandArray => RecordFunctions.ExpandArray,
         "information_schema" => throw SqlException.Unsupported("the schema information_schema", schema.Offset),
-        _ => throw new SqlException(
-            SqlStates.UndefinedSchema, $"schema \"{schema.Text}\" does not exist, or has no functions and types", schema.Offset),
+        _ => $"{schema.Text}.{name}",
     };
+
+    /// <summary>True for the name of a function, also of one that the binder handles itself.</summary>
+    public static bool HasFunction(string name) =>
+        FunctionCatalog.BuiltIn.Find(name).Count > 0 || Binding.WindowBinder.IsWindowFunction(name)
+        || TypeNames.FindByShortName(name) is not null
+        || name is "nextval" or "setval" or "currval" or "lastval" or "pg_get_serial_sequence" or "merge_action" or "pg_get_keywords"
+            or "pg_options_to_table";
 }

@@ -17,7 +17,7 @@ internal static class CallParser
         {
             tokens.Take();
             tokens.Take();
-            return ParseCall(tokens, BuiltInSchema.Resolve(first, tokens.TakeLabel().Text), first.Offset);
+            return ParseCall(tokens, BuiltInSchema.Resolve(first, tokens.TakeLabel().Text), first.Offset, first.Text);
         }
         tokens.Refuse("COLLATION FOR", "collation", "for", "(");
         if (!tokens.Peek(1).Is("("))
@@ -47,10 +47,12 @@ internal static class CallParser
         return new(keyword.Text, [precision], keyword.Offset);
     }
 
-    private static CallSyntax ParseCall(TokenCursor tokens, string name, int offset)
+    private static CallSyntax ParseCall(TokenCursor tokens, string name, int offset, string? schema = null)
     {
         tokens.Expect("(");
-        var call = new CallSyntax(name, [], offset);
+        var call = new CallSyntax(name, [], offset) { Schema = schema };
+        if (!call.IsBuiltIn)
+            tokens.RoutineCalls.Add(call);
         if (tokens.Accept("*"))
             call = call with { HasStar = true };
         else if (!tokens.At(")"))
@@ -63,6 +65,7 @@ internal static class CallParser
             };
         }
         tokens.Expect(")");
+        CheckNames(call.Arguments);
         tokens.Refuse("WITHIN GROUP", "within", "group");
         if (tokens.Accept("filter"))
         {
@@ -77,10 +80,24 @@ internal static class CallParser
 
     private static ExpressionSyntax ParseArgument(TokenCursor tokens)
     {
-        tokens.Refuse("VARIADIC", "variadic");
-        if (tokens.Peek(1).Is("=>") || tokens.Peek(1).Is(":="))
-            throw SqlException.Unsupported("a named argument", tokens.Offset);
-        return ExpressionParser.Parse(tokens);
+        var (start, isVariadic) = (tokens.Offset, tokens.Accept("variadic"));
+        var name = tokens.Peek(1).Is("=>") || tokens.Peek(1).Is(":=") ? tokens.TakeLabel().Text : null;
+        if (name is not null)
+            tokens.Take();
+        var value = ExpressionParser.Parse(tokens);
+        if (isVariadic && tokens.At(","))
+            throw tokens.Unexpected();
+        return isVariadic || name is not null ? new ArgumentSyntax(name, value, start) : value;
+    }
+
+    private static void CheckNames(ImmutableArray<ExpressionSyntax> arguments)
+    {
+        HashSet<string>? names = null;
+        foreach (var argument in arguments)
+        {
+            if (argument is ArgumentSyntax { Name: { } name } ? !(names ??= []).Add(name) : names is not null)
+                throw new SqlException(SqlStates.SyntaxError, "after a named argument, each needs a name of its own", argument.Offset);
+        }
     }
 
     private static ExpressionSyntax ParseKeywordForm(TokenCursor tokens, string keyword, int offset)

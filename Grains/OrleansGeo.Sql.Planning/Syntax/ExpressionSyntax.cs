@@ -106,7 +106,22 @@ internal sealed record CallSyntax(string Name, ImmutableArray<ExpressionSyntax> 
     public ExpressionSyntax? Filter { get; init; }
 
     public WindowSyntax? Over { get; init; }
+
+    /// <summary>The schema that was written, or null. <see cref="Name"/> has it too, unless the function is built in.</summary>
+    public string? Schema { get; init; }
+
+    /// <summary>True after CALL.</summary>
+    public bool IsOfProcedure { get; init; }
+
+    public RoutineName RoutineName =>
+        new(Schema, Schema is not null && Name.StartsWith($"{Schema}.", StringComparison.Ordinal) ? Name[(Schema.Length + 1)..] : Name);
+
+    /// <summary>True if a function with this name is built in.</summary>
+    public bool IsBuiltIn => BuiltInSchema.HasFunction(Name);
 }
+
+/// <summary>An argument with a name, or else after VARIADIC.</summary>
+internal sealed record ArgumentSyntax(string? Name, ExpressionSyntax Value, int Offset) : ExpressionSyntax(Offset);
 
 /// <summary>A keyword that has a value and is not a function: COALESCE, NULLIF, GREATEST, LEAST, CURRENT_DATE and their like.</summary>
 internal sealed record KeywordCallSyntax(string Keyword, ImmutableArray<ExpressionSyntax> Arguments, int Offset) : ExpressionSyntax(Offset);

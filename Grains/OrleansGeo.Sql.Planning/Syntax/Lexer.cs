@@ -117,6 +117,7 @@ internal sealed class Lexer
         '$' when char.IsAsciiDigit(Peek(1)) => (TokenKind.Parameter, ReadParameter()),
         '$' => (TokenKind.String, ReadDollarString()),
         >= '0' and <= '9' => (TokenKind.Number, ReadNumber()),
+        '.' when Peek(1) == '.' => Take(TokenKind.Punctuation, "..", 2),
         '.' when char.IsAsciiDigit(Peek(1)) => (TokenKind.Number, ReadNumber()),
         ':' when Peek(1) is ':' or '=' => Take(TokenKind.Punctuation, _text.Substring(_next, 2), 2),
         var c when BeginsName(c) => (TokenKind.Word, ReadWord()),

@@ -15,6 +15,10 @@ internal abstract record QuerySyntax(int Offset)
     public ExpressionSyntax? Skip { get; init; }
 
     public ImmutableArray<LockSyntax> Locks { get; init; } = [];
+
+    /// <summary>Null unless it stands for a CALL.</summary>
+    public CallSyntax? Procedure =>
+        this is SelectSyntax { From: FunctionTableSyntax { Functions: [{ Call: CallSyntax { IsOfProcedure: true } call }] } } ? call : null;
 }
 
 /// <summary>FOR UPDATE, FOR SHARE or one of their weaker forms, with the tables after OF.</summary>

@@ -24,6 +24,8 @@ internal static class SqlParser
                 statements.Add(DoSettings.Simplify(DefinitionParser.Parse(tokens)));
             else if (tokens.At("copy"))
                 statements.Add(CopyParser.Parse(tokens));
+            else if (tokens.At("call"))
+                statements.Add(RoutineParser.ParseCall(tokens));
             else if (tokens.At("declare"))
                 statements.Add(CursorParser.ParseDeclare(tokens));
             else if (TransactionParser.TryParse(tokens) is { } control)
@@ -44,6 +46,7 @@ internal static class SqlParser
     /// <summary>Returns the statement of a query that ends with the last token that was taken.</summary>
     public static QueryStatement StatementOf(QuerySyntax query, int start, TokenCursor tokens) => new(query, start, tokens.TakenEnd - start)
     {
+        Calls = tokens.RoutineCallsFrom(start),
         SetsSequences = tokens.HasCallFrom(start, "setval"),
         AdvisoryUse = tokens.AdvisoryUseFrom(start),
         CallsStatisticsFunctions = tokens.HasStatisticsCallFrom(start),

@@ -38,6 +38,12 @@ internal sealed record QueryStatement(QuerySyntax Query, int Offset, int Length)
     public ImmutableArray<WriteSyntax> Writes =>
         [.. (Query.With?.Tables ?? []).Select(table => table.Query).Append(Query).OfType<WriteSyntax>()];
 
+    /// <summary>The functions and procedures in the text whose names are not built in.</summary>
+    public ImmutableArray<RoutineName> Calls { get; init; } = [];
+
+    /// <summary>Null unless the statement is part of a routine.</summary>
+    public VariableNames? Variables { get; init; }
+
     /// <summary>True if the text calls setval.</summary>
     public bool SetsSequences { get; init; }
 

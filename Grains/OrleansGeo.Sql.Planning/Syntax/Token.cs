@@ -20,6 +20,9 @@ internal readonly record struct Token(TokenKind Kind, string Text, int Offset, i
     /// <summary>The whole name if it was too long; otherwise null.</summary>
     public string? Untruncated { get; init; }
 
+    /// <summary>The index after the opening quote of a string without escapes.</summary>
+    public int ContentOffset => Offset + ((End - Offset - Text.Length) / 2);
+
     /// <summary>Tells whether this is the given keyword, operator or punctuation. Quoted text never is.</summary>
     public bool Is(string text) => Kind is TokenKind.Word or TokenKind.Operator or TokenKind.Punctuation && Text == text;
 

@@ -26,6 +26,9 @@ internal sealed class TokenCursor
     /// <summary>Collects the locking clauses, also those of subqueries; null if no statement needs them.</summary>
     public List<LockSyntax>? Locks { get; set; }
 
+    /// <summary>The calls so far whose names are not built in.</summary>
+    public List<CallSyntax> RoutineCalls { get; } = [];
+
     public Token Current => _tokens[_next];
 
     public int Offset => Current.Offset;
@@ -59,6 +62,10 @@ internal sealed class TokenCursor
 
     /// <summary>Tells whether the same tokens call one of the <see cref="StatisticsFunctions"/> that the gateway computes.</summary>
     public bool HasStatisticsCallFrom(int offset) => CallsFrom(offset).Any(StatisticsFunctions.Has);
+
+    /// <summary>Returns the names of the <see cref="RoutineCalls"/> in the same tokens.</summary>
+    public ImmutableArray<RoutineName> RoutineCallsFrom(int offset) =>
+        [.. RoutineCalls.Skip(RoutineCalls.FindLastIndex(call => call.Offset < offset) + 1).Select(call => call.RoutineName).Distinct()];
 
     /// <summary>Tells what the same tokens do with advisory locks.</summary>
     public AdvisoryUse AdvisoryUseFrom(int offset) => CallsFrom(offset).Select(AdvisoryFunction.UseOf).DefaultIfEmpty().Max();

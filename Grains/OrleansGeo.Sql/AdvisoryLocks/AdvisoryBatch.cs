@@ -66,7 +66,7 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
         }
 
         var (block, remaining) = (state.Block, scope.Remaining);
-        var commitsWrites = run.Commit != CommitCause.None && (block.HasWritten || Array.Exists(run.Queries, static query => query.Writes));
+        var commitsWrites = run.Commit != CommitCause.None && (block.HasWritten || Array.Exists(run.Queries, static one => one.MayWrite));
         session.RunsOn = NodeOfBlock;
         var isHere = session.RunsOn == _core.Host.Self.Id;
 

@@ -25,7 +25,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     private const int RoundsWithoutPause = 4;
 
     private BlockDefinition? _definition;
-    private DoRun? _code;
+    private ImmutableArray<AuditName> _changesWithin = [];
 
     private RowFollower Follower => block.Locks.Transaction.Follower;
 
@@ -54,7 +54,12 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     public bool WillRunAgain { get; private set; }
 
     /// <inheritdoc cref="DraftRun.Changes"/>
-    public ImmutableArray<AuditName> Changes => _code?.Changes ?? _definition?.Changes ?? [];
+    public ImmutableArray<AuditName> Changes => _changesWithin.AddRange(_definition?.Changes ?? []);
+
+    /// <inheritdoc cref="CallStack.MayDefine"/>
+    public bool MayDefine { get; init; }
+
+    public OpenBlock Block => block;
 
     /// <summary>Returns the result or the error, whose position counts in the text.</summary>
     /// <param name="parsed">The statement, if it is parsed already.</param>
@@ -93,6 +98,21 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         }
     }
 
+    /// <summary>Executes a statement of its code or of its routines.</summary>
+    /// <exception cref="StoreFailedException">That statement has failed.</exception>
+    public async Task<SqlResult> RunWithinAsync(BlockStatement inner, ScriptPart part)
+    {
+        var (result, error) = await inner.RunInCodeAsync(part);
+        _changesWithin = _changesWithin.AddRange(inner.Changes);
+        return result ?? throw new StoreFailedException(error!);
+    }
+
+    private ValueTask<(SqlResult? Result, GeoError? Error)> RunInCodeAsync(ScriptPart part)
+    {
+        (scope.Draft, _changesWithin) = (block.Draft, [.. sql.Truncations.NamesOf(block.Database, part, text.Connection)]);
+        return RunAsync(part);
+    }
+
     // pg_export_snapshot returns this setting, and fails without it.
     private async Task<PartRequest> WithSnapshotAsync(PartRequest request)
     {
@@ -110,7 +130,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         _definition = new(sql, block, request);
         return statement switch
         {
-            DoStatement code => (_code = new(sql, block, request)).RunAsync(code),
+            DoStatement code => DoRun.RunAsync(sql, this, request, code),
             CreateTableAsStatement create => new TableFromQuery(sql, request, create).RunAsync(_definition, RunWithinDefinitionAsync),
             _ => _definition.RunAsync(statement),
         };
@@ -119,6 +139,13 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     // Its step has the time for a large write already.
     private async ValueTask<SqlResult> RunWithinDefinitionAsync(PartRequest request)
     {
+        if (request.Part.IsWithinStatement)
+        {
+            // The reads of the calling statement must stay.
+            block.Snapshot.Queries?.Statement = null;
+            return await AttemptAsync(request);
+        }
+
         try
         {
             return await RunQueryAsync(request);
@@ -168,7 +195,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         var request = new PartRequest(scope, new(block.Database, text, ReadBound.Strong), part, RequestName.None)
         {
             Block = kind,
-            Advisory = text.Connection?.Advisory is { } claim ? block.BeginAdvisory(claim) : null,
+            Advisory = part.IsWithinStatement ? part.Inner!.Caller.Site.Request.Advisory : BeginAdvisory(),
             Now = block.Now,
             Kept = MayStream && part is { Statements: [QueryStatement], CallsAdvisoryFunctions: false } ? new(sql.Core) : null,
             StatementBegan = Began,
@@ -178,6 +205,8 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
                 ? throw new StoreFailedException(refusal)
             : request;
     }
+
+    private AdvisoryClient? BeginAdvisory() => text.Connection?.Advisory is { } claim ? block.BeginAdvisory(claim) : null;
 
     // A statement can begin again as long as the reads and the tables of the earlier ones are unchanged.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -220,6 +249,12 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
                 await (round < RoundsWithoutPause ? Task.CompletedTask : sql.Core.BackOffAsync(scope, round - RoundsWithoutPause));
                 scope.UseTablesOf(block.State);
                 error = await block.Locks.Transaction.RestartStatementAsync(scope);
+                if (!_changesWithin.IsEmpty)
+                {
+                    // Its routines have changed the schema.
+                    block.Draft?.UpdateTransaction();
+                }
+
                 error = error is not null && SqlTransaction.IsConflict(error) && block.Snapshot.TryStay() ? null : error;
             }
 
@@ -291,7 +326,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     {
         var plan = prepared.Plan;
         using var memory = sql.Memory.Open(scope);
-        var run = new PartRun(sql.Core, sql.Rows, request, prepared, memory) { MayLeave = mayLeave };
+        var run = new PartRun(sql, request, prepared, memory) { MayLeave = mayLeave, Statement = this };
         if (Large is { } large)
         {
             run.Taken.Import(large.Unused);

@@ -17,7 +17,7 @@ internal static class LargeResult
     public const string BugShowsUnlocked = "large-results.show-unlocked";
 
     /// <summary>False if the statement changes something, or if its second run could need rows that the first has not locked.</summary>
-    public static bool CanRunTwice(PartPlan plan) => plan is { FirstWritten: null, UsesSequences: false }
+    public static bool CanRunTwice(PartPlan plan) => plan is { FirstWritten: null, UsesSequences: false, Routines: null }
         && (!plan.LocksRows || plan.Queries.All(static query => !MayReadOtherRows(query.Plan) || LocksLast(query.Plan)));
 
     /// <summary>True if a result has further pieces.</summary>

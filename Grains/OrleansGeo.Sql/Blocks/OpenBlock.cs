@@ -116,6 +116,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
                 MayStream = request.Step.MayPause || (request.Step.MayStream && i == request.Statements.Length - 1),
                 EarlierBytes = bytes,
                 Large = request.Step.Large,
+                MayDefine = request.Step.MayOutlastCall || request.Statements[i].Connection is null,
             };
             scope.Draft = Draft;
             (var result, error) = await statement.RunAsync(step.Parts?[i]);

@@ -72,7 +72,8 @@ internal sealed class TableFromQuery(SqlServices sql, PartRequest request, Creat
         return (name with { Schema = name.Name with { Text = QualifiedNames.SchemaOf(stored) } }, hidesSource);
     }
 
-    private PartRequest RequestOf(QueryStatement query) => request with { Part = new(request.Part.First, [query]) };
+    private PartRequest RequestOf(QueryStatement query) =>
+        request with { Part = new(request.Part.First, [query]) { Inner = request.Part.Inner } };
 
     private async Task<PartPlan> PlanAsync() => statement.Query is { AsOfSystemTime: null, FirstWritten: null }
         ? (await sql.Preparer.PrepareAsync(RequestOf(statement.Query))).Plan

@@ -51,7 +51,10 @@ internal sealed class DefinitionRunner(SqlServices sql)
     public static GeoError? RefusalOf(DefinitionRequest request, DefinitionStatement statement)
     {
         var database = DatabaseOf(request, statement);
-        var needed = new StoreRight(RightLevel.Admin, statement is CreateDatabaseStatement or DropDatabaseStatement ? null : database);
+
+        // Each statement in the code of a DO needs its own right.
+        var level = statement is DoStatement ? RightLevel.Write : RightLevel.Admin;
+        var needed = new StoreRight(level, statement is CreateDatabaseStatement or DropDatabaseStatement ? null : database);
         return (request.Store as GuardedStore)?.RefusalOf(needed, new("executeSql", database));
     }
 

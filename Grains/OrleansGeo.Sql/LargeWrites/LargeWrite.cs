@@ -61,7 +61,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
 
         using var memory = sql.Memory.Open(_scope);
         using var memoryOfEntries = sql.Memory.Open(_scope);
-        _run = new(sql.Core, sql.Rows, request, prepared, memory);
+        _run = new(sql, request, prepared, memory);
         _run.Taken.Import(unused);
         (OfBlock, _inserts) = (new(_run, block.State), new(_tables, _run, Progress, memoryOfEntries));
         await _reads.BeginAsync(_scope, draft, prepared.Plan);

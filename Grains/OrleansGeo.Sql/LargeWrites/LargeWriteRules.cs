@@ -50,7 +50,7 @@ internal static class LargeWriteRules
     /// <summary>True for a write of a connection, in a cluster that can replace tables.</summary>
     public static bool MayApply(GatewayServices core, SqlText text, ScriptPart part) =>
         part is { FirstWritten: not null, Statements: [QueryStatement { Query: not TruncateSyntax }] } && text.Connection is not null
-        && core.View.Version >= ClusterVersion.Third;
+        && core.View.Version >= ClusterVersion.Third && !part.IsWithinStatement;
 
     /// <summary>Returns the error for a write that is too large for a transaction, and that cannot be made in chunks.</summary>
     public static SqlException Refusal(string why) =>
@@ -59,6 +59,7 @@ internal static class LargeWriteRules
     /// <summary>Returns null if a statement can run in chunks.</summary>
     public static SqlException? RefusalOf(PartRequest request, PartPlan plan) =>
         plan.LocksRows || request.Part.CallsAdvisoryFunctions ? Refusal("the statement also takes locks")
+        : plan.CallsUseRows ? Refusal("the statement calls a function that uses tables")
         : plan.Tables.Select(RefusalOf).FirstOrDefault(static refusal => refusal is not null);
 
     /// <summary>Does the same for a table. A copy would change the age of its rows, and chunks cannot remove the expired ones.</summary>

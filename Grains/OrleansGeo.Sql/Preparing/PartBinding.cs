@@ -46,8 +46,8 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
 {
     /// <summary>The types of the parameters of the request, or of those that stand for its literals.</summary>
     public SqlType[] ParameterTypes { get; } =
-        part.Template is { } template ? template.ToArray(static one => one.Type)
-        : StatementParameters.TypesOf(request.Sql, node.View, request.Database);
+        part.Inner?.Types ?? part.Template?.ToArray(static one => one.Type)
+        ?? StatementParameters.TypesOf(request.Sql, node.View, request.Database);
 
     /// <summary>After <see cref="TryBindForAll"/>, the parameters whose values decide whether an index serves.</summary>
     public ImmutableArray<int> NeededByIndexes { get; private set; } = [];
@@ -257,8 +257,12 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     }
 
     private PreparedPart Prepared(PartPlan plan, EvaluationContext context, ReadBound bound) =>
-        plan.NeedsPresent && bound is not ReadBound.StrongRead ? throw SqlErrors.StaleWrite(part.FirstWritten?.Offset ?? part.Offset)
+        plan.NeedsPresent && bound is not ReadBound.StrongRead ? throw RefusalOfStale(plan)
             : new(plan, context, bound);
+
+    private SqlException RefusalOfStale(PartPlan plan) => plan is { FirstWritten: null, CallsUseRows: true }
+        ? SqlException.Unsupported("a function that reads tables, in a query of stale rows or of the past,", part.Offset)
+        : SqlErrors.StaleWrite(part.FirstWritten?.Offset ?? part.Offset);
 
     private EvaluationContext CreateContext(IReadOnlyList<SqlType?> deducedTypes)
     {
@@ -277,8 +281,8 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             User = User,
             Session = this,
         };
-        context.Parameters =
-            part.Template?.ToArray(static one => one.Value) ?? StatementParameters.ValuesOf(request.Sql, ParameterTypes, context);
+        context.Parameters = part.Inner?.Values ?? part.Template?.ToArray(static one => one.Value)
+            ?? StatementParameters.ValuesOf(request.Sql, ParameterTypes, context);
         return context;
     }
 
@@ -287,7 +291,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     {
         var now = node.Now.WallMillis * 1_000;
         var context = new EvaluationContext { NowUnixMicroseconds = now, Times = Times, Parameters = parameters };
-        return new(catalog, node.Samples, node.Region, new(context, knowledge));
+        return new(catalog, node.Samples, node.Region, new(context, knowledge)) { IsOfConnection = request.Sql.Connection is not null };
     }
 
     // The other bounds move up to the first timestamp of the indexes and of the names.

@@ -13,7 +13,8 @@ internal sealed class PartPlan
     public PartPlan(
         ScriptPart part, StoreFacts facts, SqlType[] parameterTypes, EvaluationContext context, ClusterVersion version, BlockKind block)
     {
-        var (catalog, isTransaction) = (facts.Catalog, block != BlockKind.None || part.FirstWritten is not null);
+        var catalog = facts.Catalog;
+        var isTransaction = block != BlockKind.None || part is not { FirstWritten: null, Inner: null };
         var options = new QueryOptions
         {
             Facts = facts,
@@ -25,11 +26,13 @@ internal sealed class PartPlan
         };
         Queries = [.. part.Queries.Select(statement => new PreparedQuery(statement, catalog, parameterTypes, context, options))];
         (Casts, CallerRegion) = (context.ParameterCasts, catalog.CallerRegion);
-        (Tables, UsedTables) = (TablesOf(Queries), PlanTables.Of(catalog.View, Queries));
+        Routines = CalledRoutines.Of(Queries.SelectMany(static query => query.Routines).Select(static call => call.Routine), catalog);
+        Tables = [.. TablesOf(Queries).UnionBy(Routines?.Tables ?? [], static table => table.Id)];
+        UsedTables = PlanTables.Of(catalog.View, Queries);
         Results = [.. Queries.Select(static query => ResultShape.Of(query))];
         FirstWritten = part.FirstWritten is { } first ? StoreCatalog.InfoOf(TableResolution.FindWritten(first, catalog))
             : Queries.FirstOrDefault(static query => query.SetsSequences) is { } setting ? StoreCatalog.InfoOf(setting.SequenceTables[0])
-            : null;
+            : Routines?.AnchorFor(facts.IsOfConnection);
         ReadsRows = !Tables.IsEmpty && !part.Queries.All(static one => one is ExplainStatement { Analyze: false });
         ReadsAtMostOnce = Queries.Where(static query => !query.Tables.IsEmpty).ToArray() is [] or [{ ReadsAtMostOnce: true }];
         UsesSequences = Queries.Any(static query => query.UsesSequences);
@@ -39,7 +42,7 @@ internal sealed class PartPlan
         InsertsByMerge = Queries.Any(static query => query.InsertsByMerge);
         Truncated = TablesOf(Queries.Where(static query => query.Truncates));
         FilledAt = Tables.IsEmpty ? HlcTimestamp.Zero : Tables.Max(static table => table.FilledAt);
-        NeedsPresent = FirstWritten is not null || UsesSequences || LocksRows;
+        NeedsPresent = FirstWritten is not null || UsesSequences || LocksRows || CallsUseRows;
         ReadsDefinitions = Queries.Any(static query => query.ReadsDefinitions) || StoredViews.NeedPresentCatalog(catalog, this);
         IsLight = !ReadsDefinitions && PlanWeight.AreLight(Queries);
         BeginsOnNode = IsLight || (!ReadsDefinitions && PlanWeight.AreProbablyShort(Queries));
@@ -80,6 +83,12 @@ internal sealed class PartPlan
     public ImmutableArray<TableInfo> Tables { get; }
 
     public UsedTables UsedTables { get; }
+
+    /// <summary>Null unless the statements call routines. <see cref="Tables"/> has their tables too.</summary>
+    public CalledRoutines? Routines { get; }
+
+    /// <summary>True if these routines need a transaction.</summary>
+    public bool CallsUseRows => Routines is { UsesRows: true };
 
     /// <summary>See <see cref="ScriptPart.FirstWritten"/>. For statements that only set sequences, the table of the first.</summary>
     public TableInfo? FirstWritten { get; }

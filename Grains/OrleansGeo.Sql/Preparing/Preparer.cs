@@ -85,7 +85,7 @@ internal sealed class Preparer(
     // Other nodes may know a table, a column, a unique index, a type, a label or the temporary tables of the connection already.
     private bool MayBeOutdated(SqlException error, PartRequest request) =>
         error.State is SqlStates.UndefinedTable or SqlStates.UndefinedColumn or SqlStates.InvalidColumnReference
-            or SqlStates.UndefinedSchema or SqlStates.WrongObjectState or SqlStates.UndefinedObject
+            or SqlStates.UndefinedFunction or SqlStates.UndefinedSchema or SqlStates.WrongObjectState or SqlStates.UndefinedObject
         || (error.State == SqlStates.InvalidTextRepresentation && TypeRecords.AnyIn(core.View, request.Whole.Database));
 
     // A table that is committed and not yet published may hide one that is later on the path.
@@ -117,7 +117,8 @@ internal sealed class Preparer(
             : await BindAsync(request);
     }
 
-    private bool RunsElsewhere(PartRequest request, PreparedPart prepared) => request is { Scope.ForwardedAs: null, Block: BlockKind.None }
+    private bool RunsElsewhere(PartRequest request, PreparedPart prepared) =>
+        request is { Scope.ForwardedAs: null, Block: BlockKind.None, Part.Inner: null }
         && prepared is { Bound: ReadBound.StrongRead, Plan.ReadsRows: true } && core.Homes.OfTables(prepared.Plan.Tables) is not null;
 
     // Only planning shows which statistics are needed, so the first statement on a table is planned twice.

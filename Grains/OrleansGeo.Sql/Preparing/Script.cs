@@ -40,7 +40,19 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
     /// <summary>The first table that it writes; null if it writes none.</summary>
     public TableSyntax? FirstWritten { get; } = Statements.Select(Script.WrittenBy).FirstOrDefault(static table => table is not null);
 
-    public AdvisoryUse AdvisoryUse { get; } = Statements.Select(Script.AdvisoryUseOf).DefaultIfEmpty().Max();
+    /// <summary>True if its text names functions that are not built in. Only their records tell whether they write.</summary>
+    public bool CallsRoutines { get; } = Statements.Any(static one => one is DoStatement || !Script.CallsOf(one).IsEmpty);
+
+    /// <summary>The work that its code and its routines may do. Only the node of its connection knows that.</summary>
+    public CodeEffects? Effects { get; init; }
+
+    /// <summary>Null unless its only statement is one of a routine or of a DO.</summary>
+    public InnerStatement? Inner { get; init; }
+
+    /// <summary>True if it is a part of the query or write that has called its routine.</summary>
+    public bool IsWithinStatement => Inner is { Caller.Site.IsOneStatement: true };
+
+    public AdvisoryUse AdvisoryUse { get; init; } = Statements.Select(Script.AdvisoryUseOf).DefaultIfEmpty().Max();
 
     /// <summary>True if it calls a function of advisory locks. It is then not forwarded, and never runs as a stream.</summary>
     public bool CallsAdvisoryFunctions => AdvisoryUse != AdvisoryUse.None;
@@ -59,6 +71,9 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
     /// <summary>True if it leaves changes of rows or of the schema when it succeeds, or sets a sequence.</summary>
     public bool Changes => !IsRolledBack && (FirstWritten is not null
         || Statements.Any(static one => one is QueryStatement { SetsSequences: true } or DefinitionStatement { Changes: true }));
+
+    /// <summary>The same, and also true if one of its routines may do so.</summary>
+    public bool MayChange => Changes || (CallsRoutines && !IsRolledBack);
 
     /// <summary>True if no other node may execute it: an older build returns null for a size, and refuses the others.</summary>
     public bool NeedsThisBuild(ClusterVersion version) => version < ClusterVersion.Third
@@ -127,8 +142,16 @@ internal sealed class Script
         QueryStatement query => query.AdvisoryUse,
         ExplainStatement { Analyze: true } explain => explain.Statement.AdvisoryUse,
         CreateTableAsStatement create => create.Query.AdvisoryUse,
-        DoStatement code => code.AdvisoryUse,
         _ => AdvisoryUse.None,
+    };
+
+    public static ImmutableArray<RoutineName> CallsOf(SqlStatement statement) => statement switch
+    {
+        QueryStatement query => query.Calls,
+        ExplainStatement { Analyze: true } explain => explain.Statement.Calls,
+        CreateTableAsStatement create => create.Query.Calls,
+        DoStatement code => code.Outline.Calls,
+        _ => [],
     };
 
     private static ImmutableArray<SqlStatement> StatementsOf(string text) => text.Length <= SqlText.CharsMax

@@ -20,6 +20,8 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
 
     public SearchPath Path => path;
 
+    public ImmutableArray<string> Schemas => DatabaseSchemas.In(view, database);
+
     /// <summary>The names that were looked up, each with its table or null.</summary>
     public Dictionary<string, TableInfo?> Named { get; } = new(StringComparer.Ordinal);
 
@@ -71,7 +73,16 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         Objects.OwnersOf(ObjectId.OfSerial(QualifiedNames.Join(schema, name))).DistinctBy(static owner => owner.Record.Id)
             .Select(owner => FindTable(owner.Record.Spec.Name)).OfType<SqlTable>();
 
-    public bool HasSchema(string name) => DatabaseSchemas.In(view, database).Contains(name) || path.HasTemporary(name);
+    public ImmutableArray<SqlRoutine> FindRoutines(string schema, string name) => StoredRoutines.In(RecordOfRoutines(schema, name)?.Spec);
+
+    /// <summary>Returns the record that has the routines with a name, or null.</summary>
+    public TableInfo? RecordOfRoutines(string schema, string name)
+    {
+        var stored = StoredRoutines.NameOf(schema, name);
+        return Named[stored] = view.FindTable(new(database, stored))?.Info;
+    }
+
+    public bool HasSchema(string name) => Schemas.Contains(name) || path.HasTemporary(name);
 
     public Collation? FindCollation(string schema, string name) =>
         DatabaseCollations.Find(NamedCollations ??= DatabaseCollations.In(view, database), schema, name);

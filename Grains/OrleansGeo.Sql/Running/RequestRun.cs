@@ -24,6 +24,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     private readonly EvaluationContext _context = run.Prepared.Context;
     private readonly SqlTransaction? _transaction = reads as SqlTransaction;
     private GatewayCalls? _calls;
+    private QueryCalls? _routines;
     private long _heldBytes;
     private bool _isMemoryScarce;
 
@@ -39,6 +40,9 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     // Without a disk, an early spill would only fail a statement that fits into memory.
     long IQueryHost.WorkBytesMax => Spilling.WorkBytesMax / (_isMemoryScarce && Spilling.NodeBytesMax > 0 ? ScarceShare : 1);
 
+    // The memory that it shares with the statements of its routines.
+    private long SharedBytes => (_transaction?.Bytes ?? 0) + (_routines?.Stack.Code.Bytes ?? 0);
+
     private SpillSettings Spilling => run.Core.SpillQuota.Settings;
 
     public static SqlException ResultTooLarge() =>
@@ -47,11 +51,18 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     /// <summary>Call it on the node's thread.</summary>
     /// <exception cref="SqlException">A statement failed.</exception>
     /// <exception cref="StoreFailedException">Rows could not be read in time, or a write was refused.</exception>
-    public ValueTask<SqlResults> RunAsync() => _thread.RunAsync(this, static self => self.CollectAllAsync());
+    public ValueTask<SqlResults> RunAsync()
+    {
+        run.Request.Part.Inner?.Begin(run.Prepared.Plan);
+        return _thread.RunAsync(this, static self => self.CollectAllAsync());
+    }
+
+    /// <inheritdoc cref="QueryCalls.ShowWrites"/>
+    public void ShowWritesOfCalls() => _routines?.ShowWrites();
 
     /// <summary>Returns the reason why the statements must end, such as their deadline; or null. Call it on the node's thread.</summary>
-    public GeoError? Obstacle() =>
-        run.Scope.IsOver ? SqlErrors.OutOfTime : run.Memory.Set(_heldBytes + ResultBytes + (_transaction?.Bytes ?? 0));
+    public GeoError? Obstacle() => run.Scope.IsOver ? SqlErrors.OutOfTime
+        : run.Memory.Set(_heldBytes + ResultBytes + (run.Request.Part.IsWithinStatement ? 0 : SharedBytes));
 
     uint IOwnRowVersion.Show() => _transaction!.ShowRowVersion(_context.Random);
 
@@ -83,6 +94,9 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         return Obstacle() is { } error ? throw new StoreFailedException(error) : value;
     });
 
+    ValueTask<SqlValue> IQueryHost.CallAsync(Planning.Plans.BoundRoutine routine, SqlValue[] arguments, bool hasChanges) =>
+        _routines!.CallAsync(routine, arguments, hasChanges);
+
     // The node and the query take turns, so the state of the request is at rest.
     WorkReading IQueryHost.ReadWork() => new(
         run.Core.Host.Time.GetElapsedTime(0).TotalMilliseconds, run.Scope.RowsRead, run.Scope.RoundTrips);
@@ -100,7 +114,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResults> CollectAllAsync()
     {
-        if (run.Request.Advisory is { HasCalled: true } advisory)
+        if (run.Request.Advisory is { HasCalled: true } advisory && !run.Request.Part.IsWithinStatement)
         {
             await _thread.OnNodeAsync(() => advisory.CallAsync(run.Scope, new(AdvisoryAction.Restart)));
         }
@@ -113,7 +127,9 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         {
             try
             {
+                _routines = run.Prepared.Queries[i].Routines.IsEmpty ? null : await BeginCallsAsync(run.Prepared.Queries[i]);
                 var result = await ExecuteAsync(run.Prepared.Queries[i], run.Prepared.Plan.Results[i]);
+                result = _routines?.Finish(result) ?? result;
                 results[i] = _calls?.Finish(result) ?? result;
             }
             catch (StoreFailedException failure) when (Large is null && LargeWriteRules.AskedBy(failure.Error) is not null)
@@ -124,6 +140,9 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
         return new(ImmutableCollectionsMarshal.AsImmutableArray(results));
     }
+
+    private Task<QueryCalls> BeginCallsAsync(PreparedQuery query) =>
+        _thread.OnNodeAsync(() => Task.FromResult(new QueryCalls(run, query, this, reads) { Thread = _thread }));
 
     private ValueTask<SqlResult> ExecuteAsync(PreparedQuery query, ResultShape shape)
     {
@@ -162,6 +181,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             }
         }
 
+        ShowWritesOfCalls();
         if (_transaction is { HasUncheckedWrites: true })
         {
             await _thread.OnNodeAsync<bool>(query.Truncates ? _transaction.EndTruncationAsync : _transaction.EndStatementAsync);
@@ -185,6 +205,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
     private IResultRows RowsOf(PreparedQuery query, ResultShape shape) => (query.Copy, run.Request.Whole.Sql.Connection) switch
     {
+        _ when run.Request.Part.Inner is { } inner => inner,
         ({ } copy, _) => new CopyRows(copy, _context),
         _ when run.Request.Part.Cursor is not null => new DeclaredRows(shape, query.CursorSettings),
         (_, { } connection) => ConnectionRows.Create(shape, connection.BinaryColumns, _context, connection.Settings),

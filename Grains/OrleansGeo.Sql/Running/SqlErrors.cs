@@ -43,7 +43,8 @@ internal static class SqlErrors
     public static string State(GeoError error) => WithState(error).Facts![SqlFacts.State];
 
     /// <summary>True if an error says that the transaction has no effect, and may succeed if it is repeated.</summary>
-    public static bool IsRollback(GeoError error) => State(error) is SqlStates.SerializationFailure or SqlStates.Deadlock;
+    public static bool IsRollback(GeoError error) =>
+        State(error) is SqlStates.SerializationFailure or SqlStates.Deadlock && !CodeErrors.IsRaised(error);
 
     /// <summary>Replaces the SQLSTATE of an error.</summary>
     public static GeoError WithState(GeoError error, string state) => With(error, SqlFacts.State, state);

@@ -58,7 +58,7 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
         var (scope, result) = (request.Scope, await AttemptAsync(request, isRepeated: round > 0));
         if (scope.RowsToRemove is not null)
         {
-            var committedAt = request.Part.Changes ? result.Meta.ReadTimestamp : null;
+            var committedAt = request.Part.MayChange ? result.Meta.ReadTimestamp : null;
             result = await rows.Removal.RemoveBeforeAnswerAsync(scope, result);
             result = result.IsOk || committedAt is not { } at ? result
                 : scope.Fail<SqlResults>(TransactionRefusals.CommittedWithoutResult(at));
@@ -154,7 +154,7 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
     // Both nodes may execute a write, so it needs a name even without an idempotency key. Its record is then kept where its rows are.
     private Task<GeoResult<SqlResults>> ForwardOnceAsync(PartRequest request, PreparedPart part, RequestHome home)
     {
-        var named = request.Name.IsSome || !request.Part.Changes ? request
+        var named = request.Name.IsSome || !request.Part.MayChange ? request
             : request with { Name = RequestForwarder.NameOf(core.RandomId()), RecordRegion = home.Region };
         var text = request.Whole.Sql with
         {
@@ -162,12 +162,13 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
             GatewayRegion = core.Host.Self.Region,
             RecordRegion = named.RecordRegion,
         };
+        var records = part.Plan.Tables.AddRange(part.Plan.Routines?.Records ?? []);
         core.Advisory.NoteRunsOn(text.Connection?.Advisory, home.Node);
         return core.Forwarder.RunAsync(
             request.Scope, home, request.Whole with { Sql = text }, named.Name,
-            [.. part.Plan.Tables.Select(static table => KeyValuePair.Create(new TableRef(table.Database, table.Spec.Name), table))],
+            [.. records.Select(static table => KeyValuePair.Create(new TableRef(table.Database, table.Spec.Name), table))],
             isOpen => RunHereAsync(isOpen ? named : request, part, mayLeave: false).AsTask(),
-            mayBeLarge: request.Part.Changes && !part.Plan.IsLight);
+            mayBeLarge: request.Part.MayChange && !part.Plan.IsLight);
     }
 
     // An error is a result here, because the forwarder may still get an answer from the other node.
@@ -175,7 +176,7 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
     {
         core.Advisory.NoteRunsOn(request.Whole.Sql.Connection?.Advisory, core.Host.Self.Id);
         using var memory = sql.Memory.Open(request.Scope);
-        var run = new PartRun(core, rows, request, part, memory) { MayLeave = mayLeave };
+        var run = new PartRun(sql, request, part, memory) { MayLeave = mayLeave };
         try
         {
             if (LargeTruncation.MayApply(core, request.Part))
@@ -185,6 +186,7 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
 
             var meter = new WorkMeter(core, request.Scope);
             var done = request.Part.FirstWritten is null && !part.Plan.LocksRows && !(request.Name.IsSome && part.Plan.SetsSequences)
+                && !part.Plan.CallsUseRows
                 ? await new QueryAttempts(run).RunAsync()
                 : await new WriteAttempts(run, _records) { Snapshots = sql.Snapshots }.RunAsync(this);
             if (done.IsOk)

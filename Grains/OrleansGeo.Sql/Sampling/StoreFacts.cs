@@ -14,6 +14,8 @@ internal sealed class StoreFacts(StoreCatalog catalog, ImmutableDictionary<long,
 {
     private readonly SortedDictionary<long, SampleUse> _used = [];
 
+    public bool IsOfConnection { get; init; }
+
     public StoreCatalog Catalog => catalog;
 
     public KnownValues Values => values;

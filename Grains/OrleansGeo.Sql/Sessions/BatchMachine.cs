@@ -200,6 +200,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         OpenCursors.Of(State.Session)?.Follow(State.Changed);
         return _at.Statement switch
         {
+            _ when _at.Alone is { CallsRoutines: true, Effects: null } calling => new SessionAction.Outline(calling),
             QueryStatement { Cursor: { } cursor } when _at.Alone is { } part =>
                 _queued.Count > 0 ? Run(CommitCause.None) : Declare(part, cursor),
 
@@ -268,19 +269,14 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
             query = query with { Sql = query.Sql with { Connection = query.Sql.Connection! with { CopyData = data } } };
         }
 
-        if (query.ReadsCurrentValues)
+        if (query.IsDefinition ? _queued.Count > 0 : query.ReadsCurrentValues && _queued.Exists(static earlier => earlier.MayTakeValues))
         {
-            if (_queued.Exists(static earlier => earlier.MayTakeValues))
-            {
-                return Run(CommitCause.None);
-            }
-
-            query = WithCurrentValues(query);
+            return Run(CommitCause.None);
         }
 
-        _queued.Add(query);
+        _queued.Add(query.ReadsCurrentValues ? WithCurrentValues(query) : query);
         _at.Advance();
-        return query.CopyPiece is null ? null : Run(CommitCause.None);
+        return query is { CopyPiece: null, IsDefinition: false } ? null : Run(CommitCause.None);
     }
 
     // The rows are collected after the query, which may still fail then. So no commit of other work goes with it.

@@ -89,6 +89,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private ValueTask PerformAsync(SessionAction action) => action switch
     {
         SessionAction.Parse parse => ParseAsync(parse.Text),
+        SessionAction.Outline outline => OutlineAsync(outline.Part),
         SessionAction.Run run => RunAsync(run),
         SessionAction.AdmitWrite write => AdmitAsync(RefusalOf(write.Query)),
         SessionAction.AdmitDefinition admit => AdmitAsync(admit.Definition),
@@ -106,6 +107,17 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     };
 
     private async ValueTask ParseAsync(string text) => _machine.Parsed((await sql.Scripts.ParseAsync(text, isPart: true))[0]);
+
+    private async ValueTask OutlineAsync(ScriptPart part)
+    {
+        part = await sql.Effects.AddToAsync(part, request.Database, _machine.State);
+        if (part.Effects!.Value.HasFlag(CodeEffects.ChangesSchema | CodeEffects.CreatesTemporaryTables))
+        {
+            sql.Temporary.Prepare(_machine.State);
+        }
+
+        _machine.Parsed(part);
+    }
 
     private async ValueTask UseCursorAsync(SessionAction.UseCursor use) =>
         _machine.Completed(await new CursorStatements(sql, request, _machine.State, Transaction).ExecuteAsync(use));

@@ -153,7 +153,7 @@ internal sealed class ResultStreams(SqlServices sql)
         try
         {
             var run =
-                new PartRun(sql.Core, sql.Rows, request, prepared, memory) { Emit = piece => EmitAsync(stream, request.Scope, piece) };
+                new PartRun(sql, request, prepared, memory) { Emit = piece => EmitAsync(stream, request.Scope, piece) };
             var results = block is not null
                 ? await new RequestRun(run, new SqlTransaction(run, block.Copy) { LockedRows = block.LockedRows }).RunAsync()
                 : (await new QueryAttempts(run).ReadAsync(isOneCall: false)).Value!;

@@ -15,10 +15,10 @@ internal sealed record SessionQuery(int Command, int Start, SqlText Sql, ScriptP
 
     /// <summary>True if it may change the result of currval.</summary>
     public bool MayTakeValues =>
-        Part.FirstWritten is not null || Part.Statements[0] is DoStatement || Query is { TakesValues: true } or { SetsSequences: true };
+        Part.FirstWritten is not null || Part.CallsRoutines || Query is { TakesValues: true } or { SetsSequences: true };
 
     public bool ReadsCurrentValues =>
-        Query is { ReadsCurrentValues: true } || Part.Statements[0] is DoStatement { ReadsCurrentValues: true };
+        Query is { ReadsCurrentValues: true } || MayDo(CodeEffects.ReadsCurrentValues);
 
     /// <summary>Null unless it is a COPY with only a piece of its data.</summary>
     public SqlCopyData? CopyPiece => Sql.Connection?.CopyData is { IsPiece: true } piece ? piece : null;
@@ -30,8 +30,13 @@ internal sealed record SessionQuery(int Command, int Start, SqlText Sql, ScriptP
         var other => other as QueryStatement,
     };
 
-    /// <summary>True for a statement about the catalog, and for LOCK TABLE. It is a step of its own.</summary>
-    public bool IsDefinition => Part.Statements[0] is DefinitionStatement or SessionStatement.LockTable;
+    /// <summary>True for a statement about the catalog, LOCK TABLE, and a call of code that may have them. It is a step of its own.</summary>
+    public bool IsDefinition => Part.Statements[0] is DefinitionStatement or SessionStatement.LockTable || MayDo(CodeEffects.ChangesSchema);
+
+    /// <summary>True also if one of its routines may write. The routine may have changed since this node has read it.</summary>
+    public bool MayWrite => Writes || (Part.CallsRoutines && !Part.IsReadOnly);
+
+    private bool MayDo(CodeEffects effect) => (Part.Effects & effect) == effect;
 }
 
 /// <summary>The outcome of statements that were executed together.</summary>

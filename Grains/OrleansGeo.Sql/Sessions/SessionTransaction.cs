@@ -59,7 +59,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         }
 
         // A step of its own has the time of a change of the schema.
-        if (state.Block.HasDroppedKeys && (commits || Array.Exists(queries, static query => query.Writes))
+        if (state.Block.HasDroppedKeys && (commits || Array.Exists(queries, static query => query.MayWrite))
             && (await DefineInBlockAsync([])).Error is { } unfinished)
         {
             return new([], unfinished);
@@ -237,7 +237,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         var mayBeLarge = (_mayStream || MayPause) && !query.Part.CallsAdvisoryFunctions
             && SqlErrors.State(done.Error) == SqlStates.LimitExceeded && LargeWriteRules.AskedBy(done.Error) is null;
         var prepared = mayBeLarge ? await TryPrepareAsync(alone) : null;
-        if (prepared is { Plan.NeedsPresent: false })
+        if (prepared is { Plan: { NeedsPresent: false, Routines: null } })
         {
             var first = await sql.Streams.BeginAsync(alone, prepared, StatementTimeout, block: null);
 
@@ -318,13 +318,14 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         return answer;
     }
 
-    private bool Writes(SessionQuery[] queries) => state.Block.HasWritten || Array.Exists(queries, static query => query.Writes);
+    private bool Writes(SessionQuery[] queries) => state.Block.HasWritten || Array.Exists(queries, static query => query.MayWrite);
 
     private async ValueTask<(SqlStepAnswer Answer, SqlBlockHandle Handle)> BeginAsync(
         RequestState part, SessionQuery[] queries, SqlStepEnd end)
     {
         var handle = new SqlBlockHandle(_core.Host.Self.Id.Value, _core.RandomId());
-        var first = new BlockStep(StepOf(handle, queries, end), PartsOf(queries), MayLeave: _large is null && !NeedThisBuild(queries));
+        var step = StepOf(handle, queries, end);
+        var first = new BlockStep(step, PartsOf(queries), MayLeave: !step.Step.MayOutlastCall && !NeedThisBuild(queries));
         if (end == SqlStepEnd.None && !first.Request.Step.MayOutlastCall && !Array.Exists(queries, Truncates) && !HasClaim(queries)
             && state.TryBeginOptimistic())
         {
@@ -398,7 +399,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             MayStream = _mayStream && end != SqlStepEnd.Commit,
             MayPause = MayPause,
             MayOutlastCall = _large is not null || queries is [{ IsDefinition: true }] || (queries is [] && end == SqlStepEnd.None),
-            MayRunLong = scope.MayProlong && end == SqlStepEnd.None && !Array.Exists(queries, static query => query.Writes),
+            MayRunLong = scope.MayProlong && end == SqlStepEnd.None && !Array.Exists(queries, static query => query.MayWrite),
             Large = _large,
             Caller = request.Batch.Caller,
             CallerOpenMax = request.Batch.CallerOpenMax,

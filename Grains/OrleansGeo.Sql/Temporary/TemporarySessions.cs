@@ -1,10 +1,9 @@
-using System.Text.RegularExpressions;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
 /// <summary>Gives the connections of this node their <see cref="TemporarySchema"/>, and keeps it up to date.</summary>
-internal sealed partial class TemporarySessions(GatewayServices core, OpenConnections connections)
+internal sealed class TemporarySessions(GatewayServices core, OpenConnections connections)
 {
     private const int RandomBytes = 8;
 
@@ -24,7 +23,7 @@ internal sealed partial class TemporarySessions(GatewayServices core, OpenConnec
     {
         var (statement, path) = (define.Statement, SessionSettings.PathOf(define.Sql.Connection, DatabaseSchemas.In(core.View, database)));
         var creates = TemporaryStatements.Creates(statement, path);
-        var isListed = state.Session.Link is { } link && connections.Find(link.Pid)?.Link == link;
+        var isListed = IsListed(state);
         if (creates && !(isListed && hasDrafts))
         {
             throw isListed
@@ -32,8 +31,16 @@ internal sealed partial class TemporarySessions(GatewayServices core, OpenConnec
                 : TemporaryStatements.NeedsConnection(statement.Offset);
         }
 
-        var mayCreate = statement is DoStatement && (TemporaryWord().IsMatch(statement.Text) || path.Listed is [TemporaryNames.Alias, ..]);
-        if (path.Temporary is null && (creates || (mayCreate && isListed && hasDrafts)))
+        if (creates || (statement is DoStatement && path.Listed is [TemporaryNames.Alias, ..]))
+        {
+            Prepare(state);
+        }
+    }
+
+    /// <summary>Gives a session its temporary schema, if it can have one and has none yet.</summary>
+    public void Prepare(SessionState state)
+    {
+        if (TemporarySchema.Of(state.Changed) is null && IsListed(state) && core.View.Version >= ClusterVersion.Third)
         {
             var name = TemporaryNames.FirstSchema(core.Host.Self.Id.Value, core.RandomId().AsSpan(..RandomBytes));
             state.NoteTemporary(new(name, HasTables: false));
@@ -70,8 +77,7 @@ internal sealed partial class TemporarySessions(GatewayServices core, OpenConnec
         return true;
     }
 
-    [GeneratedRegex(@"\b(?:temp|temporary|pg_temp)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex TemporaryWord();
+    private bool IsListed(SessionState state) => state.Session.Link is { } link && connections.Find(link.Pid)?.Link == link;
 
     // The rows may have committed although their draft is not published yet.
     private async Task<GeoError?> CatchUpAsync(string database, string schema, NodeId node)

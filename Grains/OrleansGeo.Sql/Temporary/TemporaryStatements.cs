@@ -55,6 +55,7 @@ internal static class TemporaryStatements
         CreateTableAsStatement create => create.Create.Table,
         CreateViewStatement create => create.Name,
         CreateSequenceStatement create => create.Name,
+        CreateRoutineStatement create => create.Name,
         _ => null,
     };
 
@@ -68,6 +69,7 @@ internal static class TemporaryStatements
         RenameIndexStatement rename => [TargetOf(rename.Index)],
         DropIndexStatement drop => [.. drop.Indexes.Select(TargetOf)],
         AlterSequenceStatement alter => [alter.Name],
+        DropRoutineStatement drop => [.. drop.Routines.Select(static one => StoredRoutines.RecordNameOf(one.Name))],
         DropSequenceStatement drop => drop.Names,
         CommentStatement { Subject: not CommentSubject.Schema } comment => [comment.Name],
         _ => [],

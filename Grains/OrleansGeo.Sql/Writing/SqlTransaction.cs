@@ -71,6 +71,8 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     /// <summary>True if the statement needs <see cref="ConcurrentInserts"/>.</summary>
     public bool RefusesNewMatches => _insertsByMerge && Snapshot is null && _state.Statement is { ForgetsQueries: true };
 
+    public OpenTransaction State => _state;
+
     public WriteBuffer Writes => _state.Writes;
 
     /// <summary>True if <see cref="EndStatementAsync"/> has work to do.</summary>

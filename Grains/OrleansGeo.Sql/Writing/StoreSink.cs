@@ -37,10 +37,16 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         return true;
     }
 
-    public ValueTask WriteAsync(IReadOnlyList<RowChange> changes) =>
-        statements.Large is { } large ? new(large.WriteAsync(changes, thread, ApplyToChunkAsync))
-        : transaction!.RefusesNewMatches ? ApplyMergeAsync(changes)
-        : ApplyAsync(changes);
+    public ValueTask WriteAsync(IReadOnlyList<RowChange> changes)
+    {
+        if (statements.Large is { } large)
+        {
+            return new(large.WriteAsync(changes, thread, ApplyToChunkAsync));
+        }
+
+        statements.ShowWritesOfCalls();
+        return transaction!.RefusesNewMatches ? ApplyMergeAsync(changes) : ApplyAsync(changes);
+    }
 
     public async ValueTask<bool[]> LockAsync(SqlTable table, IReadOnlyList<SqlValue> rows, RowLocking locking, LockStrength strength)
     {

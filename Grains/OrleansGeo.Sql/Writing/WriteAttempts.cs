@@ -36,7 +36,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     private readonly RequestName _name = run.Prepared.Plan.FirstWritten is null ? RequestName.None : run.Request.Name;
 
     // Only a commit shows that an assumption was right.
-    private bool _mayAssume = !run.Request.Part.IsRolledBack;
+    private bool _mayAssume = !run.Request.Part.IsRolledBack && !run.Prepared.Plan.CallsUseRows;
     private bool _needsLocks;
     private GeoError? _conflict;
     private SnapshotTimestamp? _snapshot;
@@ -105,7 +105,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
             _snapshot = await Snapshots.TryFindAsync(run.Scope, run.Request.Whole.Database, mustBeCheap: false);
         }
 
-        var takesLocks = run.Prepared.Plan is { LocksRows: true } or { LocksFirst: true }
+        var takesLocks = run.Prepared.Plan is { LocksRows: true } or { LocksFirst: true } or { Routines.Writes: true }
             || round >= RoundsWithoutLocks || _holder.Count > 0 || _needsLocks || RefusesNewMatches;
         if (await AttemptAsync(takesLocks) is { } ended)
         {

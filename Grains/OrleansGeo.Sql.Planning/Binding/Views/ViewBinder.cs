@@ -63,9 +63,9 @@ internal static class ViewBinder
     public static T Within<T>(Scope scope, int offset, Func<Scope, T> bind)
     {
         var statement = scope.Statement;
-        var outer = (statement.ResolvedNames, statement.NewView);
+        var outer = (statement.ResolvedNames, statement.NewView, statement.Variables);
         scope.Budget.Enter(offset);
-        (statement.ResolvedNames, statement.NewView) = ([], null);
+        (statement.ResolvedNames, statement.NewView, statement.Variables) = ([], null, null);
         SqlException failure;
         try
         {
@@ -78,7 +78,7 @@ internal static class ViewBinder
         }
         finally
         {
-            (statement.ResolvedNames, statement.NewView) = outer;
+            (statement.ResolvedNames, statement.NewView, statement.Variables) = outer;
             scope.Budget.Leave();
         }
         throw new SqlException(failure.State, failure.Message, offset);

@@ -14,6 +14,7 @@ internal static class DefinitionParser
         var verb = tokens.Take();
         DefinitionStatement statement = verb.Text switch
         {
+            _ when RoutineParser.TryParse(tokens, verb) is { } routine => routine,
             "show" => ParseShow(tokens, verb.Offset),
             _ when TypeStatementParser.Follows(tokens, verb) => TypeStatementParser.Parse(tokens, verb),
             "vacuum" or "analyze" or "analyse" => ParseMaintenance(tokens, isVacuum: verb.Is("vacuum")),
@@ -42,7 +43,7 @@ internal static class DefinitionParser
             "alter" or "drop" when tokens.Accept("sequence") => SequenceParser.Parse(tokens, verb),
             "comment" when tokens.Accept("on", "extension") => ExtensionParser.ParseComment(tokens),
             "comment" => CommentParser.Parse(tokens, verb.Offset),
-            "do" => DoParser.Parse(tokens),
+            "do" => DoStatement.Parse(tokens),
             _ => throw RefuseOtherObject(tokens, verb),
         };
         return statement with { Offset = verb.Offset, Length = tokens.TakenEnd - verb.Offset, Text = $"{tokens.TextFrom(verb.Offset)}" };

@@ -9,19 +9,25 @@ internal static class DoSettings
     /// <summary>Returns the SET that has the effect of a statement, or else the statement.</summary>
     public static SqlStatement Simplify(DefinitionStatement statement)
     {
-        if (statement is not DoStatement { Steps: [_, ..] steps })
+        if (statement is not DoStatement { Code: var code } || Lexer.SplitBeginning(code, SyntaxLimits.TokensMax).HasMistake)
             return statement;
-        var changes = steps.Select(ChangeOf).TakeWhile(static one => one is not null).OfType<SessionStatement.Set>().ToImmutableArray();
-        return changes.Length < steps.Length ? statement
-            : changes[^1] with { Earlier = changes[..^1], Offset = statement.Offset, Length = statement.Length };
+        var (tokens, changes) = (new TokenCursor(code), ImmutableArray.CreateBuilder<SessionStatement.Set>());
+        if (!tokens.Accept("begin"))
+            return statement;
+        while (tokens.Accept("perform"))
+        {
+            if (TakeChange(tokens) is not { } change)
+                return statement;
+            changes.Add(change);
+        }
+
+        var isWhole = (tokens.Accept("end", ";") || tokens.Accept("end")) && tokens.Current.Kind == TokenKind.End;
+        return !isWhole || changes.Count == 0 ? statement
+            : changes[^1] with { Earlier = [.. changes.SkipLast(1)], Offset = statement.Offset, Length = statement.Length };
     }
 
-    private static SessionStatement.Set? ChangeOf(DoStep step)
+    private static SessionStatement.Set? TakeChange(TokenCursor tokens)
     {
-        if (step is not DoStep.Execute { DiscardsRows: true, Text: var text })
-            return null;
-        var tokens = new TokenCursor(text);
-        tokens.Expect("select");
         tokens.Accept(BuiltInObjects.CatalogSchema, ".");
         if (!tokens.Accept(GatewayFunction.SetConfig, "(") || TakeText(tokens)?.ToLowerInvariant() is not { } name
             || TakeText(tokens) is not { } value)
@@ -29,7 +35,7 @@ internal static class DoSettings
 
         // In PostgreSQL, DO is the first query of its transaction, after which these modes are fixed.
         var isLocal = tokens.Accept("true", ")");
-        return (isLocal || tokens.Accept("false", ")")) && tokens.Current.Kind == TokenKind.End
+        return (isLocal || tokens.Accept("false", ")")) && tokens.Accept(";")
             && !name.StartsWith("transaction_", StringComparison.Ordinal) ? new("DO", name, value, isLocal) : null;
     }
 

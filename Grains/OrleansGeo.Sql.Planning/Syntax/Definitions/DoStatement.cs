@@ -1,33 +1,28 @@
 namespace OrleansGeo.Sql.Planning.Syntax;
 
-/// <summary>DO, with PL/pgSQL that has no variables.</summary>
-internal sealed record DoStatement(ImmutableArray<DoStep> Steps) : DefinitionStatement("DO")
+/// <summary>DO. As in PostgreSQL, its code is parsed when the statement is reached.</summary>
+/// <param name="Code">A block of PL/pgSQL.</param>
+/// <param name="CodeOffset">The place of the code in the text. Places within it are exact unless it has escapes.</param>
+internal sealed record DoStatement(string Code, int CodeOffset) : DefinitionStatement("DO")
 {
     public override bool NeedsBlock => true;
 
-    /// <summary>True if the code calls currval or lastval.</summary>
-    public bool ReadsCurrentValues { get; init; }
+    public CodeOutline Outline { get; } = CodeOutline.Of(Code);
 
-    public AdvisoryUse AdvisoryUse { get; init; }
-}
-
-/// <summary>A statement of PL/pgSQL. The SQL in it stays a text, which is bound when it is reached.</summary>
-internal abstract record DoStep
-{
-    private DoStep()
+    /// <summary>Parses the statement after its first word.</summary>
+    public static DoStatement Parse(TokenCursor tokens)
     {
+        var hasLanguage = AcceptLanguage(tokens);
+        var code = tokens.Current.Kind == TokenKind.String ? tokens.Take() : throw tokens.Unexpected();
+        _ = hasLanguage || AcceptLanguage(tokens);
+        return new(code.Text, code.ContentOffset);
     }
 
-    /// <summary>A statement of SQL.</summary>
-    /// <param name="Text">The statement.</param>
-    /// <param name="DiscardsRows">True for the query of a PERFORM.</param>
-    public sealed record Execute(string Text, bool DiscardsRows) : DoStep;
-
-    /// <summary>IF, which executes the first branch whose condition holds.</summary>
-    public sealed record Choose(ImmutableArray<DoBranch> Branches) : DoStep;
+    private static bool AcceptLanguage(TokenCursor tokens)
+    {
+        if (!tokens.Accept("language"))
+            return false;
+        var name = tokens.Take();
+        return name.Text == "plpgsql" ? true : throw SqlException.Unsupported("DO with another language than plpgsql", name.Offset);
+    }
 }
-
-/// <summary>A branch of an IF.</summary>
-/// <param name="Test">A query that has a row if the condition is true; null for ELSE.</param>
-/// <param name="Steps">Its statements.</param>
-internal sealed record DoBranch(string? Test, ImmutableArray<DoStep> Steps);

@@ -95,9 +95,10 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
     public bool IsView(TableSyntax name) => Resolve(name) is { } found && HasTable(found) && InfoOf(found).Spec.Kind == RecordKind.View;
 
     /// <summary>Returns the same objects for the binder. The snapshot of a repeated statement has only its tables.</summary>
-    public StoreCatalog ForQueries() => new(
+    /// <param name="path">Null for the search path of the statement.</param>
+    public StoreCatalog ForQueries(SearchPath? path = null) => new(
         view with { Version = Version, Databases = view.Databases.SetItem(database.Name, new(0, database, HlcTimestamp.Zero)) },
-        database.Name, HlcTimestamp.Max, database.PrimaryRegion, Path);
+        database.Name, HlcTimestamp.Max, database.PrimaryRegion, path ?? Path);
 
     public bool IsIndexOrSequence(TableSyntax name) => Resolve(name) is { } found ? !HasTable(found) || HasSequence(found)
         : FindSerial(name) is not null;

@@ -64,6 +64,9 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             case SequenceStatement ofSequence:
                 new SequencePlanner(catalog, context, plan).Add(ofSequence);
                 break;
+            case RoutineStatement ofRoutine:
+                new RoutinePlanner(catalog, context, plan).Add(ofRoutine);
+                break;
             case CommentStatement comment:
                 plan.Add(new CommentPlanner(catalog, comment).Plan());
                 break;

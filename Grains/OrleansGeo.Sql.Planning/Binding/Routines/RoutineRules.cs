@@ -1,0 +1,125 @@
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>Checks the parameters, the result and the options of a new routine.</summary>
+internal static class RoutineRules
+{
+    private const int ParametersMax = 100;
+
+    /// <summary>Returns the definition as it is stored: each type has its one name, and each function has a result.</summary>
+    public static RoutineSyntax Normalize(RoutineSyntax routine, ISqlCatalog catalog, EvaluationContext context)
+    {
+        DeclaredType Normal(DeclaredType type) => TypeOf(DeclaredTypes.TextOf(type, catalog));
+        routine = routine with
+        {
+            Parameters = [.. routine.Parameters.Select(one => one with { Type = Normal(one.Type) })],
+            Result = routine.Result is { } result ? Normal(result) : null,
+        };
+        routine = routine.IsProcedure ? routine : routine with { Result = ResultOf(routine) };
+        var types = DeclaredTypes.OfParameters(routine, catalog);
+        CheckOptions(routine);
+        CheckParameters(routine, types);
+        CheckPolymorphism(routine, types, DeclaredTypes.OfResult(routine, types, catalog));
+        var scope = Scope.Outermost(new(catalog, [], context)) with { Clause = new("DEFAULT expressions") };
+        foreach (var (parameter, type) in routine.Parameters.Zip(types).Where(static one => one.First.Default is not null))
+        {
+            _ = !DeclaredTypes.IsPolymorphic(type) ? ExpressionBinder.BindAs(parameter.Default!, scope, type, "DEFAULT")
+                : throw SqlException.Unsupported("a default of a polymorphic parameter");
+        }
+
+        return routine;
+    }
+
+    public static void CheckOptions(RoutineSyntax routine)
+    {
+        Require(
+            !routine.IsProcedure || routine is { Volatility: Volatility.Volatile, IsStrict: false, IsLeakproof: false, Cost: null },
+            "a procedure cannot have the options of a function");
+        if (routine is { Rows: not null, ReturnsSet: false })
+            throw new SqlException(SqlStates.InvalidParameterValue, "ROWS needs a function that returns a set");
+    }
+
+    /// <summary>Refuses a replacement that would break the callers of a routine.</summary>
+    public static void CheckReplacement(RoutineSyntax before, RoutineSyntax after)
+    {
+        const string Advice = "; drop it first";
+        if (before.IsProcedure != after.IsProcedure)
+            throw new SqlException(SqlStates.WrongObjectType, $"\"{before.Name}\" is a {before.Kind}{Advice}");
+        Require(
+            before.ReturnsSet == after.ReturnsSet && ColumnsOf(before).SequenceEqual(ColumnsOf(after)),
+            $"cannot change the return type of an existing {before.Kind}{Advice}");
+        foreach (var (one, other) in before.Parameters.Where(IsInput).Zip(after.Parameters.Where(IsInput)))
+        {
+            Require((one.Name ?? other.Name) == other.Name, $"cannot change the name of the parameter \"{one.Name}\"{Advice}");
+            Require(one.Default is null || other.Default is not null, $"cannot remove the default of a parameter{Advice}");
+        }
+    }
+
+    private static bool IsInput(RoutineParameter parameter) => parameter.IsInput;
+
+    private static DeclaredType TypeOf(string text) => DeclaredTypeParser.Parse(new(text));
+
+    private static void Require(bool holds, string message)
+    {
+        if (!holds)
+            throw new SqlException(SqlStates.InvalidFunctionDefinition, message);
+    }
+
+    private static IEnumerable<(string? Name, string Type)> ColumnsOf(RoutineSyntax routine)
+    {
+        var outputs = routine.Parameters.RemoveAll(static one => !one.IsOutput);
+        return routine.IsProcedure || outputs.Length > 1 ? outputs.Select(static one => (one.Name, one.Type.Text))
+            : [(null, ResultOf(routine).Text)];
+    }
+
+    private static DeclaredType ResultOf(RoutineSyntax function)
+    {
+        var implied = function.Parameters.RemoveAll(static one => !one.IsOutput) switch
+        {
+            [] => function.Result,
+            [var only] => only.Type,
+            _ => TypeOf("record"),
+        };
+        Require(implied is not null, "the function needs RETURNS, or an OUT parameter");
+        Require((function.Result ?? implied!).Text == implied!.Text, $"the function must return {implied.Text}, as its OUT parameters do");
+        Require(
+            !implied.IsTrigger || function is { Language: RoutineSyntax.PlPgSql, Parameters: [] },
+            "a trigger function needs the language plpgsql, and cannot have parameters");
+        return implied;
+    }
+
+    private static void CheckParameters(RoutineSyntax routine, ImmutableArray<SqlType> types)
+    {
+        if (routine.Parameters.Count(IsInput) > ParametersMax)
+            throw new SqlException(SqlStates.TooManyArguments, $"a {routine.Kind} can have {ParametersMax} arguments");
+        BindingBudget.CheckListLength(types.Length, routine.BodyOffset);
+        foreach (var (i, parameter) in routine.Parameters.Index())
+        {
+            var (earlier, isArgument) = (routine.Parameters[..i], parameter.IsInput || routine.IsProcedure);
+            Require(parameter.IsInput || parameter.Default is null, "only an input parameter can have a default");
+            Require(
+                !isArgument || parameter.Default is not null || earlier.All(static one => one.Default is null),
+                "the parameters after one with a default need defaults too");
+            Require(!isArgument || earlier.All(static one => one.Mode != ParameterMode.Variadic), "VARIADIC must be the last input");
+            Require(
+                parameter.Mode != ParameterMode.Variadic
+                || types[i].Kind is TypeKind.Array or TypeKind.AnyArray or TypeKind.AnyCompatibleArray,
+                "a VARIADIC parameter must be an array");
+            Require(
+                parameter.Name is null || !earlier.Any(one =>
+                    one.Name == parameter.Name && ((one.IsInput && parameter.IsInput) || (one.IsOutput && parameter.IsOutput))),
+                $"parameter name \"{parameter.Name}\" used more than once");
+        }
+    }
+
+    private static void CheckPolymorphism(RoutineSyntax routine, ImmutableArray<SqlType> types, SqlType result)
+    {
+        static IEnumerable<bool> FamiliesOf(IEnumerable<SqlType> some) =>
+            some.Where(DeclaredTypes.IsPolymorphic).Select(static type => type.Kind >= TypeKind.AnyCompatible);
+        Require(
+            !FamiliesOf(types.Add(result)).Except(FamiliesOf(types.Where((_, i) => routine.Parameters[i].IsInput))).Any(),
+            "a polymorphic result needs an input of its family of types");
+    }
+}

@@ -1,0 +1,131 @@
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>Parses the statements about functions and procedures, and CALL.</summary>
+internal static class RoutineParser
+{
+    /// <summary>Parses a statement after its first word. Returns null, and takes nothing, if it is about another object.</summary>
+    public static RoutineStatement? TryParse(TokenCursor tokens, Token verb) => verb.Text switch
+    {
+        "create" when tokens.Peek(tokens.At("or", "replace") ? 2 : 0).Word is "function" or "procedure" => ParseCreate(tokens),
+        "drop" when IsKind(tokens.Current) => ParseDrop(tokens, tokens.Take().Text),
+        "alter" when IsKind(tokens.Current) => ParseAlter(tokens),
+        "comment" when IsKind(tokens.Peek(1)) && tokens.Accept("on") => ParseComment(tokens),
+        _ => null,
+    };
+
+    /// <summary>Parses CALL as a query of the outputs of its procedure.</summary>
+    public static QueryStatement ParseCall(TokenCursor tokens)
+    {
+        var start = tokens.Take().Offset;
+        var call = CallParser.TryParse(tokens) as CallSyntax ?? throw tokens.Unexpected();
+        var from = new FunctionTableSyntax([new(call with { IsOfProcedure = true }, [])], HasOrdinality: false, call.Offset);
+        var query = new SelectSyntax([new(new StarSyntax([], start), Alias: null)], start) { From = from };
+        var statement = SqlParser.StatementOf(query, start, tokens);
+        return statement with { Calls = statement.Calls.Add(call.RoutineName) };
+    }
+
+    public static RoutineReference ParseReference(TokenCursor tokens, string kind) =>
+        new(kind, ParseName(tokens), tokens.At("(") ? ParseParameters(tokens) : null);
+
+    private static bool IsKind(Token token) => token.Word is "function" or "procedure" or "routine";
+
+    private static SqlException Invalid(string message, int offset) => new(SqlStates.InvalidFunctionDefinition, message, offset);
+
+    private static TableSyntax ParseName(TokenCursor tokens)
+    {
+        var start = tokens.Offset;
+        var isAlone = Keywords.IsFunctionOrTypeName(tokens.Current) && !tokens.Peek(1).Is(".");
+        return isAlone ? new(Schema: null, tokens.TakeLabel(), start) : DefinitionParser.ParseName(tokens);
+    }
+
+    private static CreateRoutineStatement ParseCreate(TokenCursor tokens)
+    {
+        var (replaces, isProcedure) = (tokens.Accept("or", "replace"), tokens.Take().Is("procedure"));
+        var name = ParseName(tokens);
+        var routine = new RoutineSyntax(name.Name.Text, isProcedure, ParseParameters(tokens));
+        if (!isProcedure && !tokens.At("returns", "null") && tokens.Accept("returns"))
+            routine = ParseResult(tokens, routine);
+        routine = RoutineOptionParser.ParseAll(tokens, isCreate: true).Aggregate(routine, static (before, option) => option(before));
+        tokens.Refuse("BEGIN ATOMIC, instead of a body in quotes,", "begin", "atomic");
+        if (tokens.At("return"))
+            routine = ParseReturn(tokens, routine);
+        if (routine.Language == "")
+            throw Invalid("no language specified", name.Offset);
+        return routine.BodyOffset > 0 ? new(name, routine, replaces) : throw Invalid("no function body specified", name.Offset);
+    }
+
+    private static RoutineSyntax ParseReturn(TokenCursor tokens, RoutineSyntax routine)
+    {
+        var (keyword, start) = (tokens.Take().Offset, tokens.Offset);
+        if (routine.BodyOffset > 0 || routine.Language == RoutineSyntax.PlPgSql)
+            throw Invalid("RETURN needs the language SQL, and no other body", keyword);
+        ExpressionParser.Parse(tokens);
+        return routine with { Language = RoutineSyntax.Sql, Body = $"SELECT {tokens.TextFrom(start)}", BodyOffset = keyword };
+    }
+
+    private static RoutineSyntax ParseResult(TokenCursor tokens, RoutineSyntax routine)
+    {
+        if (!tokens.Accept("table"))
+            return routine with { ReturnsSet = tokens.Accept("setof"), Result = DeclaredTypeParser.Parse(tokens) };
+        if (routine.Parameters.Any(static one => one.IsOutput))
+            throw new SqlException(SqlStates.SyntaxError, "a function that returns a table cannot have OUT parameters", tokens.Offset);
+        var columns = tokens.TakeListInParentheses(
+            static t => new RoutineParameter(t.TakeLabel().Text, ParameterMode.Table, DeclaredTypeParser.Parse(t)));
+        return routine with { ReturnsSet = true, Parameters = routine.Parameters.AddRange(columns) };
+    }
+
+    private static ImmutableArray<RoutineParameter> ParseParameters(TokenCursor tokens) =>
+        tokens.Accept("(", ")") ? [] : tokens.TakeListInParentheses(ParseParameter);
+
+    private static RoutineParameter ParseParameter(TokenCursor tokens)
+    {
+        var mode = TryParseMode(tokens);
+        var hasName = Keywords.IsFunctionOrTypeName(tokens.Current) && !tokens.At("double", "precision")
+            && tokens.Peek(1) is { Kind: TokenKind.Word or TokenKind.QuotedName, Word: not ("default" or "array") };
+        var name = hasName ? tokens.Take().Text : null;
+        var parameter = new RoutineParameter(name, mode ?? TryParseMode(tokens) ?? ParameterMode.In, DeclaredTypeParser.Parse(tokens));
+        if (!tokens.Accept("default") && !tokens.Accept("="))
+            return parameter;
+        var start = tokens.Offset;
+        return parameter with { Default = ExpressionParser.Parse(tokens), DefaultText = $"{tokens.TextFrom(start)}" };
+    }
+
+    private static ParameterMode? TryParseMode(TokenCursor tokens)
+    {
+        if (tokens.Accept("in", "out") || tokens.Accept("inout"))
+            return ParameterMode.InOut;
+        if (tokens.Accept("in"))
+            return ParameterMode.In;
+        if (tokens.Accept("out"))
+            return ParameterMode.Out;
+        return tokens.Accept("variadic") ? ParameterMode.Variadic : null;
+    }
+
+    private static DropRoutineStatement ParseDrop(TokenCursor tokens, string kind)
+    {
+        var ifExists = tokens.Accept("if", "exists");
+        return new(tokens.TakeList(t => ParseReference(t, kind)), ifExists, DefinitionParser.ParseCascade(tokens));
+    }
+
+    private static AlterRoutineStatement ParseAlter(TokenCursor tokens)
+    {
+        var statement = new AlterRoutineStatement(ParseReference(tokens, tokens.Take().Text));
+        if (AccessParser.AcceptOwner(tokens))
+            return statement;
+        if (tokens.Accept("rename", "to"))
+            return statement with { NewName = tokens.TakeName() };
+        if (tokens.Accept("set", "schema"))
+            return statement with { NewSchema = tokens.TakeName() };
+        var options = RoutineOptionParser.ParseAll(tokens, isCreate: false);
+        tokens.Accept("restrict");
+        return options.IsEmpty ? throw tokens.Unexpected() : statement with { Options = options };
+    }
+
+    private static CommentRoutineStatement ParseComment(TokenCursor tokens)
+    {
+        var routine = ParseReference(tokens, tokens.Take().Text);
+        tokens.Expect("is");
+        var text = tokens.Accept("null") ? "" : RoutineOptionParser.TakeString(tokens).Text;
+        return new(routine, text == "" ? null : text);
+    }
+}

@@ -1,0 +1,59 @@
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>Writes the definition of a routine in the layout of pg_get_functiondef.</summary>
+internal static class RoutinePrinter
+{
+    /// <summary>Returns the statement that creates a routine.</summary>
+    /// <param name="routine">The definition.</param>
+    /// <param name="schema">Null for a name without one.</param>
+    public static string Print(RoutineSyntax routine, string? schema)
+    {
+        var name = (schema is null ? "" : $"{Identifiers.Quote(schema)}.") + Identifiers.Quote(routine.Name);
+        string?[] lines =
+        [
+            $"CREATE OR REPLACE {routine.Kind.ToUpperInvariant()} {name}({ParametersOf(routine, withDefaults: true)})",
+            routine.IsProcedure ? null : $" RETURNS {ResultOf(routine)}",
+            $" LANGUAGE {routine.Language}",
+            string.Concat(OptionsOf(routine).OfType<string>().Select(static option => $" {option}")),
+            routine.SearchPath is { } path ? $" SET search_path TO {string.Join(", ", SchemasOf(path))}" : null,
+            $"AS {Quote(routine.Body, routine.Kind)}",
+        ];
+        return string.Concat(lines.Where(static line => !string.IsNullOrEmpty(line)).Select(static line => $"{line}\n"));
+    }
+
+    public static string ParametersOf(RoutineSyntax routine, bool withDefaults) => string.Join(", ", routine.Parameters
+        .Where(static one => one.Mode != ParameterMode.Table)
+        .Select(one => (one.Mode == ParameterMode.In && !routine.IsProcedure ? "" : $"{one.Mode.ToString().ToUpperInvariant()} ")
+            + NameAndTypeOf(one) + (withDefaults && one.DefaultText is { } value ? $" DEFAULT {value}" : "")));
+
+    public static string ResultOf(RoutineSyntax routine)
+    {
+        var columns = routine.Parameters.RemoveAll(static one => one.Mode != ParameterMode.Table);
+        return columns.IsEmpty ? (routine.ReturnsSet ? "SETOF " : "") + routine.Result!.Text
+            : $"TABLE({string.Join(", ", columns.Select(NameAndTypeOf))})";
+    }
+
+    private static string NameAndTypeOf(RoutineParameter parameter) =>
+        parameter.Name is { } name ? $"{Identifiers.Quote(name)} {parameter.Type.Text}" : parameter.Type.Text;
+
+    private static IEnumerable<string> SchemasOf(string path) =>
+        (SearchPath.TrySplit(path) ?? []).DefaultIfEmpty("").Select(static one => $"'{one.Replace("'", "''", StringComparison.Ordinal)}'");
+
+    private static string?[] OptionsOf(RoutineSyntax routine) =>
+    [
+        routine.Volatility == Volatility.Volatile ? null : routine.Volatility.ToString().ToUpperInvariant(),
+        routine.Parallel == "unsafe" ? null : $"PARALLEL {routine.Parallel.ToUpperInvariant()}",
+        routine.IsStrict ? "STRICT" : null,
+        routine.IsSecurityDefiner ? "SECURITY DEFINER" : null,
+        routine.IsLeakproof ? "LEAKPROOF" : null,
+        routine.Cost is null or "100" ? null : $"COST {routine.Cost}",
+        routine.Rows is null or "1000" ? null : $"ROWS {routine.Rows}",
+    ];
+
+    private static string Quote(string body, string tag)
+    {
+        var longest = body.Split($"${tag}").Skip(1).Select(static rest => rest.TakeWhile(static c => c == 'x').Count() + 1);
+        tag += new string('x', longest.DefaultIfEmpty().Max());
+        return $"${tag}${body}${tag}$";
+    }
+}

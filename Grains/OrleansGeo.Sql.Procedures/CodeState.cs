@@ -1,0 +1,70 @@
+namespace OrleansGeo.Sql.Procedures;
+
+/// <summary>The memory, the messages and the compiled expressions of all calls within one statement of a client.</summary>
+/// <param name="context">The context of that statement.</param>
+internal sealed class CodeState(EvaluationContext context)
+{
+    public const long BytesMax = 128L << 20;
+
+    private const int MessageCharsMax = 1 << 20;
+    private const int CharsOfEachMessage = 32;
+    private const long StepWorkBytes = 256;
+    private const long SliceWorkBytes = 1 << 20;
+
+    private long _messageChars;
+    private long _yieldAt = context.WorkBytes + SliceWorkBytes;
+
+    public EvaluationContext Context => context;
+
+    public PlainExpressions Expressions { get; } = new(context);
+
+    /// <summary>The memory of the variables and the rows that the running calls hold.</summary>
+    public long Bytes { get; private set; }
+
+    public List<string> Notices { get; } = [];
+
+    public List<string> Warnings { get; } = [];
+
+    /// <summary>Fails if further memory would exceed the limit.</summary>
+    public void Check(long bytes)
+    {
+        if (bytes > 0 && Bytes + bytes > BytesMax)
+        {
+            throw new SqlException(
+                SqlStates.LimitExceeded, $"the variables and rows of the functions need more than {BytesMax >> 20} MiB; use fewer at once");
+        }
+    }
+
+    /// <summary>Counts memory, or releases it if the number is negative.</summary>
+    public void Reserve(long bytes)
+    {
+        Check(bytes);
+        Bytes += bytes;
+    }
+
+    /// <summary>Counts one step, and tells if the code must yield now.</summary>
+    public bool Spend()
+    {
+        if ((context.WorkBytes += StepWorkBytes) < _yieldAt)
+        {
+            return false;
+        }
+
+        _yieldAt = context.WorkBytes + SliceWorkBytes;
+        return true;
+    }
+
+    public void Notify(string message, bool isWarning)
+    {
+        var hadRoom = _messageChars <= MessageCharsMax;
+        _messageChars += message.Length + CharsOfEachMessage;
+        if (_messageChars <= MessageCharsMax)
+        {
+            (isWarning ? Warnings : Notices).Add(message);
+        }
+        else if (hadRoom)
+        {
+            Warnings.Add("the statement has too many messages, so the later ones are left out");
+        }
+    }
+}

@@ -1,0 +1,91 @@
+namespace OrleansGeo.Sql.Procedures;
+
+/// <summary>Sets the variables for each round of a loop. The items mean nothing.</summary>
+internal sealed class Iterations(SqlSteps sql)
+{
+    private readonly Frame _frame = sql.Frame;
+
+    public IAsyncEnumerable<bool> RoundsAsync(Iteration iteration) => iteration switch
+    {
+        Iteration.While loop => WhileAsync(loop),
+        Iteration.Numbers numbers => CountAsync(numbers),
+        Iteration.Rows rows => ReadAsync(rows),
+        _ => ListAsync((Iteration.Elements)iteration),
+    };
+
+    private async IAsyncEnumerable<bool> WhileAsync(Iteration.While loop)
+    {
+        while (await sql.HoldsAsync(loop.Condition))
+        {
+            yield return true;
+        }
+    }
+
+    private async IAsyncEnumerable<bool> CountAsync(Iteration.Numbers loop)
+    {
+        var (first, last) = (await NumberAsync(loop.First), await NumberAsync(loop.Last));
+        var (by, sign) = (loop.By is null ? 1 : await NumberAsync(loop.By), loop.IsReverse ? -1 : 1);
+        if (by <= 0)
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, "the value after BY must be greater than zero");
+        }
+
+        for (var number = first; sign * number <= sign * last; number += sign * by)
+        {
+            _frame.Define(loop.Counter, SqlType.Integer, SqlValue.Int64(number));
+            yield return true;
+        }
+    }
+
+    private async ValueTask<long> NumberAsync(EmbeddedSql expression) =>
+        await sql.EvaluateAsync(expression, SqlType.Integer) is { IsNull: false } value ? value.AsInt64
+            : throw new SqlException(SqlStates.NullNotAllowed, "the bounds and the step of FOR must not be null");
+
+    private async IAsyncEnumerable<bool> ReadAsync(Iteration.Rows loop)
+    {
+        var result = await sql.QueryAsync(loop.Query);
+        if (result.Rows.Count == 0)
+        {
+            _frame.Assign(loop.Targets, result.Shape!, new SqlValue[result.Shape!.Fields.Length]);
+        }
+
+        _frame.Hold(result.Bytes);
+        try
+        {
+            foreach (var row in result.Rows)
+            {
+                _frame.Assign(loop.Targets, result.Shape!, row);
+                yield return true;
+            }
+        }
+        finally
+        {
+            _frame.Hold(-result.Bytes);
+        }
+    }
+
+    private async IAsyncEnumerable<bool> ListAsync(Iteration.Elements loop)
+    {
+        var (type, array) = await sql.EvaluateAsync(loop.Array);
+        if (array.IsNull || type.Element is not { } element || (loop.Targets.Length > 1 && !type.HasRecords))
+        {
+            throw new SqlException(
+                array.IsNull ? SqlStates.NullNotAllowed : SqlStates.DatatypeMismatch, "FOREACH needs an array that fits its variables");
+        }
+
+        foreach (var item in array.AsArray)
+        {
+            if (loop.Targets is [var only])
+            {
+                _frame.Assign(only, new(element, item));
+            }
+            else
+            {
+                var row = item.Reference as RecordValue;
+                _frame.Assign(loop.Targets, row?.Shape ?? new([]), row?.Values ?? []);
+            }
+
+            yield return true;
+        }
+    }
+}

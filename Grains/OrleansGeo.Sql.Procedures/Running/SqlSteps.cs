@@ -1,0 +1,141 @@
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Procedures;
+
+/// <summary>Evaluates the expressions and executes the statements of one call, with the values of its variables.</summary>
+internal sealed class SqlSteps(ICodeHost host, Frame frame)
+{
+    public const int AllRows = int.MaxValue;
+
+    public Frame Frame => frame;
+
+    public EvaluationContext Context => host.State.Context;
+
+    /// <inheritdoc cref="PlainExpressions.TryEvaluate"/>
+    public TypedValue? TryEvaluate(EmbeddedSql sql) => host.State.Expressions.TryEvaluate(sql, ValuesOf(sql), host.Catalog);
+
+    public async ValueTask<TypedValue> EvaluateAsync(EmbeddedSql expression)
+    {
+        if (TryEvaluate(expression) is { } plain)
+        {
+            return plain;
+        }
+
+        var (shape, rows, count) = await ExecuteAsync(new(expression), rowsMax: 1);
+        var type = shape!.Fields is [var only] ? only.Type
+            : throw new SqlException(SqlStates.SyntaxError, $"the expression has {shape.Fields.Length} columns");
+        return count <= 1 ? new(type, rows is [var row] ? row[0] : default)
+            : throw new SqlException(SqlStates.CardinalityViolation, "query returned more than one row");
+    }
+
+    public async ValueTask<SqlValue> EvaluateAsync(EmbeddedSql expression, SqlType type) =>
+        Assignments.Convert(await EvaluateAsync(expression), type, Context);
+
+    /// <summary>Tests a condition. A missing one holds, and null does not.</summary>
+    public async ValueTask<bool> HoldsAsync(EmbeddedSql? condition) =>
+        condition is null || (await EvaluateAsync(condition, SqlType.Boolean)).IsTrue;
+
+    /// <summary>Returns the text of a value, or null.</summary>
+    public async ValueTask<string?> FormatAsync(EmbeddedSql expression) =>
+        await EvaluateAsync(expression) is (var type, { IsNull: false } value) ? type.Format(value, Context) : null;
+
+    /// <summary>Returns all rows of a command that must have some columns.</summary>
+    public async ValueTask<CodeRows> QueryAsync(Command query) => await ExecuteAsync(query, AllRows) is { Shape: not null } rows ? rows
+        : throw new SqlException(SqlStates.InvalidCursorDefinition, "the statement returns no rows");
+
+    public ValueTask<CodeRows> ExecuteAsync(Command command, int rowsMax) => command.IsDynamic
+        ? ExecuteTextAsync(command, rowsMax)
+        : host.ExecuteAsync(new(command.Sql.Require(), command.Sql.Text, ValuesOf(command.Sql), rowsMax));
+
+    public async ValueTask RunAsync(Step.Run step)
+    {
+        var (command, result) = (step.Command, await ExecuteAsync(step.Command, rowsMax: 1));
+        if (result.Procedure is { } procedure && !step.DiscardsRows)
+        {
+            AssignOutputs(command.Sql, procedure, result);
+            return;
+        }
+
+        var statement = command.IsDynamic ? null : command.Sql.Parsed[0] as QueryStatement;
+        frame.RowCount = result.Count ?? 0;
+        if (statement is not null && result.Count is { } count)
+        {
+            frame.SetFound(count > 0);
+        }
+
+        if (step.Into is { } into)
+        {
+            AssignFirst(into, result, needsOneRow: into.IsStrict || statement?.Query is WriteSyntax);
+            frame.RowCount = statement is null ? frame.RowCount : result.Rows.Count;
+        }
+        else if (result.Shape is not null && !step.DiscardsRows)
+        {
+            throw new SqlException(SqlStates.SyntaxError, "query has no destination for result data");
+        }
+    }
+
+    private static string? PathOf(ExpressionSyntax? argument) => argument switch
+    {
+        ArgumentSyntax named => PathOf(named.Value),
+        ColumnSyntax name => VariableNames.PathOf(name.Qualifier.Add(name.Name).Select(static part => part.Text)),
+        ParameterSyntax parameter => $"${parameter.Number}",
+        _ => null,
+    };
+
+    private TypedValue[] ValuesOf(EmbeddedSql sql)
+    {
+        var values = new TypedValue[sql.Uses.Length];
+        for (var i = 0; i < values.Length; i++)
+        {
+            values[i] = frame.Read(sql.Uses[i]);
+        }
+
+        return values;
+    }
+
+    private async ValueTask<CodeRows> ExecuteTextAsync(Command command, int rowsMax)
+    {
+        var text = await FormatAsync(command.Sql) ?? throw new SqlException(SqlStates.NullNotAllowed, "the text of EXECUTE is null");
+        var (values, result) = (new TypedValue[command.Using.Length], new CodeRows(Shape: null, [], Count: null));
+        for (var i = 0; i < values.Length; i++)
+        {
+            values[i] = await EvaluateAsync(command.Using[i]);
+        }
+
+        foreach (var statement in SqlParser.Parse(text))
+        {
+            result = await host.ExecuteAsync(new([statement], text, values, rowsMax));
+        }
+
+        return result;
+    }
+
+    private void AssignFirst(Into into, CodeRows result, bool needsOneRow)
+    {
+        var shape = result.Shape ?? throw new SqlException(SqlStates.SyntaxError, "INTO needs a statement that returns rows");
+        if (needsOneRow && result.Count > 1)
+        {
+            throw new SqlException(SqlStates.TooManyRows, "query returned more than one row");
+        }
+
+        if (into.IsStrict && result.Rows.Count == 0)
+        {
+            throw new SqlException(SqlStates.NoDataFound, "query returned no rows");
+        }
+
+        frame.Assign(into.Targets, shape, result.Rows is [var first, ..] ? first : new SqlValue[shape.Fields.Length]);
+    }
+
+    private void AssignOutputs(EmbeddedSql call, BoundRoutine procedure, CodeRows result)
+    {
+        var arguments = ((QueryStatement)call.Parsed[0]).Query.Procedure!.Arguments;
+        var outputs = procedure.Positions.Where((_, i) => procedure.Routine.Syntax.Parameters[i].IsOutput);
+        foreach (var (column, position) in outputs.Index())
+        {
+            var use = call.Variables.Paths.IndexOf(PathOf(arguments.ElementAtOrDefault(position)) ?? "");
+            var target = use >= 0 && !call.Uses[use].Variable.IsConstant ? call.Uses[use] : throw new SqlException(
+                SqlStates.SyntaxError, $"the argument for the output \"{result.Shape!.Fields[column].Name}\" must be a variable");
+            frame.Assign(target, Assignments.At(result.Shape!, result.Rows[0], column));
+        }
+    }
+}

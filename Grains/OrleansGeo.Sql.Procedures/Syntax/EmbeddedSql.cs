@@ -1,0 +1,51 @@
+namespace OrleansGeo.Sql.Procedures;
+
+/// <summary>A statement of SQL in code. An expression is a SELECT. Its names are bound when it is reached.</summary>
+internal sealed class EmbeddedSql
+{
+    private readonly SqlException? _refusal;
+
+    /// <summary>Parses a statement.</summary>
+    /// <param name="text">The statement.</param>
+    /// <param name="names">The variables at its place.</param>
+    /// <param name="rowsMax">The number of rows after which a query may end; null for all.</param>
+    public EmbeddedSql(string text, VariableScopes names, int? rowsMax)
+    {
+        var tokens = Lexer.Split(text);
+        var uses = names.FindUses(tokens);
+        (Text, Uses, Variables) = (text, [.. uses.Values], new([.. uses.Keys], names.Conflict));
+        try
+        {
+            var cursor = new TokenCursor(text, tokens);
+            Parsed = [WithVariables(SqlParser.Parse(cursor) is [var only] ? only : throw cursor.Unexpected(), rowsMax)];
+        }
+        catch (SqlException failure) when (failure.State == SqlStates.FeatureNotSupported)
+        {
+            // It counts only when it is reached, so an idempotent script passes the migrations that were applied in another way.
+            _refusal = failure;
+        }
+    }
+
+    public string Text { get; }
+
+    /// <summary>The value of each of its parameters.</summary>
+    public ImmutableArray<Place> Uses { get; }
+
+    public VariableNames Variables { get; }
+
+    /// <summary>Its statement; empty if that is not supported. Kept plans know it by this array.</summary>
+    public ImmutableArray<SqlStatement> Parsed { get; } = [];
+
+    /// <summary>Does the same, but fails if it is not supported.</summary>
+    public ImmutableArray<SqlStatement> Require() => _refusal is null ? Parsed : throw new SqlException(_refusal.State, _refusal.Message);
+
+    private SqlStatement WithVariables(SqlStatement statement, int? rowsMax) => statement switch
+    {
+        QueryStatement { Query: SelectSyntax { Limit: null, From: not null, Procedure: null } select } query when rowsMax is not null =>
+            query with { Variables = Variables, Query = select with { Limit = new LiteralSyntax(LiteralKind.Number, $"{rowsMax}", 0) } },
+        QueryStatement query => query with { Variables = Variables },
+        ExplainStatement explain => explain with { Statement = explain.Statement with { Variables = Variables } },
+        CreateTableAsStatement create => create with { Query = create.Query with { Variables = Variables } },
+        _ => statement,
+    };
+}

@@ -1,0 +1,55 @@
+using OrleansGeo.Sql.Procedures;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>The state that all calls of routines within one statement of a client share. They take turns with the node.</summary>
+/// <param name="context">The context of that statement.</param>
+internal sealed class CallStack(EvaluationContext context)
+{
+    private readonly Dictionary<string, StoreCatalog> _catalogs = [];
+    private int _savepoints;
+
+    public CodeState Code { get; } = new(context);
+
+    /// <summary>The catalog after the last statement.</summary>
+    public required SystemView View { get; set; }
+
+    /// <summary>True if the client knows that its statement may write, and so does not repeat it after an unknown outcome.</summary>
+    public required bool MayWrite { get; init; }
+
+    /// <summary>True if its step has the time for a change of the schema, and its session expects one.</summary>
+    public required bool MayDefine { get; init; }
+
+    /// <summary>The values that the statements have taken from sequences, or null.</summary>
+    public SqlSequenceValues? Taken { get; private set; }
+
+    /// <summary>Returns the same instance as long as the catalog is unchanged, so that expressions stay compiled.</summary>
+    public StoreCatalog CatalogOf(string database, SearchPath path) =>
+        _catalogs.TryGetValue(path.Key, out var known) && ReferenceEquals(known.View.Tables, View.Tables) ? known
+            : _catalogs[path.Key] = new(View, database, HlcTimestamp.Max, caller: "", path);
+
+    /// <summary>The savepoints of a client have numbers as their names.</summary>
+    public string NameSavepoint() => $"handler {++_savepoints}";
+
+    /// <summary>Takes the messages and the sequences of a statement in the code.</summary>
+    public void Note(SqlResult result)
+    {
+        foreach (var (index, message) in result.Notices.Concat(result.Warnings).Index())
+        {
+            Code.Notify(message, isWarning: index >= result.Notices.Length);
+        }
+
+        Taken = Join(Taken, result.Sequences);
+    }
+
+    /// <summary>Moves them to the result for the client.</summary>
+    public SqlResult Finish(SqlResult result) => result with
+    {
+        Notices = [.. Code.Notices, .. result.Notices],
+        Warnings = [.. Code.Warnings, .. result.Warnings],
+        Sequences = Join(Taken, result.Sequences),
+    };
+
+    private static SqlSequenceValues? Join(SqlSequenceValues? earlier, SqlSequenceValues? later) =>
+        later is null ? earlier : earlier?.Then(later) ?? later;
+}

@@ -1,0 +1,184 @@
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Procedures;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Connects one call of a routine with the transaction of its statement. See docs/adr/0080.</summary>
+internal sealed class CodeHost : ICodeHost
+{
+    public const int DepthMax = 200;
+
+    private readonly ICallSite _site;
+    private readonly CodeHost? _caller;
+    private readonly SqlConnection? _connection;
+    private readonly int _depth;
+    private readonly bool _isVolatile;
+
+    private CodeHost(ICallSite site, SqlRoutine routine)
+    {
+        (_site, _caller) = (site, site.Request.Part.Inner?.Caller);
+        _depth = 1 + (_caller?._depth ?? 0);
+        _isVolatile = routine.Syntax.Volatility == Volatility.Volatile && _caller is not { _isVolatile: false };
+        _connection = routine.Syntax.SearchPath is { } path ? WithPath(path) : site.Request.Whole.Sql.Connection;
+    }
+
+    public ICallSite Site => _site;
+
+    public CodeState State => _site.Stack.Code;
+
+    public ISqlCatalog Catalog => field is StoreCatalog known && ReferenceEquals(known.View.Tables, _site.Stack.View.Tables) ? known
+        : field = _site.Stack.CatalogOf(Database, SessionSettings.PathOf(_connection, DatabaseSchemas.In(_site.Stack.View, Database)));
+
+    private string Database => _site.Request.Whole.Database;
+
+    /// <summary>Returns the value of a call. Call it in a piece of the site's thread, beside the node's own.</summary>
+    public static async ValueTask<SqlValue> CallAsync(ICallSite site, BoundRoutine routine, SqlValue[] arguments)
+    {
+        var host = new CodeHost(site, routine.Routine);
+        try
+        {
+            return host._depth <= DepthMax ? await RoutineRunner.CallAsync(routine, arguments, host)
+                : throw new SqlException(SqlStates.TooComplex, $"functions call each other more than {DepthMax} levels deep");
+        }
+        catch (Exception failure) when (failure is SqlException or CodeException)
+        {
+            throw CodeErrors.OfCall(failure);
+        }
+    }
+
+    public async ValueTask<CodeRows> ExecuteAsync(CodeStatement statement)
+    {
+        var inner = new InnerStatement(this, statement);
+        var part = new ScriptPart(0, statement.Parsed) { Inner = inner, IsReadOnly = _site.Request.Part.IsReadOnly };
+        try
+        {
+            Check(part);
+            var result = await _site.Thread.OnNodeAsync(() => ExecuteOnNodeAsync(statement.Text, part));
+            _site.Stack.Note(ParserNotices.AddTo(result, part.Statements[0]));
+            return inner.RowsOf(result);
+        }
+        catch (Exception failure) when (SqlErrors.OfFailure(failure, statement.Text) is { } error)
+        {
+            throw CodeErrors.ToCode(error);
+        }
+    }
+
+    /// <summary>Refuses the plan of one of its statements if it may not run here.</summary>
+    public void Admit(PartPlan plan)
+    {
+        if (plan.LocksRows)
+        {
+            RequireVolatile();
+        }
+
+        for (var host = this; host is { _isVolatile: true }; host = host._caller)
+        {
+            host._site.CheckBeside(plan);
+        }
+    }
+
+    public string AddSavepoint()
+    {
+        var name = _site.Stack.NameSavepoint();
+        return _site.Transaction?.TryAddSavepoint(name, _site.Block?.Locks.Transaction.Count ?? 0) != false ? name : throw new SqlException(
+            SqlStates.LimitExceeded, $"a transaction can have {GeoLimits.SavepointsMax} savepoints and blocks with EXCEPTION at once");
+    }
+
+    public async ValueTask RollBackAsync(string savepoint) => await _site.Thread.OnNodeAsync(() =>
+    {
+        if (_site.Block is { } block)
+        {
+            block.RollBackTo(savepoint);
+        }
+        else
+        {
+            _site.Transaction?.TryRollBackTo(savepoint);
+        }
+
+        return Task.FromResult(FollowCatalog());
+    });
+
+    public void RemoveSavepoint(string savepoint) => _site.Transaction?.Savepoints.RemoveAll(one => one.Name == savepoint);
+
+    public async ValueTask YieldAsync() => StepErrors.Require(await _site.Thread.OnNodeAsync(() => Task.FromResult(_site.Obstacle())));
+
+    // A request of REST has no settings of its own.
+    private SqlConnection WithPath(string path)
+    {
+        var connection = _site.Request.Whole.Sql.Connection
+            ?? new(EvaluationContext.DefaultUser, SqlSession.NoSettings, State.Context.NowUnixMicroseconds / 1_000, [], []);
+        return connection with { Settings = connection.Settings.SetItem(SearchPath.Setting, path) };
+    }
+
+    private SystemView FollowCatalog() => _site.Stack.View = _site.Block?.Draft?.View ?? _site.Sql.Core.View;
+
+    private void Check(ScriptPart part)
+    {
+        switch (part.Statements[0])
+        {
+            case DefinitionStatement { Changes: true } definition when !DefinitionRunner.IsTransactional(definition):
+                throw new SqlException(
+                    SqlStates.ActiveTransaction, $"this {definition.Command} is not transactional, so no function or DO can execute it");
+            case QueryStatement { Copy: not null } or QueryStatement { Cursor: not null } or QueryStatement { AsOfSystemTime: not null }:
+                throw SqlException.Unsupported("COPY, a cursor or AS OF SYSTEM TIME in a function or DO");
+            case DefinitionStatement { Changes: true } or QueryStatement { Query: TruncateSyntax } or SessionStatement.LockTable:
+                RequireWrites(part);
+                _ = _site.Stack.MayDefine ? part : throw SqlException.Unsupported(
+                    "a change of the schema by a function, other than within DO or a plain statement on the SQL port,");
+                break;
+            case ShowStatement or SessionStatement or TransactionStatement:
+                throw SqlException.Unsupported("a statement about the session or the transaction in a function or DO");
+            case var _ when part.FirstWritten is not null:
+                RequireWrites(part);
+                break;
+        }
+    }
+
+    private void RequireVolatile()
+    {
+        if (!_isVolatile)
+        {
+            throw new SqlException(SqlStates.FeatureNotSupported, "a function that is not volatile cannot change or lock anything");
+        }
+    }
+
+    private void RequireWrites(ScriptPart part)
+    {
+        RequireVolatile();
+        StepErrors.Require(part.IsReadOnly ? throw SqlErrors.ReadOnly(0) : CallerStore.RefusalOfWrites(_site.Request.Whole));
+        if (!_site.Stack.MayWrite)
+        {
+            throw SqlException.Unsupported("a write by a function that has a built-in name, or that only a view or a default names,");
+        }
+    }
+
+    private async Task<SqlResult> ExecuteOnNodeAsync(string text, ScriptPart part)
+    {
+        StepErrors.Require(_site.Obstacle());
+        try
+        {
+            return await _site.ExecuteAsync(TextOf(text), part);
+        }
+        finally
+        {
+            FollowCatalog();
+        }
+    }
+
+    // The parameters and the formats of the request do not reach the code.
+    private SqlText TextOf(string text) => _site.Request.Whole.Sql with
+    {
+        Text = text,
+        Parameters = [],
+        Arrays = [],
+        Connection = _connection is not { } connection ? null : connection with
+        {
+            ParameterTypes = [],
+            BinaryColumns = [],
+            ResultTypes = [],
+            CurrentValues = _site.Stack.Taken is { } taken ? connection.CurrentValues?.Then(taken) : connection.CurrentValues,
+        },
+    };
+}

@@ -1,0 +1,74 @@
+using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Procedures;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Executes the code of a DO in an <see cref="OpenBlock"/>. Each statement of SQL in it is a <see cref="BlockStatement"/> of its own, which
+/// can begin again or become a large write. After an error the block has failed, so the earlier ones never commit.
+/// </summary>
+internal sealed class DoRun : ICallSite
+{
+    private static readonly ScriptPart s_empty = Script.ParsePart("SELECT")[0];
+
+    private readonly BlockStatement _statement;
+    private readonly SharedLimit.Share _memory;
+    private readonly HlcTimestamp _began;
+
+    private DoRun(SqlServices sql, BlockStatement statement, PartRequest request, CallStack stack, SharedLimit.Share memory)
+    {
+        (Sql, _statement, Request, Stack, _memory) = (sql, statement, request, stack, memory);
+        (Thread, _began) = (new(sql.Core.Host, isLight: false), request.StatementBegan!.Value);
+    }
+
+    public SqlServices Sql { get; }
+
+    public PartRequest Request { get; }
+
+    public CallStack Stack { get; }
+
+    public QueryThread Thread { get; }
+
+    public OpenTransaction Transaction => Block.State;
+
+    public OpenBlock Block => _statement.Block;
+
+    public bool IsOneStatement => Request.Part.IsWithinStatement;
+
+    /// <inheritdoc cref="BlockDefinition.RunAsync"/>
+    public static async Task<SqlResult> RunAsync(SqlServices sql, BlockStatement statement, PartRequest request, DoStatement code)
+    {
+        var routine = await sql.Core.Host.ScanBesideAsync(() => RoutineRunner.Of(code));
+        request = request with { StatementBegan = request.StatementBegan ?? sql.Core.Host.WallTime };
+        var stack = request.Part.Inner?.Caller.Site.Stack ?? new((await sql.Preparer.PrepareAsync(request with { Part = s_empty })).Context)
+        {
+            View = request.Scope.View,
+            MayWrite = true,
+            MayDefine = true,
+        };
+        using var memory = sql.Memory.Open(request.Scope);
+        var run = new DoRun(sql, statement, request, stack, memory);
+        await run.Thread.RunAsync(run, site => CodeHost.CallAsync(site, routine, []));
+        var result = new SqlResult([], []) { Command = code.Command };
+        return request.Part.Inner is null ? stack.Finish(result) : result;
+    }
+
+    public GeoError? Obstacle() => Request.Scope.IsOver ? SqlErrors.OutOfTime : _memory.Set(Stack.Code.Bytes);
+
+    public void CheckBeside(PartPlan plan)
+    {
+    }
+
+    public async Task<SqlResult> ExecuteAsync(SqlText text, ScriptPart part)
+    {
+        var scope = Request.Scope.Fork();
+        try
+        {
+            return await _statement.RunWithinAsync(new(Sql, Block, scope, text) { Began = _began }, part);
+        }
+        finally
+        {
+            Request.Scope.Join([scope]);
+        }
+    }
+}

@@ -1,0 +1,147 @@
+using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Makes the calls of routines for one run of a query or write. Their statements are a part of it: they share its timestamp and its locks,
+/// and a conflict lets all begin again.
+/// <para>
+/// As in PostgreSQL, the statement does not see what its calls write. So the transaction has those writes only during a call of a volatile
+/// routine, and from <see cref="ShowWrites"/> on.
+/// </para>
+/// </summary>
+internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun outer, IStoreReads reads) : ICallSite
+{
+    /// <summary>Test builds only: a statement reads the rows that its calls write.</summary>
+    public const string BugSeesOwnCalls = "routines.statement-sees-its-calls";
+
+    private (WriteBuffer Own, WriteBuffer All)? _hidden;
+    private bool _hasChanges;
+
+    public SqlServices Sql => run.Sql;
+
+    public PartRequest Request => run.Request;
+
+    public CallStack Stack { get; } = run.Request.Part.Inner?.Caller.Site.Stack ?? new(run.Prepared.Context)
+    {
+        View = run.Scope.View,
+        MayWrite = run.Request.Whole.Sql.MayWrite && run.Request.Part is { FirstWritten: not null } or { CallsRoutines: true },
+        MayDefine = run.Statement is { MayDefine: true },
+    };
+
+    public required QueryThread Thread { get; init; }
+
+    public OpenTransaction? Transaction => (reads as SqlTransaction)?.State;
+
+    public OpenBlock? Block => run.Statement?.Block;
+
+    public bool IsOneStatement => true;
+
+    public async ValueTask<SqlValue> CallAsync(BoundRoutine routine, SqlValue[] arguments, bool hasChanges)
+    {
+        _hasChanges = hasChanges;
+        await Thread.LeaveNodeAsync();
+        if (Transaction is not { Writes: var own } transaction || routine.Routine.Syntax.Volatility != Volatility.Volatile)
+        {
+            return await CodeHost.CallAsync(this, routine, arguments);
+        }
+
+        ShowWrites();
+        var definitions = transaction.Definitions;
+        var value = await CodeHost.CallAsync(this, routine, arguments);
+        RequireSameTables(definitions, transaction.Definitions);
+        if (!ReferenceEquals(own, transaction.Writes) && !PlantedBug.Is(BugSeesOwnCalls))
+        {
+            (_hidden, transaction.Writes) = ((own, transaction.Writes), own);
+        }
+
+        return value;
+    }
+
+    /// <summary>Gives the transaction the writes of the calls. Call it after the last read of the statement.</summary>
+    public void ShowWrites()
+    {
+        if (_hidden is var (own, all))
+        {
+            Transaction!.Writes = ReferenceEquals(own, Transaction.Writes) ? all
+                : throw SqlException.Unsupported("a function that writes, beside a sequence that the transaction has restarted,");
+            _hidden = null;
+        }
+    }
+
+    public SqlResult Finish(SqlResult result) => Request.Part.Inner is null ? Stack.Finish(result) : result;
+
+    public GeoError? Obstacle() => outer.Obstacle();
+
+    public async Task<SqlResult> ExecuteAsync(SqlText text, ScriptPart part)
+    {
+        // Only the first rows show where a transaction on tables that are regional by row belongs.
+        var mayLeave = run.MayLeave && Transaction is { Rows.Count: 0, Scans: 0, Writes.Count: 0 };
+        var context = run.Prepared.Context;
+        var began = HlcTimestamp.FromMillis((context.StatementUnixMicroseconds ?? context.NowUnixMicroseconds) / 1_000);
+        if (run.Statement is { } caller)
+        {
+            var statement = new BlockStatement(Sql, caller.Block, run.Scope, text) { Began = began, MayLeave = mayLeave };
+            return await caller.RunWithinAsync(statement, part);
+        }
+
+        var request = Request with
+        {
+            Whole = Request.Whole with { Sql = text, Bound = run.Prepared.Bound },
+            Part = part,
+            Now = HlcTimestamp.FromMillis(context.NowUnixMicroseconds / 1_000),
+            StatementBegan = began,
+            Kept = null,
+        };
+        return part.Statements[0] is DefinitionStatement shown ? await Sql.DefineAsync(request, shown)
+            : await ExecuteAloneAsync(request, mayLeave);
+    }
+
+    // PostgreSQL changes one row after the other, and a volatile function sees the earlier ones. Here they change after the last call.
+    public void CheckBeside(PartPlan plan)
+    {
+        var used = _hasChanges ? plan.Queries[0].Tables : plan.Queries[0].WrittenTables;
+        if (used.FirstOrDefault(table => query.WrittenTables.Any(own => own.Name == table.Name)) is { } shared)
+        {
+            throw new SqlException(
+                SqlStates.FeatureNotSupported,
+                $"a volatile function cannot use the table \"{shared.LocalName}\" while its calling statement changes that; "
+                + "declare it STABLE if it needs only the rows from before the statement");
+        }
+    }
+
+    private async Task<SqlResult> ExecuteAloneAsync(PartRequest request, bool mayLeave)
+    {
+        var prepared = await Sql.Preparer.PrepareAsync(request);
+        StepErrors.Require(request.RefusalOf(prepared.Plan));
+        using var memory = Sql.Memory.Open(run.Scope);
+        var inner = new PartRun(Sql, request, prepared, memory) { MayLeave = mayLeave };
+        if (reads is not SqlTransaction transaction)
+        {
+            return prepared.Plan.Tables.IsEmpty ? (await new RequestRun(inner, reads).RunAsync()).Items[0]
+                : throw SqlException.Unsupported("this use of a table by a function");
+        }
+
+        var own = new SqlTransaction(inner, transaction.State) { Locks = transaction.Locks };
+        foreach (var table in prepared.Plan.Tables)
+        {
+            StepErrors.Require(await Sql.Drafts.Reads.ReachAsync(run.Scope, transaction.State, table));
+        }
+
+        return (await new RequestRun(inner, own).RunAsync()).Items[0];
+    }
+
+    private void RequireSameTables(ImmutableSortedDictionary<long, TableInfo> before, ImmutableSortedDictionary<long, TableInfo> after)
+    {
+        foreach (var table in ReferenceEquals(before, after) ? [] : query.Tables.Select(StoreCatalog.InfoOf))
+        {
+            if (!ReferenceEquals(before.GetValueOrDefault(table.Id), after.GetValueOrDefault(table.Id)))
+            {
+                throw new SqlException(
+                    SqlStates.ObjectInUse, $"a function cannot change the table \"{table.Spec.Name}\" while its calling statement uses it");
+            }
+        }
+    }
+}

@@ -1,0 +1,139 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Procedures;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Plans the statements about functions and procedures. Each record that a statement changes is one step.</summary>
+internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContext context, DefinitionPlan plan)
+{
+    private readonly OrderedDictionary<string, ImmutableArray<RoutineSpec>> _changed = [];
+    private readonly StoreCatalog _names = catalog.ForQueries();
+
+    public void Add(RoutineStatement statement)
+    {
+        if (catalog.Version < ClusterVersion.Third)
+        {
+            throw new SqlException(
+                SqlStates.WrongObjectState, "functions need the cluster version 3; upgrade all nodes first", statement.Offset);
+        }
+
+        switch (statement)
+        {
+            case CreateRoutineStatement create:
+                Create(create);
+                break;
+            case DropRoutineStatement drop:
+                Drop(drop);
+                break;
+            case AlterRoutineStatement alter:
+                Alter(alter, RoutineLookup.Find(alter.Routine, _names));
+                break;
+            case CommentRoutineStatement comment when RoutineLookup.Find(comment.Routine, _names) is var routine:
+                Put(routine.Schema, routine.Syntax, routine.Id, comment.Comment);
+                break;
+        }
+
+        foreach (var (name, routines) in _changed)
+        {
+            plan.Add(StepOf(name, routines, statement is DropRoutineStatement ? "dropFunction" : "changeFunction"));
+        }
+    }
+
+    private static SqlException Exists(RoutineSyntax routine) =>
+        new(SqlStates.DuplicateFunction, $"{routine.Kind} \"{routine.Name}\" already exists with the same argument types");
+
+    private DefinitionStep StepOf(string name, ImmutableArray<RoutineSpec> routines, string action)
+    {
+        if (routines.Sum(static one => one.Text.Length + (one.Comment?.Length ?? 0)) > StoredRoutines.CharsMax)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"the functions with one name can have {StoredRoutines.CharsMax} characters");
+        }
+
+        if (RecordOf(name) is { } record)
+        {
+            return new DefinitionStep.OnDefinition(new(record, routines.IsEmpty ? null : record.Spec with { Routines = routines }), action);
+        }
+
+        var spec = RowlessObjects.TableOf(name, RecordKind.Routines) with { Routines = routines };
+        return new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, TemporarySpecs.NearConnection(spec, catalog, context)));
+    }
+
+    private TableInfo? RecordOf(string name) =>
+        catalog.HasTable(name) && catalog.InfoOf(name) is { Spec.Kind: RecordKind.Routines } record ? record : null;
+
+    private ImmutableArray<RoutineSpec> SpecsOf(string name) =>
+        _changed.TryGetValue(name, out var routines) ? routines : RecordOf(name)?.Spec.Routines ?? [];
+
+    private string? CommentOf(SqlRoutine? routine) => routine is null ? null
+        : SpecsOf(StoredRoutines.NameOf(routine.Schema, routine.Syntax.Name)).First(one => one.Id == routine.Id).Comment;
+
+    private void Put(string schema, RoutineSyntax routine, int? id, string? comment)
+    {
+        var name = StoredRoutines.NameOf(schema, routine.Name);
+        var others = SpecsOf(name).RemoveAll(one => one.Id == id);
+        id ??= 1 + others.Select(static one => one.Id).DefaultIfEmpty().Max();
+        _changed[name] = [.. others.Add(new(id.Value, RoutinePrinter.Print(routine, schema: null), comment)).OrderBy(static one => one.Id)];
+    }
+
+    private void Remove(SqlRoutine routine)
+    {
+        var name = StoredRoutines.NameOf(routine.Schema, routine.Syntax.Name);
+        _changed[name] = SpecsOf(name).RemoveAll(one => one.Id == routine.Id);
+    }
+
+    private void Create(CreateRoutineStatement create)
+    {
+        var schema = QualifiedNames.SchemaOf(catalog.NewNameOf(create.Name));
+        var routine = RoutineRules.Normalize(create.Routine, _names, context);
+        var former = RoutineLookup.FindTwin(schema, routine, _names);
+        if (former is not null)
+        {
+            RoutineRules.CheckReplacement(create.Replaces ? former.Syntax : throw Exists(routine), routine);
+        }
+
+        if (catalog.Connection?.Settings.GetValueOrDefault("check_function_bodies") != "off")
+        {
+            var user = catalog.Connection?.User ?? EvaluationContext.DefaultUser;
+            var path = routine.SearchPath is { } own ? SearchPath.Of(own, user, _names.Schemas, catalog.Path.Temporary) : null;
+            BodyCheck.Run(routine, catalog.ForQueries(path), context);
+        }
+
+        Put(schema, routine, former?.Id, CommentOf(former));
+    }
+
+    private void Drop(DropRoutineStatement drop)
+    {
+        foreach (var reference in drop.Routines)
+        {
+            try
+            {
+                Remove(RoutineLookup.Find(reference, _names));
+            }
+            catch (SqlException missing)
+                when (missing.State is SqlStates.UndefinedFunction or SqlStates.UndefinedSchema or SqlStates.UndefinedObject)
+            {
+                plan.Skip(drop.IfExists, missing);
+            }
+        }
+    }
+
+    private void Alter(AlterRoutineStatement alter, SqlRoutine routine)
+    {
+        var schema = catalog.CheckSchema(alter.NewSchema) is { } wrong ? throw wrong : alter.NewSchema?.Text ?? routine.Schema;
+        var next = alter.Options.Aggregate(routine.Syntax, static (before, option) => option(before));
+        (next, var comment) = (next with { Name = alter.NewName?.Text ?? next.Name }, CommentOf(routine));
+        RoutineRules.CheckOptions(next);
+        if (alter.NewName is not null || schema != routine.Schema)
+        {
+            Remove(RoutineLookup.FindTwin(schema, next, _names) is null ? routine : throw Exists(next));
+            Put(schema, next, id: null, comment);
+        }
+        else if (next != routine.Syntax)
+        {
+            Put(schema, next, routine.Id, comment);
+        }
+    }
+}
