@@ -20,6 +20,8 @@ internal sealed class FunctionCatalog
         TextFunctions.AddTo(this);
         TextHash.AddTo(this);
         PatternFunctions.AddTo(this);
+        RegexSetFunctions.AddTo(this);
+        NumberPattern.AddTo(this);
         ByteaFunctions.AddTo(this);
         SystemFunctions.AddTo(this);
         ScalarAggregates.AddTo(this);
@@ -34,6 +36,7 @@ internal sealed class FunctionCatalog
         // Times, JSON and arrays.
         TimeOperators.AddTo(this);
         TimeFunctions.AddTo(this);
+        MakeInterval.AddTo(this);
         Series.AddTo(this);
         JsonFunctions.AddTo(this);
         VerbatimJsonFunctions.AddTo(this);

@@ -41,6 +41,8 @@ internal static class JsonFunctions
                 FunctionTraits.Variadic);
         catalog.AddTable($"jsonb_array_elements{suffix}", [jsonb], result,
             call => Expect(call[0], "array", "extract elements from").Items.Select(output), columnName: "value");
+        RecordFunctions.AddMembers(catalog, $"jsonb_each{suffix}", jsonb, result,
+            a => Expect(a, "object", "get the members of").Members.Select(member => (member.Key, output(member.Value))));
     }
 
     private static void AddTests(FunctionCatalog catalog)

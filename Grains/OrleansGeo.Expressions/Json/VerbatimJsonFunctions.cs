@@ -41,6 +41,8 @@ internal static class VerbatimJsonFunctions
         catalog.AddTable($"json_array_elements{suffix}", [json], result,
             call => Expect(Read(call[0]), "array", "extract elements from").EnumerateArray().Select(item => output(item)),
             columnName: "value");
+        RecordFunctions.AddMembers(catalog, $"json_each{suffix}", json, result,
+            a => Expect(Read(a), "object", "get the members of").EnumerateObject().Select(member => (member.Name, output(member.Value))));
     }
 
     private static Jsonb ToJsonb(SqlValue value) => JsonParser.Parse(value.AsText);

@@ -22,6 +22,15 @@ internal static class RecordFunctions
         }
     }
 
+    /// <summary>Adds a function that returns the key and the value of each member of a JSON object.</summary>
+    public static void AddMembers(
+        FunctionCatalog catalog, string name, SqlType json, SqlType value, Func<SqlValue, IEnumerable<(string Key, SqlValue Value)>> list)
+    {
+        var shape = new RecordShape([new("key", SqlType.Text), new("value", value)]);
+        catalog.AddTable(name, [json], shape.ToType(), call =>
+            list(call[0]).Select(member => RecordValue.Create(shape, [SqlValue.Text(member.Key), member.Value])));
+    }
+
     // The parts of the text of a jsonb are the texts of its parts, so one reader serves both types.
     private static JsonElement Read(Invocation call) => call.ResultType.Shape is null
         ? throw SqlException.Unsupported("a function that returns record without a column definition list")

@@ -36,10 +36,6 @@ internal static class TimeFunctions
         catalog.Add("justify_hours", interval, interval, a => Interval.Of(a).JustifyHours().ToValue());
         catalog.Add("justify_days", interval, interval, a => Interval.Of(a).JustifyDays().ToValue());
         catalog.Add("justify_interval", interval, interval, a => Interval.Of(a).Justify().ToValue());
-        foreach (var number in new[] { SqlType.Integer, SqlType.BigInt, SqlType.Real, SqlType.Double, SqlType.Numeric })
-        {
-            catalog.AddUnsupported("to_char", number, SqlType.Text);
-        }
     }
 
     /// <summary>Returns the zone in which the values of a type have their fields.</summary>

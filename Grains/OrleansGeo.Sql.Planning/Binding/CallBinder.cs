@@ -17,6 +17,8 @@ internal static class CallBinder
         }
 
         var arguments = RowArguments.BindAll(call, scope);
+        if (call.IsWithinGroup)
+            return OrderedSetBinder.Bind(call, arguments, scope);
         var isAggregate = Resolver.IsAggregate(call.Name);
         var isWindowFunction = WindowBinder.IsWindowFunction(call.Name);
         if (isAggregate || isWindowFunction)

@@ -22,6 +22,8 @@ internal static class CallParser
         tokens.Refuse("COLLATION FOR", "collation", "for", "(");
         if (!tokens.Peek(1).Is("("))
             return null;
+        if (first.Is(MakeInterval.Name))
+            return MakeIntervalParser.Parse(tokens);
         if (Keywords.IsFunctionOrTypeName(first))
             return ParseCall(tokens, tokens.Take().Text, first.Offset);
         if (first.Word is "grouping" or "treat" or "normalize" || first.Word.StartsWith("xml", StringComparison.Ordinal))
@@ -66,7 +68,8 @@ internal static class CallParser
         }
         tokens.Expect(")");
         CheckNames(call.Arguments);
-        tokens.Refuse("WITHIN GROUP", "within", "group");
+        if (tokens.Accept("within", "group", "("))
+            call = ParseWithinGroup(tokens, call);
         if (tokens.Accept("filter"))
         {
             tokens.Expect("(", "where");
@@ -128,6 +131,15 @@ internal static class CallParser
             default:
                 return new KeywordCallSyntax(keyword, tokens.TakeList(ExpressionParser.Parse), offset);
         }
+    }
+
+    private static CallSyntax ParseWithinGroup(TokenCursor tokens, CallSyntax call)
+    {
+        if (call is not { IsDistinct: false, OrderBy.IsEmpty: true } || !tokens.At("order"))
+            throw tokens.Unexpected();
+        call = call with { OrderBy = QueryParser.ParseOrderBy(tokens), IsWithinGroup = true };
+        tokens.Expect(")");
+        return call;
     }
 
     private static ExpressionSyntax ParseAfter(TokenCursor tokens, string keyword)

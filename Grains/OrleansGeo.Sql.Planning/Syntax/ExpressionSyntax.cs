@@ -103,6 +103,9 @@ internal sealed record CallSyntax(string Name, ImmutableArray<ExpressionSyntax> 
 
     public ImmutableArray<OrderSyntax> OrderBy { get; init; } = [];
 
+    /// <summary>Whether <see cref="OrderBy"/> is that of WITHIN GROUP.</summary>
+    public bool IsWithinGroup { get; init; }
+
     public ExpressionSyntax? Filter { get; init; }
 
     public WindowSyntax? Over { get; init; }

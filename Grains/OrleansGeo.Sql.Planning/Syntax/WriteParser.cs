@@ -129,10 +129,24 @@ internal static class WriteParser
 
     private static AssignmentSyntax ParseAssignment(TokenCursor tokens)
     {
+        if (tokens.Peek(1).Is("["))
+            return ParseElementAssignment(tokens);
         var isRow = tokens.At("(");
         var columns = isRow ? tokens.TakeListInParentheses(ParseTarget) : [ParseTarget(tokens)];
         tokens.Expect("=");
         return new(columns, isRow, ExpressionParser.Parse(tokens));
+    }
+
+    private static AssignmentSyntax ParseElementAssignment(TokenCursor tokens)
+    {
+        var name = tokens.TakeName();
+        tokens.Expect("[");
+        var index = tokens.At(":") ? null : ExpressionParser.Parse(tokens);
+        if (index is null || tokens.At(":") || tokens.At("]", "[") || tokens.At("]", "."))
+            throw SqlException.Unsupported("an assignment to a slice, or to a part of an element,", tokens.Offset);
+        tokens.Expect("]", "=");
+        tokens.Refuse("DEFAULT for an element", "default");
+        return new([new(name, HasField: false)], false, new ElementAssignmentSyntax(index, ExpressionParser.Parse(tokens), name.Offset));
     }
 
     public static TargetSyntax ParseTarget(TokenCursor tokens)

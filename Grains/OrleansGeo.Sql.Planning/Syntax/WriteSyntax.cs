@@ -58,6 +58,9 @@ internal sealed record SetConstraintsSyntax(ImmutableArray<TableSyntax> Names, b
 /// <param name="HasField">Whether a dot and another name follow, as if the column were of a composite type.</param>
 internal readonly record struct TargetSyntax(Identifier Name, bool HasField);
 
+/// <summary>The new value of a column in <c>SET column[index] = element</c>.</summary>
+internal sealed record ElementAssignmentSyntax(ExpressionSyntax Index, ExpressionSyntax Element, int Offset) : ExpressionSyntax(Offset);
+
 /// <summary>An item of SET.</summary>
 /// <param name="IsRow">Whether the columns are in parentheses, so that the value must be a row.</param>
 internal sealed record AssignmentSyntax(ImmutableArray<TargetSyntax> Columns, bool IsRow, ExpressionSyntax Value);

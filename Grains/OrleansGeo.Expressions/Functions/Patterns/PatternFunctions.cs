@@ -6,8 +6,6 @@ namespace OrleansGeo.Expressions;
 /// <summary>The operators of LIKE, and the operators and functions of regular expressions.</summary>
 internal static class PatternFunctions
 {
-    private const int CachedPatternsMax = 16;
-
     public static void AddTo(FunctionCatalog catalog)
     {
         var (text, integer, bytea) = (SqlType.Text, SqlType.Integer, SqlType.Bytea);
@@ -73,22 +71,11 @@ internal static class PatternFunctions
         Func<Invocation, RegexPattern, RegexFlags, SqlValue> body) =>
         catalog.Add(new ScalarFunction(name, parameters, result, FunctionTraits.None, _ =>
         {
-            Dictionary<(string Text, RegexFlags Flags), RegexPattern> cache = [];
+            var cache = new RegexCache();
             return call =>
             {
-                var key = (Text: call[1].AsText, Flags: flagsOf(call));
-                if (!cache.TryGetValue(key, out var pattern))
-                {
-                    if (cache.Count == CachedPatternsMax)
-                    {
-                        cache.Clear();
-                    }
-
-                    CheckCollation(key.Text, key.Flags.IgnoresCase, call.TypeOf(0).Collation);
-                    cache[key] = pattern = new(key.Text, key.Flags);
-                }
-
-                return body(call, pattern, key.Flags);
+                var flags = flagsOf(call);
+                return body(call, cache.PatternOf(call, flags), flags);
             };
         }));
 
@@ -99,7 +86,8 @@ internal static class PatternFunctions
 
     private static string Latin1(SqlValue value) => Encoding.Latin1.GetString(value.AsBytes);
 
-    private static RegexFlags FlagsAt(Invocation call, int index, bool allowsGlobal) => index >= call.Count ? default
+    /// <summary>Reads the options in an argument, which the call may lack.</summary>
+    public static RegexFlags FlagsAt(Invocation call, int index, bool allowsGlobal) => index >= call.Count ? default
         : default(RegexFlags).With(call[index].AsText) is { } flags && (allowsGlobal || !flags.IsGlobal) ? flags
         : throw new SqlException(
             SqlStates.InvalidParameterValue, $"invalid regular expression options: \"{ValueLimits.Excerpt(call[index].AsText)}\"");
@@ -107,13 +95,12 @@ internal static class PatternFunctions
     private static Match? FirstMatch(Invocation call, RegexPattern pattern) =>
         pattern.Matches(call[0].AsText, call.Context).FirstOrDefault();
 
-    private static SqlValue Captures(Invocation call, RegexPattern pattern, RegexFlags flags)
-    {
-        if (FirstMatch(call, pattern) is not { } match)
-        {
-            return default;
-        }
+    private static SqlValue Captures(Invocation call, RegexPattern pattern, RegexFlags flags) =>
+        FirstMatch(call, pattern) is { } match ? CapturesOf(match, pattern) : default;
 
+    /// <summary>Returns an array with the captures of a match, or with the whole match if its pattern has none.</summary>
+    public static SqlValue CapturesOf(Match match, RegexPattern pattern)
+    {
         var numbers = pattern.Captures == 0 ? [0] : Enumerable.Range(1, pattern.Captures);
         ValueLimits.CheckLength(match.Groups.Values.Skip(1).Sum(group => (long)group.Length));
         return SqlValue.Array([.. numbers.Select(number => SqlValue.Text(RegexPattern.Capture(match, number)))]);

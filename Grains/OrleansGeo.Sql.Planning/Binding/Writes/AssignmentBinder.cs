@@ -79,8 +79,10 @@ internal sealed class AssignmentBinder(WriteTarget target, WritePlan plan, Store
     private static Call Field(Expression row, int index, SqlType type) =>
         new(s_field, [row, new Constant(SqlValue.Int64(index + 1), SqlType.Integer)], type);
 
-    private static List<(Expression? Value, int Offset)> BindItem(AssignmentSyntax item, Scope scope)
+    private List<(Expression? Value, int Offset)> BindItem(AssignmentSyntax item, Scope scope)
     {
+        if (item.Value is ElementAssignmentSyntax element)
+            return [(ElementAssignments.Bind(element, stored.Values[target.FindColumn(item.Columns[0])], scope), element.Offset)];
         var fields = !item.IsRow ? [item.Value]
             : (item.Value as RowSyntax)?.Fields
                 ?? throw SqlException.Unsupported("a value for a list of columns that is neither a subquery nor a row", item.Value.Offset);
@@ -96,6 +98,8 @@ internal sealed class AssignmentBinder(WriteTarget target, WritePlan plan, Store
             // As in PostgreSQL, DEFAULT means that of the view here, which is null.
             var value = given ?? (target.View is null ? null : Constant.Null);
             var (column, name) = (target.FindColumn(syntax), syntax.Name);
+            if (item.Value is ElementAssignmentSyntax && _values.ContainsKey(column))
+                throw SqlException.Unsupported("more than one assignment to the elements of a column", name.Offset);
             if (!_values.TryAdd(column, value is null ? target.DefaultOf(column) : target.Assign(value, column, offset)))
                 throw new SqlException(SqlStates.SyntaxError, $"multiple assignments to same column \"{name.Text}\"", name.Offset);
             if (value is not null)

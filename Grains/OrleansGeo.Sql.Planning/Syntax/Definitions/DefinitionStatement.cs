@@ -64,7 +64,11 @@ internal sealed record AlterTableStatement(TableSyntax Table, bool IfExists, Imm
 internal sealed record DropTableStatement(ImmutableArray<TableSyntax> Tables, bool IfExists, bool Cascades)
     : DefinitionStatement("DROP TABLE");
 
-internal sealed record CreateIndexStatement(TableSyntax Table, bool IfNotExists, IndexSyntax Index) : DefinitionStatement("CREATE INDEX");
+internal sealed record CreateIndexStatement(TableSyntax Table, bool IfNotExists, IndexSyntax Index) : DefinitionStatement("CREATE INDEX")
+{
+    /// <summary>Whether it has USING hash.</summary>
+    public bool IsHash { get; init; }
+}
 
 /// <summary>The name of an index. The table is given in CockroachDB's form <c>table@index</c>.</summary>
 internal sealed record IndexName(Identifier? Schema, Identifier? Table, Identifier Name);

@@ -12,9 +12,11 @@ internal static class IndexParser
         Identifier? name = ifNotExists || !tokens.At("on") ? tokens.TakeName() : null;
         tokens.Expect("on");
         var table = DefinitionParser.ParseTableName(tokens);
+        if (tokens.Accept("using", "hash"))
+            return new(table, ifNotExists, AsHash(ParseBody(tokens, name, form, offset))) { IsConcurrent = isConcurrent, IsHash = true };
         if (tokens.Accept("using") && tokens.TakeName() is { Text: not "btree" } method)
         {
-            throw method.Text is "hash" or "gin" or "gist" or "spgist" or "brin"
+            throw method.Text is "gin" or "gist" or "spgist" or "brin"
                 ? Alternatives.Refusal($"the index method {method.Text}", method.Offset)
                 : new SqlException(SqlStates.UndefinedObject, $"access method \"{method.Text}\" does not exist", method.Offset);
         }
@@ -52,6 +54,10 @@ internal static class IndexParser
 
     public static ImmutableArray<Identifier> ParseIncluded(TokenCursor tokens) =>
         tokens.Accept("include") || tokens.Accept("storing") ? DefinitionParser.ParseNames(tokens) : [];
+
+    private static IndexSyntax AsHash(IndexSyntax index) =>
+        index is { Form: IndexForm.Index, Columns: [{ IsDescending: false, HasNullsFirst: false }], Included.IsEmpty: true } ? index
+        : throw SqlException.Unsupported("a hash index that is unique, or has an order or several columns,", index.Offset);
 
     private static IndexForm ParseForm(TokenCursor tokens)
     {

@@ -162,6 +162,11 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
     private void CreateIndex(CreateIndexStatement create)
     {
         var steps = StepsOf(catalog.FindTable(create.Table) ?? throw catalog.Missing(create.Table));
+        if (create.IsHash)
+        {
+            plan.Notices.Add("the index gets the method btree, which serves all queries that a hash index serves");
+        }
+
         if (create is not { IfNotExists: true, Index.Name: { } name })
         {
             steps.AddIndex(steps.Table.IndexOf(create.Index));
