@@ -153,7 +153,12 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
             return Successors.Changed;
         }
 
-        return Write(record, change.Next is { } next ? IndexSteps.Newer(record) with { Spec = next } : DroppedTables.Kept(record));
+        var changed = change.Next is { } next ? IndexSteps.Newer(record) with { Spec = next } : DroppedTables.Kept(record);
+
+        // A repeated request may lack a column that was generated when it was first executed.
+        var dropsExpression = record.Spec.Columns.Zip(changed.Spec.Columns)
+            .Any(static pair => pair.First.GeneratedAs != pair.Second.GeneratedAs);
+        return Write(record, dropsExpression ? TableHistory.KeepColumns(record, changed) : changed);
     }
 
     private GeoError? SetComment(TableInfo table, TableComment comment)

@@ -51,6 +51,16 @@ public sealed class GeneratedColumnTests
     }
 
     [Fact]
+    public void A_repeated_insert_finds_its_outcome_after_the_expression_is_dropped()
+    {
+        Host.Expect($"ok CREATE TABLE boxes (id int PRIMARY KEY, side bigint, {Area} NOT NULL)");
+        var insert = Write(WriteKind.Insert, 2, ("side", 3));
+        Ok(_story.Send(s_boxes, insert, key: "once"));
+        Host.Expect("ok ALTER TABLE boxes ALTER area DROP EXPRESSION");
+        Ok(_story.Send(s_boxes, insert, key: "once"));
+    }
+
+    [Fact]
     public void A_restored_table_computes_its_columns()
     {
         Fill();

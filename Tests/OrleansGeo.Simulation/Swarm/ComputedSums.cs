@@ -4,7 +4,7 @@ namespace OrleansGeo.Simulation.Swarm;
 /// Clients of SQL and REST change the inputs of a generated column, while another adds and drops that column. As long as it exists, it
 /// must have the value of its expression in every row.
 /// </summary>
-internal sealed class GeneratedRows : SwarmFeature
+internal sealed class ComputedSums : SwarmFeature
 {
     private const string Added = "generated columns added";
     private const int Rows = 6;
