@@ -60,8 +60,9 @@ internal sealed class DumpCatalog
     }
 
     /// <summary>Does the same for a domain.</summary>
-    public static IEnumerable<BuiltInExtension> ExtensionsOf(DefinedType type) => type is not DomainType { Rules: var rules } ? []
-        : ExtensionsIn([rules.Default ?? "", .. rules.Checks.Select(static check => check.Text)]);
+    public static IEnumerable<BuiltInExtension> ExtensionsOf(DefinedType type) =>
+        type is not DomainType { Rules: var rules } domain ? []
+        : ExtensionsIn([domain.Base.Name, rules.Default ?? "", .. rules.Checks.Select(static check => check.Text)]);
 
     /// <summary>Returns an expression as it was written, with the schema of the functions of extensions. A dump has no path.</summary>
     public static string Qualified(string expression, string schema)

@@ -142,3 +142,21 @@ CREATE TABLE collated (k citext COLLATE "C");
 -- refused: 0A000
 CREATE UNIQUE INDEX ON words ((other::citext));
 > CREATE INDEX
+
+-- Domains and views.
+CREATE DOMAIN email AS citext CHECK (VALUE ~ '^[a-z]+@');
+> CREATE DOMAIN
+CREATE TABLE logins (mail email UNIQUE);
+> CREATE TABLE
+INSERT INTO logins VALUES ('Ann@x');
+> INSERT 0 1
+INSERT INTO logins VALUES ('aNN@X');
+> ERROR 23505
+CREATE VIEW anns AS SELECT mail FROM logins WHERE mail = 'ANN@x'::public.citext;
+> CREATE VIEW
+SELECT mail::text FROM anns WHERE mail LIKE 'a%';
+> mail: text
+> Ann@x
+-- refused: 0A000
+CREATE TABLE by_mail (mail email PRIMARY KEY);
+> CREATE TABLE

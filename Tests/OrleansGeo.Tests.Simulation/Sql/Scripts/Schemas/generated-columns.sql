@@ -217,3 +217,45 @@ SELECT id, square FROM items;
 > 2 | 4
 > 20 | 9
 > 3 | 0
+
+-- Enums, domains and views.
+CREATE TYPE size AS ENUM ('small', 'big');
+> CREATE TYPE
+CREATE DOMAIN positive AS int NOT NULL DEFAULT 1 CHECK (VALUE > 0);
+> CREATE DOMAIN
+CREATE DOMAIN small AS int CHECK (VALUE < 9);
+> CREATE DOMAIN
+CREATE TABLE boxes (
+    n positive, list int[], less small GENERATED ALWAYS AS (n - list[1]) STORED,
+    s size GENERATED ALWAYS AS (CASE WHEN n > 5 THEN 'big'::size ELSE 'small' END) STORED);
+> CREATE TABLE
+CREATE VIEW shown AS SELECT less, list AS numbers, n FROM boxes;
+> CREATE VIEW
+INSERT INTO shown (n, numbers) VALUES (7, '{1}');
+> ERROR 428C9
+UPDATE shown SET less = 1;
+> ERROR 428C9
+UPDATE shown SET n = 10;
+> UPDATE 0
+UPDATE shown SET numbers[1] = 3;
+> UPDATE 0
+ALTER TYPE size ADD VALUE 'huge';
+> ALTER TYPE
+SELECT less::int, s::text FROM boxes;
+> less: integer | s: text
+ALTER TYPE size RENAME TO bulk;
+> ALTER TYPE
+-- refused: 0A000
+ALTER TYPE bulk RENAME VALUE 'big' TO 'large';
+> ALTER TYPE
+UPDATE boxes SET n = 8 RETURNING less::int, s = enum_first(s) AS first;
+> less: integer | first: boolean
+> UPDATE 0
+CREATE VIEW sizes AS SELECT s FROM boxes;
+> CREATE VIEW
+ALTER TABLE boxes DROP n CASCADE;
+> ALTER TABLE
+SELECT * FROM boxes;
+> list: integer[]
+SELECT * FROM sizes;
+> ERROR 42P01
