@@ -56,7 +56,7 @@ public sealed class SqlParserTests
     [InlineData("SELECT 1; §create materialized view v as table t", "0A000", "CREATE MATERIALIZED VIEW")]
     [InlineData("SET §ROLE x", "0A000", "SET ROLE")]
     [InlineData("DELETE FROM t §WHERE CURRENT OF c", "0A000", "CURRENT OF")]
-    [InlineData("UPDATE t SET a§[1] = 1", "0A000", "subscript")]
+    [InlineData("UPDATE t SET a[1§:2] = 1", "0A000", "slice")]
     [InlineData("MERGE INTO t USING s ON true WHEN MATCHED THEN DELETE §WHEN MATCHED AND a THEN DELETE", "42601", "unreachable")]
     [InlineData("MERGE INTO t USING s ON true WHEN NOT MATCHED BY SOURCE THEN §INSERT DEFAULT VALUES", "42601", "INSERT")]
     [InlineData("SELECT 1 INTO TEMP §public.t", "42P16", "temporary")]

@@ -232,17 +232,18 @@ CREATE TABLE boxes (
 CREATE VIEW shown AS SELECT less, list AS numbers, n FROM boxes;
 > CREATE VIEW
 INSERT INTO shown (n, numbers) VALUES (7, '{1}');
-> ERROR 428C9
+> INSERT 0 1
 UPDATE shown SET less = 1;
 > ERROR 428C9
 UPDATE shown SET n = 10;
-> UPDATE 0
+> ERROR 23514
 UPDATE shown SET numbers[1] = 3;
-> UPDATE 0
+> UPDATE 1
 ALTER TYPE size ADD VALUE 'huge';
 > ALTER TYPE
 SELECT less::int, s::text FROM boxes;
 > less: integer | s: text
+> 4 | big
 ALTER TYPE size RENAME TO bulk;
 > ALTER TYPE
 -- refused: 0A000
@@ -250,12 +251,14 @@ ALTER TYPE bulk RENAME VALUE 'big' TO 'large';
 > ALTER TYPE
 UPDATE boxes SET n = 8 RETURNING less::int, s = enum_first(s) AS first;
 > less: integer | first: boolean
-> UPDATE 0
+> 5 | f
+> UPDATE 1
 CREATE VIEW sizes AS SELECT s FROM boxes;
 > CREATE VIEW
 ALTER TABLE boxes DROP n CASCADE;
 > ALTER TABLE
 SELECT * FROM boxes;
 > list: integer[]
+> {3}
 SELECT * FROM sizes;
 > ERROR 42P01
