@@ -22,8 +22,6 @@ internal static class CallParser
         tokens.Refuse("COLLATION FOR", "collation", "for", "(");
         if (!tokens.Peek(1).Is("("))
             return null;
-        if (first.Is(MakeInterval.Name))
-            return MakeIntervalParser.Parse(tokens);
         if (Keywords.IsFunctionOrTypeName(first))
             return ParseCall(tokens, tokens.Take().Text, first.Offset);
         if (first.Word is "grouping" or "treat" or "normalize" || first.Word.StartsWith("xml", StringComparison.Ordinal))
@@ -68,6 +66,8 @@ internal static class CallParser
         }
         tokens.Expect(")");
         CheckNames(call.Arguments);
+        if (name == MakeInterval.Name && call.IsBuiltIn)
+            call = MakeIntervalArguments.InOrder(call);
         if (tokens.Accept("within", "group", "("))
             call = ParseWithinGroup(tokens, call);
         if (tokens.Accept("filter"))
