@@ -16,6 +16,8 @@ internal static class FunctionTableBinder
             BindingBudget.CheckListLength(calls.Sum(one => one.Call.Type.Shape?.Fields.Length ?? 1), function.Call.Offset);
         }
 
+        foreach (var (_, call) in calls)
+            ViewRecorder.CheckFieldsOf(call.Type, scope);
         var ordinality = syntax.HasOrdinality ? scope.AddColumn("ordinality", SqlType.BigInt) : null;
         var alias = calls.Count == 1 ? syntax.Alias?.Name.Text : null;
         ImmutableArray<TableFunctionColumn> columns =

@@ -47,6 +47,7 @@ internal static class RowBinder
             return NameResolution.BindColumn(new(table, name, syntax.Operand.Offset), scope);
 
         var record = ExpressionBinder.Bind(syntax.Operand, scope);
+        ViewRecorder.CheckFieldsOf(record.Type, scope);
         var fields = (record.Type.Shape?.Fields ?? []).Index();
         return NameMatch.FindBest(name, match => fields.Where(one => match.Accepts(name.Text, one.Item.Name, isImplicit: false))) switch
         {
@@ -93,6 +94,7 @@ internal static class RowBinder
     private static ImmutableArray<NamedValue> FieldsOf(Expression record, Scope scope, int offset)
     {
         var shape = record.Type.Shape ?? throw NotRecord(record, offset);
+        ViewRecorder.CheckFieldsOf(record.Type, scope);
         foreach (var _ in shape.Fields)
             scope.Budget.Measure(record, offset);
         return [.. shape.Fields.Select((field, index) => new NamedValue(field.Name, RecordForms.Field(record, index)))];

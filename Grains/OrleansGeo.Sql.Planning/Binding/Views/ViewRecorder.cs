@@ -31,6 +31,13 @@ internal sealed class ViewRecorder(string query)
 
     private Dictionary<int, int> IndexOf => field ??= _tokens.Index().ToDictionary(static one => one.Item.Offset, static one => one.Index);
 
+    /// <summary>Fails if the query of a new view takes fields from a value that is a row of a table. No alias keeps their names.</summary>
+    public static void CheckFieldsOf(SqlType row, Scope scope)
+    {
+        if (scope.Statement.NewView is not null && row.Shape?.Table is not null)
+            throw SqlException.Unsupported("taking the fields of a value with the row type of a table in a view");
+    }
+
     public void NoteTable(TableSyntax syntax, SqlTable table, Relation relation, Scope scope)
     {
         if (relation.Schema is { } schema && scope.Relations.Any(one => one.Name == relation.Name && (one.Schema ?? schema) != schema))

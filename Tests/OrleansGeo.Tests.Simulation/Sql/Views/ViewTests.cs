@@ -39,6 +39,8 @@ public sealed class ViewTests
         0A000 CREATE VIEW w AS SELECT 'a' COLLATE own
         0A000 CREATE VIEW w AS SELECT (items).* FROM items
         0A000 CREATE VIEW w AS SELECT items FROM items
+        0A000 CREATE VIEW w AS SELECT (SELECT items FROM items).n
+        0A000 CREATE VIEW w AS SELECT * FROM unnest(ARRAY(SELECT items FROM items))
         0A000 CREATE VIEW w AS SELECT 1 WHERE EXISTS (SELECT * FROM (items a CROSS JOIN items b) j)
         0A000 CREATE VIEW w WITH (security_barrier) AS SELECT 1
         0A000 CREATE OR REPLACE VIEW v AS SELECT * FROM v
@@ -79,23 +81,25 @@ public sealed class ViewTests
     [ShowsPlantedBug(StoredViews.BugTrustsViewWithoutTables, "used the former view", "")]
     public void A_node_that_was_cut_off_uses_no_replaced_view(string from)
     {
-        var host = new LockStory().Host;
-        Ok(host.Query(1, $"{Create}; CREATE VIEW w AS SELECT 'old' AS age {from}"));
-        Assert.Equal("old", host.Query(Europe, "SELECT * FROM w").Text());
-        host.Cluster.Net.Model.Partition(WanSide.Regions("europe-west1"), CutDirection.Both);
+        // A node of another region would forward the statement.
+        var story = new LockStory();
+        var (host, node) = (story.Host, story.Followers[^1]);
+        Ok(host.Query(Europe, $"{Create}; CREATE VIEW w AS SELECT 'old' AS age {from}"));
+        Assert.Equal("old", host.Query(node, "SELECT * FROM w").Text());
+        host.Cluster.Net.Model.Partition(WanSide.Nodes(new NodeId(node)), CutDirection.Both);
         host.RunFor(10_000);
-        Ok(host.Query(1, "CREATE OR REPLACE VIEW w AS SELECT 'new' AS age"));
+        Ok(host.Query(Europe, "CREATE OR REPLACE VIEW w AS SELECT 'new' AS age"));
 
         // The node reaches the others again before it gets the change.
-        host.Cluster.Net.Delays = static message =>
-            message is Message { Kind: MessageKind.Append or MessageKind.SnapshotOffer, To.Value: Europe } sent
-            && sent.Range == SystemKeys.RangeId ? 3_000_000 : 0;
+        host.Cluster.Net.Delays = message =>
+            message is Message { Kind: MessageKind.Append or MessageKind.SnapshotOffer } sent
+            && sent.To.Value == node && sent.Range == SystemKeys.RangeId ? 3_000_000 : 0;
         host.Cluster.Net.Model.HealAll();
         host.RunFor(2_000);
 
-        var behind = host.NodeOf(new(Europe)).System.FindTable(new(SqlHost.Database, "w"))!.Info;
+        var behind = host.NodeOf(new(node)).System.FindTable(new(SqlHost.Database, "w"))!.Info;
         Assert.Contains("old", behind.Spec.View!.Query, StringComparison.Ordinal);
-        Assert.True(host.Query(Europe, "SELECT * FROM w").Text() == "new", "the node has used the former view");
+        Assert.True(host.Query(node, "SELECT * FROM w").Text() == "new", "the node has used the former view");
     }
 
     [Theory]
