@@ -124,8 +124,16 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
     private static KeyWrite WriteOf(TableInfo table, ReadOnlyMemory<byte> record) =>
         new(WriteKind.Put, DraftPublication.KeyOf(table), record, Precondition.None);
 
-    private bool HasChanged(TableInfo planned) =>
-        _before.FindRecord(planned.Identity) is not { } now || (now.Id, now.SchemaVersion) != (planned.Id, planned.SchemaVersion);
+    // A repeated request keeps its plan, and the rollback of its earlier attempt has raised the versions of its records.
+    private static bool IsAsPlanned(TableInfo record, TableInfo planned)
+    {
+        return record.Id == planned.Id && (record.SchemaVersion == planned.SchemaVersion || Encode(record).SequenceEqual(Encode(planned)));
+
+        static byte[] Encode(TableInfo one) =>
+            SystemRecords.Encode(HeldTables.WithoutHold(one) with { SchemaVersion = 1, MinSchemaVersion = 0, Earlier = [] });
+    }
+
+    private bool HasChanged(TableInfo planned) => _before.FindRecord(planned.Identity) is not { } now || !IsAsPlanned(now, planned);
 
     // Another draft may hold the table. If the change is possible, it is applied again after that has ended.
     private GeoError? Change(TableRef name, Func<TableInfo, GeoError?> change) =>
@@ -148,7 +156,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
 
     private GeoError? Redefine(TableInfo record, DefinitionChange change)
     {
-        if (record.Id != change.Planned.Id || (change.Next is not null && record.SchemaVersion != change.Planned.SchemaVersion))
+        if (record.Id != change.Planned.Id || (change.Next is not null && !IsAsPlanned(record, change.Planned)))
         {
             return Successors.Changed;
         }

@@ -146,6 +146,23 @@ public sealed class ViewTests
 
     [Fact]
     [Long]
+    public void A_request_with_a_key_replaces_a_view_after_a_rollback()
+    {
+        var story = new LockStory();
+        Ok(story.Host.Define(Create));
+        var open = story.Begin(Europe, Serializable, "LOCK TABLE items");
+        var replaced = story.Start(() => story.Host.StoreOf(new(1))!.ExecuteSqlAsync(
+            SqlHost.Database, new("CREATE OR REPLACE VIEW v AS SELECT id, n FROM items", []), ReadBound.Strong,
+            SqlHost.Patient with { IdempotencyKey = "once" }, default));
+        story.Host.RunFor(3_000);
+
+        story.Send(open, "ROLLBACK");
+
+        Ok(story.Finish(replaced));
+    }
+
+    [Fact]
+    [Long]
     public void A_lock_through_a_view_holds_the_row_of_its_table()
     {
         var story = new LockStory();
