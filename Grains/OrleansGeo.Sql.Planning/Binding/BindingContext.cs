@@ -26,6 +26,9 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
     /// <summary>Null unless the text that is being bound is the query of a new view.</summary>
     public ViewRecorder? NewView { get; set; }
 
+    /// <summary>Null unless that text is the query of an existing view.</summary>
+    public SqlView? View { get; set; }
+
     /// <summary>The parts of the statement that may write.</summary>
     public ImmutableArray<WriteSyntax> Writes { get; init; } = [];
 

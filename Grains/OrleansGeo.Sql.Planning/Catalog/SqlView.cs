@@ -4,4 +4,10 @@ namespace OrleansGeo.Sql.Planning.Catalog;
 
 /// <summary>The definition of a view.</summary>
 /// <param name="Query">The text of its query. All objects have their present names and their schemas.</param>
-internal sealed record SqlView(string Query, CheckOption CheckOption);
+internal sealed record SqlView(string Query, CheckOption CheckOption = CheckOption.None)
+{
+    /// <summary>The routines that the query has found at its creation; null until it is stored. A later overload takes no call.</summary>
+    public IReadOnlySet<(string Schema, string Name, int Id)>? Routines { get; init; }
+
+    public bool MayCall(SqlRoutine routine) => Routines?.Contains((routine.Schema, routine.Syntax.Name, routine.Id)) ?? true;
+}

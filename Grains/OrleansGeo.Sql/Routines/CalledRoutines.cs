@@ -25,7 +25,8 @@ internal sealed record CalledRoutines(CodeEffects Effects, ImmutableArray<TableI
             path = routine.Syntax.SearchPath is { } own ? SearchPath.Of(own, user: "", catalog.Schemas, path.Temporary) : path;
             var isVolatile = routine.Syntax.Volatility == Volatility.Volatile;
             effects |= routine.Outline.Effects & ~(isVolatile ? CodeEffects.None : CodeEffects.Writes | CodeEffects.ChangesSchema);
-            tables.AddRange(routine.Outline.Tables.Select(name => Find(name, path, catalog)).OfType<TableInfo>());
+            tables.AddRange(routine.Outline.Tables.Select(name => Find(name, path, catalog)).OfType<TableInfo>()
+                .SelectMany(found => StoredViews.TablesOf(found, catalog)));
             all.AddRange(routine.Outline.Calls.SelectMany(name => RoutineBinder.Find(name, catalog, path)).Where(seen.Add)
                 .Select(called => (called, path)));
         }

@@ -38,7 +38,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
 
         foreach (var (name, routines) in _changed)
         {
-            plan.Add(StepOf(name, routines, statement is DropRoutineStatement ? "dropFunction" : "changeFunction"));
+            plan.Add(StepOf(name, routines, "changeFunction"));
         }
     }
 
@@ -81,6 +81,11 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
     private void Remove(SqlRoutine routine)
     {
         var name = StoredRoutines.NameOf(routine.Schema, routine.Syntax.Name);
+        if (catalog.Objects.UsesOf(RecordOf(name)!.Identity).Any(one => one.Use.Part == routine.Id && one.User.Spec.View is not null))
+        {
+            throw SqlException.Unsupported("another name or schema for a function that a view calls");
+        }
+
         _changed[name] = SpecsOf(name).RemoveAll(one => one.Id == routine.Id);
     }
 
@@ -110,7 +115,8 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         {
             try
             {
-                Remove(RoutineLookup.Find(reference, _names));
+                var routine = RoutineLookup.Find(reference, _names);
+                plan.Drops.Add(new(_names.RecordOfRoutines(routine.Schema, routine.Syntax.Name)!, drop.Cascades, routine.Id));
             }
             catch (SqlException missing)
                 when (missing.State is SqlStates.UndefinedFunction or SqlStates.UndefinedSchema or SqlStates.UndefinedObject)

@@ -63,7 +63,7 @@ internal sealed class CatalogView(TableInfo info, Func<StoreCatalog> newCatalog)
         try
         {
             var view = catalog.FindTable(info.Spec.Name)!;
-            var columns = ViewBinder.BindAlone(view.View!.Query, catalog, new()).Columns;
+            var columns = ViewBinder.BindAlone(view.View!, catalog, new()).Columns;
             return ([.. columns.Select(static column => column.Type)], WritableView.TryOpen(view, catalog)?.Positions);
         }
         catch (SqlException)

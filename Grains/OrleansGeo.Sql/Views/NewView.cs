@@ -61,10 +61,10 @@ internal sealed class NewView
         try
         {
             var written = StoredLiterals.FixQuery(create.Query, _context, (text, context) =>
-                ViewBinder.BindAlone(text, _tables, context).Plan.Descendants().SelectMany(static node => node.Expressions()));
+                ViewBinder.BindAlone(new(text), _tables, context).Plan.Descendants().SelectMany(static node => node.Expressions()));
             RefuseLooseNames(written);
             var recorder = new ViewRecorder(written);
-            var results = ViewBinder.BindAlone(written, _tables, _context, recorder).Columns;
+            var results = ViewBinder.BindAlone(new(written), _tables, _context, recorder).Columns;
             var (query, names) = recorder.Finish();
             return (results, query, names);
         }
@@ -75,18 +75,14 @@ internal sealed class NewView
         }
     }
 
-    private TableInfo RecordOf(NamedObject named) => _catalog.InfoOf(named.StoredName);
+    private TableInfo RecordOf(NamedObject named) =>
+        _catalog.InfoOf(named.Routine is { } routine ? StoredRoutines.NameOf(routine.Schema, routine.Syntax.Name) : named.StoredName!);
 
     private IEnumerable<ObjectUse> UsesOf(NamedObject named)
     {
         var record = RecordOf(named);
-        var parts = named.Parts.Select(part => record.Spec.Kind switch
-        {
-            RecordKind.Table => record.ColumnIds[part],
-            RecordKind.View => part + 1,
-            _ => part,
-        });
-        return (named.NeedsKey ? parts.Append(ObjectUse.PrimaryKey) : parts).DefaultIfEmpty(ObjectUse.Whole)
+        var parts = named.Parts.Select(part => record.Spec.View is null ? record.ColumnIds[part] : part + 1);
+        return (named.NeedsKey ? parts.Append(ObjectUse.PrimaryKey) : parts).DefaultIfEmpty(named.Routine?.Id ?? ObjectUse.Whole)
             .Select(part => new ObjectUse(record.Identity, part));
     }
 

@@ -14,19 +14,30 @@ internal static class StoredViews
     public static SqlTable Describe(TableRecord view, StoreCatalog catalog)
     {
         var objects = ObjectGraph.Of(catalog.View, view.Info.Database);
-        return new ViewTexts(Then(view.Info).Spec.View!, identity => objects.FindRecord(identity) is { } today ? Then(today) : null)
-            .Describe(view.Info.Spec.Name);
+        var spec = Then(view.Info).Spec;
+        var table = new ViewTexts(spec.View!, identity => objects.FindRecord(identity) is { } today ? Then(today) : null)
+            .Describe(spec.Name);
+        var routines =
+            from use in spec.Uses
+            from routine in StoredRoutines.In(objects.FindRecord(use.Record)?.Spec)
+            select (routine.Schema, routine.Syntax.Name, use.Part);
+        return table with { View = table.View! with { Routines = routines.ToHashSet() } };
 
         TableInfo Then(TableInfo today) => catalog.Past is not { } past || today.Spec.Kind is not (RecordKind.Table or RecordKind.View)
             ? today : past.DefinitionOf(catalog.View.Tables[(today.Database, today.Spec.Name)]);
     }
+
+    /// <summary>Returns the tables that have the rows of a table or view. It looks them up, so that kept plans follow them.</summary>
+    public static IEnumerable<TableInfo> TablesOf(TableInfo relation, StoreCatalog catalog) => relation.Spec.View is null ? [relation]
+        : ObjectGraph.Of(catalog.View, relation.Database).SourcesOf(relation).Where(static one => one.Spec.Kind == RecordKind.Table)
+            .Select(table => StoreCatalog.InfoOf(catalog.FindTable(table.Spec.Name)!));
 
     /// <summary>Returns the columns of a view; null if its query does not fit its tables.</summary>
     public static ImmutableArray<PlanColumn>? TryBind(SqlTable view, ISqlCatalog catalog)
     {
         try
         {
-            return ViewBinder.BindAlone(view.View!.Query, catalog, new()).Columns;
+            return ViewBinder.BindAlone(view.View!, catalog, new()).Columns;
         }
         catch (SqlException)
         {
@@ -54,7 +65,7 @@ internal static class StoredViews
     {
         var used = plan.Queries.SelectMany(static query => query.Plan.Descendants())
             .Select(static node => (node as ScanNode)?.Table ?? (node as InsertNode)?.Table).OfType<SqlTable>()
-            .Select(static table => StoreCatalog.InfoOf(table).Identity).ToHashSet();
+            .Select(StoreCatalog.InfoOf).Concat(plan.Routines?.Tables ?? []).Select(static table => table.Identity).ToHashSet();
         return ObjectGraph.Of(catalog.View, view.Database).SourcesOf(view).Exists(source => used.Contains(source.Identity));
     }
 }

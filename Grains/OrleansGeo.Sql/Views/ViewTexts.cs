@@ -67,7 +67,8 @@ internal sealed class ViewTexts(ViewSpec view, Func<long, TableInfo?> find)
     // A query of a WITH clause could hide a name without a schema.
     private string NameOf(TableInfo record)
     {
-        var (schema, name) = (QualifiedNames.SchemaOf(record.Spec.Name), QualifiedNames.LocalOf(record.Spec.Name));
+        var schema = QualifiedNames.SchemaOf(record.Spec.Name);
+        var name = StoredRoutines.In(record.Spec) is [var routine, ..] ? routine.Syntax.Name : QualifiedNames.LocalOf(record.Spec.Name);
         return IsOnPath(record) && !Words.Contains("with") ? Identifiers.Quote(name)
             : $"{Identifiers.Quote(schema)}.{Identifiers.Quote(name)}";
     }

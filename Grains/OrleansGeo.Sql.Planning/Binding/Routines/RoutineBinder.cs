@@ -53,6 +53,8 @@ internal static class RoutineBinder
         if (call is { Schema: { } schema, IsBuiltIn: false } && !SearchPath.IsBuiltIn(schema) && !catalog.HasSchema(schema))
             throw TableResolution.NoSchema(new(schema, IsQuoted: true, call.Offset));
         var routines = Find(call.RoutineName, catalog, catalog.Path).ToList();
+        if (scope.Statement.View is { } view)
+            routines = routines.FindAll(view.MayCall);
         if (routines.Count == 0 && !call.IsOfProcedure)
             return null;
 
@@ -69,6 +71,7 @@ internal static class RoutineBinder
         if (chosen is null)
             return null;
         CallBinder.RequirePlain(call);
+        scope.Statement.NewView?.NoteObject(call.Offset, storedName: null, chosen.Routine);
         return Build(chosen, PolymorphicBinding.Find(chosen, types)!, arguments, scope);
     }
 

@@ -16,7 +16,7 @@ internal static class ViewBinder
         {
             var query = Parse(view, inner);
             return QueryBinder.Bind(query is ValuesSyntax ? query : query with { Locks = locks }, inner);
-        });
+        }, view.View);
         ImmutableArray<PlanColumn> columns = [.. rows.Columns.Zip(view.Columns, (column, named) => column with { Name = named.Name })];
         foreach (var column in columns)
             scope.Columns.ForgetSource(column);
@@ -40,12 +40,12 @@ internal static class ViewBinder
         return name.Schema is null && common.Contains(name.Name.Text) ? null : view;
     }
 
-    /// <summary>Binds the text of a query by itself.</summary>
+    /// <summary>Binds the query of a view by itself.</summary>
     /// <param name="recorder">Learns what the names in the text mean; or null.</param>
-    public static BoundRows BindAlone(string query, ISqlCatalog catalog, EvaluationContext context, ViewRecorder? recorder = null)
+    public static BoundRows BindAlone(SqlView view, ISqlCatalog catalog, EvaluationContext context, ViewRecorder? recorder = null)
     {
-        var statement = new BindingContext(catalog, [], context) { NewView = recorder };
-        var rows = QueryBinder.Bind(ViewParser.ParseQuery(query), Scope.Outermost(statement));
+        var statement = new BindingContext(catalog, [], context) { NewView = recorder, View = view };
+        var rows = QueryBinder.Bind(ViewParser.ParseQuery(view.Query), Scope.Outermost(statement));
         statement.Budget.Measure(rows.Plan, offset: 0);
         if (statement.LocksRows || statement.SequenceCalls is not null)
             throw SqlException.Unsupported(statement.LocksRows ? "a locking clause in a view" : "a sequence in a view");
@@ -60,12 +60,12 @@ internal static class ViewBinder
     }
 
     /// <summary>Binds a part of the text of a view. Its offsets mean nothing in the statement, so errors get the given one.</summary>
-    public static T Within<T>(Scope scope, int offset, Func<Scope, T> bind)
+    public static T Within<T>(Scope scope, int offset, Func<Scope, T> bind, SqlView? view = null)
     {
         var statement = scope.Statement;
-        var outer = (statement.ResolvedNames, statement.NewView, statement.Variables);
+        var outer = (statement.ResolvedNames, statement.NewView, statement.Variables, statement.View);
         scope.Budget.Enter(offset);
-        (statement.ResolvedNames, statement.NewView, statement.Variables) = ([], null, null);
+        (statement.ResolvedNames, statement.NewView, statement.Variables, statement.View) = ([], null, null, view);
         SqlException failure;
         try
         {
@@ -78,7 +78,7 @@ internal static class ViewBinder
         }
         finally
         {
-            (statement.ResolvedNames, statement.NewView, statement.Variables) = outer;
+            (statement.ResolvedNames, statement.NewView, statement.Variables, statement.View) = outer;
             scope.Budget.Leave();
         }
         throw new SqlException(failure.State, failure.Message, offset);

@@ -6,11 +6,13 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql.Planning.Binding;
 
 /// <summary>An object whose name was cut out of the query of a new view.</summary>
-/// <param name="StoredName">The stored name of its record.</param>
+/// <param name="StoredName">The stored name of its record; null for a routine.</param>
 /// <param name="Relation">A table or view as the query sees it; null for another object.</param>
-internal sealed record NamedObject(string StoredName, Relation? Relation)
+internal sealed record NamedObject(string? StoredName, Relation? Relation)
 {
-    /// <summary>The positions of the columns that the query needs, or the id of the routine.</summary>
+    public SqlRoutine? Routine { get; init; }
+
+    /// <summary>The positions of the columns that the query needs.</summary>
     public SortedSet<int> Parts { get; } = [];
 
     /// <summary>True if a GROUP BY relies on the primary key.</summary>
@@ -53,10 +55,13 @@ internal sealed class ViewRecorder(string query)
         _edits[IndexOf[syntax.Offset]] = (IndexOf[syntax.Name.Offset], $"{table.Schema}.{table.Name}", null);
 
     /// <summary>Notes the type or the routine whose name begins at an offset.</summary>
-    public void NoteObject(int offset, string storedName, int? routine = null)
+    public void NoteObject(int offset, string? storedName, SqlRoutine? routine = null)
     {
-        var (first, named) = (IndexOf[offset], new NamedObject(storedName, Relation: null));
-        named.Parts.UnionWith(routine is { } id ? [id] : []);
+        var (first, named) = (IndexOf[offset], new NamedObject(storedName, Relation: null) { Routine = routine });
+
+        // Forms such as trim(… FROM …) are calls too.
+        if (routine is not null && _tokens[_tokens[first + 1].Is(".") ? first + 2 : first].Text != routine.Syntax.Name)
+            throw SqlException.Unsupported("a call of a function without its name in a view", offset);
         _edits[first] = (_tokens[first + 1].Is(".") ? first + 2 : first, "", named);
     }
 

@@ -46,7 +46,7 @@ internal sealed class WritableView
             return null;
         var inner = source.View is null ? null : TryOpen(source, own, offset);
         return source.View is not null && inner is null ? null : new WritableView(view, select, source, inner, own, offset);
-    });
+    }, view.View);
 
     /// <summary>Does the same outside of a statement.</summary>
     public static WritableView? TryOpen(SqlTable view, ISqlCatalog? catalog) =>
@@ -130,6 +130,6 @@ internal sealed class WritableView
     {
         var source = _inner?.Show(row) ?? row;
         var input = AsInput(source.Columns) with { Table = source.Table, IsStored = source.IsStored, Version = source.Version };
-        return ViewBinder.Within(_scope, _offset, own => bind(own with { Relations = [input], Clause = clause }));
+        return ViewBinder.Within(_scope, _offset, own => bind(own with { Relations = [input], Clause = clause }), _view.View);
     }
 }

@@ -77,7 +77,8 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
 
         var next = parts.Aggregate(record.Spec, static (spec, part) => ObjectUses.Without(spec, part.Kind, part.Id));
         var isGone = _dropped.Contains((record.Identity, ObjectUse.Whole)) || next is { Kind: RecordKind.Routines, Routines.IsEmpty: true };
-        plan.Steps.Insert(0, new DefinitionStep.OnDefinition(new(record, isGone ? null : next), "dropObject")
+        var action = record.Spec.Kind == RecordKind.Routines ? "dropFunction" : "dropObject";
+        plan.Steps.Insert(0, new DefinitionStep.OnDefinition(new(record, isGone ? null : next), action)
         {
             Offset = plan.Offset,
             Sources = [record],
