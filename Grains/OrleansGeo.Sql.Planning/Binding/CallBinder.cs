@@ -33,7 +33,7 @@ internal static class CallBinder
             var column = AddSetFunction(call, scope.Resolver.Table(call.Name, arguments), scope);
             return CollationRules.Inherit(column, DerivedCollation.Of(arguments));
         }
-        var function = scope.Resolver.Function(call.Name, arguments);
+        var function = BindBuiltIn(call, arguments, scope);
         RequirePlain(call);
 
         // Without a catalog, the expression is not part of a statement that the gateway executes.
@@ -95,6 +95,18 @@ internal static class CallBinder
         scope.Level.SetFunctions.Count > 0 && scope.Columns.Find(value, scope.Level, ColumnRole.SetFunction) is { } column
             ? throw SqlException.Unsupported($"a set-returning function in {construct}", scope.Columns.OffsetOf(column))
             : value;
+
+    private static Expression BindBuiltIn(CallSyntax call, ImmutableArray<Expression> arguments, Scope scope)
+    {
+        try
+        {
+            return scope.Resolver.Function(call.Name, arguments);
+        }
+        catch (SqlException missing) when (missing.State == SqlStates.UndefinedFunction && scope.Statement.Catalog is null)
+        {
+            throw new SqlException(missing.State, $"{missing.Message}; only built-in functions can be used in {scope.Clause.Name}");
+        }
+    }
 
     // The result may have its first operand twice.
     private static Expression BindNullIf(Expression left, Expression right, int offset, Scope scope)

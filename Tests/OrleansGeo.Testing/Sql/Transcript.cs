@@ -11,6 +11,7 @@ namespace OrleansGeo.Testing;
 /// <item><c>-- schema: Schemas/library.sql</c> names the script that creates the tables, relative to the file.</item>
 /// <item><c>-- refused: 0A000</c> says that OrleansGeo answers the next statement with this error, unlike PostgreSQL.</item>
 /// </list>
+/// If code begins with <c>$$</c> at the end of a line, its semicolons end no statement.
 /// </summary>
 public sealed class Transcript
 {
@@ -36,7 +37,7 @@ public sealed class Transcript
             else
             {
                 sql.Add(line);
-                if (sql[0].StartsWith("BEGIN") ? line is "COMMIT;" or "ROLLBACK;" : line.EndsWith(';'))
+                if (sql[0].StartsWith("BEGIN") ? line is "COMMIT;" or "ROLLBACK;" : line.EndsWith(';') && !IsWithinCode(sql))
                 {
                     Entries.Add(new(number, [.. _lastLines], string.Join('\n', sql)));
                     sql.Clear();
@@ -85,6 +86,9 @@ public sealed class Transcript
 
         await File.WriteAllLinesAsync(_path, [.. lines, .. _lastLines]);
     }
+
+    private static bool IsWithinCode(List<string> lines) =>
+        lines.Exists(line => line.EndsWith("$$")) && lines.Sum(line => line.AsSpan().Count("$$")) % 2 == 1;
 
     private static string WithoutMessage(string line) =>
         line.StartsWith(ResultText.ErrorPrefix) ? line[..(ResultText.ErrorPrefix.Length + 5)] : line;

@@ -130,17 +130,18 @@ internal sealed class InsertBinder
     private ValuesNode BindValues(ValuesSyntax syntax)
     {
         var scope = Scope with { Clause = Clause.Values };
-        var width = syntax.Rows[0].Length;
+        var first = AssignmentBinder.BindFields(syntax.Rows[0], scope, expandsStars: true);
+        var width = first.Count;
         RequireLength(width, syntax.Rows[0][^1].Offset);
         var lists = _listed.Take(width).Select(_ => new List<Expression?>(syntax.Rows.Length)).ToList();
-        foreach (var row in syntax.Rows)
+        foreach (var (number, row) in syntax.Rows.Index())
         {
-            if (row.Length != width)
-                throw new SqlException(SqlStates.SyntaxError, "VALUES lists must all be the same length", row[0].Offset);
             // As in PostgreSQL, no column gives its type to a parameter before the whole row is bound.
-            var values = row.Select(value => value is DefaultSyntax ? null : ExpressionBinder.Bind(value, scope)).ToList();
+            var values = number == 0 ? first : AssignmentBinder.BindFields(row, scope, expandsStars: true);
+            if (values.Count != width)
+                throw new SqlException(SqlStates.SyntaxError, "VALUES lists must all be the same length", row[0].Offset);
             for (var i = 0; i < width; i++)
-                lists[i].Add(values[i] is { } value ? Accept(value, _listed[i], row[i].Offset) : null);
+                lists[i].Add(values[i].Value is { } value ? Accept(value, _listed[i], values[i].Offset) : null);
         }
 
         var used = _listed.Zip(lists).Where(pair => pair.Second.Exists(value => value is not null))

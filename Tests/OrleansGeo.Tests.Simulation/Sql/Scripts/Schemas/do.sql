@@ -100,22 +100,16 @@ DO $$ BEGIN ALTER TABLE goods DROP CONSTRAINT pk_goods; INSERT INTO goods VALUES
 SELECT count(*) FROM goods WHERE id = 1;
 > count: bigint
 > 2
--- The rest of PL/pgSQL is refused.
--- refused: 0A000
 DO $$ DECLARE n int; BEGIN END $$;
 > DO
--- refused: 0A000
 DO $$ BEGIN NULL; EXCEPTION WHEN others THEN NULL; END $$;
 > DO
--- refused: 0A000
 DO $$ BEGIN WHILE false LOOP END LOOP; END $$;
 > DO
--- refused: 0A000
 DO $$ BEGIN PERFORM 1; IF NOT FOUND THEN NULL; END IF; END $$;
 > DO
 -- refused: 0A000
 DO $$ BEGIN SET LOCAL lock_timeout = 1; END $$;
 > DO
--- refused: 0A000
 DO $$ BEGIN DO 'BEGIN END'; END $$;
 > DO

@@ -1,0 +1,121 @@
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Sql;
+using OrleansGeo.Tests.Simulation.Seeds;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+using static OrleansGeo.Tests.Simulation.Sql.LockStory;
+
+namespace OrleansGeo.Tests.Simulation.Sql.Routines;
+
+/// <summary>Tests calls on a cluster. The scripts functions.sql and plpgsql.sql compare their results with PostgreSQL.</summary>
+public sealed class CallTests
+{
+    private const string Bump = """
+        CREATE FUNCTION bump(item bigint) RETURNS bigint LANGUAGE plpgsql AS $$
+        DECLARE was bigint;
+        BEGIN
+            SELECT n INTO was FROM items WHERE id = item;
+            UPDATE items SET n = was + 1 WHERE id = item;
+            UPDATE items SET n = n - 1 WHERE id = 4;
+            RETURN was + 1;
+        END $$
+        """;
+
+    [Fact]
+    [ShowsPlantedBug(QueryCalls.BugSeesOwnCalls, "saw the write of its call")]
+    public void A_call_from_another_region_is_one_round_trip_and_its_statement_does_not_see_its_writes()
+    {
+        var story = Start();
+        var far = story.Connect(Europe);
+        Assert.Equal("1", story.Send(far, "SELECT bump(1)"));
+
+        var (value, ms) = story.Host.Measure(() => story.Send(far, "SELECT bump(1)"));
+
+        Assert.Equal(("2", 1), (value, far.Session.RoundTrips));
+        Assert.InRange(ms, 64, 100);
+        var both = story.Send(far, "SELECT (SELECT n FROM items WHERE id = made - 2) FROM bump(1) made");
+        Assert.True(both == "2", "the statement saw the write of its call");
+        Assert.Equal("3; 0; 0; -3", story.Values());
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("regional")]
+    [InlineData("by row")]
+    [InlineData("global")]
+    public void A_repeated_request_calls_once_although_the_function_was_replaced(string locality)
+    {
+        var story = Start(locality);
+        var options = SqlHost.Patient with { IdempotencyKey = "a" };
+        string Send(int node) => story.Host.Define("SELECT bump(1)", options: options, node: node).Text();
+
+        Assert.Equal(["1", "1"], [Send(Europe), Send(1)]);
+        Ok(story.Host.Define("""
+            CREATE TABLE other (id bigint);
+            CREATE OR REPLACE FUNCTION bump(item bigint) RETURNS bigint LANGUAGE sql AS 'INSERT INTO other VALUES (7) RETURNING id'
+            """));
+
+        Assert.Equal("1", Send(4));
+        Assert.Equal("1; 0; 0; -1", story.Values());
+        Assert.Equal("7; 1", story.Host.Query(Europe, "SELECT bump(1); SELECT count(*) FROM other").Text());
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("regional")]
+    [InlineData("by row")]
+    public void Concurrent_calls_lose_no_update_although_a_handler_takes_all_errors(string locality)
+    {
+        var story = Start(locality);
+        Ok(story.Host.Define(
+            "CREATE FUNCTION try() RETURNS bigint LANGUAGE plpgsql AS 'BEGIN RETURN bump(1); EXCEPTION WHEN others THEN RETURN 0; END'"));
+
+        var calls = Enumerable.Range(1, 9).Select(node => story.Start(story.Connect(node), "SELECT try()")).ToList();
+
+        Assert.Equal("1 2 3 4 5 6 7 8 9", string.Join(' ', calls.Select(call => story.Finish(call).Text).Order(StringComparer.Ordinal)));
+        Assert.Equal("9; 0; 0; -9", story.Values());
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("SELECT endless()")]
+    [InlineData("DO 'BEGIN PERFORM endless(); END'")]
+    public void No_handler_takes_a_timeout(string call)
+    {
+        var story = Start();
+        Ok(story.Host.Define("""
+            CREATE FUNCTION endless() RETURNS void LANGUAGE plpgsql AS
+            'BEGIN LOOP BEGIN PERFORM bump(1), pg_sleep(0.1); EXCEPTION WHEN query_canceled OR others THEN NULL; END; END LOOP; END'
+            """));
+        var connection = story.Begin(Europe, Serializable, "SET statement_timeout = 1000");
+
+        Assert.Equal("57014", story.Send(connection, call));
+        story.Send(connection, "ROLLBACK");
+        story.Host.RunFor(2_000);
+        Assert.Equal(("0; 0; 0; 0", 0), (story.Values(), story.CountLocks()));
+    }
+
+    [Fact]
+    [Long]
+    public void Limits_and_unsupported_uses_have_errors() => Start().Host.Expect("""
+        ok CREATE FUNCTION deep(n int) RETURNS int LANGUAGE sql AS 'SELECT CASE WHEN n > 1 THEN deep(n - 1) END'
+        ok SELECT deep(200)
+        54001 SELECT deep(201)
+        ok CREATE FUNCTION wide() RETURNS SETOF text LANGUAGE plpgsql AS $$BEGIN LOOP RETURN NEXT repeat('x', 100000); END LOOP; END$$
+        54000 SELECT count(*) FROM wide()
+        notice DO $$BEGIN FOR i IN 1..2000 LOOP RAISE NOTICE '%', repeat('x', 1000); END LOOP; END$$
+        ok DO $$BEGIN FOR i IN 1..300 LOOP BEGIN PERFORM bump(1), i / (i % 2); EXCEPTION WHEN others THEN NULL; END; END LOOP; END$$
+        ok DO $$BEGIN ASSERT n = 150 FROM items WHERE id = 1; END$$
+        0A000 UPDATE items SET u = bump(id) + 10
+        0A000 DO $$BEGIN COMMIT; END$$
+        0A000 DO $$BEGIN SET LOCAL lock_timeout = 1; EXCEPTION WHEN others THEN NULL; END$$
+        0A000 CREATE FUNCTION f() RETURNS int SET timezone = 'UTC' RETURN 1
+        42883 CREATE TABLE t (n int DEFAULT deep(1))
+        """);
+
+    private static LockStory Start(string locality = "regional")
+    {
+        var story = new LockStory(locality);
+        Ok(story.Host.Define(Bump));
+        return story;
+    }
+}
