@@ -15,7 +15,7 @@ internal sealed record TypeIdentity(string Schema, string Name, int Oid)
     public string QualifiedName => $"{Identifiers.Quote(Schema)}.{Identifiers.Quote(Name)}";
 
     /// <summary>The name that means it with the default path.</summary>
-    public string Display => Schema == QualifiedNames.Public ? Identifiers.Quote(Name) : QualifiedName;
+    public string Display => Schema == QualifiedNames.Public && !TypeNames.IsBuiltIn(Name) ? Identifiers.Quote(Name) : QualifiedName;
 
     /// <summary>Its part of a <see cref="SqlType.Declaration"/>.</summary>
     public string Declaration => FormattableString.Invariant($"{QualifiedName} OID {Oid}");

@@ -55,7 +55,14 @@ internal static class RecordFunctions
 
         var shape = call.ResultType.Shape!;
         return RecordValue.Create(
-            shape, [.. shape.Fields.Select(field => ValueOf(members.GetValueOrDefault(field.Name), field.Type, call.Context))]);
+            shape, [.. shape.Fields.Select(field => FieldOf(members.GetValueOrDefault(field.Name), field.Type, call.Context))]);
+    }
+
+    private static SqlValue FieldOf(JsonElement node, SqlType type, EvaluationContext context)
+    {
+        var value = ValueOf(node, type.WithoutDomain, context);
+        context.Spend(type.Domain?.Check(value) ?? 0);
+        return value;
     }
 
     private static SqlValue ValueOf(JsonElement node, SqlType type, EvaluationContext context) => node.ValueKind switch

@@ -40,6 +40,9 @@ internal static class TypeNames
     public static bool IsUnsupported(string name) => s_unsupported.Contains(name) || name.StartsWith("pg_", StringComparison.Ordinal)
         || (name is ['_', not '_', ..] && IsUnsupported(name[1..]));
 
+    /// <summary>True if pg_catalog has a type with a name, here or in PostgreSQL.</summary>
+    public static bool IsBuiltIn(string name) => FindByShortName(name) is not null || IsUnsupported(name);
+
     private static Dictionary<long, SqlType> ByOid => field ??= s_types.SelectMany(static type => new[] { type.Oid, type.ArrayOid })
         .Concat(s_vectors.Select(static vector => vector.Oid)).Where(static oid => oid != 0).Distinct()
         .ToDictionary(static oid => (long)oid, Create);

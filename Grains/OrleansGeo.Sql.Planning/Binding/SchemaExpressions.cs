@@ -76,9 +76,10 @@ internal static class SchemaExpressions
 
     /// <summary>Binds the default of a column, with the cast to its type.</summary>
     /// <exception cref="SqlException">The expression is wrong.</exception>
-    public static Expression BindDefault(ExpressionSyntax value, SqlType type, EvaluationContext context)
+    public static Expression BindDefault(ExpressionSyntax value, SqlType type, EvaluationContext context, TypeLookup? types = null)
     {
-        var clause = type.Definition is null ? s_default : s_default with { Types = TypeResolution.Among([type]) };
+        types ??= type.Definition is null ? null : TypeResolution.Among([type]);
+        var clause = types is null ? s_default : s_default with { Types = types };
         return BindWithoutSession(value, Scope.Outermost(new(catalog: null, [], context)) with { Clause = clause }, type, "DEFAULT");
     }
 

@@ -55,9 +55,6 @@ internal static class TypeResolution
         .Select(static type => (type.Element ?? type).Enum)
         .FirstOrDefault(one => one?.Identity.Name == name && one.Identity.Schema == schema)?.Type;
 
-    /// <summary>True if pg_catalog has a type with a name, here or in PostgreSQL.</summary>
-    public static bool IsBuiltIn(string name) => TypeNames.FindByShortName(name) is not null || TypeNames.IsUnsupported(name);
-
     private static SqlType? FindDefined(TypeSyntax syntax, TypeLookup lookup)
     {
         var type = lookup(syntax.Schema, syntax.LocalName);

@@ -1,5 +1,4 @@
 using OrleansGeo.Rights;
-using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -84,7 +83,7 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
     /// <summary>Returns a printed expression whose enums have their schemas unless the path leads to them.</summary>
     public string WithTypesOnPath(string text) => Objects.Types.All.Count == 0 ? text : TypeMentions.Replace(
         text,
-        (schema, name) => (schema is not null || !TypeResolution.IsBuiltIn(name))
+        (schema, name) => (schema is not null || !TypeNames.IsBuiltIn(name))
             && FindType(schema ?? QualifiedNames.Public, name) is { } type
             ? NameOfType(TypeNames.DeclaredOid(type))
             : null);

@@ -65,7 +65,7 @@ internal sealed class CatalogTypes
     /// <inheritdoc cref="ISystemCatalog.IsTypeVisible"/>
     public bool? IsVisible(long oid, SearchPath path) => _byOid.GetValueOrDefault(oid)?.Definition is not { Identity.Name: var name } type
         ? null
-        : !TypeResolution.IsBuiltIn(name) && type.Equals(Find(schema: null, name, path)?.Definition);
+        : !TypeNames.IsBuiltIn(name) && type.Equals(Find(schema: null, name, path)?.Definition);
 
     /// <inheritdoc cref="ISystemCatalog.NameOfType"/>
     public string? NameOf(long oid, SearchPath path)

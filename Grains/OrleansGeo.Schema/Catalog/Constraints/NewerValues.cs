@@ -22,6 +22,11 @@ internal static class NewerValues
                 return $"the column {column.Name} has the type {column.SqlType}";
             }
 
+            if (TypeRecords.Parse(column.SqlType) is not null)
+            {
+                return $"the column {column.Name} has an enum or a domain";
+            }
+
             if (column.HasCollation)
             {
                 return $"the column {column.Name} has a collation";

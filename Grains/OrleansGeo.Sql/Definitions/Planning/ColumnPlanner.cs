@@ -38,9 +38,9 @@ internal sealed class ColumnPlanner(TableSteps steps)
             return true;
         }
 
-        var written = add.Column.Default is { } given ? StoredTypeNames.Qualify(given, _table.Catalog, column) : null;
+        var types = TypeResolution.In(_table.Catalog);
         var value = column.Sequence is not null || column.DefaultFunction is null ? null : _table.ForExistingRows(
-            SchemaExpressions.BindDefault(written!.Syntax, RowLayout.TypeOf(column).Sql, _table.Context), name.Offset);
+            SchemaExpressions.BindDefault(add.Column.Default!.Syntax, RowLayout.TypeOf(column).Sql, _table.Context, types), name.Offset);
         var isGenerated = column.Sequence is not null || value is { IsVolatile: true } || !DomainColumns.FitsExistingRows(column);
         if (isGenerated && steps.CanRewrite)
         {

@@ -83,11 +83,11 @@ internal static class ColumnSpecs
             return column with { DefaultFunction = next };
         }
 
-        written = StoredTypeNames.Qualify(written, table.Catalog, column);
-        var bound = SchemaExpressions.BindDefault(written.Syntax, type.Sql, context);
+        var bound = SchemaExpressions.BindDefault(written.Syntax, type.Sql, context, TypeResolution.In(table.Catalog));
 
         // A cast such as that from date to timestamptz takes the zone of the session that inserts.
         var (isImmutable, usesSettings) = (IsImmutable(bound), bound.Contains(static node => TimeUses.Of(node) != TimeUse.None));
+        written = isImmutable && !usesSettings ? written : StoredTypeNames.Qualify(written, table.Catalog, [type.Sql]);
         return bound is Call { Function.Name: "gen_random_uuid" } ? column with { DefaultFunction = ColumnSpec.RandomUuid }
             : !isImmutable && context.Times.Changed == TimeUse.None ? column with { DefaultFunction = written.Text }
             : !isImmutable || (usesSettings && table.Catalog.Version >= ClusterVersion.Third) ? column with

@@ -185,6 +185,19 @@ public sealed class DefinedTypeTests
 
     [Long]
     [Fact]
+    public void A_database_comes_back_with_its_types()
+    {
+        Host.Expect("ok CREATE DATABASE other");
+        Host.Expect($"ok {Types}; {People}", "other");
+        Ok(Host.Define("DROP DATABASE other"));
+
+        Story.Cluster.Do((store, options) => store.UndropDatabaseAsync("other", null, options, default));
+
+        Host.Expect("ok ALTER TYPE mood ADD VALUE 'calm'\nok INSERT INTO people VALUES (1, 'calm'::mood)", "other");
+    }
+
+    [Long]
+    [Fact]
     public void A_read_of_the_past_shows_the_label_of_that_time()
     {
         Fill();

@@ -14,10 +14,6 @@ internal static class StoredTypeNames
     public static WrittenExpression Qualify(WrittenExpression written, TableDraft table) =>
         Qualify(written, table.Catalog, table.Spec.Columns.Select(static column => RowLayout.TypeOf(column).Sql));
 
-    /// <summary>Does the same for the default of a column.</summary>
-    public static WrittenExpression Qualify(WrittenExpression written, DefinitionCatalog catalog, ColumnSpec column) =>
-        Qualify(written, catalog, [RowLayout.TypeOf(column).Sql]);
-
     /// <summary>Does the same for columns with some types.</summary>
     public static WrittenExpression Qualify(WrittenExpression written, DefinitionCatalog catalog, IEnumerable<SqlType> types)
     {
@@ -26,7 +22,7 @@ internal static class StoredTypeNames
 
         string? NameOf(string? schema, string name)
         {
-            if ((schema is null && TypeResolution.IsBuiltIn(name)) || TypeResolution.In(catalog)(schema, name) is not { } type)
+            if ((schema is null && TypeNames.IsBuiltIn(name)) || TypeResolution.In(catalog)(schema, name) is not { } type)
             {
                 return null;
             }

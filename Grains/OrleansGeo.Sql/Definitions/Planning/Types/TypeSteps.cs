@@ -1,5 +1,4 @@
 using OrleansGeo.Requests;
-using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -25,7 +24,7 @@ internal sealed class TypeSteps(DefinitionCatalog catalog, EvaluationContext con
     {
         var record = catalog.Path.For(name.Schema?.Text).Select(schema => QualifiedNames.Join(schema, name.Name.Text))
             .Where(catalog.HasTable).Select(catalog.InfoOf).FirstOrDefault(static one => !SequenceObjects.Is(one.Spec));
-        var isBuiltIn = name.Schema is null or { Text: BuiltInObjects.CatalogSchema } && TypeResolution.IsBuiltIn(name.Name.Text);
+        var isBuiltIn = name.Schema is null or { Text: BuiltInObjects.CatalogSchema } && TypeNames.IsBuiltIn(name.Name.Text);
         if (record is null && !isBuiltIn)
         {
             return null;

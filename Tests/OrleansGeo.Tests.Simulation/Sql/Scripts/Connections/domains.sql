@@ -66,13 +66,15 @@ SELECT ('{3,4}'::pair)[1:1]::pair;
 > ERROR 23514
 SELECT nullif('a'::code, 'a')::code;
 > ERROR 23502
+SELECT * FROM jsonb_to_record('{}') AS r(c code);
+SELECT * FROM jsonb_to_record('{"p": [1]}') AS r(p pair);
 SELECT 1::positive UNION ALL SELECT -1 ORDER BY 1;
 > positive: integer
 > -1
 > 1
 
 -- Columns.
-CREATE TABLE t (id positive PRIMARY KEY, s small, c code, own small DEFAULT 2, bare small DEFAULT NULL, f flag, d doc, r ratio, g good);
+CREATE TABLE t (id positive PRIMARY KEY, s small, c code, own small DEFAULT 2::positive, bare small DEFAULT NULL, f flag, d doc, r ratio, g good);
 > CREATE TABLE
 CREATE INDEX ON t (c);
 > CREATE INDEX

@@ -362,6 +362,11 @@ SELECT * FROM bags ORDER BY s;
 > large | tiny
 > NULL | tiny
 
+-- A built-in type hides one with its name.
+CREATE TYPE name AS ENUM ('first'); CREATE TABLE hidden (n public.name DEFAULT 'first', t text DEFAULT 'tiny'::size);
+SELECT pg_typeof('first'::name), pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'hidden'::regclass AND adnum = 1;
+DROP TABLE hidden;
+
 -- Drops.
 DROP TYPE size;
 > ERROR 2BP01

@@ -9,7 +9,7 @@ function migrate(indexed) {
     table.increments();
     table.string("label", 9).unique();
     table.integer("beds");
-    table.enu("state", ["free", "taken"], { useNative: true, enumName: "room_state" });
+    table.enu("state", ["free", "taken"], { useNative: true, enumName: "room_state" }).defaultTo("free");
     table.index(indexed);
   });
   const migrationSource = { getMigrations: () => ["rooms"], getMigrationName: name => name, getMigration: () => ({ up, down() {} }) };
@@ -25,6 +25,6 @@ for (const beds of [1, 2]) {
 }
 
 await db.schema.alterTable("rooms", table => table.string("label", 20).notNullable().alter());
-assert.deepEqual(await db("rooms"), [{ id: 1, label: "attic", beds: 2 }]);
+assert.deepEqual(await db("rooms"), [{ id: 1, label: "attic", beds: 2, state: "free" }]);
 assert.deepEqual(await db("rooms").columnInfo("label"), { type: "character varying", maxLength: 20, nullable: false, defaultValue: null });
 await db.destroy();

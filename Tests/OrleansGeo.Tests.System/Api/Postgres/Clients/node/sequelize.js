@@ -17,6 +17,6 @@ await db.sync({ alter: true });
 await Room.update({ state: "booked" }, { where: {} });
 const room = await Room.findOne({ include: Stay });
 assert.deepEqual(room.stays.map(stay => [stay.price, stay.since]), [["80.50", since]]);
-await db.drop();
+await db.drop({});
 assert.deepEqual(await db.getQueryInterface().showAllTables(), []);
 await db.close();
