@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace OrleansGeo.Expressions;
 
 /// <summary>A check of a domain. Any thread may use it.</summary>
@@ -8,8 +10,9 @@ internal sealed class DomainCheck(string name, string text, Func<Expression> bin
     // The same as for the checks of a table.
     private const long WorkBytesMax = 16 << 20;
 
-    // An evaluator keeps state, so a thread takes it out while it uses it.
-    private Instance? _idle;
+    // An evaluator keeps state, so each thread has its own.
+    [ThreadStatic]
+    private static ConditionalWeakTable<DomainCheck, Instance>? s_instances;
 
     public string Name => name;
 
@@ -21,12 +24,12 @@ internal sealed class DomainCheck(string name, string text, Func<Expression> bin
     /// <summary>Returns false if the condition is false for a value, and adds the work to a sum.</summary>
     public bool Allows(SqlValue value, ref long workBytes)
     {
-        var instance = Interlocked.Exchange(ref _idle, null)
-            ?? new(ExpressionCompiler.Compile(Bound, static _ => 0), new() { EvaluationBytesMax = WorkBytesMax });
+        var instance = (s_instances ??= []).GetValue(
+            this,
+            static check => new(ExpressionCompiler.Compile(check.Bound, static _ => 0), new() { EvaluationBytesMax = WorkBytesMax }));
         instance.Context.WorkBytes = 0;
         var result = instance.Context.EvaluateBounded(instance.Evaluate, [value]);
         workBytes += instance.Context.WorkBytes;
-        Volatile.Write(ref _idle, instance);
         return workBytes <= WorkBytesMax ? !result.IsFalse : throw ValueLimits.TooManySteps("checking a value of a domain");
     }
 
