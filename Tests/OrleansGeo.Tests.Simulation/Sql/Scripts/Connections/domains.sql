@@ -67,7 +67,9 @@ SELECT ('{3,4}'::pair)[1:1]::pair;
 SELECT nullif('a'::code, 'a')::code;
 > ERROR 23502
 SELECT * FROM jsonb_to_record('{}') AS r(c code);
+> ERROR 23502
 SELECT * FROM jsonb_to_record('{"p": [1]}') AS r(p pair);
+> ERROR 23514
 SELECT 1::positive UNION ALL SELECT -1 ORDER BY 1;
 > positive: integer
 > -1

@@ -364,8 +364,13 @@ SELECT * FROM bags ORDER BY s;
 
 -- A built-in type hides one with its name.
 CREATE TYPE name AS ENUM ('first'); CREATE TABLE hidden (n public.name DEFAULT 'first', t text DEFAULT 'tiny'::size);
+> CREATE TYPE
+> CREATE TABLE
 SELECT pg_typeof('first'::name), pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'hidden'::regclass AND adnum = 1;
+> pg_typeof: regtype | pg_get_expr: text
+> name | ''first'::public.name'
 DROP TABLE hidden;
+> DROP TABLE
 
 -- Drops.
 DROP TYPE size;
@@ -398,3 +403,4 @@ SELECT count(*) FROM moods;
 SELECT typname FROM pg_type WHERE typtype = 'e';
 > typname: name
 > Odd. Name
+> name
