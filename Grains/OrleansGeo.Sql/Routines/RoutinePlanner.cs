@@ -54,10 +54,11 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
 
         if (RecordOf(name) is { } record)
         {
-            return new DefinitionStep.OnDefinition(new(record, routines.IsEmpty ? null : record.Spec with { Routines = routines }), action);
+            var next = routines.IsEmpty ? null : SignatureUses.With(record.Spec, routines, _names);
+            return new DefinitionStep.OnDefinition(new(record, next), action);
         }
 
-        var spec = RowlessObjects.TableOf(name, RecordKind.Routines) with { Routines = routines };
+        var spec = SignatureUses.With(RowlessObjects.TableOf(name, RecordKind.Routines), routines, _names);
         return new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, TemporarySpecs.NearConnection(spec, catalog, context)));
     }
 

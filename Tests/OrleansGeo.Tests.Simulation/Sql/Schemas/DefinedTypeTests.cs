@@ -229,6 +229,23 @@ public sealed class DefinedTypeTests
 
     [Long]
     [Fact]
+    public void A_function_depends_on_the_types_of_its_signature() => Host.Expect($"""
+        ok {Types}
+        ok CREATE FUNCTION f(m mood[] DEFAULT ARRAY['ok'::mood]) RETURNS positive LANGUAGE sql AS 'SELECT 1'
+        ok CREATE FUNCTION f(n int) RETURNS int LANGUAGE sql AS 'SELECT 2'
+        2BP01 DROP TYPE mood
+        2BP01 DROP DOMAIN positive
+        0A000 ALTER TYPE mood RENAME TO feeling
+        0A000 ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'
+        ok ALTER TYPE mood ADD VALUE 'calm'
+        ok SELECT f(), f(ARRAY['calm'::mood])
+        notice DROP TYPE mood CASCADE
+        42883 SELECT f()
+        ok DROP DOMAIN positive; SELECT f(1)
+        """);
+
+    [Long]
+    [Fact]
     public void Forms_that_are_not_built_are_refused()
     {
         Fill();

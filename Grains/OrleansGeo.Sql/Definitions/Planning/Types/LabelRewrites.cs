@@ -31,7 +31,7 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to,
 
     private static IEnumerable<string?> TextsOf(TableSpec record) =>
     [
-        record.View?.Query, .. record.Checks.Select(static one => one.Expression),
+        record.View?.Query, .. record.Checks.Select(static one => one.Expression), .. record.Routines.Select(static one => one.Text),
         .. record.Columns.Select(static one => one.DefaultFunction ?? one.GeneratedAs),
         .. record.Indexes.SelectMany(static index => index.Columns.Where(IndexSpec.IsExpression).Append(index.Predicate)),
     ];
