@@ -106,6 +106,7 @@ internal sealed class NodeHost : IDisposable
     public static Task<NodeHost> StartAsync(NodeHostSettings settings, CancellationToken cancellation = default)
     {
         var scheduler = new SerialTaskScheduler(settings.Unhandled) { Profiler = settings.LongTurns is { } report ? new(report) : null };
+        scheduler.ReservePoolThreads();
         return OnSchedulerAsync(scheduler, () => StartAsync(settings, scheduler, cancellation), CancellationToken.None);
     }
 

@@ -86,6 +86,16 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
         _arrived.Clear();
     }
 
+    /// <summary>
+    /// Raises the minimum of the process's pool, so that it has a thread for each core while all pieces beside the node run. Otherwise a
+    /// request would wait for a piece of a scan at each of its steps: the socket, the node, and the disk.
+    /// </summary>
+    public void ReservePoolThreads()
+    {
+        ThreadPool.GetMinThreads(out var workers, out var ports);
+        ThreadPool.SetMinThreads(Math.Max(workers, Environment.ProcessorCount + _beside.All.MaximumConcurrencyLevel + ScanThreads), ports);
+    }
+
     /// <summary>Stops the scheduler. Completes when the work that is running has ended.</summary>
     public Task HaltAsync()
     {

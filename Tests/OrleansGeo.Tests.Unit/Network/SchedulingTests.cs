@@ -127,6 +127,15 @@ public sealed class SchedulingTests
     }
 
     [Fact]
+    public void The_pool_has_threads_for_requests_while_all_scans_run()
+    {
+        new SerialTaskScheduler(static failure => Assert.Fail(failure.ToString()), besideThreads: 5).ReservePoolThreads();
+
+        ThreadPool.GetMinThreads(out var workers, out _);
+        Assert.InRange(workers, Environment.ProcessorCount + 10, int.MaxValue);
+    }
+
+    [Fact]
     public async Task Work_of_many_threads_does_not_overlap_and_is_not_lost()
     {
         var scheduler = NewScheduler(out _);
