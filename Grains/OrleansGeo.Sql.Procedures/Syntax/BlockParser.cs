@@ -139,7 +139,8 @@ internal sealed class BlockParser(SqlReader reader, StepParser simple)
         do
         {
             var (start, text) = (_tokens.Offset, reader.TakeText("then"));
-            branches.Add(ParseBranch(reader.ExpressionOf(value is null ? text : $"\"{OperandName}\" IN ({text})", start)));
+            var (before, after) = value is null ? ("", "") : ($"\"{OperandName}\" IN (", ")");
+            branches.Add(ParseBranch(reader.ExpressionOf(before + text + after, start - before.Length)));
         }
         while (_tokens.Accept("when"));
         _names.Leave();

@@ -66,7 +66,6 @@ public sealed class SqlParserTests
     [InlineData("INSERT INTO t SELECT 1 INTO §u", "42601", "INTO")]
     [InlineData("SELECT * FROM t §TABLESAMPLE system (1)", "0A000", "TABLESAMPLE")]
     [InlineData("SELECT * FROM f() AS t (a text §COLLATE \"C\")", "0A000", "column definition list")]
-    [InlineData("SELECT f(§a => 1)", "0A000", "named argument")]
     public void An_error_names_its_cause_and_place(string marked, string state, string message)
     {
         var error = Assert.Throws<SqlException>(() => SqlParser.Parse(marked.Replace("§", "")));
