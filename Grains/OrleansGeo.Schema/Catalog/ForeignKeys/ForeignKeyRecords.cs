@@ -126,7 +126,8 @@ internal sealed class ForeignKeyRecords
             var key = given;
             var parent = key.Link is { } link ? _after.GetValueOrDefault(link.Parent)
                 : _after.Values.FirstOrDefault(table => table.Database == child.Database && table.Spec.Name == given.ReferencedTable
-                    && table.Spec.Kind == RecordKind.Table && TemporaryNames.IsTable(table.Spec.Name) == TemporaryNames.IsTable(child.Spec.Name));
+                    && table.Spec.Kind == RecordKind.Table
+                    && TemporaryNames.IsTable(table.Spec.Name) == TemporaryNames.IsTable(child.Spec.Name));
             if (key.Link is not null && !IsChanged(child.Id) && !IsChanged(key.Link.Parent))
             {
                 keys.Add(key);

@@ -103,8 +103,8 @@ internal static class ViewParser
         if (tokens.Peek(action).Word is "set" or "reset" && tokens.Peek(action + 1).Is("("))
             throw SqlException.Unsupported("changing the options of a view other than by CREATE OR REPLACE VIEW", tokens.Offset);
         var statement = AlterTableParser.Parse(tokens);
-        return statement is AccessStatement owner
-            ? owner with { Command = "ALTER VIEW", Kind = AccessKind.View }
-            : new AlterViewStatement((AlterTableStatement)statement);
+        if (statement is AccessStatement owner)
+            return owner with { Command = "ALTER VIEW", Kind = AccessKind.View };
+        return new AlterViewStatement((AlterTableStatement)statement);
     }
 }
