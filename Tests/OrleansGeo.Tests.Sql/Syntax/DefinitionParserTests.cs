@@ -80,9 +80,9 @@ public sealed class DefinitionParserTests
 
     [Theory]
     [InlineData("CREATE §TABEL t ()", "42601", "TABEL")]
-    [InlineData("§CREATE TEMP VIEW v AS SELECT 1", "0A000", "CREATE TEMP VIEW")]
+    [InlineData("CREATE TEMP VIEW v AS §SELECT 1 INTO t", "0A000", "INTO in a view")]
     [InlineData("CREATE TEMP TABLE §public.t ()", "42P16", "non-temporary schema")]
-    [InlineData("§CREATE OR REPLACE VIEW v AS SELECT 1", "0A000", "CREATE OR REPLACE VIEW")]
+    [InlineData("CREATE OR REPLACE VIEW v WITH (§security_barrier) AS SELECT 1", "0A000", "security_barrier")]
     [InlineData("§DROP RULE r ON t", "0A000", "DROP RULE")]
     [InlineData("GRANT EXECUTE ON §FUNCTION f TO x", "0A000", "GRANT ON FUNCTION")]
     [InlineData("CREATE SCHEMA s §CREATE TABLE t ()", "0A000", "CREATE SCHEMA")]

@@ -102,9 +102,10 @@ internal static class ViewParser
         var action = name + (tokens.Peek(name + 1).Is(".") ? 3 : 1);
         if (tokens.Peek(action).Word is "set" or "reset" && tokens.Peek(action + 1).Is("("))
             throw SqlException.Unsupported("changing the options of a view other than by CREATE OR REPLACE VIEW", tokens.Offset);
-        var statement = AlterTableParser.Parse(tokens);
-        if (statement is AccessStatement owner)
-            return owner with { Command = "ALTER VIEW", Kind = AccessKind.View };
-        return new AlterViewStatement((AlterTableStatement)statement);
+        return AlterTableParser.Parse(tokens) switch
+        {
+            AccessStatement owner => owner with { Command = "ALTER VIEW", Kind = AccessKind.View },
+            var statement => new AlterViewStatement((AlterTableStatement)statement),
+        };
     }
 }
