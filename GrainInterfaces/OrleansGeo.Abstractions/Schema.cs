@@ -178,6 +178,10 @@ public sealed record TableSpec(
     /// <summary>The overloads in a record of <see cref="RecordKind.Routines"/>.</summary>
     [StoredSince(3)]
     internal ImmutableArray<RoutineSpec> Routines { get; init; } = [];
+
+    /// <summary>Its triggers, in the order in which they fire.</summary>
+    [StoredSince(3)]
+    internal ImmutableArray<TriggerSpec> Triggers { get; init; } = [];
 }
 
 /// <summary>A partition of a table, with its own keys and ranges.</summary>

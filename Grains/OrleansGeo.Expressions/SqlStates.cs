@@ -91,6 +91,7 @@ internal static class SqlStates
     public const string InvalidFunctionDefinition = "42P13";
     public const string InvalidTableDefinition = "42P16";
     public const string InvalidObjectDefinition = "42P17";
+    public const string TriggeredDataChange = "27000";
     public const string CheckOptionViolation = "44000";
     public const string IndeterminateDatatype = "42P18";
     public const string InvalidRecursion = "42P19";

@@ -9,6 +9,8 @@ internal interface IQueryHost
     /// <summary>The memory above which the statement should spill now, if that is less than its own limit.</summary>
     long WorkBytesMax => long.MaxValue;
 
+    ITriggerHost Triggers => throw new NotSupportedException($"{GetType().Name} has no triggers");
+
     /// <summary>Called after each bounded amount of work. It lets other work run, and throws to end the statement.</summary>
     /// <param name="heldBytes">The memory that the statement holds now.</param>
     ValueTask YieldAsync(long heldBytes);

@@ -47,6 +47,14 @@ internal static class RoutineRunner
 
         frame.Define(code.Given.Last(static one => one.Name == CodeParser.ResultName), call.Result);
         frame.SetFound(false);
+        foreach (var variable in code.Given)
+        {
+            if (call.TriggerVariables?.GetValueOrDefault(variable.Name) is { } given)
+            {
+                frame.Define(variable, given.Type, given.Value);
+            }
+        }
+
         var sql = new SqlSteps(host, frame);
         var result = new CallResult(call, code, sql);
         await new Interpreter(host, sql, result).RunAsync(code.Body);

@@ -31,6 +31,7 @@ internal sealed class SqlServices
         core.DatabaseUse.AddHolder(Connections.AreAnyIn);
         Temporary = new(core, Connections);
         core.TemporarySchemasInUse = Temporary.ListInUse;
+        core.BeginTriggers = (scope, transaction) => new WriteTriggers(this, scope, transaction);
     }
 
     public GatewayServices Core { get; }

@@ -21,6 +21,7 @@ internal static class CatalogFunctions
         AddTypeFunctions(catalog);
         PrivilegeFunctions.AddTo(catalog);
         RelationFunctions.AddTo(catalog);
+        TriggerFunctions.AddTo(catalog);
         AddAbsentObjects(catalog);
     }
 
@@ -113,13 +114,11 @@ internal static class CatalogFunctions
             name, SqlType.Oid, result, oid => BuiltInObjects.FindFunction(oid.AsInt64) is { } found ? describe(found) : default);
     }
 
-    // No database has a comment, triggers, statistics objects, publications or partitioned tables.
+    // No database has a comment, statistics objects, publications or partitioned tables.
     private static void AddAbsentObjects(FunctionCatalog catalog)
     {
         var (oid, name, text) = (SqlType.Oid, SqlType.Identifier, SqlType.Text);
         AddNull("shobj_description", [oid, name], text);
-        AddNull("pg_get_triggerdef", [oid], text);
-        AddNull("pg_get_triggerdef", [oid, SqlType.Boolean], text);
         AddNull("pg_get_statisticsobjdef_columns", [oid], text);
         foreach (var (function, parameters) in new (string, ImmutableArray<SqlType>)[]
         {

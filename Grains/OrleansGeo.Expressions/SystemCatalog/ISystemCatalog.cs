@@ -55,6 +55,9 @@ internal interface ISystemCatalog
     /// <summary>Returns the query of a view of CREATE VIEW.</summary>
     string? DescribeView(long oid);
 
+    /// <summary>Returns the statement that creates a trigger.</summary>
+    string? DescribeTrigger(long oid, bool isPretty);
+
     /// <summary>Returns a constraint as CREATE TABLE declares it, without its name.</summary>
     /// <param name="isPretty">Whether to leave out needless parentheses.</param>
     string? DescribeConstraint(long oid, bool isPretty);

@@ -19,6 +19,9 @@ internal interface ISessionFacts
     /// <summary>The present time, in microseconds since 1970; null without a clock.</summary>
     long? ClockUnixMicroseconds => null;
 
+    /// <summary>The number of triggers within which the statement runs.</summary>
+    int TriggerDepth => 0;
+
     /// <summary>Returns the value of a setting for current_setting, or null if there is no such setting.</summary>
     string? SettingOf(string name);
 }

@@ -15,6 +15,15 @@ internal sealed class ForeignKey(ForeignKeySpec spec, TableInfo child, Reference
     /// <summary>The positions of the referenced columns in the parent.</summary>
     public int[] ParentColumns { get; } = RowReferences.PositionsOf(parent.Table, spec.Link!.ParentColumnIds);
 
+    /// <summary>Returns the change that its action makes when a parent loses its values; null if it makes none.</summary>
+    public TableEvent? ChangeOfChildren(bool isParentDeleted) => (isParentDeleted ? Spec.OnDelete : Spec.OnUpdate) switch
+    {
+        _ when Spec.IsParentDisabled => null,
+        ForeignKeyAction.Cascade when isParentDeleted => new(Child, TriggerEvent.Delete, []),
+        ForeignKeyAction.Cascade or ForeignKeyAction.SetNull => new(Child, TriggerEvent.Update, [.. Columns]),
+        _ => null,
+    };
+
     /// <summary>For each column, whether the child's value may have trailing spaces that its parent lacks.</summary>
     public bool[] MayBePadded => field ??=
         [.. Columns.Zip(ParentColumns, (from, to) =>

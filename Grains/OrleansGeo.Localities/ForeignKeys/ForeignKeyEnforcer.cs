@@ -18,6 +18,12 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
     private readonly ChildScans _children = new(core, new(core, new(core, transactionReads)));
     private readonly ParentReads _parents = new(core, transactionReads);
 
+    /// <summary>Fires the triggers of actions, and its owner finishes it. If it is null, the first such action begins a run.</summary>
+    public ITriggerRun? Triggers { get; init; }
+
+    /// <summary>True if actions fire no triggers, as for a TRUNCATE, which has no children left.</summary>
+    public bool SkipsTriggers { get; init; }
+
     /// <summary>Applies the writes of a step with the actions that they cause; or applies none, and returns the error.</summary>
     public async Task<GeoError?> WriteAsync(
         RequestState scope, OpenTransaction transaction, StepWrite[] writes, string caller, bool mayDefer)
@@ -37,6 +43,27 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
         finally
         {
             transaction.Writes = isMade ? transaction.Writes : before;
+        }
+    }
+
+    /// <summary>Does the same for writes that fire triggers. The caller must make the deferred checks before its commit.</summary>
+    public async Task<ForeignKeyFault?> WriteWithTriggersAsync(
+        RequestState scope, OpenTransaction transaction, (StepWrite Step, RowWrite Given)[] writes, string caller)
+    {
+        var (before, isMade, triggers) = (transaction.Mark, false, core.BeginTriggers(scope, transaction));
+        var writer = new TriggeredWriter(_writer, scope, transaction, triggers, caller);
+        var enforcer = new ForeignKeyEnforcer(core, transactionReads, rowReads) { Triggers = triggers };
+        try
+        {
+            var fault = await writer.WriteAsync(writes)
+                ?? await enforcer.EnforceAsync(scope, transaction, caller, mayDefer: true)
+                ?? await writer.FinishAsync([.. writes.Select(static one => one.Step)]);
+            isMade = fault is null;
+            return fault;
+        }
+        finally
+        {
+            transaction.ReturnTo(isMade ? transaction.Mark : before);
         }
     }
 
@@ -118,6 +145,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
 
         // Two keys may change one row in turn. Its children must follow both changes, so the writes of each action are a step of their own.
         var steps = new Queue<(RowEffect[] Effects, int Depth)>([(written, 0)]);
+        var triggers = Triggers;
         while (steps.TryDequeue(out var step))
         {
             if (step.Depth > GeoLimits.CascadeDepthMax)
@@ -141,7 +169,10 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
                     return ForeignKeyFault.Of(key, unlocked, parents[0].Cause);
                 }
 
-                if (await ActAsync(scope, transaction, (key, parents), moved, order, caller, near) is { } refused)
+                // A trigger must not run in an attempt that may be undone.
+                var fired = FiresTriggers(scope, key, parents) ? triggers ??= core.BeginTriggers(scope, transaction) : null;
+                near?.IsAbandoned |= fired is not null;
+                if (await ActAsync(scope, transaction, (key, parents), moved, order, caller, near, fired) is { } refused)
                 {
                     return refused;
                 }
@@ -155,8 +186,24 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
             }
         }
 
+        // The statements of triggers may have deferred further checks.
+        deferred = deferred is null ? null : transaction.Writes.Deferred;
         return await FindOrphanAsync(scope, transaction, losses, effects, deferred)
-            ?? await RequireParentsAsync(scope, transaction, losses, effects, deferred);
+            ?? await RequireParentsAsync(scope, transaction, losses, effects, deferred)
+            ?? (triggers == Triggers ? null : TriggerErrors.FaultOf(await triggers!.FinishAsync(), written[0].Cause));
+    }
+
+    private bool FiresTriggers(RequestState scope, ForeignKey key, LostParent[] parents)
+    {
+        foreach (var parent in key.Child.Spec.Triggers.IsEmpty || SkipsTriggers || scope.Options.SkipsTriggers ? [] : parents)
+        {
+            if (key.ChangeOfChildren(isParentDeleted: parent.Next is null) is { } change && key.Child.HasTriggersFor(change.Kind))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private async Task<RowEffect[]> TakeEffectsAsync(OpenTransaction transaction, Func<WriteBuffer, RowEffect[]> convert)
@@ -178,7 +225,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
     // All children are found before the first is changed, because one parent may have taken the values of another.
     private async Task<ForeignKeyFault?> ActAsync(
         RequestState scope, OpenTransaction transaction, (ForeignKey Key, LostParent[] Parents) loss, MovedChildren moved,
-        ActionOrder order, string caller, NearCascade? near)
+        ActionOrder order, string caller, NearCascade? near, ITriggerRun? triggers)
     {
         var (key, lost) = loss;
         var parents = Array.FindAll(lost, parent => parent.ActionOf(key) is ForeignKeyAction.Cascade or ForeignKeyAction.SetNull);
@@ -205,6 +252,11 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
         if (await core.RunAsync(isLarge, () => order.Begin(key, children) ?? actions.Add(children)) is { } invalid)
         {
             return invalid;
+        }
+
+        if (triggers is not null)
+        {
+            return await new TriggeredWriter(_writer, scope, transaction, triggers, caller).ActAsync(key, parents, [.. actions.InOrder()]);
         }
 
         foreach (var (step, writes) in actions.InOrder().Chunk(RowsOnThreadMax).Index())

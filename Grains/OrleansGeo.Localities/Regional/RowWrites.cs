@@ -96,7 +96,7 @@ internal sealed class RowWrites(
 
     private Task<GeoResult<WriteResult>> WriteFirstAsync(
         RequestState scope, TableRef tableName, TableInfo table, RowWrite write, RequestName name, bool isNamed) =>
-        core.Homes.OfWrite(table, write) is { } home
+        core.Homes.OfWrite(table, write) is { } home && !(scope.Options.SkipsTriggers && table.HasTriggersFor(write.Kind))
             ? ForwardAsync(scope, home, new(tableName, write), table, isNamed ? name : RequestForwarder.NameOf(name.Id), isNamed)
             : WriteAsync(scope, table, write, name, mayRepeat: isNamed, isRepeated: false);
 

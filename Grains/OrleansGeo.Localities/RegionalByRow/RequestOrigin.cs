@@ -8,6 +8,9 @@ internal readonly record struct RequestOrigin(string Home, Key? Anchor)
     /// <summary>Test builds only: a generated value counts as new although it is derived from an idempotency key.</summary>
     public const string BugGeneratedIsNew = "partitions.generated-is-new";
 
+    /// <summary>True if the writes come from a client, and their tables have triggers for them.</summary>
+    public bool FiresTriggers { get; init; }
+
     /// <summary>The values that the request generates are new, so no region has to be asked whether it has them.</summary>
     public bool GeneratesNewValues => AreGeneratedValuesNew(Anchor is not null);
 

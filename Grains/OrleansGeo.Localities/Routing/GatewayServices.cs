@@ -58,6 +58,9 @@ internal sealed class GatewayServices
     /// <summary>Returns the temporary schemas that the open connections of this node have, or can return to. SQL sets it.</summary>
     public Func<IReadOnlySet<string>>? TemporarySchemasInUse { get; set; }
 
+    /// <summary>Begins the triggers for writes outside of a statement. SQL sets it.</summary>
+    public Func<RequestState, OpenTransaction, ITriggerRun> BeginTriggers { get; set; } = null!;
+
     /// <summary>The disk space of the statements of SQL that spill.</summary>
     public SpillQuota SpillQuota { get; }
 

@@ -23,8 +23,8 @@ internal sealed record RowGroup(TableInfo Table, GroupedRow[] Rows)
     private const int RowsMax = 200;
     private const int BytesMax = 128 << 10;
 
-    /// <summary>True in a table that refers to itself, where a row may need a row of an earlier group as its parent.</summary>
-    public bool KeepsOrder => RefersToItself(Table);
+    /// <summary>True if a row may need a row of an earlier group: as its parent, or in a trigger.</summary>
+    public bool KeepsOrder => NeedsOrder(Table);
 
     /// <summary>
     /// Forms groups of the writes at some positions of a batch. It leaves out writes that are not plain or not valid, that share their row
@@ -40,7 +40,7 @@ internal sealed record RowGroup(TableInfo Table, GroupedRow[] Rows)
         var rows = positions.Select(position => Map(table, batch, position, idempotencyKey, region)).OfType<GroupedRow>()
             .GroupBy(static row => row.Mapped.Row.Name).Where(static same => same.Count() == 1).Select(static same => same.First())
             .Where(row => SortedBatch.IsPlain(row.Write) && EarlierRequest.Of(table, row.Write, row.Name.Id, region).Count == 0);
-        rows = RefersToItself(table) ? rows.OrderBy(PartitionOf) : rows.OrderBy(static row => row.Anchor);
+        rows = NeedsOrder(table) ? rows.OrderBy(PartitionOf) : rows.OrderBy(static row => row.Anchor);
         var (groups, group, bytes) = (new List<RowGroup>(), new List<GroupedRow>(), 0);
         foreach (var row in rows)
         {
@@ -65,7 +65,8 @@ internal sealed record RowGroup(TableInfo Table, GroupedRow[] Rows)
             ImmutableDictionary<string, TableInfo>.Empty.Add(Table.Spec.Name, Table), [], [], [.. Rows.Select(static row => row.Mapped)]),
         Rows.ToDictionary(static row => row.Anchor, static row => row.Name));
 
-    private static bool RefersToItself(TableInfo table) => table.Spec.ForeignKeys.Any(key => key.Link!.Parent == table.Id);
+    private static bool NeedsOrder(TableInfo table) =>
+        table.HasTriggersFor(WriteKind.Put) || table.Spec.ForeignKeys.Any(key => key.Link!.Parent == table.Id);
 
     private static long PartitionOf(GroupedRow row) => TableKeys.TableOf(row.Anchor.Span);
 

@@ -72,7 +72,7 @@ internal sealed class RowImport(
     private static bool IsByRow(TableInfo table) => table.Spec.Locality is TableLocality.RegionalByRow;
 
     private static bool NeedsTransactions(TableInfo table) =>
-        IsByRow(table) || !table.Spec.Indexes.IsEmpty || !table.Spec.ForeignKeys.IsEmpty;
+        IsByRow(table) || !table.Spec.Indexes.IsEmpty || !table.Spec.ForeignKeys.IsEmpty || table.HasTriggersFor(WriteKind.Put);
 
     private async Task WriteRunsAsync(RequestState scope, TableRecord table)
     {

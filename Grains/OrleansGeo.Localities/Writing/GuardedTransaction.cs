@@ -8,6 +8,9 @@ internal sealed class GuardedTransaction(string database, TransactionLimits limi
 {
     public OpenTransaction State { get; } = new(new(NodeId.None, 0, []), database, new()) { Limits = limits, EndsWithRequest = true };
 
+    /// <summary>Writes that fire triggers. <see cref="EnforceAsync"/> applies them, because triggers read further rows.</summary>
+    public (StepWrite Step, RowWrite Given)[]? Triggered { get; set; }
+
     /// <summary>The writes of the commit, in the order in which they were made.</summary>
     public IEnumerable<KeyWrite> Writes =>
         State.Writes.OrderBy(static write => write.Value.Order).Select(write => State.WriteOf(write.Key, write.Value)).OfType<KeyWrite>();
@@ -37,7 +40,18 @@ internal sealed class GuardedTransaction(string database, TransactionLimits limi
     {
         Key[] guards = [.. State.Rows.Keys.Order()];
         var enforcer = new ForeignKeyEnforcer(core, transactionReads, rowReads);
-        if (await enforcer.EnforceAsync(scope, State, scope.Region ?? core.Host.Self.Region) is not { } fault)
+        var caller = scope.Region ?? core.Host.Self.Region;
+        var fault = await (Triggered is null
+            ? enforcer.EnforceAsync(scope, State, caller)
+            : enforcer.WriteWithTriggersAsync(scope, State, Triggered, caller));
+        if (fault is null && !State.Writes.Deferred.Pending.IsEmpty)
+        {
+            // The cause of a deferred check may be a position in the statement of a trigger.
+            fault = await enforcer.CheckDeferredAsync(scope, State, static _ => true);
+            fault = fault?.Cause is null ? fault : fault with { Cause = 0 };
+        }
+
+        if (fault is null)
         {
             return (true, null);
         }

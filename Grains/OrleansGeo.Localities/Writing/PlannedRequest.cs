@@ -130,6 +130,9 @@ internal sealed class PlannedRequest
     /// <summary>Foreign keys must be enforced for its writes.</summary>
     public bool TouchesReferences => Writes.Any(static one => RowLayout.Of(one.Step.Row.Table).References.IsTouchedBy(one.Given));
 
+    /// <summary>Its tables have triggers for its writes.</summary>
+    public bool HasTriggers => TriggeredWriter.IsNeededFor(_writes);
+
     /// <summary>The request asks for strict serializability.</summary>
     public bool IsStrict => _request.Isolation == TransactionIsolation.Strict;
 

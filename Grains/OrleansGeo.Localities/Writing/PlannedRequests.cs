@@ -68,6 +68,7 @@ internal sealed partial class PlannedRequests(
         RequestState scope, PlannedRequest request, RequestName? name, Key? rehomed = null)
     {
         RelyOnSchema(scope, request);
+        name = request.HasTriggers && PlantedBug.Is(TriggeredWriter.BugFiresTwice) ? null : name;
         var round = 0;
         for (; !scope.IsOver; round++)
         {
@@ -164,7 +165,8 @@ internal sealed partial class PlannedRequests(
         IReadOnlyDictionary<Key, RequestName>? carried = null)
     {
         var origin = request.OriginOf(core.Host.Self.Region, scope.Region, isNamed: name is not null || carried is not null);
-        var (found, latest, at, error, plan) = await FindAsync(scope, request, origin, isFirst);
+        origin = origin with { FiresTriggers = request.HasTriggers && rehomed is null && !scope.Options.SkipsTriggers };
+        var (found, latest, at, error, plan) = await FindAsync(scope, request, origin, isFirst && !origin.FiresTriggers);
         if (found is null)
         {
             return error is null ? null : new(null, null, error);
@@ -201,7 +203,7 @@ internal sealed partial class PlannedRequests(
         }
 
         var refusal = plan.Refusal is { Reason: RefusalReason.EntryTooLarge } ? LogEntryLimit.Refusal(core.View.Version) : plan.Refusal;
-        if (refusal is null && request.TouchesReferences
+        if (refusal is null && (request.TouchesReferences || origin.FiresTriggers)
             && await plan.Transaction.EnforceAsync(core, transactionReads, rows, scope) is (false, var fault))
         {
             if (fault?.Cause is null)
@@ -209,7 +211,7 @@ internal sealed partial class PlannedRequests(
                 return fault is null ? null : new(null, null, fault.Error);
             }
 
-            refusal = fault.ToRefusal();
+            refusal = TriggerErrors.ToRecord(fault, name is null || !Domicile.Restricts(core, plan.Transaction.State.Database)).ToRefusal();
         }
 
         if (refusal is not null)
@@ -235,14 +237,14 @@ internal sealed partial class PlannedRequests(
         IReadOnlyDictionary<Key, RequestName>? carried)
     {
         var (request, state) = (plan.Request, plan.Transaction.State);
-        var forRanges = isContended && !request.TouchesReferences ? plan.FindRowsForRanges() : null;
+        var forRanges = isContended && !request.TouchesReferences && !request.HasTriggers ? plan.FindRowsForRanges() : null;
         var expiresAt = scope.Tables is { HasExpiry: true } ? FirstExpiry(scope.Tables, found.All!) : HlcTimestamp.Max;
         anchor = PlantedBug.Is(BugAnchorFollowsRow) ? null : anchor;
         var body = await core.RunAsync(state.Writes.Count > GeoLimits.TransactionStepsMax, () =>
             new GuardedBody(core, transactionReads, plan.ToCommit(anchor, forRanges, carried), found.Latest, found.At, state)
             {
                 IsStrict = request.IsStrict,
-                ExpiresAt = expiresAt,
+                ExpiresAt = state.ExpiresAt < expiresAt ? state.ExpiresAt : expiresAt,
             });
         if (carried is not null && !Domicile.IsOne(core, body.Plan.Keys))
         {

@@ -138,6 +138,13 @@ internal sealed class RequestPlan
             }
         }
 
+        if (_origin.FiresTriggers)
+        {
+            GuardAbsentPlaces();
+            Transaction.Triggered = [.. Request.Writes];
+            return null;
+        }
+
         var planner = new WritePlanner(Transaction.State, [.. Request.Writes.Select(one => _origin.Complete(one.Step, one.Given))]);
         var fault = planner.ApplyRows(_found, _origin.Home);
         if (fault is null && !planner.AreEntriesTooLarge)

@@ -194,9 +194,12 @@ internal sealed class WritePlanner(OpenTransaction transaction, StepWrite[] writ
         }
 
         var (all, own) = (transaction.Writes, transaction.Writes.Find(place));
+
+        // In a transaction that SQL has not begun, every write of SQL comes from a trigger.
+        var isIndirect = step.Cause is not null || (step.Position is not null && !transaction.NamesWriters);
         var written = new WrittenRow(row.Table, row.Key, after, own?.Order ?? all.NextOrder)
         {
-            IsCascaded = step.Cause is not null && own is not { IsCascaded: false },
+            IsCascaded = isIndirect && own is not { IsCascaded: false },
         };
         var target = after is null ? place : step.RegionPlace(after) ?? place;
         all = all.With(target, written);

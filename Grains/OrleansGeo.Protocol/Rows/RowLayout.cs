@@ -347,7 +347,7 @@ internal sealed class RowLayout
 
     /// <summary>True when a range cannot execute a write alone, because index entries or constraints depend on the stored row.</summary>
     public bool DependsOnStoredRow(RowWrite write) =>
-        IsIndexTouchedBy(write) || Constraints.NeedsStoredRow(write) || References.IsTouchedBy(write);
+        IsIndexTouchedBy(write) || Constraints.NeedsStoredRow(write) || References.IsTouchedBy(write) || Table.HasTriggersFor(write.Kind);
 
     /// <summary>True when a write may change index entries of its row.</summary>
     public bool IsIndexTouchedBy(RowWrite write)

@@ -126,7 +126,7 @@ internal sealed class DraftValidations(GatewayServices core, DraftServices servi
         scope.UseTablesOf(draft.Transaction);
         scope.AddTable(table);
         return await services.MoveTimestampAsync(scope, draft, core.Host.Clock)
-            ?? await new ForeignKeyEnforcer(core, services.Rows.TransactionReads, services.Rows.Reads)
+            ?? await new ForeignKeyEnforcer(core, services.Rows.TransactionReads, services.Rows.Reads) { SkipsTriggers = true }
                 .WriteAsync(scope, draft.Transaction, writes, region, mayDefer: false);
     }
 }

@@ -58,6 +58,10 @@ internal sealed class RowDeletionJob(
         _ => null,
     };
 
+    private GeoError? Check(TableInfo table, RowSelection rows) => table.HasTriggersFor(TriggerEvent.Delete)
+        ? TriggerErrors.Unsupported(table, "would fire for many rows")
+        : TryPlan(table, rows, out _, out _);
+
     private GeoError? TryPlan(TableInfo table, RowSelection rows, out ScanPageBuilder page, out KeySpan span) => ScanPageBuilder.TryPlan(
         table, new(table.Database, table.Spec.Name), ScanOf(table, rows), core.Host, out page, out span, out _);
 
@@ -69,7 +73,7 @@ internal sealed class RowDeletionJob(
         }
 
         var (table, missing) = await catalog.TableAsync(scope, name);
-        if ((missing ?? TryPlan(table!.Info, rows, out _, out _) ?? OperationRecords.TooMany(core)) is { } refused)
+        if ((missing ?? Check(table!.Info, rows) ?? OperationRecords.TooMany(core)) is { } refused)
         {
             return (null, refused);
         }
@@ -99,7 +103,7 @@ internal sealed class RowDeletionJob(
         : !state.Rows.Where.IsEmpty
             && state.Columns.Any(column => table.IndexOf(column.Name) is >= 0 and var i && table.ColumnIds[i] != column.Id)
             ? "a column of the table has taken the name of another one; begin the deletion again"
-        : TryPlan(table, state.Rows, out _, out _) is { } invalid ? $"the table was changed: {invalid.Detail}"
+        : Check(table, state.Rows) is { } invalid ? $"the table was changed: {invalid.Detail}"
         : null;
 
     private async Task<JobStep> DeleteAsync(

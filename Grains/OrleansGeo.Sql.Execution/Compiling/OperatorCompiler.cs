@@ -57,6 +57,8 @@ internal sealed class OperatorCompiler
             LookupJoinNode join => CompileLookupJoin(join, outer),
             ApplyNode apply => CompileApply(apply, outer),
             SetOperationNode set => CompileSetOperation(set, outer),
+            WriteNode { Triggered.IsEmpty: false } write =>
+                new TriggeredOperator(CompileWrite(write, Compile(write.Input, outer), outer), write.Triggered),
             WriteNode write => CompileWrite(write, Compile(write.Input, outer), outer),
             WithNode with => _run.Track(new WithOperator(
                 with, Compile(with.Definition, outer), Compile(with.Body, outer), _invariance.IsInvariant(with.Definition))),

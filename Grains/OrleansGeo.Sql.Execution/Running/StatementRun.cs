@@ -40,6 +40,8 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
 
     public IRowSink Sink { get; private set; } = null!;
 
+    public ITriggerHost Triggers => _host.Triggers;
+
     public PendingChanges Changes => _changes ??= new(limits.ChangedBytesMax, WritesOnce);
 
     /// <inheritdoc cref="PreparedQuery.WritesOnce"/>
@@ -102,9 +104,12 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
     /// <summary>Makes the next <see cref="Spend"/> ask for a yield.</summary>
     public void PauseSoon() => _pauseAt = 0;
 
-    public ValueTask<SqlValue> CallAsync(WaitingCall call, SqlValue[] arguments) => call is Planning.Plans.RoutineCall routine
-        ? _host.CallAsync(routine.Target, arguments, _changes?.Bytes > 0)
-        : _host.CallAsync(((GatewayCall)call).Function, arguments);
+    public ValueTask<SqlValue> CallAsync(WaitingCall call, SqlValue[] arguments) => call switch
+    {
+        Planning.Plans.RoutineCall routine => _host.CallAsync(routine.Target, arguments, _changes?.Bytes > 0),
+        Planning.Plans.TriggerCall trigger => Triggers.CallAsync(trigger, arguments, Changes),
+        _ => _host.CallAsync(((GatewayCall)call).Function, arguments),
+    };
 
     public WorkReading ReadWork() => _host.ReadWork();
 

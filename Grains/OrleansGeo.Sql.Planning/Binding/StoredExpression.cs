@@ -119,7 +119,8 @@ internal sealed class StoredExpression
         return SchemaExpressions.Parse(text);
     }
 
-    private static void RefuseRelativeTimes(string text, Expression bound, Func<EvaluationContext, Expression> bind)
+    /// <summary>Refuses a text whose constants depend on the time at which it is bound.</summary>
+    public static void RefuseRelativeTimes(string text, Expression bound, Func<EvaluationContext, Expression> bind)
     {
         if (s_relativeTimes.Any(word => text.Contains(word, StringComparison.OrdinalIgnoreCase))
             && !TimesOf(bound).SequenceEqual(TimesOf(bind(new() { NowUnixMicroseconds = OtherMomentMicros }))))

@@ -111,6 +111,9 @@ internal sealed record SqlTable(
     /// <summary>Whether its rows must pass checks, which the sink knows.</summary>
     public bool HasChecks { get; init; }
 
+    /// <summary>The kinds of its enabled triggers. The host of a statement knows the rest.</summary>
+    public ImmutableArray<(TriggerEvent Event, bool IsBefore, bool IsForRows)> Triggers { get; init; } = [];
+
     /// <summary>The names of the tables that have a foreign key to this one.</summary>
     public ImmutableArray<string> ReferencedBy { get; init; } = [];
 

@@ -95,6 +95,7 @@ internal sealed class ExpressionPrinter
             + $"ELSE {Print(choice.Else)} END",
         ArrayConstructor array => $"ARRAY[{Join(", ", array.Elements.Select(Print))}]",
         Subquery query => PrintSubquery(query),
+        TriggerCall call => call.IsBefore ? "before_triggers()" : "after_triggers()",
         RoutineCall call => Print(call.Target.Routine.Syntax.Name, call.Arguments),
         GatewayCall call => Print(call.Function.Name, call.Arguments),
         SequenceCall { Field: SequenceField.Lastval } => "lastval()",

@@ -15,6 +15,11 @@ internal sealed record MergeNode(PlanNode Input, SqlTable Table, Expression Choi
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression)
     {
         var rows = input(Input);
-        return new MergeNode(rows, Table, expression(Choice), [.. Actions.Select(action => (WriteNode)action.Map(_ => rows, expression))]);
+        return this with
+        {
+            Input = rows,
+            Choice = expression(Choice),
+            Actions = [.. Actions.Select(action => (WriteNode)action.Map(_ => rows, expression))],
+        };
     }
 }

@@ -10,6 +10,9 @@ internal sealed record BoundRoutine(SqlRoutine Routine, ImmutableArray<SqlType> 
 {
     /// <summary>For each parameter, the position of its argument in the text of the call, or -1.</summary>
     public ImmutableArray<int> Positions { get; init; } = [];
+
+    /// <summary>For the function of a trigger, the values of NEW, OLD and the other variables, by their names; else null.</summary>
+    public IReadOnlyDictionary<string, Constant>? TriggerVariables { get; init; }
 }
 
 /// <summary>A call of a user's routine, with an argument for each input. The rows of a set are the elements of its value.</summary>

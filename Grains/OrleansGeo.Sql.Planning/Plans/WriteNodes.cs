@@ -6,7 +6,11 @@ namespace OrleansGeo.Sql.Planning.Plans;
 /// Changes a row of a table for each row of its input, and returns the input rows that caused a change. It skips a row that the statement
 /// has changed already. No node of the statement sees the changes. Its expressions are only columns and constants.
 /// </summary>
-internal abstract record WriteNode(PlanNode Input, SqlTable Table) : UnaryNode(Input);
+internal abstract record WriteNode(PlanNode Input, SqlTable Table) : UnaryNode(Input)
+{
+    /// <summary>Its changes for which the table has triggers, in the order in which the statement begins them.</summary>
+    public ImmutableArray<TriggeredWrite> Triggered { get; init; } = [];
+}
 
 /// <summary>Deletes stored rows.</summary>
 /// <param name="Row">The handle of the stored row.</param>

@@ -13,7 +13,7 @@ internal sealed class EmbeddedSql
     {
         var tokens = Lexer.Split(text);
         var uses = names.FindUses(tokens);
-        (Text, Uses, Variables) = (text, [.. uses.Values], new([.. uses.Keys], names.Conflict));
+        (Text, Uses, Variables) = (text, [.. uses.Values], new([.. uses.Keys], names.Conflict) { IsOfTrigger = names.IsOfTrigger });
         try
         {
             var cursor = new TokenCursor(text, tokens);

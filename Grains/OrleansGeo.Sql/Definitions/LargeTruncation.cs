@@ -107,6 +107,13 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
     // Nodes keep cached values of a sequence until it has another counter.
     private async Task<bool> IsLargeAsync()
     {
+        if (plan.Truncated.Any(static table => table.HasTriggersFor(TriggerEvent.Truncate)))
+        {
+            return RestartsIdentity && plan.Truncated.Any(CachesValues)
+                ? throw SqlException.Unsupported("RESTART IDENTITY of a cached sequence, in a TRUNCATE that fires triggers,")
+                : false;
+        }
+
         if (PlantedBug.Is(Always) || (RestartsIdentity && plan.Truncated.Any(CachesValues)))
         {
             return true;

@@ -74,7 +74,8 @@ internal static class PendingDefinitions
             or TableAlteration.DropFormerColumnName or TableAlteration.RenameForeignKey or TableAlteration.RenameCheck
             or TableAlteration.RenameIndex or TableAlteration.NamePrimaryKey { Name.Length: > 0 } or TableAlteration.DropForeignKey
             or TableAlteration.RestartSequence
-        : step.Request is CommentChange or ForeignKeyChange.SetTriggers or SequenceChange or WorkOnIndex { Work: IndexWork.Drop };
+        : step.Request is CommentChange or ForeignKeyChange.SetTriggers or SequenceChange or WorkOnIndex { Work: IndexWork.Drop }
+            or DefinitionChange;
 
     // A table names its successor only once that is published.
     private static TableInfo? NewestOf(CatalogEdits edits, TableInfo table) => !edits.Changed.ContainsKey(table.Id) ? table

@@ -59,6 +59,7 @@ internal static class LargeWriteRules
     /// <summary>Returns null if a statement can run in chunks.</summary>
     public static SqlException? RefusalOf(PartRequest request, PartPlan plan) =>
         plan.LocksRows || request.Part.CallsAdvisoryFunctions ? Refusal("the statement also takes locks")
+        : plan.FiresTriggers ? SqlException.Unsupported("a large write or an atomic import that fires triggers")
         : plan.CallsUseRows ? Refusal("the statement calls a function that uses tables")
         : plan.Tables.Select(RefusalOf).FirstOrDefault(static refusal => refusal is not null);
 

@@ -66,6 +66,8 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
 
     public long? ClockUnixMicroseconds => (node.Clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
+    public int TriggerDepth => part.Inner?.Caller.TriggerDepth ?? 0;
+
     private SearchPath Path => field ??= SessionSettings.PathOf(request.Sql.Connection, DatabaseSchemas.In(node.View, request.Database));
 
     // A connection of a pool shares the plans of all others again, once its temporary tables are gone.

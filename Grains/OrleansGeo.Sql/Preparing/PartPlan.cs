@@ -26,7 +26,9 @@ internal sealed class PartPlan
         };
         Queries = [.. part.Queries.Select(statement => new PreparedQuery(statement, catalog, parameterTypes, context, options))];
         (Casts, CallerRegion) = (context.ParameterCasts, catalog.CallerRegion);
-        Routines = CalledRoutines.Of(Queries.SelectMany(static query => query.Routines).Select(static call => call.Routine), catalog);
+        var triggered = ReachedTriggers.FunctionsOf(Queries, catalog);
+        var called = Queries.SelectMany(static query => query.Routines).Select(static call => call.Routine);
+        (Routines, FiresTriggers) = (CalledRoutines.Of(called.Concat(triggered), catalog), triggered.Count > 0);
         Tables = [.. TablesOf(Queries).UnionBy(Routines?.Tables ?? [], static table => table.Id)];
         UsedTables = PlanTables.Of(catalog.View, Queries);
         Results = [.. Queries.Select(static query => ResultShape.Of(query))];
@@ -44,7 +46,7 @@ internal sealed class PartPlan
         FilledAt = Tables.IsEmpty ? HlcTimestamp.Zero : Tables.Max(static table => table.FilledAt);
         NeedsPresent = FirstWritten is not null || UsesSequences || LocksRows || CallsUseRows;
         ReadsDefinitions = Queries.Any(static query => query.ReadsDefinitions) || StoredViews.NeedPresentCatalog(catalog, this);
-        IsLight = !ReadsDefinitions && PlanWeight.AreLight(Queries);
+        IsLight = !ReadsDefinitions && !FiresTriggers && PlanWeight.AreLight(Queries);
         BeginsOnNode = IsLight || (!ReadsDefinitions && PlanWeight.AreProbablyShort(Queries));
         IsBlindUpdate = IsLight && BlindUpdate.Fits(Queries)
             && !Tables.Any(table => RowLayout.Of(table).Constraints.DependOn(context.Times));
@@ -86,6 +88,9 @@ internal sealed class PartPlan
 
     /// <summary>Null unless the statements call routines. <see cref="Tables"/> has their tables too.</summary>
     public CalledRoutines? Routines { get; }
+
+    /// <summary>True if some of these routines are those of triggers.</summary>
+    public bool FiresTriggers { get; }
 
     /// <summary>True if these routines need a transaction.</summary>
     public bool CallsUseRows => Routines is { UsesRows: true };

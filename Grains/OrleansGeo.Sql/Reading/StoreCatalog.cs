@@ -116,6 +116,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
             AddedPrimaryKey = added is null ? null : [.. added.Columns.Select(static column => column.Column)],
             ConflictKeys = [.. ConflictKeysOf(layout)],
             HasChecks = !table.Spec.Checks.IsEmpty,
+            Triggers = StoredTriggers.KindsOf(table),
             ReferencedBy = [.. ForeignKey.To(view, table).Select(static key => key.Child.Spec.Name).Distinct()],
         };
     }

@@ -24,7 +24,7 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
 
     public PartRequest Request => run.Request;
 
-    public CallStack Stack { get; } = run.Request.Part.Inner?.Caller.Site.Stack ?? new(run.Prepared.Context)
+    public CallStack Stack { get; init; } = run.Request.Part.Inner?.Caller.Site.Stack ?? new(run.Prepared.Context)
     {
         View = run.Scope.View,
         MayWrite = run.Request.Whole.Sql.MayWrite && run.Request.Part is { FirstWritten: not null } or { CallsRoutines: true },
@@ -38,6 +38,15 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
     public OpenBlock? Block => run.Statement?.Block;
 
     public bool IsOneStatement => true;
+
+    /// <summary>Null unless the statement may fire triggers.</summary>
+    public StatementTriggers? Triggers { get; set; }
+
+    /// <summary>True while a trigger runs that misses no change of the statement.</summary>
+    public bool AllowsOwnTables { get; set; }
+
+    /// <summary>True if the calls so far have written a stored key.</summary>
+    public bool HaveWritten(Key place) => _hidden is var (own, all) && !ReferenceEquals(own.Find(place), all.Find(place));
 
     public async ValueTask<SqlValue> CallAsync(BoundRoutine routine, SqlValue[] arguments, bool hasChanges)
     {
@@ -103,12 +112,12 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
     public void CheckBeside(PartPlan plan)
     {
         var used = _hasChanges ? plan.Queries[0].Tables : plan.Queries[0].WrittenTables;
-        if (used.FirstOrDefault(table => query.WrittenTables.Any(own => own.Name == table.Name)) is { } shared)
+        if (!AllowsOwnTables && used.FirstOrDefault(table => query.WrittenTables.Any(own => own.Name == table.Name)) is { } shared)
         {
             throw new SqlException(
                 SqlStates.FeatureNotSupported,
                 $"a volatile function cannot use the table \"{shared.LocalName}\" while its calling statement changes that; "
-                + "declare it STABLE if it needs only the rows from before the statement");
+                + "declare it STABLE if it needs only the rows from before the statement, or use an AFTER trigger");
         }
     }
 

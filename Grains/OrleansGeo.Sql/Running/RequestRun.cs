@@ -40,6 +40,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     // Without a disk, an early spill would only fail a statement that fits into memory.
     long IQueryHost.WorkBytesMax => Spilling.WorkBytesMax / (_isMemoryScarce && Spilling.NodeBytesMax > 0 ? ScarceShare : 1);
 
+    ITriggerHost IQueryHost.Triggers => _routines!.Triggers!;
+
     // The memory that it shares with the statements of its routines.
     private long SharedBytes => (_transaction?.Bytes ?? 0) + (_routines?.Stack.Code.Bytes ?? 0);
 
@@ -127,7 +129,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         {
             try
             {
-                _routines = run.Prepared.Queries[i].Routines.IsEmpty ? null : await BeginCallsAsync(run.Prepared.Queries[i]);
+                _routines = run.Prepared.Queries[i].Routines.IsEmpty && !run.Prepared.Plan.FiresTriggers ? null
+                    : await BeginCallsAsync(run.Prepared.Queries[i]);
                 var result = await ExecuteAsync(run.Prepared.Queries[i], run.Prepared.Plan.Results[i]);
                 result = _routines?.Finish(result) ?? result;
                 results[i] = _calls?.Finish(result) ?? result;
@@ -135,6 +138,10 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             catch (StoreFailedException failure) when (Large is null && LargeWriteRules.AskedBy(failure.Error) is not null)
             {
                 throw new StoreFailedException(LargeWriteRules.WithUnused(failure.Error, run));
+            }
+            finally
+            {
+                _routines?.Triggers?.Dispose();
             }
         }
 
@@ -164,6 +171,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         var meter = new WorkMeter(run.Core, run.Scope);
         var rows = query.ReturnsRows ? RowsOf(query, shape) : null;
         var sink = new StoreSink(run, _thread, _transaction, this);
+        _routines?.Triggers = run.Prepared.Plan.FiresTriggers ? new(run, query, _routines, sink) : null;
         await foreach (var batch in query.RunAsync(this, sink, this))
         {
             for (var i = 0; i < batch.Count; i++)
@@ -182,7 +190,11 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         }
 
         ShowWritesOfCalls();
-        if (_transaction is { HasUncheckedWrites: true })
+        if (_routines?.Triggers is { } triggers)
+        {
+            await triggers.FinishAsync(_transaction!);
+        }
+        else if (_transaction is { HasUncheckedWrites: true })
         {
             await _thread.OnNodeAsync<bool>(query.Truncates ? _transaction.EndTruncationAsync : _transaction.EndStatementAsync);
         }

@@ -33,6 +33,7 @@ internal sealed class CatalogDependencies
             .. objects.Indexes.Where(static index => index.Spec.Role == IndexRole.Index)
                 .SelectMany(static index => OnColumns(AddressOf(index), ColumnsOf(index), 'a')),
             .. objects.Constraints.SelectMany(Of),
+            .. objects.Triggers.Values.Select(static one => new CatalogDependency(one.Address, AddressOf(one.Table), 'a')),
             .. objects.Views.Select(static one => new CatalogDependency(CatalogView.RuleOf(one.Oid), AddressOf(one), 'i')),
             .. new CatalogUses(objects).List(),
             .. objects.Types.ListDependencies(),

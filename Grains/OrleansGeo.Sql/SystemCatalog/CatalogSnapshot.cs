@@ -112,6 +112,8 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     public string? DescribeView(long oid) => (Objects.RelationsByOid.GetValueOrDefault(oid) as CatalogView)?.Describe(this);
 
+    public string? DescribeTrigger(long oid, bool isPretty) => Objects.Triggers.GetValueOrDefault(oid)?.Describe(this, isPretty);
+
     public string? DescribeConstraint(long oid, bool isPretty) =>
         Objects.ConstraintsByOid.GetValueOrDefault(oid) is not { } constraint ? null
         : constraint.Check is null ? InGenerated(DefinitionTexts.Of(constraint, isPretty, this))

@@ -40,6 +40,7 @@ internal sealed class CatalogTable : CatalogRelation
             .. spec.Checks.Select(check =>
                 new CatalogConstraint(oids.Take(info, $"check {check.Name}"), check.Name, ConstraintKind.Check, this) { Check = check }),
         ];
+        Triggers = [.. spec.Triggers.Select(trigger => new CatalogTrigger(oids.Take(info, $"trigger {trigger.Id}"), this, trigger))];
     }
 
     public TableInfo Info { get; }
@@ -54,8 +55,10 @@ internal sealed class CatalogTable : CatalogRelation
     /// <summary>All but the foreign keys.</summary>
     public ImmutableArray<CatalogConstraint> Constraints { get; }
 
+    public ImmutableArray<CatalogTrigger> Triggers { get; }
+
     /// <summary>In PostgreSQL both tables of a foreign key have triggers, and psql looks for such keys only then.</summary>
-    public bool HasTriggers => !Spec.ForeignKeys.IsEmpty || !Info.Referrers.IsEmpty;
+    public bool HasTriggers => !Spec.ForeignKeys.IsEmpty || !Info.Referrers.IsEmpty || !Triggers.IsEmpty;
 
     /// <summary>Returns the attnum of the column at a position. A dropped column leaves a gap in the numbers, as in PostgreSQL.</summary>
     public static int NumberOf(TableInfo table, int position)

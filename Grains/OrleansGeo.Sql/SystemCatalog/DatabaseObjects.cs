@@ -71,6 +71,10 @@ internal sealed class DatabaseObjects
 
     public IEnumerable<CatalogIndex> Indexes => Tables.SelectMany(static table => table.Indexes);
 
+    /// <summary>The triggers by their oids, table by table.</summary>
+    public OrderedDictionary<long, CatalogTrigger> Triggers =>
+        field ??= new(Tables.SelectMany(static table => table.Triggers).Select(static one => KeyValuePair.Create(one.Oid, one)));
+
     public IReadOnlyList<CatalogSequence> Sequences =>
         field ??= [.. Tables.SelectMany(static table => table.Sequences), .. Stored(areSequences: true).Select(SequenceOf)];
 

@@ -25,11 +25,6 @@ internal static class EmptyTables
         Empty(3381, "pg_statistic_ext", """
             oid stxrelid:oid stxname:name stxnamespace stxowner:oid stxstattarget:int4 stxkeys:int2vector stxkind:_char stxexprs:text
             """),
-        Empty(2620, "pg_trigger", """
-            oid tgrelid tgparentid:oid tgname:name tgfoid:oid tgtype:int2 tgenabled:char tgisinternal:bool tgconstrrelid tgconstrindid
-            tgconstraint:oid tgdeferrable tginitdeferred:bool tgnargs:int2 tgattr:int2vector tgargs:bytea tgqual:text tgoldtable
-            tgnewtable:name
-            """),
         Empty(1261, "pg_auth_members", "roleid member grantor:oid admin_option:bool"),
         Empty(6104, "pg_publication", """
             oid:oid pubname:name pubowner:oid puballtables pubinsert pubupdate pubdelete pubtruncate pubviaroot:bool

@@ -23,6 +23,9 @@ internal sealed class ExpressionTexts(IReadOnlyList<string> columns, bool isPret
     /// <summary>True for the check of a domain, whose only column is VALUE.</summary>
     public bool IsOfDomain { get; init; }
 
+    /// <summary>True for the condition of a trigger, which has all columns twice: those of OLD, and those of NEW.</summary>
+    public bool IsOfTrigger { get; init; }
+
     public static string Print(Constant constant)
     {
         var text = constant.Value.IsNull ? null : constant.Type.Format(constant.Value);
@@ -47,6 +50,9 @@ internal sealed class ExpressionTexts(IReadOnlyList<string> columns, bool isPret
     {
         var (text, level) = node switch
         {
+            ColumnRef { Column: var id } when IsOfTrigger =>
+                ($"{(id < columns.Count ? "old" : "new")}.{Identifiers.Quote(columns[id % columns.Count])}", Level.Atom),
+            IsDistinct test when IsOfTrigger => PrintOperator("IS DISTINCT FROM", test.Left, test.Right, Level.Test),
             ColumnRef column => (IsOfDomain ? "VALUE" : Identifiers.Quote(columns[column.Column]), Level.Atom),
             Constant constant => (PrintWidened(constant), Level.Atom),
             Cast { ChangesCollation: false } cast => (WithCast(cast.Operand, cast.Type), Level.Atom),

@@ -8,7 +8,8 @@ internal static class SystemTables
     private static readonly Lazy<ImmutableArray<SystemTable>> s_all =
         new(static () =>
         [
-            .. RelationTables.Create(), .. ServerTables.Create(), .. EmptyTables.Create(), .. InformationSchema.Create(),
+            .. TriggerTables.Create(),
+        .. RelationTables.Create(), .. ServerTables.Create(), .. EmptyTables.Create(), .. InformationSchema.Create(),
             .. SequenceViews.Create(), .. SessionViews.Create(), StatementTable.Create(), .. ExtensionTables.Create(),
             .. RelationViews.Create(), OperatorClasses.Create(), CursorTable.Create(),
         ]);

@@ -66,6 +66,7 @@ internal static class TemporaryStatements
         DropViewStatement drop => drop.Names,
         DropTableStatement drop => drop.Tables,
         CreateIndexStatement create => [create.Table],
+        TriggerStatement trigger => [trigger.Table],
         RenameIndexStatement rename => [TargetOf(rename.Index)],
         DropIndexStatement drop => [.. drop.Indexes.Select(TargetOf)],
         AlterSequenceStatement alter => [alter.Name],

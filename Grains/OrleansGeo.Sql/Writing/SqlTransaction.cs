@@ -276,10 +276,15 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     public Task<GeoError?> CheckSizeAsync(PartRun run, int changes, long bytes) => LargeWriteRules.CheckAsync(run, _state, changes, bytes);
 
     /// <summary>Enforces the foreign keys for the writes of a statement. If that fails, its writes must not be committed.</summary>
-    public Task<bool> EndStatementAsync() => EnforceAsync(mayDefer: true);
+    public Task<bool> EndStatementAsync() => EnforceAsync(Enforcer, mayDefer: true);
+
+    /// <summary>Does the same for a statement whose actions may fire triggers.</summary>
+    public Task<bool> EndWithTriggersAsync(ITriggerRun triggers) =>
+        EnforceAsync(new(_core, _rows.TransactionReads, _rows.Reads) { Triggers = triggers }, mayDefer: true);
 
     /// <summary>Does the same for a TRUNCATE. It has deleted all children too, and so leaves no checks.</summary>
-    public Task<bool> EndTruncationAsync() => EnforceAsync(mayDefer: false);
+    public Task<bool> EndTruncationAsync() =>
+        EnforceAsync(new(_core, _rows.TransactionReads, _rows.Reads) { SkipsTriggers = true }, mayDefer: false);
 
     /// <summary>Sets the mode of some foreign keys, or with null that of all. IMMEDIATE makes their deferred checks.</summary>
     public async Task SetModeAsync(IReadOnlySet<ForeignKeyName>? keys, bool isDeferred)
@@ -337,7 +342,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
         return rows;
     }
 
-    private async Task<bool> EnforceAsync(bool mayDefer)
+    private async Task<bool> EnforceAsync(ForeignKeyEnforcer enforcer, bool mayDefer)
     {
         // Only now is it known where the deleted rows are. Each level of their cascade would cost round trips from here.
         if (_mayFollowCascade && Locks is null && NearCascade.IsCausedBy(_scope.View, _state.Writes)
@@ -347,7 +352,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
         }
 
         var firstCascaded = _state.Writes.NextOrder;
-        var fault = await Enforcer.EnforceAsync(_scope, _state, _caller, isStatement: true, mayDefer);
+        var fault = await enforcer.EnforceAsync(_scope, _state, _caller, isStatement: true, mayDefer);
         var error = fault?.Whole ?? (Locks is null ? null : await Locks.LockEntriesAsync(_scope));
         (error is null ? Snapshot : null)?.RequireCascadesSeen(firstCascaded);
         return error is null ? true : throw new StoreFailedException(SqlErrors.OfRefusal(error));

@@ -19,7 +19,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     private const int StepRows = 128;
 
     /// <summary>See <see cref="SqlResult.Sequences"/>.</summary>
-    public SqlSequenceValues? Taken { get; private set; }
+    public SqlSequenceValues? Taken { get; set; }
 
     public int ChunkRows => LargeWriteRules.ChunkRowsOf(run.Request);
 

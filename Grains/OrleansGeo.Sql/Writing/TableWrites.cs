@@ -85,7 +85,11 @@ internal sealed class TableWrites(SqlTable described, TableInfo target, Prepared
         var (changesUnique, changesParentKey, changesKey) = (false, false, false);
         for (var i = 0; i < update.Columns.Length; i++)
         {
-            var (position, after) = (update.Columns[i], Stored(update.Columns[i], update.Values[i]));
+            var position = update.Columns[i];
+
+            // A trigger assigns every column, also one whose stored value SQL sees rounded.
+            var isKept = !described.Triggers.IsEmpty && _layout.Types[position].ToSql(row[position], prepared.Context) == update.Values[i];
+            var after = isKept ? row[position] : Stored(position, update.Values[i]);
             changesKey |= _layout.KeyPositions.Contains(position);
             changesUnique |= after != row[position] && IsUnique(position, onlyKeys: false);
             changesParentKey |= after != row[position] && IsUnique(position, onlyKeys: true);

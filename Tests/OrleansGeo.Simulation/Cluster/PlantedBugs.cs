@@ -90,6 +90,7 @@ internal static class PlantedBugs
         new(Localities.ConcealedKeys.BugListsAll, Scenario.Swarm),
         new(Localities.ConcealedKeys.BugAnchorsAtRow, Scenario.Swarm),
         new(Protocol.RowConstraints.BugSkipsResults, Scenario.Swarm),
+        new(Localities.TriggeredWriter.BugFiresTwice, Scenario.Swarm, 15),
         new(Protocol.GeneratedColumns.BugSkipsPatches, Scenario.Swarm, 50),
         new(Localities.RequiredParents.BugTrustsParents, Scenario.Swarm, 104_108),
         new(Schema.ColumnChanges.BugKeepsCounter, Scenario.Swarm),

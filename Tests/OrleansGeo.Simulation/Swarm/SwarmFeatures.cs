@@ -21,7 +21,8 @@ internal static class SwarmFeatures
         new SqlSequences(), new SqlTransfers(), new ForeignKeys(), new SharedColumnCascades(), new TruncatedExpiry(), new LostCleanups(),
         new SqlAggregates(), new Migrations(), new Rewrites(), new SchemaMoves(), new SnapshotLists(), new AdvisoryBookings(),
         new SessionCancellations(), new Loads(), new ChangedGroups(), new TemporaryLoads(), new SpillingStatements(), new DeclaredIndexes(),
-        new HotCounters(), new BatchesOfColumns(), new ComputedSums(), new ChangingTypes(), new ReplacedViews(),
+        new HotCounters(), new BatchesOfColumns(), new ComputedSums(),
+        new FiredTriggers(), new ChangingTypes(), new ReplacedViews(),
         new LateUpgrade(), new Settling(),
     ];
 

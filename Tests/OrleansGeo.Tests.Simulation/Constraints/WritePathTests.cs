@@ -189,6 +189,35 @@ public sealed class WritePathTests
         }
     }
 
+    [Theory]
+    [InlineData("REGIONAL")]
+    public void Triggers_fire_once_on_each_path(string locality)
+    {
+        _story.Host.Expect($"ok {TriggerTests.Schema(locality)}");
+        (RowWrite Write, string Result)[] steps =
+        [
+            (Write(WriteKind.Put, 1, ("n", 5)), "INSERT (1,5,1,6)"),
+            (Write(WriteKind.Insert, 1), "23505 items_pkey"),
+            (Write(WriteKind.Increment, 1, ("n", 2)), "UPDATE (1,5,1,6) (1,7,2,9)"),
+            (Write(WriteKind.Merge, 1, ("n", -1)), "23514 positive"),
+            (Write(WriteKind.Delete, 1), "DELETE (1,7,2,9)"),
+        ];
+        foreach (var (name, send) in Paths(TriggerTests.Items))
+        {
+            foreach (var (write, expected) in steps)
+            {
+                var actual = send(write) is { } error ? Describe(error) : _story.Host.Query(1, TriggerTests.TakeLog).Text();
+                Assert.Equal($"{name}: {expected}", $"{name}: {actual}");
+            }
+        }
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("REGIONAL BY ROW")]
+    [InlineData("GLOBAL")]
+    public void Other_kinds_of_tables_fire_them_too(string locality) => Triggers_fire_once_on_each_path(locality);
+
     private TableRef Create(string kind) => _story.Create(kind switch
     {
         "by row" => s_spec with { Locality = new TableLocality.RegionalByRow("region") },

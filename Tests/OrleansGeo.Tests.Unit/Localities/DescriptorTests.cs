@@ -79,7 +79,7 @@ public sealed class DescriptorTests
                 .Select(static one => SystemRecords.Encode(3, (DatabaseSpec)one.Value)));
         byte[] all = [.. records.Where(static record => record[1] == (byte)ClusterVersion.Third).SelectMany(static record => record)];
 
-        Assert.Equal("6973077ccbdcc8e1", Convert.ToHexStringLower(SHA256.HashData(all))[..16]);
+        Assert.Equal("c453322e3f5fb289", Convert.ToHexStringLower(SHA256.HashData(all))[..16]);
     }
 
     [Fact]
@@ -148,6 +148,8 @@ public sealed class DescriptorTests
         var plain when plain == typeof(IndexOrder) => new IndexOrder(IsDescending: true, HasNullsFirst: false),
         var plain when plain == typeof(CollationSpec) => new CollationSpec("public", "ci", "und", IsDeterministic: true),
         var plain when plain == typeof(RoutineSpec) => new RoutineSpec(1, "CREATE FUNCTION", "a comment"),
+        var plain when plain == typeof(TriggerSpec) =>
+            new TriggerSpec(1, "audit", true, true, [TriggerEvent.Update], [2], "new.$2 > 0", ["a"], IsDisabled: true),
         var plain when plain == typeof(TableLocality) => new TableLocality.Global { Except = ["west"] },
         var plain when plain == typeof(ImmutableSortedDictionary<string, string>) => DatabaseSpec.NoTexts.Add("public", "x"),
         { IsEnum: true } plain => Enum.GetValues(plain).Cast<object>().Last(one => !one.Equals(value)),

@@ -168,7 +168,7 @@ internal sealed class OpenSteps(
             return Fail(scope, unmapped);
         }
 
-        return await _writer.WriteAsync(scope, transaction, writes, caller, mayDefer: true) is { } refused
+        return await ApplyAsync(scope, transaction, writes, given, caller) is { } refused
             ? Fail(scope, refused)
             : Ok(scope, transaction, new TransactionAnswer.Written([.. writes.Select(static write => write.Row.Key)]));
 
@@ -185,6 +185,19 @@ internal sealed class OpenSteps(
 
             return null;
         }
+    }
+
+    private async ValueTask<GeoError?> ApplyAsync(
+        RequestState scope, OpenTransaction transaction, StepWrite[] writes, ImmutableArray<TransactionWrite> given, string caller)
+    {
+        if (!TriggeredWriter.IsNeededFor(writes))
+        {
+            return await _writer.WriteAsync(scope, transaction, writes, caller, mayDefer: true);
+        }
+
+        var sent = given.Select(static one => one.Write);
+        var fault = await _writer.WriteWithTriggersAsync(scope, transaction, [.. writes.Zip(sent)], caller);
+        return fault?.Cause is { } cause ? TransactionRefusals.Write(cause, fault.Whole) : fault?.Error;
     }
 
     private static GeoResult<TransactionAnswer> AddSavepoint(RequestState scope, OpenTransaction transaction, string name) =>

@@ -31,6 +31,13 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         }
     }
 
+    /// <summary>Returns a row as the transaction sees it, or null.</summary>
+    public async Task<(FoundValue? Row, GeoError? Error)> SeeAsync(RequestState scope, OpenTransaction transaction, RowLocations row)
+    {
+        var (seen, error) = await new TransactionRowLocator(core, reads).SeeAsync(scope, transaction, [row]);
+        return (error is null ? seen[0] : null, error);
+    }
+
     /// <summary>Deletes those of some stored rows of a table that are expired, with their index entries.</summary>
     public async Task<GeoError?> RemoveExpiredAsync(RequestState scope, OpenTransaction transaction, TableInfo table, Key[] places)
     {

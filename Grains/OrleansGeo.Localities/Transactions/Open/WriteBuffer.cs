@@ -15,7 +15,7 @@ internal sealed record WrittenRow(TableInfo Table, ImmutableArray<Datum> Key, by
     /// <summary>This removes an expired row that was in the way of a write, which is not shown to users.</summary>
     public bool IsExpired { get; init; }
 
-    /// <summary>Only the action of a foreign key has written the row, which is not shown to users.</summary>
+    /// <summary>Only the action of a foreign key or a trigger has written the row, which is not shown to users.</summary>
     public bool IsCascaded { get; init; }
 }
 

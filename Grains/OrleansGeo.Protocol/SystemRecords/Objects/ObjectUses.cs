@@ -48,11 +48,12 @@ internal static class ObjectUses
     {
         Uses = record.Uses.RemoveAll(use => (use.User, use.UserId) == (kind, id)),
         Routines = record.Routines.RemoveAll(routine => kind == UserKind.Routine && routine.Id == id),
+        Triggers = record.Triggers.RemoveAll(trigger => kind == UserKind.Trigger && trigger.Id == id),
     };
 
     /// <summary>Names the part of a record that has a use, such as "column mood of table people".</summary>
     public static string DescribeUser(TableInfo record, ObjectUse use) => use.User == UserKind.Trigger
-        ? $"a trigger on {RowlessObjects.Describe(record.Spec)}"
+        ? $"trigger {record.Spec.Triggers.First(one => one.Id == use.UserId).Name} on {RowlessObjects.Describe(record.Spec)}"
         : Describe(record, use.UserId);
 
     /// <summary>Does the same for an <see cref="ObjectUse.Part"/>.</summary>

@@ -35,6 +35,7 @@ internal sealed class TypeCopies(Func<long, TableInfo?> find)
                 }),
             ],
             Checks = [.. spec.Checks.Select(check => check with { Expression = Text(check.Expression)! })],
+            Triggers = [.. spec.Triggers.Select(trigger => trigger with { Condition = Text(trigger.Condition) })],
             Indexes =
             [
                 .. spec.Indexes.Select(index => index with

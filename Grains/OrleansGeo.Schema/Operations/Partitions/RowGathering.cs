@@ -73,7 +73,7 @@ internal sealed class RowGathering(GatewayServices core, IGeoStore store)
         {
             var moves = await Task.WhenAll(some.Select(row => store.WriteRowAsync(
                 new(table.Database, table.Spec.Name), new(WriteKind.Merge, RowMapper.KeyOf(row.Key), [region], Precondition.None),
-                new(s_moveTimeout), CancellationToken.None)));
+                new(s_moveTimeout) { SkipsTriggers = true }, CancellationToken.None)));
 
             // A row that was deleted need not move. One that cannot be moved now is read again by the next step.
             GeoError[] errors =

@@ -20,7 +20,7 @@ internal sealed class ValueRewrites(IGeoStore store)
     public const int ValuesMax = 100;
 
     private const int AttemptsMax = 5;
-    private static readonly RequestOptions s_options = new(TimeSpan.FromSeconds(10));
+    private static readonly RequestOptions s_options = new(TimeSpan.FromSeconds(10)) { SkipsTriggers = true };
 
     /// <summary>Returns false if some values may be left. It can be repeated.</summary>
     public async Task<bool> RunAsync(TableInfo table, List<OutdatedValue> values)

@@ -1,10 +1,11 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
 
 /// <summary>The change of a stored row, and all values of the row after it.</summary>
-internal sealed record BoundUpdate(RowUpdate Update, ImmutableArray<Expression> Row);
+internal sealed record BoundUpdate(RowUpdate Update, ImmutableArray<Expression> Row, TriggerSteps Triggers);
 
 /// <summary>Binds the SET clause of UPDATE, ON CONFLICT or MERGE, and adds the evaluation of the new values to the plan.</summary>
 /// <param name="guard">Tells for which rows of the plan the values may be evaluated, or null for all.</param>
@@ -21,6 +22,12 @@ internal sealed class AssignmentBinder(WriteTarget target, WritePlan plan, Store
         new("field", [], SqlType.Any, FunctionTraits.Stable, _ => call => call[0].AsArray[call[1].AsInt64 - 1]);
 
     private readonly Dictionary<int, Expression> _values = [];
+
+    /// <summary>The type of an array that has the values of a row.</summary>
+    public static SqlType PackedRow => s_row;
+
+    /// <summary>The columns that count as assigned for triggers; null for those of this clause.</summary>
+    public IEnumerable<int>? NamedColumns { get; init; }
 
     public BoundUpdate Bind(ImmutableArray<AssignmentSyntax> assignments, Scope outer)
     {
@@ -76,7 +83,8 @@ internal sealed class AssignmentBinder(WriteTarget target, WritePlan plan, Store
         return new(SubqueryKind.Scalar, new ProjectNode(query.Plan, [new(scope.EnterQuery().AddColumn("row", s_row), row)]), s_row);
     }
 
-    private static Call Field(Expression row, int index, SqlType type) =>
+    /// <summary>Returns one value of a <see cref="PackedRow"/>.</summary>
+    public static Call Field(Expression row, int index, SqlType type) =>
         new(s_field, [row, new Constant(SqlValue.Int64(index + 1), SqlType.Integer)], type);
 
     private List<(Expression? Value, int Offset)> BindItem(AssignmentSyntax item, Scope scope)
@@ -110,6 +118,10 @@ internal sealed class AssignmentBinder(WriteTarget target, WritePlan plan, Store
     private BoundUpdate Finish()
     {
         var row = plan.AddRow(stored.Values.Select((old, column) => _values.GetValueOrDefault(column, old)), guard);
+        var triggers = new TriggerSteps(target.Table, TriggerEvent.Update, stored, NamedColumns ?? _values.Keys.Order());
+        row = triggers.AddBefore(plan, row, guard);
+        foreach (var (column, _) in target.Table.Columns.Index().Where(one => triggers.MayChangeRow && !one.Item.IsHidden))
+            _values[column] = row[column];
         var computed = row.ToArray();
         foreach (var column in Enumerable.Range(0, row.Length))
         {
@@ -119,7 +131,7 @@ internal sealed class AssignmentBinder(WriteTarget target, WritePlan plan, Store
 
         row = plan.AddRow(computed, guard);
         ImmutableArray<int> columns = [.. _values.Keys.Order()];
-        return new(new(stored.Handle, columns, [.. columns.Select(column => row[column])], KeysOf(row)), row);
+        return new(new(stored.Handle, columns, [.. columns.Select(column => row[column])], KeysOf(row)), row, triggers);
     }
 
     // A column that keeps its value is not assigned, so the statement need not read the columns that it is computed from.

@@ -1,3 +1,4 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Optimizing;
 using OrleansGeo.Sql.Planning.Plans;
@@ -13,13 +14,15 @@ namespace OrleansGeo.Sql.Planning.Binding;
 internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
 {
     private readonly WritePlan _plan = new(insert.Input, target);
+    private readonly TriggerSteps _ofInsert = new(target.Table, TriggerEvent.Insert);
 
     public BoundFrom Bind(ConflictSyntax syntax)
     {
         if (syntax.Assignments.IsEmpty)
         {
             ImmutableArray<Arbiter> arbiters = [.. FindKeys(syntax).Select(key => new Arbiter(key, FindStored(key)))];
-            return new(insert with { Input = _plan.Root, Arbiters = arbiters }, [target.Expose(insert.Values)]);
+            var inserted = _ofInsert.AddAfter(insert with { Input = _plan.Root, Arbiters = arbiters }, insert.Values);
+            return new(inserted, [target.Expose(insert.Values)]);
         }
 
         if (syntax is { Keys.IsEmpty: true, Constraint: null })
@@ -61,10 +64,18 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
     {
         Expression exists = new Not(new IsNull(stored.Handle));
         var condition = _plan.Add([new("updates", where is null ? exists : WritePlan.Choose(exists, where, Constant.False))])[0];
-        var (update, updated) = assign(new(target, _plan, stored, condition));
+        var (update, updated, ofUpdate) = assign(new(target, _plan, stored, condition));
         var isUpdated = target.Scope.AddColumn("updated", SqlType.Boolean);
         var onConflict = new ConflictUpdate(condition, update, isUpdated);
-        _plan.Root = insert with { Input = _plan.Root, Arbiters = [new(key, stored.Handle)], OnConflict = onConflict };
+        _plan.Root = insert with
+        {
+            Input = _plan.Root,
+            Arbiters = [new(key, stored.Handle)],
+            OnConflict = onConflict,
+            Triggered = insert.Triggered.AddRange(ofUpdate.Triggered),
+        };
+        _plan.Root = _ofInsert.AddAfter(_plan.Root, insert.Values, new Not(isUpdated.Reference));
+        _plan.Root = ofUpdate.AddAfter(_plan.Root, updated, isUpdated.Reference);
         var row = _plan.AddRow(updated.Zip(insert.Values, (changed, proposed) => WritePlan.Choose(isUpdated.Reference, changed, proposed)));
         return new(_plan.Root, [target.Expose(row)]);
     }

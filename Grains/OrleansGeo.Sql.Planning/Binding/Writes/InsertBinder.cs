@@ -1,3 +1,4 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
@@ -57,12 +58,16 @@ internal sealed class InsertBinder
     public static InsertNode CreateNode(
         WritePlan plan, WriteTarget target, ImmutableArray<Expression> given, Func<int, bool> isRandom, Expression? guard)
     {
+        var triggers = new TriggerSteps(target.Table, TriggerEvent.Insert);
+        given = triggers.AddBefore(plan, given, guard);
         var row = plan.AddRow(given.Select((value, column) => target.Compute(column, given) ?? value), guard);
 
-        // Another part of the statement could write a value of RETURNING into the same table.
+        // Another part of the statement, or a trigger, could write a random value into the same table.
+        var areSecret = target.Writers.Count() == 1 && triggers.Triggered.IsEmpty;
         return new(plan.Root, target.Table, row)
         {
-            RandomColumns = target.Writers.Count() == 1 ? [.. Enumerable.Range(0, row.Length).Where(isRandom)] : [],
+            Triggered = triggers.Triggered,
+            RandomColumns = areSecret ? [.. Enumerable.Range(0, row.Length).Where(isRandom)] : [],
         };
     }
 
@@ -98,7 +103,7 @@ internal sealed class InsertBinder
         var conflicts = new ConflictBinder(_target, insert);
         return _syntax.IsUpsert ? conflicts.BindUpsert(_listed)
             : _syntax.OnConflict is { } conflict ? conflicts.Bind(conflict)
-            : new(insert, [_target.Expose(insert.Values)]);
+            : new(new TriggerSteps(_target.Table, TriggerEvent.Insert).AddAfter(insert, insert.Values), [_target.Expose(insert.Values)]);
     }
 
     private List<Expression> WithDefaults() => [.. _given.Select((value, column) => value ?? _target.DefaultOf(column))];

@@ -1,3 +1,4 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -22,6 +23,9 @@ internal sealed class MergeBinder
 
     // The number of the action of a row.
     private readonly Expression _choice;
+
+    // The triggers of each action, with its new row.
+    private readonly List<(TriggerSteps Steps, ImmutableArray<Expression> Row)> _triggers = [];
 
     private MergeBinder(MergeSyntax syntax, WriteTarget target)
     {
@@ -56,10 +60,20 @@ internal sealed class MergeBinder
         var values = _actions.Select((clause, action) => BindValues(clause, _plan, GuardOf(action))).ToList();
         var given = _plan.AddRow(_target.Table.Columns.Select((column, position) =>
             ByAction(column.Type, action => values[action].GetValueOrDefault(position))));
-        var writes = values.Select((own, action) => BindWrite(action, own, given)).ToList();
+        int[] updated = [.. values.Where((_, action) => _actions[action].Action is UpdateSyntax).SelectMany(own => own.Keys).Order()];
+        var writes = values.Select((own, action) => BindWrite(action, own, given, updated)).ToList();
         var rows = _plan.Root;
         var merge = new MergeNode(rows, _target.Table, _choice, [.. writes.Select(write => write.Node with { Input = rows })]);
-        return (merge, _syntax.Returning.IsEmpty ? _target.Scope : ScopeOfReturning(writes.ConvertAll(write => write.Row)));
+        return (AddTriggers(merge), _syntax.Returning.IsEmpty ? _target.Scope : ScopeOfReturning(writes.ConvertAll(write => write.Row)));
+    }
+
+    private PlanNode AddTriggers(MergeNode merge)
+    {
+        var triggered = _triggers.SelectMany(one => one.Steps.Triggered).OrderBy(one => (one.Event == TriggerEvent.Delete, one.Event));
+        PlanNode plan = merge with { Triggered = [.. triggered] };
+        foreach (var (action, (steps, row)) in _triggers.Index())
+            plan = steps.AddAfter(plan, row, GuardOf(action));
+        return plan;
     }
 
     // As in PostgreSQL, RETURNING gives its type to a parameter before the clauses do.
@@ -110,7 +124,8 @@ internal sealed class MergeBinder
     }
 
     // Returns the write of an action, and the row that RETURNING sees.
-    private (WriteNode Node, Relation Row) BindWrite(int action, IReadOnlyDictionary<int, Expression> own, ImmutableArray<Expression> given)
+    private (WriteNode Node, Relation Row) BindWrite(
+        int action, IReadOnlyDictionary<int, Expression> own, ImmutableArray<Expression> given, int[] updated)
     {
         _target.Scope.Budget.Spend(_plan.Root.Columns.Length, _actions[action].Offset);
         switch (_actions[action].Action)
@@ -118,11 +133,16 @@ internal sealed class MergeBinder
             case InsertSyntax:
                 var insert = InsertBinder.CreateNode(_plan, _target, given, column => InsertBinder.IsRandom(own[column]), GuardOf(action));
                 insert = insert with { IsReturned = !_syntax.Returning.IsEmpty, IsOfMerge = true };
+                _triggers.Add((new(_target.Table, TriggerEvent.Insert), insert.Values));
                 return (insert, _target.AsStored(_target.Expose(insert.Values)));
             case UpdateSyntax:
-                var (update, row) = new AssignmentBinder(_target, _plan, _join.Stored, GuardOf(action)).Copy(own.Keys, given);
+                var assignments = new AssignmentBinder(_target, _plan, _join.Stored, GuardOf(action)) { NamedColumns = updated };
+                var (update, row, ofUpdate) = assignments.Copy(own.Keys, given);
+                _triggers.Add((ofUpdate, row));
                 return (new UpdateNode(_plan.Root, _target.Table, update), _target.AsStored(_target.Expose(row)));
             default:
+                var ofDelete = new TriggerSteps(_target.Table, TriggerEvent.Delete, _join.Stored);
+                _triggers.Add((ofDelete, ofDelete.AddBefore(_plan, [], GuardOf(action))));
                 return (new DeleteNode(_plan.Root, _target.Table, _join.Stored.Handle), _target.Expose(_join.Stored));
         }
     }

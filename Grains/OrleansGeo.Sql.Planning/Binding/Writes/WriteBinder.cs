@@ -45,16 +45,20 @@ internal static class WriteBinder
 
         var plan = new WritePlan(rows.Plan, target);
         var assignments = new AssignmentBinder(target, plan, stored, guard: null);
-        var (update, row) = assignments.Bind(syntax.Assignments, target.Scope with { Relations = rows.Relations });
+        var (update, row, triggers) = assignments.Bind(syntax.Assignments, target.Scope with { Relations = rows.Relations });
         if (target.Table.HasChecks && (syntax.From is not null || target.Writers.Skip(1).Any()))
             update = update with { Checked = row };
-        return new(new UpdateNode(plan.Root, target.Table, update), rows.Relations.SetItem(0, target.Expose(row)));
+        var updated = new UpdateNode(plan.Root, target.Table, update) { Triggered = triggers.Triggered };
+        return new(triggers.AddAfter(updated, row), rows.Relations.SetItem(0, target.Expose(row)));
     }
 
     private static BoundFrom BindDelete(DeleteSyntax syntax, WriteTarget target)
     {
         var (stored, rows) = BindRows(target, syntax.Using, syntax.Where, LockStrength.Update);
-        return rows with { Plan = new DeleteNode(rows.Plan, target.Table, stored.Handle) };
+        var (plan, triggers) = (new WritePlan(rows.Plan, target), new TriggerSteps(target.Table, TriggerEvent.Delete, stored));
+        triggers.AddBefore(plan, [], guard: null);
+        var deleted = new DeleteNode(plan.Root, target.Table, stored.Handle) { Triggered = triggers.Triggered };
+        return rows with { Plan = triggers.AddAfter(deleted, []) };
     }
 
     // The first relation is the written table.
@@ -90,7 +94,8 @@ internal static class WriteBinder
             scope.Statement.ChangesSequences |= restarts;
             if (restarts)
                 scope.Statement.SequenceTables.TryAdd(table.Name, table);
-            deletes.Add(new ProjectNode(new DeleteNode(stored.Scan, table, stored.Handle) { RestartsSequences = restarts }, []));
+            var deleted = new DeleteNode(stored.Scan, table, stored.Handle) { RestartsSequences = restarts };
+            deletes.Add(new ProjectNode(deleted with { Triggered = new TriggerSteps(table, TriggerEvent.Truncate).Triggered }, []));
         }
 
         return new(deletes.Aggregate((left, right) => new SetOperationNode(SetOperator.Union, All: true, [], left, right)), []);

@@ -84,15 +84,14 @@ internal static class AlterTableParser
     private static TableAction.AlterConstraint ParseAlterConstraint(TokenCursor tokens) =>
         new(tokens.TakeName(), ForeignKeyParser.ParseAttributes(tokens, mayRepeat: true, mayBeUntested: false).Timing);
 
-    // No table has triggers of users.
     private static TableAction? TryParseTriggers(TokenCursor tokens)
     {
         if (tokens.Accept("enable", "always", "trigger") || tokens.Accept("enable", "replica", "trigger"))
-            return new TableAction.SetTriggers(tokens.TakeName(), IsDisabled: false);
+            return new TableAction.SetTriggers(tokens.TakeName(), IsDisabled: false) { IsForReplication = true };
         var isDisabled = tokens.Accept("disable", "trigger");
         if (!isDisabled && !tokens.Accept("enable", "trigger"))
             return null;
-        return tokens.Accept("user") ? new TableAction.WithoutEffect()
+        return tokens.Accept("user") ? new TableAction.SetTriggers(Trigger: null, isDisabled) { KeepsForeignKeys = true }
             : new TableAction.SetTriggers(tokens.Accept("all") ? null : tokens.TakeName(), isDisabled);
     }
 

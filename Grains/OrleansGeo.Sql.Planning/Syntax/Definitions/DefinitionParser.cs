@@ -15,6 +15,7 @@ internal static class DefinitionParser
         DefinitionStatement statement = verb.Text switch
         {
             _ when RoutineParser.TryParse(tokens, verb) is { } routine => routine,
+            _ when TriggerParser.TryParse(tokens, verb) is { } trigger => trigger,
             "show" => ParseShow(tokens, verb.Offset),
             _ when TypeStatementParser.Follows(tokens, verb) => TypeStatementParser.Parse(tokens, verb),
             "vacuum" or "analyze" or "analyse" => ParseMaintenance(tokens, isVacuum: verb.Is("vacuum")),

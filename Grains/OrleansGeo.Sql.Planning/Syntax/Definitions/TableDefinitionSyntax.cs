@@ -184,7 +184,14 @@ internal abstract record TableAction
     public sealed record RenameConstraint(Identifier Constraint, Identifier Name) : TableAction;
 
     /// <summary>DISABLE or ENABLE TRIGGER, of one trigger or with null of ALL.</summary>
-    public sealed record SetTriggers(Identifier? Trigger, bool IsDisabled) : TableAction;
+    public sealed record SetTriggers(Identifier? Trigger, bool IsDisabled) : TableAction
+    {
+        /// <summary>True for USER in place of ALL.</summary>
+        public bool KeepsForeignKeys { get; init; }
+
+        /// <summary>True for ENABLE ALWAYS and ENABLE REPLICA.</summary>
+        public bool IsForReplication { get; init; }
+    }
 
     public sealed record Rename(Identifier Name) : TableAction;
 

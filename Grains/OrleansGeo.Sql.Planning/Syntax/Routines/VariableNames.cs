@@ -19,6 +19,9 @@ internal sealed record VariableNames(ImmutableArray<string> Paths, VariableConfl
     /// <summary>The same for a field of a record that has no value yet.</summary>
     public static SqlType Unassigned => SqlType.Any;
 
+    /// <summary>True in the body of a trigger function.</summary>
+    public bool IsOfTrigger { get; init; }
+
     public static string PathOf(IEnumerable<string> parts) => string.Join('\0', parts);
 
     /// <summary>Returns the name of a variable. The arguments of a routine also have the names $1, $2 and so on.</summary>

@@ -105,11 +105,8 @@ internal sealed class AlterTablePlanner(TableSteps steps)
             case TableAction.AlterConstraint alter:
                 _constraints.Alter(alter.Constraint, alter.Timing);
                 break;
-            case TableAction.SetTriggers { Trigger: { } name }:
-                throw new SqlException(
-                    SqlStates.UndefinedObject, $"trigger \"{name.Text}\" for table \"{_table.LocalName}\" does not exist", name.Offset);
             case TableAction.SetTriggers set:
-                ForeignKeySteps.SetTriggers(steps, set.IsDisabled);
+                TriggerPlanner.Set(steps, set);
                 break;
             case TableAction.RenameConstraint rename:
                 _constraints.Rename(rename.Constraint, rename.Name);

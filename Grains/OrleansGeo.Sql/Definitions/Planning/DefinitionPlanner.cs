@@ -67,6 +67,9 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             case RoutineStatement ofRoutine:
                 new RoutinePlanner(catalog, context, plan).Add(ofRoutine);
                 break;
+            case TriggerStatement ofTrigger:
+                new TriggerPlanner(catalog, context, plan).Add(ofTrigger);
+                break;
             case CommentStatement comment:
                 plan.Add(new CommentPlanner(catalog, comment).Plan());
                 break;

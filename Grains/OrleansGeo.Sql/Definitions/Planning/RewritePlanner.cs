@@ -31,10 +31,11 @@ internal sealed class RewritePlanner(TableInfo before)
         return isFirst;
     }
 
-    /// <summary>Replaces the steps of a plan. Those of foreign keys stay, because they concern other tables too.</summary>
+    /// <summary>Replaces the steps of a plan. Those of foreign keys and triggers stay, because a rewrite keeps both.</summary>
     public void Replace(DefinitionPlan plan, TableSpec next)
     {
-        var drops = plan.Steps.FindAll(static step => step.Request is AlterTable { Alteration: TableAlteration.DropForeignKey });
+        var drops = plan.Steps.FindAll(
+            static step => step.Request is AlterTable { Alteration: TableAlteration.DropForeignKey } or DefinitionChange);
         var later = plan.Steps.FindAll(static step => step.Request is AddForeignKey or ValidateForeignKey or ForeignKeyChange);
         plan.Steps.Clear();
         plan.Steps.AddRange(drops);

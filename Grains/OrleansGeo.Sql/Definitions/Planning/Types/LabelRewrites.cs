@@ -33,6 +33,7 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to,
     [
         record.View?.Query, .. record.Checks.Select(static one => one.Expression), .. record.Routines.Select(static one => one.Text),
         .. record.Columns.Select(static one => one.DefaultFunction ?? one.GeneratedAs),
+        .. record.Triggers.Select(static one => one.Condition),
         .. record.Indexes.SelectMany(static index => index.Columns.Where(IndexSpec.IsExpression).Append(index.Predicate)),
     ];
 

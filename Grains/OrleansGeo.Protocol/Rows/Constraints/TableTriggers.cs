@@ -1,0 +1,27 @@
+namespace OrleansGeo.Protocol;
+
+/// <summary>Tells which writes fire the triggers of a table. Hot path: it allocates nothing. Pure.</summary>
+internal static class TableTriggers
+{
+    public static bool HasTriggersFor(this TableInfo table, TriggerEvent kind)
+    {
+        foreach (var trigger in table.Spec.Triggers)
+        {
+            if (trigger.IsFiredBy(kind))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Only the stored row tells whether a put is an insert or an update.</summary>
+    public static bool HasTriggersFor(this TableInfo table, WriteKind kind) => kind switch
+    {
+        WriteKind.Insert => table.HasTriggersFor(TriggerEvent.Insert),
+        WriteKind.Delete => table.HasTriggersFor(TriggerEvent.Delete),
+        WriteKind.Put => table.HasTriggersFor(TriggerEvent.Insert) || table.HasTriggersFor(TriggerEvent.Update),
+        _ => table.HasTriggersFor(TriggerEvent.Update),
+    };
+}

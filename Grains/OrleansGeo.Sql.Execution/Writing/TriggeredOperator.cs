@@ -1,0 +1,25 @@
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Execution;
+
+/// <summary>Reports the beginning and the end of a write, for the triggers that fire once for each statement.</summary>
+internal sealed class TriggeredOperator(WriteOperator write, ImmutableArray<TriggeredWrite> triggered) : Operator
+{
+    public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
+    {
+        foreach (var one in triggered)
+        {
+            await frame.Run.Triggers.BeginAsync(one, frame.Run.Changes);
+        }
+
+        await foreach (var batch in write.RunAsync(frame, goal))
+        {
+            yield return batch;
+        }
+
+        foreach (var one in triggered.Reverse())
+        {
+            frame.Run.Triggers.End(one);
+        }
+    }
+}

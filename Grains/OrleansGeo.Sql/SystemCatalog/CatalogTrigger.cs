@@ -1,0 +1,55 @@
+using OrleansGeo.Sql.Planning.Binding;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>A trigger as the system tables show it.</summary>
+internal sealed record CatalogTrigger(long Oid, CatalogTable Table, TriggerSpec Spec)
+{
+    public const long TableOid = 2620;
+
+    public CatalogAddress Address => new(TableOid, Oid);
+
+    /// <summary>The bits of <c>tgtype</c>.</summary>
+    public int Type => (Spec.IsForRows ? 1 : 0) + (Spec.IsBefore ? 2 : 0) + Spec.Events.Sum(static kind => 1 << (int)kind);
+
+    /// <summary>The columns of UPDATE OF.</summary>
+    public IEnumerable<CatalogColumn> Columns => Spec.ColumnIds.Select(Table.ColumnWithId);
+
+    /// <summary>Returns the statement that creates it.</summary>
+    public string Describe(CatalogSnapshot catalog, bool isPretty)
+    {
+        var columns = Spec.ColumnIds.IsEmpty ? "" : $" OF {string.Join(", ", Columns.Select(static one => Identifiers.Quote(one.Name)))}";
+        var events = Spec.Events.Select(kind => StoredTriggers.WordOf(kind) + (kind == TriggerEvent.Update ? columns : ""));
+        var head = $"CREATE TRIGGER {Identifiers.Quote(Spec.Name)} {StoredTriggers.TimingOf(Spec)} {string.Join(" OR ", events)} "
+            + $"ON {(isPretty ? catalog.NameOf(Table) : Table.QualifiedName)} FOR EACH {StoredTriggers.LevelOf(Spec)}";
+        var condition = DescribeCondition(catalog, isPretty) is { } text ? $" WHEN ({text})" : "";
+        return $"{catalog.InGenerated(head)}{condition} {DescribeCall(catalog)}";
+    }
+
+    /// <summary>Returns null if it has no condition. A dump gets the condition as it was written.</summary>
+    public string? DescribeCondition(CatalogSnapshot catalog, bool isPretty)
+    {
+        if (Spec.Condition is not { } stored)
+        {
+            return null;
+        }
+
+        var written = StoredTriggers.TextOf(stored, Table.Info);
+        if (catalog.IsForDump)
+        {
+            var table = StoredTriggers.Describe(Table.Info);
+            return StoredLiterals.Export(written, (syntax, context) => TriggerCondition.Bind(syntax, table, context));
+        }
+
+        var texts = new ExpressionTexts([.. Table.Spec.Columns.Select(static one => one.Name)], isPretty) { IsOfTrigger = true };
+        return catalog.WithTypesOnPath(texts.TryPrint(StoredTriggers.Bind(stored, Table.Info)) ?? written);
+    }
+
+    public string DescribeCall(CatalogSnapshot catalog)
+    {
+        var function = StoredTriggers.FunctionOf(Table.Info, Spec, catalog.Objects.Graph);
+        var schema = catalog.Path.Listed.Contains(function.Schema) ? "" : $"{Identifiers.Quote(function.Schema)}.";
+        var arguments = Spec.Arguments.Select(static one => $"'{one.Replace("'", "''")}'");
+        return $"EXECUTE FUNCTION {catalog.InGenerated(schema + Identifiers.Quote(function.Syntax.Name))}({string.Join(", ", arguments)})";
+    }
+}

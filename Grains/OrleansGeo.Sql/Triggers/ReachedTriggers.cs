@@ -1,0 +1,61 @@
+using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Finds the triggers that statements may fire, also through the actions of foreign keys. Pure.</summary>
+internal static class ReachedTriggers
+{
+    /// <summary>Returns their functions. The catalog notes the children, so that no kept plan misses a new trigger of one.</summary>
+    public static List<SqlRoutine> FunctionsOf(IEnumerable<PreparedQuery> queries, StoreCatalog catalog)
+    {
+        var changes = queries.Where(static query => !query.WrittenTables.IsEmpty).SelectMany(ChangesOf).ToList();
+        var seen = new HashSet<(ForeignKeyName, TriggerEvent)>();
+        for (var i = 0; i < changes.Count; i++)
+        {
+            foreach (var key in ForeignKey.To(catalog.View, changes[i].Table))
+            {
+                if (ActionOf(key, changes[i]) is { } action && seen.Add((ForeignKeyName.Of(key), action.Kind)))
+                {
+                    catalog.Named[key.Child.Spec.Name] = catalog.View.FindTable(new(key.Child.Database, key.Child.Spec.Name))?.Info;
+                    changes.Add(action);
+                }
+            }
+        }
+
+        return
+        [
+            .. from change in changes
+               from trigger in change.Table.Spec.Triggers
+               where trigger.IsFiredBy(change.Kind)
+               select StoredTriggers.FunctionOf(change.Table, trigger, ObjectGraph.Of(catalog.View, change.Table.Database)),
+        ];
+    }
+
+    private static TableEvent? ActionOf(ForeignKey key, TableEvent change) => change.Kind switch
+    {
+        TriggerEvent.Delete => key.ChangeOfChildren(isParentDeleted: true),
+        TriggerEvent.Update when StoredTriggers.ColumnsOf(change).Concat(StoredTriggers.AssignableBy(change))
+            .Intersect(key.ParentColumns).Any() => key.ChangeOfChildren(isParentDeleted: false),
+        _ => null,
+    };
+
+    private static IEnumerable<TableEvent> ChangesOf(PreparedQuery query)
+    {
+        foreach (var write in MergeNode.Expand(query.Plan.Descendants()).OfType<WriteNode>())
+        {
+            var table = StoreCatalog.InfoOf(write.Table);
+            yield return write switch
+            {
+                InsertNode => new(table, TriggerEvent.Insert, []),
+                UpdateNode update => new(table, TriggerEvent.Update, update.Update.Columns),
+                _ => new(table, query.Truncates ? TriggerEvent.Truncate : TriggerEvent.Delete, []),
+            };
+            if (write is InsertNode { OnConflict: { } conflict })
+            {
+                yield return new(table, TriggerEvent.Update, conflict.Update.Columns);
+            }
+        }
+    }
+}

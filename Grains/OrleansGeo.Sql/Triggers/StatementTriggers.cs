@@ -1,0 +1,86 @@
+using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Fires the triggers for one run of a statement, on its thread. See docs/adr/0081.</summary>
+internal sealed class StatementTriggers(PartRun run, PreparedQuery query, QueryCalls calls, StoreSink sink) : ITriggerHost, IDisposable
+{
+    private readonly TriggerQueue _queue = new(calls.Stack, run.Prepared.Context);
+
+    // In PostgreSQL too, no table is truncated before the last of these triggers.
+    public ValueTask BeginAsync(TriggeredWrite write, PendingChanges changes) =>
+        _queue.BeginAsync(ChangeOf(write), function => CallAsync(function, changes.Bytes > 0 && !query.Truncates, mayWriteTable: false));
+
+    public async ValueTask<SqlValue> CallAsync(TriggerCall call, SqlValue[] arguments, PendingChanges changes)
+    {
+        var (change, handle, width) = (ChangeOf(call.Write), arguments[0], call.Write.Table.Columns.Length);
+        var old = change.Kind == TriggerEvent.Insert ? null : arguments[1..(1 + width)];
+        var next = change.Kind == TriggerEvent.Delete ? null : arguments[^width..];
+        if (!call.IsBefore)
+        {
+            _queue.NoteRow(change, old, next);
+            return SqlValue.True;
+        }
+
+        // The write skips or refuses a row that it meets again.
+        if (old is null || !changes.IsChanged(call.Write.Table, handle))
+        {
+            RequireUnchanged(change.Table, handle);
+            var (hasChanges, isFirst) = (changes.Bytes > 0, changes.Bytes == 0 && query.WritesOnce);
+            if (!await _queue.FireBeforeAsync(change, old, next, function => CallAsync(function, hasChanges, mayWriteTable: isFirst)))
+            {
+                return SqlValue.Null;
+            }
+
+            RequireUnchanged(change.Table, handle);
+        }
+
+        return SqlValue.Array(next ?? []);
+    }
+
+    public void End(TriggeredWrite write) => _queue.NoteEnd(ChangeOf(write));
+
+    /// <summary>Enforces the foreign keys, and fires the AFTER triggers. Call it when the transaction has all changes.</summary>
+    public async ValueTask FinishAsync(SqlTransaction transaction)
+    {
+        NoteSequences();
+        if (transaction.HasUncheckedWrites)
+        {
+            await calls.Thread.OnNodeAsync(() => query.Truncates ? transaction.EndTruncationAsync()
+                : transaction.EndWithTriggersAsync(new WriteTriggers(run, transaction, _queue)));
+        }
+
+        calls.AllowsOwnTables = true;
+        await _queue.FinishAsync(function => CodeHost.CallAsync(calls, function, []));
+    }
+
+    public void Dispose() => _queue.Dispose();
+
+    private static TableEvent ChangeOf(TriggeredWrite write) => new(StoreCatalog.InfoOf(write.Table), write.Event, write.Columns);
+
+    private async ValueTask<SqlValue> CallAsync(BoundRoutine function, bool hasChanges, bool mayWriteTable)
+    {
+        NoteSequences();
+        calls.AllowsOwnTables = mayWriteTable;
+        var value = await calls.CallAsync(function, [], hasChanges);
+        calls.AllowsOwnTables = false;
+        return value;
+    }
+
+    // lastval must return the value of a trigger that has run after the defaults.
+    private void NoteSequences()
+    {
+        calls.Stack.Note(new([], []) { Sequences = sink.Taken });
+        sink.Taken = null;
+    }
+
+    private void RequireUnchanged(TableInfo table, SqlValue handle)
+    {
+        if (!handle.IsNull && RowHandles.KeyOf(handle) is var key && RowMapper.TryKey(table, key, out var name) is null
+            && new RowLocations(table, key, name).Places.Any(calls.HaveWritten))
+        {
+            throw new StoreFailedException(SqlErrors.OfRefusal(TriggerErrors.ChangedTwice(table)));
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using System.Globalization;
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Reads the triggers in the record of a table. Pure.</summary>
+internal static class StoredTriggers
+{
+    public static string WordOf(TriggerEvent kind) => $"{kind}".ToUpperInvariant();
+
+    public static string TimingOf(TriggerSpec trigger) => trigger.IsBefore ? "BEFORE" : "AFTER";
+
+    public static string LevelOf(TriggerSpec trigger) => trigger.IsForRows ? "ROW" : "STATEMENT";
+
+    /// <summary>Returns the value for <see cref="SqlTable.Triggers"/>.</summary>
+    public static ImmutableArray<(TriggerEvent, bool, bool)> KindsOf(TableInfo table) => table.Spec.Triggers.IsEmpty ? []
+        : [.. table.Spec.Triggers.SelectMany(one => one.Events.Where(one.IsFiredBy).Select(kind => (kind, one.IsBefore, one.IsForRows)))];
+
+    /// <summary>Returns the triggers that a change fires if their conditions hold, in their order.</summary>
+    public static IEnumerable<TriggerSpec> FiredBy(TableEvent change) => change.Table.Spec.Triggers.Where(one => one.IsFiredBy(change.Kind)
+        && (change.Kind != TriggerEvent.Update || one.ColumnIds.IsEmpty
+            || ColumnsOf(change).Any(position => one.ColumnIds.Contains(change.Table.ColumnIds[position]))));
+
+    /// <summary>Returns the columns that an update names, and the generated ones that it computes again.</summary>
+    public static IEnumerable<int> ColumnsOf(TableEvent update) => RowLayout.Of(update.Table).Constraints.Generated is { } generated
+        ? update.Columns.Concat(AssignableBy(update).SelectMany(position => generated.DependentsOf(position)))
+        : update.Columns;
+
+    /// <summary>Returns the columns that an update or its triggers may assign.</summary>
+    public static IEnumerable<int> AssignableBy(TableEvent update) =>
+        update.Table.Spec.Triggers.Any(static one => one is { IsBefore: true, IsForRows: true } && one.IsFiredBy(TriggerEvent.Update))
+            ? Enumerable.Range(0, update.Table.ColumnIds.Length)
+            : update.Columns;
+
+    public static ObjectUse UseOfFunction(TableInfo table, TriggerSpec trigger) =>
+        table.Spec.Uses.First(use => (use.User, use.UserId) == (UserKind.Trigger, trigger.Id) && use.Record != table.Identity);
+
+    /// <summary>Returns the function of a trigger.</summary>
+    /// <exception cref="StoreFailedException">The table is older than the catalog, in which the function is dropped.</exception>
+    public static SqlRoutine FunctionOf(TableInfo table, TriggerSpec trigger, ObjectGraph objects)
+    {
+        var use = UseOfFunction(table, trigger);
+        return StoredRoutines.In(objects.FindRecord(use.Record)?.Spec).FirstOrDefault(one => one.Id == use.Part)
+            ?? throw new StoreFailedException(GatewayServices.Outdated);
+    }
+
+    /// <summary>Returns the columns of a table as its triggers see them.</summary>
+    public static SqlTable Describe(TableInfo table)
+    {
+        var columns = table.Spec.Columns.Select(static one =>
+            new SqlColumn(one.Name, RowLayout.TypeOf(one).WithDomain, IsNullable: true) { IsHidden = one.Hidden });
+        return new(table.Spec.Name, [.. columns], [], []);
+    }
+
+    /// <summary>True for a column that gets its value only after the BEFORE triggers.</summary>
+    public static bool IsComputed(TableInfo table, int position) => RowLayout.Of(table) is var layout
+        && (layout.IsGenerated(position) || (layout.Regions is { IsComputed: true } regions && regions.Position == position));
+
+    /// <summary>Returns a stored condition with the present names of its columns.</summary>
+    public static string TextOf(string condition, TableInfo table) => TriggerCondition.ReplaceColumns(
+        condition,
+        id => Identifiers.Quote(table.Spec.Columns[table.ColumnIds.IndexOf(int.Parse(id.Text, CultureInfo.InvariantCulture))].Name));
+
+    /// <inheritdoc cref="TriggerCondition.Bind"/>
+    public static Expression Bind(string condition, TableInfo table) =>
+        TriggerCondition.Bind(SchemaExpressions.Parse(TextOf(condition, table)), Describe(table), new());
+}

@@ -1,0 +1,114 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Fires the triggers of writes that have no plan: the actions of foreign keys, and the requests of other interfaces. Its methods are
+/// called on the node's thread, and work beside it.
+/// </summary>
+internal sealed class WriteTriggers : ITriggerRun
+{
+    // The triggers of a request run as if this query had called them.
+    private const string EmptyQuery = "SELECT";
+
+    private static readonly ScriptPart s_empty = Script.ParsePart(EmptyQuery)[0];
+
+    private readonly SqlServices _sql;
+    private readonly PartRequest _request;
+    private readonly OpenTransaction _state;
+    private (PartRun Run, SqlTransaction Transaction, TriggerQueue Queue)? _statement;
+
+    /// <summary>Continues the triggers of a statement.</summary>
+    public WriteTriggers(PartRun run, SqlTransaction transaction, TriggerQueue queue) =>
+        (_sql, _request, _state, _statement) = (run.Sql, run.Request, transaction.State, (run, transaction, queue));
+
+    /// <summary>Begins those of a request. Its commit then carries the versions of all tables that they use.</summary>
+    public WriteTriggers(SqlServices sql, RequestState scope, OpenTransaction state)
+    {
+        (_sql, _state) = (sql, state);
+        _request = new(scope, new(state.Database, new(EmptyQuery, []), ReadBound.Strong), s_empty, RequestName.None);
+        scope.Tables?.All.ToList().ForEach(state.Tables.Add);
+        scope.UseTablesOf(state);
+    }
+
+    public async Task<GeoError?> BeginAsync(TableEvent change) =>
+        Has(change, isBefore: true, isForRows: false) ? await RunAsync((queue, call) => queue.BeginAsync(change, call)) : null;
+
+    public async Task<(bool IsSkipped, GeoError? Error)> FireBeforeAsync(TableEvent change, Datum[]? old, Datum[]? next)
+    {
+        var isSkipped = false;
+        var error = Has(change, isBefore: true, isForRows: true) ? await RunAsync(FireAsync) : null;
+        return (isSkipped, error);
+
+        bool IsComputed(int position) => StoredTriggers.IsComputed(change.Table, position);
+
+        async ValueTask FireAsync(TriggerQueue queue, TriggerCaller call)
+        {
+            var values = ValuesOf(change, next?.Select((value, at) => IsComputed(at) ? Datum.Null : value).ToArray(), queue);
+            SqlValue[] proposed = [.. values ?? []];
+            isSkipped = !await queue.FireBeforeAsync(change, ValuesOf(change, old, queue), values, call);
+
+            // SQL may see a stored value rounded, so only assigned values are converted back.
+            var assigned = (values ?? []).Index().Where(one => one.Item != proposed[one.Index] && !IsComputed(one.Index));
+            foreach (var (position, value) in assigned)
+            {
+                next![position] = RowLayout.Of(change.Table).Types[position].Store(value);
+            }
+        }
+    }
+
+    public async Task<GeoError?> NoteRowAsync(TableEvent change, Datum[]? old, Datum[]? next) =>
+        Has(change, isBefore: false, isForRows: true)
+            ? await NoteAsync(queue => queue.NoteRow(change, ValuesOf(change, old, queue), ValuesOf(change, next, queue)))
+            : null;
+
+    public async Task<GeoError?> NoteEndAsync(TableEvent change) =>
+        Has(change, isBefore: false, isForRows: false) ? await NoteAsync(queue => queue.NoteEnd(change)) : null;
+
+    public Task<GeoError?> FinishAsync() => RunAsync(static (queue, call) => queue.FinishAsync(call));
+
+    private static bool Has(TableEvent change, bool isBefore, bool isForRows) =>
+        StoredTriggers.FiredBy(change).Any(one => one.IsBefore == isBefore && one.IsForRows == isForRows);
+
+    private static SqlValue[]? ValuesOf(TableEvent change, Datum[]? row, TriggerQueue queue) =>
+        row?.Zip(RowLayout.Of(change.Table).Types, (value, type) => type.ToSql(value, queue.Context)).ToArray();
+
+    private Task<GeoError?> NoteAsync(Action<TriggerQueue> note) => RunAsync((queue, _) =>
+    {
+        note(queue);
+        return default;
+    });
+
+    // The thread of a statement waits for its foreign keys, so their triggers need another.
+    private async Task<GeoError?> RunAsync(Func<TriggerQueue, TriggerCaller, ValueTask> work)
+    {
+        using var memory = _sql.Memory.Open(_request.Scope);
+        try
+        {
+            var (first, transaction, queue) = _statement ??= await PrepareAsync(memory);
+            var run = first with { Memory = memory, MayLeave = false };
+            var calls = new QueryCalls(run, run.Prepared.Queries[0], new(run, transaction), transaction)
+            {
+                Thread = new(_sql.Core.Host, isLight: false),
+                Stack = queue.Stack,
+                AllowsOwnTables = true,
+            };
+            return calls.Obstacle() ?? await calls.Thread.RunAsync<QueryCalls, GeoError?>(calls, async site =>
+            {
+                await work(queue, function => CodeHost.CallAsync(site, function, []));
+                return null;
+            });
+        }
+        catch (Exception failure) when (SqlErrors.OfFailure(failure, text: "") is { } error)
+        {
+            return error is { Code: SqlErrors.Code, Kind: not GeoErrorKind.Conflict } ? TriggerErrors.Of(error) : error;
+        }
+    }
+
+    private async Task<(PartRun, SqlTransaction, TriggerQueue)> PrepareAsync(SharedLimit.Share memory)
+    {
+        var run = new PartRun(_sql, _request, await _sql.Preparer.PrepareAsync(_request), memory);
+        var stack = new CallStack(run.Prepared.Context) { View = run.Scope.View, MayWrite = true, MayDefine = false };
+        return (run, new(run, _state), new(stack, run.Prepared.Context));
+    }
+}
