@@ -53,7 +53,7 @@ internal sealed class Resolver(EvaluationContext context)
         }
 
         UsedTraits |= (type.Element ?? type).Kind is TypeKind.RegClass or TypeKind.RegNamespace
-            ? FunctionTraits.ReadsDefinitions : FunctionTraits.None;
+            || RegProcBehavior.NeedsDefinitions(operand, type) ? FunctionTraits.ReadsDefinitions : FunctionTraits.None;
         if (operand is Constant { Type.Kind: TypeKind.Unknown } literal)
         {
             var plain = type.WithoutModifiers;

@@ -64,7 +64,11 @@ internal static class BuiltInObjects
 
     /// <summary>The functions that pg_type refers to.</summary>
     public static ImmutableArray<BuiltInFunction> Functions { get; } =
-        [.. Types.SelectMany(static type => new[] { type.Input, type.Receive }).Distinct(), .. s_ofEnums, .. s_ofDomains];
+    [
+        .. Types.Concat(PseudoTypes.Rows).SelectMany(static type => new[] { type.Input, type.Receive })
+            .Where(static function => function.Oid != 0).Distinct(),
+        .. s_ofEnums, .. s_ofDomains,
+    ];
 
     public static BuiltInFunction? FindFunction(long oid) => Functions.FirstOrDefault(function => function.Oid == oid);
 

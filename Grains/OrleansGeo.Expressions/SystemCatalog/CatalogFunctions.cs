@@ -18,7 +18,7 @@ internal static class CatalogFunctions
         catalog.Add("quote_literal", [SqlType.AnyElement], text, QuoteValue, FunctionTraits.Stable);
         AddDefinitions(catalog);
         AddIndexMethods(catalog);
-        AddTypeFunctions(catalog);
+        RoutineFunctions.AddTo(catalog);
         PrivilegeFunctions.AddTo(catalog);
         RelationFunctions.AddTo(catalog);
         TriggerFunctions.AddTo(catalog);
@@ -104,16 +104,6 @@ internal static class CatalogFunctions
         },
         FunctionTraits.Stable);
 
-    private static void AddTypeFunctions(FunctionCatalog catalog)
-    {
-        Add("pg_function_is_visible", SqlType.Boolean, _ => SqlValue.True);
-        Add("pg_get_function_result", SqlType.Text, function => SqlValue.Text(function.Result));
-        Add("pg_get_function_arguments", SqlType.Text, function => SqlValue.Text(function.Parameters.Replace(",", ", ")));
-
-        void Add(string name, SqlType result, Func<BuiltInFunction, SqlValue> describe) => catalog.Add(
-            name, SqlType.Oid, result, oid => BuiltInObjects.FindFunction(oid.AsInt64) is { } found ? describe(found) : default);
-    }
-
     // No database has a comment, statistics objects, publications or partitioned tables.
     private static void AddAbsentObjects(FunctionCatalog catalog)
     {
@@ -154,7 +144,7 @@ internal static class CatalogFunctions
     // The name "character" would mean char(1), so a column without a length shows "bpchar".
     private static string NameOfType(Invocation call) =>
         call[1].AsInt64 < -1 && call.Context.Catalog?.DescribeNotedType(call[1].AsInt64) is { } noted ? noted
-        : NameOfDefinedType(call[0].AsInt64, call.Context) is { } defined ? defined
+        : (PseudoTypes.NameOf(call[0].AsInt64) ?? NameOfDefinedType(call[0].AsInt64, call.Context)) is { } name ? name
         : BuiltInObjects.FindType(call[0].AsInt64) is not { } known ? call[0].AsInt64 == 0 ? "-" : "???"
         : call[1].IsNull ? known.Display
         : WireTypes.WithModifier(known.Type, (int)call[1].AsInt64) is { HasModifiers: true } modified ? modified.ToString()

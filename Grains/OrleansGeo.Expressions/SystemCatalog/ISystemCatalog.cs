@@ -37,6 +37,12 @@ internal interface ISystemCatalog
     /// <summary>Returns the enum or domain that a name means. Without a schema, it is looked for on the path.</summary>
     SqlType? FindType(string? schema, string name);
 
+    /// <summary>Returns the oid of the routine of the database that a name means. The types of its inputs may follow the name.</summary>
+    /// <exception cref="SqlException">The text is malformed or ambiguous, or its schema or one of its types does not exist.</exception>
+    long? FindRoutine(string text);
+
+    IRoutineTexts? DescribeRoutine(long oid);
+
     /// <summary>Returns the statement that creates an index, or one of its columns.</summary>
     /// <param name="column">The number of the column from 1, or 0 for the statement.</param>
     /// <param name="isPretty">Whether to leave out the schema.</param>

@@ -3,9 +3,6 @@ namespace OrleansGeo.Expressions;
 /// <summary>A type as a value. The value is its oid. That of an enum or domain keeps its name, as a regclass does.</summary>
 internal sealed class RegTypeBehavior() : NamedOidBehavior(SqlType.RegType)
 {
-    // No value has these types. Clients compare the results of functions with them.
-    private static readonly BuiltInObject[] s_pseudo = [new(2279, "trigger"), new(3838, "event_trigger")];
-
     /// <summary>Returns the type that a text names; null if there is none.</summary>
     public static SqlValue TryFind(string text, EvaluationContext context)
     {
@@ -33,7 +30,7 @@ internal sealed class RegTypeBehavior() : NamedOidBehavior(SqlType.RegType)
     protected override SqlValue Find(string text, EvaluationContext context) => Find(WrittenType.Parse(text), context);
 
     protected override string? NameOf(SqlValue value) => value.Reference as string
-        ?? BuiltInObjects.FindType(value.AsInt64)?.Display ?? Array.Find(s_pseudo, one => one.Oid == value.AsInt64)?.Name;
+        ?? BuiltInObjects.FindType(value.AsInt64)?.Display ?? PseudoTypes.NameOf(value.AsInt64);
 
     private static SqlValue Find(WrittenType written, EvaluationContext context)
     {
@@ -56,7 +53,7 @@ internal sealed class RegTypeBehavior() : NamedOidBehavior(SqlType.RegType)
                 : Missing($"{schema}.{written.Name}");
         }
 
-        if (written is { IsArray: false, Modifiers: [] } && Array.Find(s_pseudo, one => one.Name == written.Name) is { } pseudo)
+        if (written is { IsArray: false, Modifiers: [] } && PseudoTypes.Find(written.Name) is { } pseudo)
         {
             return pseudo.Oid;
         }

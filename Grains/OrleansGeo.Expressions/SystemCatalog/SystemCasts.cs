@@ -43,11 +43,13 @@ internal static class SystemCasts
             catalog.AddCast(from, to, CastContext.Explicit, (_, _) => throw SqlException.Unsupported(feature));
         }
 
-        catalog.AddCast(SqlType.RegProc, SqlType.RegProcedure, CastContext.Implicit, null);
-        catalog.AddCast(SqlType.RegProcedure, SqlType.RegProc, CastContext.Implicit, null);
+        catalog.AddCast(SqlType.RegProc, SqlType.RegProcedure, CastContext.Implicit, Naming(SqlType.RegProcedure));
+        catalog.AddCast(SqlType.RegProcedure, SqlType.RegProc, CastContext.Implicit, Naming(SqlType.RegProc));
         catalog.AddCast(SqlType.Text, SqlType.RegClass, CastContext.Implicit, Reading(SqlType.Text, SqlType.RegClass));
         catalog.AddCast(SqlType.VarChar, SqlType.RegClass, CastContext.Implicit, Reading(SqlType.VarChar, SqlType.RegClass));
     }
+
+    private static Conversion Naming(SqlType to) => (value, context) => ((OidBehavior)to.Behavior).FromOid(value.AsInt64, context);
 
     private static Conversion Reading(SqlType from, SqlType to) =>
         (value, context) => to.Parse(from.Kind == TypeKind.Char ? value.AsText.TrimEnd(' ') : value.AsText, context);

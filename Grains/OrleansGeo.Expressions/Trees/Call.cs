@@ -69,7 +69,7 @@ internal sealed record Cast(Expression Operand, SqlType Type, bool Truncates = f
 
     /// <summary>The text of a time can be "now", and a regclass has the present name of its relation.</summary>
     public override Volatility OwnVolatility => (Type.Element ?? Type).Kind is var kind
-        && (kind is TypeKind.RegClass or TypeKind.RegNamespace
+        && (kind is TypeKind.RegClass or TypeKind.RegNamespace or TypeKind.RegProc or TypeKind.RegProcedure
         || ((Operand.Type.Element ?? Operand.Type).IsString && kind is >= TypeKind.Date and <= TypeKind.TimestampTz))
             ? Volatility.Stable : Volatility.Immutable;
 

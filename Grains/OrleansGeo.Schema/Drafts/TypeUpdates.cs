@@ -24,7 +24,7 @@ internal sealed class TypeUpdates(CatalogEdits edits, string database)
                 continue;
             }
 
-            if ((CheckName(record) ?? Update(record)) is { } error)
+            if (Update(record) is { } error)
             {
                 return error;
             }
@@ -35,14 +35,6 @@ internal sealed class TypeUpdates(CatalogEdits edits, string database)
 
         return null;
     }
-
-    // The text of a routine has the name that the definition in the record still has.
-    private GeoError? CheckName(TableInfo record) =>
-        TypeRecords.Of(record)?.Identity is var (schema, name, _) && QualifiedNames.Join(schema, name) != record.Spec.Name
-        && Objects.UsesOf(record.Identity).Any(static one => one.Use.User == UserKind.Routine)
-            ? DefinitionErrors.Unsupported(
-                "object-in-use", $"the type {name} cannot get another name or schema while a function takes or returns it", "sql")
-            : null;
 
     private GeoError? Update(TableInfo record)
     {

@@ -44,10 +44,10 @@ internal sealed record SystemTable(
     public ILiveTable? Live { get; init; }
 
     /// <summary>
-    /// Tells whether a query of some tables needs the newest definitions. Drivers join the types with their schemas when they connect.
-    /// The node answers such a query alone, because all types are in pg_catalog and have no comments.
+    /// Tells whether a query of some tables needs the newest definitions. Drivers join the types with their schemas, comments and
+    /// functions when they connect. That must work without a quorum, so the node answers such a query alone.
     /// </summary>
     public static bool NeedDefinitions(SystemTable[] tables) =>
         tables.Any(table => table.ShowsDefinitions
-            && (table.Name is not ("pg_namespace" or "pg_description") || tables.All(other => other.Name != "pg_type")));
+            && (table.Name is not ("pg_namespace" or "pg_description" or "pg_proc") || tables.All(other => other.Name != "pg_type")));
 }

@@ -1,3 +1,4 @@
+using OrleansGeo.Schema;
 using OrleansGeo.Sql.Planning.Catalog;
 
 namespace OrleansGeo.Sql;

@@ -1,4 +1,5 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Schema;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
@@ -54,11 +55,11 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
 
         if (RecordOf(name) is { } record)
         {
-            var next = routines.IsEmpty ? null : SignatureUses.With(record.Spec, routines, _names);
+            var next = routines.IsEmpty ? null : SignatureUses.With(record.Spec, routines, catalog);
             return new DefinitionStep.OnDefinition(new(record, next), action);
         }
 
-        var spec = SignatureUses.With(RowlessObjects.TableOf(name, RecordKind.Routines), routines, _names);
+        var spec = SignatureUses.With(RowlessObjects.TableOf(name, RecordKind.Routines), routines, catalog);
         return new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, TemporarySpecs.NearConnection(spec, catalog, context)));
     }
 
@@ -82,9 +83,9 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
     private void Remove(SqlRoutine routine)
     {
         var name = StoredRoutines.NameOf(routine.Schema, routine.Syntax.Name);
-        if (catalog.Objects.UsesOf(RecordOf(name)!.Identity).Any(one => one.Use.Part == routine.Id && one.User.Spec.View is not null))
+        if (catalog.Objects.UsesOf(RecordOf(name)!.Identity).Any(one => one.Use.Part == routine.Id))
         {
-            throw SqlException.Unsupported("another name or schema for a function that a view calls");
+            throw SqlException.Unsupported("another name or schema for a function that a view or trigger calls");
         }
 
         _changed[name] = SpecsOf(name).RemoveAll(one => one.Id == routine.Id);

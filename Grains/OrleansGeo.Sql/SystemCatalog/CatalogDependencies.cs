@@ -37,6 +37,7 @@ internal sealed class CatalogDependencies
             .. objects.Views.Select(static one => new CatalogDependency(CatalogView.RuleOf(one.Oid), AddressOf(one), 'i')),
             .. new CatalogUses(objects).List(),
             .. objects.Types.ListDependencies(),
+            .. objects.Routines.ListDependencies(),
             .. objects.Collations.Own.Select(one =>
                 new CatalogDependency(AddressOf(one), new(Schemas, objects.SchemaOids[one.Schema]), 'n')),
             .. objects.Tables.SelectMany(static table => table.Columns).Where(static one => one.Type.Collation is { IsPredefined: false })

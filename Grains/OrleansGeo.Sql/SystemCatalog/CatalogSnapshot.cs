@@ -80,6 +80,11 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     public SqlType? FindType(string? schema, string name) => Objects.Types.Find(schema, name, Path);
 
+    public long? FindRoutine(string text) => Objects.Routines.Find(text, Path);
+
+    public IRoutineTexts? DescribeRoutine(long oid) =>
+        Objects.Routines.ByOid[oid].FirstOrDefault() is { } routine ? new RoutineTexts(routine, this) : null;
+
     /// <summary>Returns a printed expression whose enums have their schemas unless the path leads to them.</summary>
     public string WithTypesOnPath(string text) => Objects.Types.All.Count == 0 ? text : TypeMentions.Replace(
         text,

@@ -25,7 +25,7 @@ internal sealed class CatalogUses(DatabaseObjects objects)
         RecordKind.Table => AddressInTable(ObjectOids.Of(record.Identity), part),
         RecordKind.View => new CatalogAddress(CatalogDependencies.Classes, ObjectOids.Of(record.Identity), part),
         RecordKind.Type => new(CatalogTypes.TableOid, ObjectOids.Of(record.Identity)),
-        _ => null,
+        _ => objects.Routines.Find(record.Identity, part)?.Address,
     };
 
     private CatalogAddress? AddressInTable(long oid, int part)

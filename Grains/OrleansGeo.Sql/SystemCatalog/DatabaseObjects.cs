@@ -49,10 +49,10 @@ internal sealed class DatabaseObjects
     /// <summary>Null unless <see cref="IsForDump"/>.</summary>
     public DumpCatalog? Dump => IsForDump ? field ??= new(Tables) : null;
 
-    /// <summary>A dump creates only the extensions that its tables need.</summary>
+    /// <summary>A dump creates only the extensions that its objects need.</summary>
     public IEnumerable<BuiltInExtension> Extensions => !IsForDump ? BuiltInExtension.All
         : BuiltInExtension.All.Intersect(Records.SelectMany(static table => DumpCatalog.ExtensionsOf(table.Spec))
-            .Concat(Types.All.SelectMany(DumpCatalog.ExtensionsOf)));
+            .Concat(Types.All.SelectMany(DumpCatalog.ExtensionsOf)).Concat(Routines.Own.SelectMany(DumpCatalog.ExtensionsOf)));
 
     public string ExtensionSchema => SchemaOids.ContainsKey(QualifiedNames.Public) ? QualifiedNames.Public : BuiltInObjects.CatalogSchema;
 
@@ -79,6 +79,8 @@ internal sealed class DatabaseObjects
         field ??= [.. Tables.SelectMany(static table => table.Sequences), .. Stored(areSequences: true).Select(SequenceOf)];
 
     public CatalogTypes Types => field ??= new(this, Stored(RecordKind.Type));
+
+    public CatalogRoutines Routines => field ??= new(this, Stored(RecordKind.Routines));
 
     /// <summary>The constraints of tables and of domains.</summary>
     public IReadOnlyList<CatalogConstraint> AllConstraints => _constraints.Value;
@@ -148,6 +150,9 @@ internal sealed class DatabaseObjects
     /// <summary>Returns the relation with an oid, if there is one.</summary>
     public IEnumerable<CatalogRelation> RelationsWith(long oid) => RelationsByOid.TryGetValue(oid, out var relation) ? [relation] : [];
 
+    /// <summary>Returns the objects for the binder.</summary>
+    public StoreCatalog ForQueries(SearchPath path) => new(_definitions, _database, HlcTimestamp.Max, _spec?.PrimaryRegion ?? "", path);
+
     private IEnumerable<CatalogComment> ListComments() =>
     [
         .. SchemaComments().Select(one => new CatalogComment(SchemaOids[one.Key], "pg_namespace", one.Value)),
@@ -160,6 +165,7 @@ internal sealed class DatabaseObjects
         .. Indexes.Select(static index => new CatalogComment(index.Oid, "pg_class", index.Spec.Comment)),
         .. Constraints.Select(static one => new CatalogComment(one.Oid, "pg_constraint", one.Comment)),
         .. Types.Comments,
+        .. Routines.Comments,
     ];
 
     private ImmutableSortedDictionary<string, string> SchemaComments()
@@ -198,8 +204,7 @@ internal sealed class DatabaseObjects
         .Where(table => !TemporaryNames.IsTable(table.Spec.Name) || QualifiedNames.SchemaOf(table.Spec.Name) == _temporary)
         .Where(table => table.Spec.Kind == kind).OrderBy(static table => table.Id);
 
-    private StoreCatalog ForQueries() =>
-        new(_definitions, _database, HlcTimestamp.Max, _spec!.PrimaryRegion, SearchPath.Of(null, user: "", _spec.Schemas, _temporary));
+    private StoreCatalog ForQueries() => ForQueries(SearchPath.Of(null, user: "", _spec!.Schemas, _temporary));
 
     private CatalogSequence SequenceOf(TableInfo sequence) => new(
         ObjectOids.Of(sequence.Identity), sequence.Spec.Name, sequence.Spec.Columns[0], () => OwnerOf(sequence))

@@ -61,7 +61,8 @@ internal static class DefinitionTexts
     public static string? OfDefault(DomainType? domain, CatalogSnapshot catalog) =>
         domain?.Rules.Default is { } text ? OfDefault(text, domain.Type.WithoutDomain, catalog) : null;
 
-    private static string OfDefault(string text, SqlType type, CatalogSnapshot catalog) => catalog.IsForDump
+    /// <summary>Does the same for an expression that gives a value of a type.</summary>
+    public static string OfDefault(string text, SqlType type, CatalogSnapshot catalog) => catalog.IsForDump
         ? TablePrinter.DefaultOf(DumpCatalog.Qualified(Export(text, type), catalog.Objects.ExtensionSchema))
         : catalog.WithTypesOnPath(OfComputedDefault(text, type));
 

@@ -64,6 +64,20 @@ internal sealed class DumpCatalog
         type is not DomainType { Rules: var rules } domain ? []
         : ExtensionsIn([domain.Base.Name, rules.Default ?? "", .. rules.Checks.Select(static check => check.Text)]);
 
+    /// <summary>Does the same for a routine. With check_function_bodies off, its body can be any text.</summary>
+    public static IEnumerable<BuiltInExtension> ExtensionsOf(CatalogRoutine routine)
+    {
+        var declaration = RoutinePrinter.Print(routine.Syntax with { Name = routine.Syntax.Kind }, schema: null);
+        try
+        {
+            return [.. ExtensionsIn([declaration, routine.Syntax.Body])];
+        }
+        catch (SqlException)
+        {
+            return ExtensionsIn([declaration]);
+        }
+    }
+
     /// <summary>Returns an expression as it was written, with the schema of the functions of extensions. A dump has no path.</summary>
     public static string Qualified(string expression, string schema)
     {

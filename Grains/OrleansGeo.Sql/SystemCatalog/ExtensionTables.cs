@@ -7,7 +7,11 @@ internal static class ExtensionTables
 {
     private const string Procedural = "plpgsql";
 
+    private static readonly BuiltInObject[] s_languages = [new(12, "internal"), new(13, "c"), new(14, "sql"), new(13_563, Procedural)];
+
     public static SystemTable[] Create() => [Installed(), Available(), Languages()];
+
+    public static long OidOfLanguage(string name) => s_languages.First(one => one.Name == name).Oid;
 
     private static SystemTable Installed() =>
         new SystemTableBuilder<BuiltInExtension>(3079, "pg_extension", """
@@ -40,5 +44,5 @@ internal static class ExtensionTables
             .With("lanispl", static one => one.Name == Procedural)
             .With("lanpltrusted", static one => one.Name is Procedural or "sql")
             .WithConstant(BuiltInObjects.RoleOid, "lanowner")
-            .Of([new(12, "internal"), new(13, "c"), new(14, "sql"), new(13_563, Procedural)]);
+            .Of(s_languages);
 }

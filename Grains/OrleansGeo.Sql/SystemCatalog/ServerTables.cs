@@ -9,14 +9,11 @@ internal static class ServerTables
 
     private const long Role = BuiltInObjects.RoleOid;
     private const long TablespaceOid = 1663;
-    private const long InternalLanguageOid = 12;
     private const string Locale = "C.utf8";
-
-    private static readonly long s_catalog = BuiltInObjects.OidOfSchema(BuiltInObjects.CatalogSchema);
 
     public static SystemTable[] Create() =>
     [
-        .. TypeTables.Create(), Functions(), Databases(), DatabaseSettings(), Roles(), Users(), CatalogCollations.CreateTable(), Settings(),
+        .. TypeTables.Create(), Databases(), DatabaseSettings(), Roles(), Users(), CatalogCollations.CreateTable(), Settings(),
         Named("nspname", 2615, "pg_namespace", "oid:oid nspname:name nspowner:oid nspacl:_text")
             .WithCatalog("nspowner", static (schema, catalog) => IsDumpedPublic(schema, catalog) ? DumpCatalog.DatabaseOwnerOid : Role)
             .WithCatalog("nspacl", static (schema, catalog) => IsDumpedPublic(schema, catalog) ? DumpCatalog.PublicPrivileges : null)
@@ -36,19 +33,6 @@ internal static class ServerTables
 
     private static bool IsDumpedPublic(BuiltInObject schema, CatalogSnapshot catalog) =>
         catalog.IsForDump && schema.Name == QualifiedNames.Public;
-
-    private static SystemTable Functions() =>
-        Named("proname", 1255, "pg_proc", """
-            oid:oid proname:name pronamespace proowner prolang:oid procost prorows:float4 provariadic:oid prosupport:regproc prokind:char
-            prosecdef proleakproof proisstrict proretset:bool provolatile proparallel:char pronargs pronargdefaults:int2 prorettype:oid
-            proargtypes:oidvector proallargtypes:_oid proargmodes:_char proargnames:_text proargdefaults:text protrftypes:_oid prosrc
-            probin prosqlbody:text proconfig proacl:_text
-            """)
-            .With("prosrc", static function => function.Name)
-            .WithConstant(s_catalog, "pronamespace").WithConstant(Role, "proowner").WithConstant(InternalLanguageOid, "prolang")
-            .WithConstant('f', "prokind").WithConstant(true, "proisstrict").WithConstant('i', "provolatile")
-            .WithConstant('s', "proparallel")
-            .Of([.. BuiltInObjects.Functions.Select(static one => new BuiltInObject(one.Oid, one.Name))]);
 
     private static SystemTable Databases() =>
         Named("datname", 1262, "pg_database", """

@@ -11,7 +11,7 @@ internal static class SystemTables
             .. TriggerTables.Create(),
         .. RelationTables.Create(), .. ServerTables.Create(), .. EmptyTables.Create(), .. InformationSchema.Create(),
             .. SequenceViews.Create(), .. SessionViews.Create(), StatementTable.Create(), .. ExtensionTables.Create(),
-            .. RelationViews.Create(), OperatorClasses.Create(), CursorTable.Create(),
+            .. RelationViews.Create(), OperatorClasses.Create(), CursorTable.Create(), RoutineTable.Create(), .. RoutineViews.Create(),
         ]);
 
     public static ImmutableArray<SystemTable> All => s_all.Value;

@@ -1,5 +1,6 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Rights;
+using OrleansGeo.Schema;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;

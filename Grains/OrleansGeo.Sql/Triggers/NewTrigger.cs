@@ -1,3 +1,4 @@
+using OrleansGeo.Schema;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;

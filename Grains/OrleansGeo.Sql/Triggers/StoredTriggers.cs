@@ -1,4 +1,5 @@
 using System.Globalization;
+using OrleansGeo.Schema;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Catalog;
 

@@ -1,3 +1,4 @@
+using OrleansGeo.Schema;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;

@@ -1,4 +1,5 @@
 using System.Text;
+using OrleansGeo.Schema;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
 

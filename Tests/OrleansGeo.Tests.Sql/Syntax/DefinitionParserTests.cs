@@ -84,7 +84,7 @@ public sealed class DefinitionParserTests
     [InlineData("CREATE TEMP TABLE §public.t ()", "42P16", "non-temporary schema")]
     [InlineData("CREATE OR REPLACE VIEW v WITH (§security_barrier) AS SELECT 1", "0A000", "security_barrier")]
     [InlineData("§DROP RULE r ON t", "0A000", "DROP RULE")]
-    [InlineData("GRANT EXECUTE ON §FUNCTION f TO x", "0A000", "GRANT ON FUNCTION")]
+    [InlineData("GRANT USAGE ON §LANGUAGE sql TO x", "0A000", "GRANT ON LANGUAGE")]
     [InlineData("CREATE SCHEMA s §CREATE TABLE t ()", "0A000", "CREATE SCHEMA")]
     [InlineData("§SHOW survival", "0A000", "SHOW survival")]
     [InlineData("CREATE TABLE t AS §EXECUTE p", "0A000", "EXECUTE")]

@@ -15,7 +15,7 @@ internal static class UseLinks
         var known = view.Tables.GetValueOrDefault((name.Database, name.Table));
         return (write.Precondition.IfMatch is [var read] && known?.Version != read)
             || (known is not null && ObjectGraph.Of(view, name.Database).UsesOf(known.Info.Identity).Any())
-            || (ForeignKeyRecords.TableOf(write) is { } next && (ObjectUses.Of(next).Any() || next.Spec.Kind == RecordKind.Type));
+            || (ForeignKeyRecords.TableOf(write) is { } next && (ObjectUses.Of(next).Any() || next.Spec.Kind != RecordKind.Table));
     });
 
     /// <summary>Returns the writes, which then also require that the newly needed records are unchanged; or the refusal.</summary>

@@ -26,6 +26,11 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
     /// <summary>Returns null, or the error that refuses the change.</summary>
     public GeoError? Check()
     {
+        if (changed.Values.Any(static record => record is not null && StoredRoutines.IsMisnamed(record.Spec)))
+        {
+            return DefinitionErrors.Unsupported("invalid", "a function can come back only with its own name", "table");
+        }
+
         var ofKept =
             from identity in changed.Keys
             from one in before.UsesOf(identity)
@@ -37,6 +42,13 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
     private static GeoError InUse(string state, string change, TableInfo needed, int part, string user) => DefinitionErrors.Of(
         state, "object-in-use",
         $"cannot {change} {ObjectUses.Describe(needed, part)} because {user} depends on it; drop that first, with SQL", "table");
+
+    // The definition of a routine has the names of its types as text.
+    private static GeoError? CheckName(TableInfo user, ObjectUse use, TableInfo needed) =>
+        use.User != UserKind.Routine || StoredRoutines.NamesInSignature(user.Spec, use.UserId).Contains(needed.Spec.Name) ? null
+        : DefinitionErrors.Unsupported(
+            "object-in-use",
+            $"the {ObjectUses.DescribeUser(user, use)} needs the {RowlessObjects.Describe(needed.Spec)} under its former name", "table");
 
     // The declaration of a column may follow a change of a type that it uses.
     private bool IsRetyped(TableInfo table, int column, ColumnSpec then, ColumnSpec now) =>
@@ -52,6 +64,11 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
             return DefinitionErrors.Of(
                 SqlStates.UndefinedObject, "needed-object-missing",
                 $"{ObjectUses.DescribeUser(user, use)} needs an object or a column that was dropped; bring that back first", "table");
+        }
+
+        if (CheckName(user, use, needed) is { } renamed)
+        {
+            return renamed;
         }
 
         // The end of its connection would have to change the user.
@@ -75,7 +92,7 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
 
         if (former.Spec.Kind != RecordKind.Table || use.Part is ObjectUse.Whole or ObjectUse.PrimaryKey)
         {
-            return null;
+            return CheckName(user, use, next);
         }
 
         var (then, now) = (former.Spec.Columns[former.ColumnIds.IndexOf(use.Part)], next.Spec.Columns[next.ColumnIds.IndexOf(use.Part)]);

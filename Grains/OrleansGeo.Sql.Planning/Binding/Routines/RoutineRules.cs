@@ -37,6 +37,8 @@ internal static class RoutineRules
         Require(
             !routine.IsProcedure || routine is { Volatility: Volatility.Volatile, IsStrict: false, IsLeakproof: false, Cost: null },
             "a procedure cannot have the options of a function");
+        if (new[] { routine.Cost, routine.Rows }.Any(static text => text is not null && SqlType.Real.Parse(text, new()).AsDouble <= 0))
+            throw new SqlException(SqlStates.InvalidParameterValue, "COST and ROWS must be positive");
         if (routine is { Rows: not null, ReturnsSet: false })
             throw new SqlException(SqlStates.InvalidParameterValue, "ROWS needs a function that returns a set");
     }

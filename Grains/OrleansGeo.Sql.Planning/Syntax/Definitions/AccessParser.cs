@@ -103,9 +103,10 @@ internal static class AccessParser
 
         // These words can also be the name of a table.
         var kind = tokens.Peek(1).Word is "to" or "from" || tokens.Peek(1).Kind == TokenKind.Punctuation ? "" : tokens.Current.Word;
-        if (kind is "function" or "procedure" or "routine" or "language" or "large" or "foreign" or "tablespace"
-            or "parameter")
+        if (kind is "language" or "large" or "foreign" or "tablespace" or "parameter")
             throw SqlException.Unsupported($"{statement.Command} ON {kind.ToUpperInvariant()}", tokens.Offset);
+        if (kind is "function" or "procedure" or "routine" && tokens.Accept(kind))
+            return (statement with { Routines = tokens.TakeList(t => RoutineParser.ParseReference(t, kind)) }, ["execute"]);
         _ = kind is "schema" or "database" or "sequence" or "table" or "type" or "domain" && tokens.Accept(kind);
         return kind switch
         {

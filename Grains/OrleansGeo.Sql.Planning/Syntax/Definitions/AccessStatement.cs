@@ -35,6 +35,8 @@ internal sealed record AccessStatement(string Command) : DefinitionStatement(Com
 
     /// <summary>The enums and domains.</summary>
     public ImmutableArray<TableSyntax> Types { get; init; } = [];
+
+    public ImmutableArray<RoutineReference> Routines { get; init; } = [];
 }
 
 /// <summary>CREATE, DROP or COMMENT ON of extensions that every database has.</summary>

@@ -163,7 +163,8 @@ internal sealed class CatalogQueries(GatewayServices core, KeptSamples samples, 
         }
 
         var done = new SqlResult([], []) { Warnings = [AccessStatement.Warning] };
-        return statement is { Relations.IsEmpty: true, Schemas.IsEmpty: true, Types.IsEmpty: true, Collation: null } ? done
+        return statement is { Relations.IsEmpty: true, Schemas.IsEmpty: true, Types.IsEmpty: true, Routines.IsEmpty: true, Collation: null }
+            ? done
             : await CheckAsync(catalog => ObjectChecks.Check(catalog, statement), done);
     }
 

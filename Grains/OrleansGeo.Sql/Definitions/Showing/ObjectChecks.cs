@@ -33,6 +33,11 @@ internal static class ObjectChecks
             throw TypeSteps.Missing(catalog, unknown);
         }
 
+        foreach (var routine in statement.Routines)
+        {
+            RoutineLookup.Find(routine, catalog.ForQueries());
+        }
+
         if (statement.Collation is { } collation)
         {
             CollationResolution.Find(collation, catalog);

@@ -37,6 +37,10 @@ public sealed partial class PgDumpTests(ReferenceServer server) : IClassFixture<
         CREATE VIEW sales.rich (number) AS SELECT *, uuid_generate_v4() FROM customers WHERE credit > 1 WITH LOCAL CHECK OPTION;
         CREATE VIEW counts AS SELECT c.id, mail, count(note) FROM customers c LEFT JOIN sales."Orders" ON customer = c.id GROUP BY c.id;
         CREATE VIEW best AS SELECT * FROM counts JOIN sales.rich USING (mail) WHERE since > '2024-02-01';
+        CREATE FUNCTION due(wanted sales.state = 'open') RETURNS SETOF tasks LANGUAGE sql STABLE ROWS 5 SET search_path = public, sales
+            AS 'SELECT * FROM tasks WHERE s = wanted';
+        CREATE PROCEDURE sales."Count"(INOUT n bigint, VARIADIC tags text[]) LANGUAGE plpgsql AS 'BEGIN n := n + 1; END';
+        CREATE VIEW agenda AS SELECT s FROM due(); COMMENT ON FUNCTION due IS 'a function';
         COMMENT ON VIEW best IS 'a view'; COMMENT ON COLUMN best.mail IS 'its column';
         COMMENT ON SCHEMA sales IS 'a schema'; COMMENT ON COLUMN customers.mail IS 'a column';
         COMMENT ON SEQUENCE sales.tickets IS 'a sequence';

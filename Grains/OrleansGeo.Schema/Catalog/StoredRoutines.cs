@@ -1,9 +1,8 @@
 using System.Runtime.CompilerServices;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
-using OrleansGeo.Transactions;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Schema;
 
 /// <summary>The records of functions and procedures. One record has all overloads of a name. Pure.</summary>
 internal static class StoredRoutines
@@ -28,6 +27,18 @@ internal static class StoredRoutines
     /// <summary>Returns the routines of a record, in its order. Other records have none.</summary>
     public static ImmutableArray<SqlRoutine> In(TableSpec? record) => record is null || record.Routines.IsEmpty ? []
         : s_parsed.GetValue(record, static spec => new([.. spec.Routines.Select(one => Parse(spec, one))])).Value;
+
+    /// <summary>Returns the stored names of the tables, views, enums and domains among the types of a routine.</summary>
+    public static IEnumerable<string> NamesInSignature(TableSpec record, int id) =>
+        from routine in In(record)
+        where routine.Id == id
+        from type in routine.Syntax.Parameters.Select(static one => one.Type).Append(routine.Syntax.Result)
+        where type?.Name.Length == 2
+        select QualifiedNames.Join(type.Name[0].Text, type.Name[1].Text);
+
+    /// <summary>True if a record has routines, and another name than the one by which calls look for them.</summary>
+    public static bool IsMisnamed(TableSpec record) =>
+        In(record) is [var first, ..] && NameOf(first.Schema, first.Syntax.Name) != DroppedTables.PlainName(record.Name);
 
     private static SqlRoutine Parse(TableSpec record, RoutineSpec routine) =>
         new(QualifiedNames.SchemaOf(record.Name), routine.Id, ((CreateRoutineStatement)SqlParser.Parse(routine.Text)[0]).Routine);
