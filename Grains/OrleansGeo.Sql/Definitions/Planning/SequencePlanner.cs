@@ -72,7 +72,9 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
     }
 
     // The sequence of a column always has the type of that column.
-    private static bool ChangesNothing(SequenceOptions options, ColumnSpec column) => options == new SequenceOptions { Type = options.Type }
+    private static bool ChangesNothing(SequenceOptions options, ColumnSpec column) =>
+        options == new SequenceOptions { Type = options.Type, Max = options.Max }
+        && (options.Max is null || options.Max.Value == SequenceCounter.BoundsOf(column).Max)
         && (options.Type is null || SchemaExpressions.TypeOf(options.Type) == RowLayout.TypeOf(column).Sql);
 
     private void Add(SequenceChange change) => plan.Add(new DefinitionStep.OnSequence(change));
