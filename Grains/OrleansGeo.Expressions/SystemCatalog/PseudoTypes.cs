@@ -13,7 +13,7 @@ internal static class PseudoTypes
 
     public static ImmutableArray<BuiltInObject> All { get; } =
     [
-        new(2275, "cstring"), new(2276, "\"any\""), new(2281, "internal"),
+        new(2275, "cstring"), new(2276, "\"any\""), new(2281, "internal"), new(3614, "tsvector"), new(3615, "tsquery"),
         .. Rows.Select(static row => new BuiltInObject(row.Oid, row.Name)),
     ];
 

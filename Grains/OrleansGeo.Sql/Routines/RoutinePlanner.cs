@@ -94,7 +94,8 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
     private void Create(CreateRoutineStatement create)
     {
         var schema = QualifiedNames.SchemaOf(catalog.NewNameOf(create.Name));
-        var routine = RoutineRules.Normalize(create.Routine, _names, context);
+        var tested = RoutineRules.Normalize(TextSearchResults.AsText(create.Routine), _names, context);
+        var routine = tested with { Result = TextSearchResults.Of(create.Routine) ?? tested.Result };
         var former = RoutineLookup.FindTwin(schema, routine, _names);
         if (former is not null)
         {
@@ -105,7 +106,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         {
             var user = catalog.Connection?.User ?? EvaluationContext.DefaultUser;
             var path = routine.SearchPath is { } own ? SearchPath.Of(own, user, _names.Schemas, catalog.Path.Temporary) : null;
-            BodyCheck.Run(routine, catalog.ForQueries(path), context);
+            BodyCheck.Run(tested, catalog.ForQueries(path), context);
         }
 
         Put(schema, routine, former?.Id, CommentOf(former));

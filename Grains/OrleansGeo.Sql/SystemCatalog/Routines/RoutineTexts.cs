@@ -9,10 +9,7 @@ internal sealed class RoutineTexts(CatalogRoutine routine, CatalogSnapshot catal
 
     public string Name => NameOf(hasSchema: !Overloads.SequenceEqual([routine.Oid]));
 
-    public string Signature => $"{NameInCall}({string.Join(',', routine.Inputs.Select(one => Show(one.Type).Text))})";
-
-    /// <summary>Its name as a call must write it.</summary>
-    public string NameInCall => NameOf(hasSchema: !IsVisible);
+    public string Signature => $"{NameOf(hasSchema: !IsVisible)}({string.Join(',', routine.Inputs.Select(one => Show(one.Type).Text))})";
 
     public string? Result => routine.Syntax.IsProcedure ? null : RoutinePrinter.ResultOf(Shown);
 

@@ -87,6 +87,18 @@ public sealed class StoredRoutineTests
         Assert.Equal("2 3", story.Send(first, "SELECT f(), f(3)"));
     }
 
+    [Fact]
+    [Long]
+    public void A_function_that_returns_a_tsvector_is_stored_but_never_called()
+    {
+        var host = Begin().Host;
+
+        Ok(host.Define("CREATE FUNCTION words() RETURNS tsvector LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'"));
+
+        Assert.Equal("tsvector", host.Define("SELECT prorettype::regtype FROM pg_proc WHERE proname = 'words'").Text());
+        host.Expect("0A000 SELECT words()\nok DROP FUNCTION words");
+    }
+
     private static BackupStory Begin()
     {
         var story = new BackupStory(880_073);
