@@ -43,7 +43,8 @@ internal static class TypeTables
         .WithConstant(BuiltInObjects.RoleOid, "typowner").WithConstant(true, "typisdefined")
             .WithConstant(',', "typdelim")
             .WithRole("typrelid", SystemColumnRole.CompositeRelation)
-            .OfSession(static context => BuiltInObjects.Types.Concat(PseudoTypes.Rows).Concat(CatalogSnapshot.Of(context).Objects.Types.Rows));
+            .OfSession(static context =>
+                BuiltInObjects.Types.Concat(PseudoTypes.Rows).Concat(CatalogSnapshot.Of(context).Objects.Types.Rows));
 
     private static char LetterOf(SqlType type) => type switch
     {

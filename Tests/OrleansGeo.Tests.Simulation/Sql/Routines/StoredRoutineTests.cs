@@ -10,7 +10,7 @@ public sealed class StoredRoutineTests
     private const string Replace = "CREATE OR REPLACE FUNCTION f() RETURNS int RETURN";
 
     private static readonly TableRef s_table = new(SqlHost.Database, "t");
-    private static readonly TableRef s_function = new(SqlHost.Database, "\"f()\"");
+    private static readonly TableRef s_function = new(SqlHost.Database, "f()");
 
     [Fact]
     public void A_table_in_a_signature_stays_and_keeps_its_name()

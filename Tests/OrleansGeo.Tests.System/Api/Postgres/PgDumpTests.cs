@@ -40,7 +40,8 @@ public sealed partial class PgDumpTests(ReferenceServer server) : IClassFixture<
         CREATE FUNCTION due(wanted sales.state = 'open') RETURNS SETOF tasks LANGUAGE sql STABLE ROWS 5 SET search_path = public, sales
             AS 'SELECT * FROM tasks WHERE s = wanted';
         CREATE PROCEDURE sales."Count"(INOUT n bigint, VARIADIC tags text[]) LANGUAGE plpgsql AS 'BEGIN n := n + 1; END';
-        CREATE VIEW agenda AS SELECT s FROM due(); COMMENT ON FUNCTION due IS 'a function';
+        CREATE FUNCTION twice(int) RETURNS int LANGUAGE sql AS 'SELECT 2 * $1';
+        CREATE VIEW agenda AS SELECT twice(2); COMMENT ON FUNCTION due IS 'a function';
         COMMENT ON VIEW best IS 'a view'; COMMENT ON COLUMN best.mail IS 'its column';
         COMMENT ON SCHEMA sales IS 'a schema'; COMMENT ON COLUMN customers.mail IS 'a column';
         COMMENT ON SEQUENCE sales.tickets IS 'a sequence';
