@@ -13,8 +13,13 @@ internal sealed record CatalogRoutine(long Oid, string Schema, RoutineSyntax Syn
 
     public IEnumerable<RoutineParameter> Inputs => Syntax.Parameters.Where(static one => one.IsInput);
 
-    /// <summary>The type of its result. That of a procedure is a record of its outputs, if it has any.</summary>
-    public DeclaredType Result => Syntax.Result ?? TypeOf(Syntax.Parameters.Any(static one => one.IsOutput) ? "record" : "void");
+    /// <summary>The type of its result. For a procedure and for RETURNS TABLE, it follows from the outputs.</summary>
+    public DeclaredType Result => Syntax.Result ?? Syntax.Parameters.RemoveAll(static one => !one.IsOutput) switch
+    {
+        [] => TypeOf("void"),
+        [var only] when !Syntax.IsProcedure => only.Type,
+        _ => TypeOf("record"),
+    };
 
     public static CatalogRoutine Of(BuiltInFunction function)
     {

@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -40,9 +41,11 @@ internal sealed class RoutineTexts(CatalogRoutine routine, CatalogSnapshot catal
 
         try
         {
+            var type = parameter.Default is CastSyntax cast ? SchemaExpressions.TypeOf(cast.Type)
+                : SignatureType.Of(parameter.Type, catalog).Row?.Type ?? SqlType.Record;
             return Lexer.Split(text) is [{ Kind: TokenKind.Number }, _] or [{ Text: "-" }, { Kind: TokenKind.Number }, _]
                 ? ExpressionTexts.Print(Constant.Number(text))
-                : DefinitionTexts.OfDefault(text, SignatureType.Of(parameter.Type, catalog).Row!.Type.WithoutDomain, catalog);
+                : DefinitionTexts.OfDefault(text, type.WithoutDomain, catalog);
         }
         catch (SqlException)
         {

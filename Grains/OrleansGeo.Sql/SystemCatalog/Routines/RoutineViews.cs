@@ -27,7 +27,7 @@ internal static class RoutineViews
         result_cast_dtd_identifier:name
         """)
         .WithRoutine(static one => one)
-        .WithSignatureType("type_udt", static one => one.Syntax.Result)
+        .WithSignatureType("type_udt", static one => one.Syntax.IsProcedure ? null : one.Result)
         .WithContext("routine_catalog", static (_, context) => context.Database)
         .With("routine_schema", static one => one.Schema)
         .With("routine_name", static one => one.Syntax.Name)

@@ -93,6 +93,13 @@ SELECT 'pick(date)'::regprocedure;
 CREATE FUNCTION free() RETURNS int LANGUAGE sql COST 0 AS 'SELECT 1';
 > ERROR 22023
 
+CREATE FUNCTION ones(numeric = '-1'::integer) RETURNS TABLE (n int) LANGUAGE sql AS 'SELECT 1';
+> CREATE FUNCTION
+
+SELECT prorettype::regtype, pg_get_function_arguments(oid) FROM pg_proc WHERE proname = 'ones';
+> prorettype: regtype | pg_get_function_arguments: text
+> integer | numeric DEFAULT '-1'::integer
+
 -- A function hides one with the same inputs in a later schema.
 CREATE FUNCTION app.stamp() RETURNS int LANGUAGE sql AS 'SELECT 1'; SET search_path = app, public;
 > CREATE FUNCTION
@@ -145,5 +152,6 @@ DROP SCHEMA app CASCADE;
 
 SELECT oid::regprocedure FROM pg_proc WHERE oid > 16383 ORDER BY proname;
 > oid: regprocedure
+> ones(numeric)
 > pick(anyarray)
 > stamp()
