@@ -15,6 +15,10 @@ internal sealed record CatalogTrigger(long Oid, CatalogTable Table, TriggerSpec 
     /// <summary>The columns of UPDATE OF.</summary>
     public IEnumerable<CatalogColumn> Columns => Spec.ColumnIds.Select(Table.ColumnWithId);
 
+    /// <summary>It depends only on its table and on its function.</summary>
+    public long OidOfFunction(DatabaseObjects objects) => objects.Dependencies.ByDependent[Oid]
+        .FirstOrDefault(one => one.Dependent == Address && one.Referenced.Table != CatalogDependencies.Classes)?.Referenced.Oid ?? 0;
+
     /// <summary>Returns the statement that creates it.</summary>
     public string Describe(CatalogSnapshot catalog, bool isPretty)
     {

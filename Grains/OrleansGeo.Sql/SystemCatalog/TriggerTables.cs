@@ -17,6 +17,7 @@ internal static class TriggerTables
             .With("oid", static one => one.Oid)
             .With("tgrelid", static one => one.Table.Oid)
             .With("tgname", static one => one.Spec.Name)
+            .WithCatalog("tgfoid", static (one, catalog) => one.OidOfFunction(catalog.Objects))
             .With("tgtype", static one => one.Type)
             .With("tgenabled", static one => one.Spec.IsDisabled ? 'D' : 'O')
             .With("tgnargs", static one => one.Spec.Arguments.Length)

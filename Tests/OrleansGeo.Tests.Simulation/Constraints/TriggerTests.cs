@@ -49,6 +49,26 @@ public sealed class TriggerTests
         Assert.Equal("299; 299", Host.Query(1, "SELECT count(*) FROM log; SELECT sum(edits) FROM items").Text());
     }
 
+    [Fact]
+    public void Every_node_fires_a_new_trigger_for_a_table_that_it_has_written_before()
+    {
+        Create();
+        Host.Expect("ok CREATE TABLE plain (id int PRIMARY KEY, n int); INSERT INTO plain VALUES (1, 0)");
+        WriteEverywhere();
+        Host.Expect("ok CREATE TRIGGER note AFTER UPDATE ON plain FOR EACH ROW EXECUTE FUNCTION note()");
+        WriteEverywhere();
+        Assert.Equal("18", Host.Query(1, "SELECT count(*) FROM log").Text());
+
+        void WriteEverywhere()
+        {
+            for (var node = 9; node > 0; node--)
+            {
+                Ok(_story.Send(Items with { Table = "plain" }, Write(WriteKind.Put, 1, ("n", 1)), node));
+                Ok(Host.Query(node, "UPDATE plain SET n = 2 WHERE id = 1"));
+            }
+        }
+    }
+
     [Theory]
     [InlineData("REGIONAL")]
     [InlineData("REGIONAL BY ROW")]

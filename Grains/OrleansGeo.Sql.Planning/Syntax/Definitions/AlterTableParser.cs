@@ -84,7 +84,7 @@ internal static class AlterTableParser
     private static TableAction.AlterConstraint ParseAlterConstraint(TokenCursor tokens) =>
         new(tokens.TakeName(), ForeignKeyParser.ParseAttributes(tokens, mayRepeat: true, mayBeUntested: false).Timing);
 
-    private static TableAction? TryParseTriggers(TokenCursor tokens)
+    private static TableAction.SetTriggers? TryParseTriggers(TokenCursor tokens)
     {
         if (tokens.Accept("enable", "always", "trigger") || tokens.Accept("enable", "replica", "trigger"))
             return new TableAction.SetTriggers(tokens.TakeName(), IsDisabled: false) { IsForReplication = true };
