@@ -13,6 +13,9 @@ internal sealed class GroupedWrites(GatewayServices core, PlannedRequests planne
     // A group with a row that is refused is halved, unless it is smaller than this.
     private const int HalvedRowsMin = 16;
 
+    // The end of the last batch of each table with triggers.
+    private readonly Dictionary<long, Task> _lastBatches = [];
+
     /// <summary>
     /// Executes the groups in half of the time that is left, so that one row that is blocked does not fail the others. Returns the
     /// positions of the writes that were executed, each with its result, and of those that may have been, without one.
@@ -21,9 +24,36 @@ internal sealed class GroupedWrites(GatewayServices core, PlannedRequests planne
         RequestState scope, IReadOnlyList<RowGroup> groups)
     {
         var part = scope.Fork(scope.Remaining / 2);
-        var written = await WriteAllAsync(part, groups);
+        var written = await (groups is [{ Table: var table }, ..] && table.HasTriggersFor(WriteKind.Put)
+            ? WriteInTurnAsync(part, table.Id, groups)
+            : WriteAllAsync(part, groups));
         scope.Join([part]);
         return written;
+    }
+
+    // Triggers often write one row for all others, such as a total. Parallel groups would conflict, and leave their rows to single writes.
+    private async Task<IEnumerable<(int, TransactionWritten?)>> WriteInTurnAsync(
+        RequestState scope, long table, IReadOnlyList<RowGroup> groups)
+    {
+        var own = WriteAfterAsync(_lastBatches.GetValueOrDefault(table) ?? Task.CompletedTask);
+        _lastBatches[table] = own;
+        try
+        {
+            return await own;
+        }
+        finally
+        {
+            if (_lastBatches.GetValueOrDefault(table) == own)
+            {
+                _lastBatches.Remove(table);
+            }
+        }
+
+        async Task<IEnumerable<(int, TransactionWritten?)>> WriteAfterAsync(Task earlier)
+        {
+            await scope.TryWaitAsync(earlier);
+            return await WriteAllAsync(scope, groups);
+        }
     }
 
     private async Task<IEnumerable<(int, TransactionWritten?)>> WriteAllAsync(RequestState scope, IReadOnlyList<RowGroup> groups)

@@ -69,6 +69,11 @@ SELECT tgname, tgtype, tgenabled, tgnargs, tgattr, tgargs, tgrelid::regclass, re
 > One | 23 | O | 2 | 4 3 | \x6974277300322e353000 | u | t
 > last | 40 | D | 0 | '' | \x | u | t
 > two | 19 | O | 0 | '' | \x | u | t
+SELECT tgname, proname FROM pg_trigger JOIN pg_proc p ON p.oid = tgfoid;
+> tgname: name | proname: name
+> One | f
+> last | f
+> two | f
 SELECT pg_get_triggerdef(oid, pretty) FROM pg_trigger, (VALUES (true), (false)) v (pretty);
 > pg_get_triggerdef: text
 > CREATE TRIGGER "One" BEFORE INSERT OR UPDATE OF b, "A b" ON public.u FOR EACH ROW WHEN (((new."A b" > 0) AND (new.m = 'ok'::state))) EXECUTE FUNCTION f('it''s', '2.50')
