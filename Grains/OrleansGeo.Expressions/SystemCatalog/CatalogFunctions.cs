@@ -48,7 +48,7 @@ internal static class CatalogFunctions
         var oid = call[0].AsInt64;
         if (!TypeIdentity.IsPossible(oid))
         {
-            return BuiltInObjects.FindType(oid) is null ? default : SqlValue.True;
+            return BuiltInObjects.FindType(oid) is null && PseudoTypes.NameOf(oid) is null ? default : SqlValue.True;
         }
 
         return CatalogOf(call.Context).IsTypeVisible(oid) is { } visible ? SqlValue.Boolean(visible) : default;

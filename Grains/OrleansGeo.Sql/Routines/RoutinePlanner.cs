@@ -137,12 +137,6 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         RoutineRules.CheckOptions(next);
         if (alter.NewName is not null || schema != routine.Schema)
         {
-            var uses = catalog.Objects.UsesOf(RecordOf(StoredRoutines.NameOf(routine.Schema, routine.Syntax.Name))!.Identity);
-            if (uses.Any(one => one.Use.User == UserKind.Trigger && one.Use.Part == routine.Id))
-            {
-                throw SqlException.Unsupported("another name or schema for the function of a trigger", alter.Offset);
-            }
-
             Remove(RoutineLookup.FindTwin(schema, next, _names) is null ? routine : throw Exists(next));
             Put(schema, next, id: null, comment);
         }
