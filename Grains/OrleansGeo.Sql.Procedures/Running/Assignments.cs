@@ -35,11 +35,11 @@ internal static class Assignments
     public static TypedValue RowOf(RecordShape shape, SqlValue[] row) => new(SqlType.Record, RecordValue.Create(shape, row));
 
     /// <summary>Returns an array with another element. It grows as far as the subscript.</summary>
-    public static TypedValue WithElement(TypedValue array, SqlValue subscript, TypedValue element, EvaluationContext context)
+    public static TypedValue WithElement(TypedValue array, TypedValue subscript, TypedValue element, EvaluationContext context)
     {
         var type = array.Type.Element ?? throw (array.Type.IsJson ? SqlException.Unsupported("an assignment to a part of a document")
             : new SqlException(SqlStates.DatatypeMismatch, $"a variable of the type {array.Type.Name} has no elements"));
-        var position = !subscript.IsNull ? (int)subscript.AsInt64
+        var position = !subscript.Value.IsNull ? (int)Convert(subscript, SqlType.Integer, context).AsInt64
             : throw new SqlException(SqlStates.NullNotAllowed, "the subscript in an assignment must not be null");
         var before = array.Value.IsNull ? [] : array.Value.AsArray;
         if (position < 1 || (before.Length == 0 && position > 1))

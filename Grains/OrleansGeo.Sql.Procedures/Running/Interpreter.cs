@@ -90,7 +90,7 @@ internal sealed class Interpreter(ICodeHost host, SqlSteps sql, CallResult resul
 
     private async ValueTask AssignAsync(Step.Assign step)
     {
-        var subscript = step.Subscript is null ? default : await sql.EvaluateAsync(step.Subscript, SqlType.Integer);
+        var subscript = step.Subscript is null ? default : await sql.EvaluateAsync(step.Subscript);
         var value = await sql.EvaluateAsync(step.Value);
         value = step.Subscript is null ? value : Assignments.WithElement(_frame.Read(step.Target), subscript, value, sql.Context);
         _frame.Assign(step.Target, value);

@@ -31,6 +31,8 @@ internal sealed class CallStack(EvaluationContext context)
     /// <summary>The savepoints of a client have numbers as their names.</summary>
     public string NameSavepoint() => $"handler {++_savepoints}";
 
+    public void Note(SqlSequenceValue value) => Taken = (Taken ?? SqlSequenceValues.None).Then(value);
+
     /// <summary>Takes the messages and the sequences of a statement in the code.</summary>
     public void Note(SqlResult result)
     {

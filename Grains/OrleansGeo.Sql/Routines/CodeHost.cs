@@ -35,6 +35,8 @@ internal sealed class CodeHost : ICodeHost
     public ISqlCatalog Catalog => field is StoreCatalog known && ReferenceEquals(known.View.Tables, _site.Stack.View.Tables) ? known
         : field = _site.Stack.CatalogOf(Database, SessionSettings.PathOf(_connection, DatabaseSchemas.In(_site.Stack.View, Database)));
 
+    private bool IsBesideSequences => _site.ChangesSequences || _caller is { IsBesideSequences: true };
+
     private string Database => _site.Request.Whole.Database;
 
     /// <summary>Returns the value of a call. Call it in a piece of the site's thread, beside the node's own.</summary>
@@ -132,6 +134,8 @@ internal sealed class CodeHost : ICodeHost
                 _ = _site.Stack.MayDefine ? part : throw SqlException.Unsupported(
                     "a change of the schema by a function, other than within DO or a plain statement on the SQL port,");
                 break;
+            case QueryStatement { ReadsCurrentValues: true } when IsBesideSequences:
+                throw SqlException.Unsupported("currval or lastval in a function whose calling statement changes a sequence");
             case ShowStatement or SessionStatement or TransactionStatement:
                 throw SqlException.Unsupported("a statement about the session or the transaction in a function or DO");
             case var _ when part.FirstWritten is not null:
@@ -154,7 +158,7 @@ internal sealed class CodeHost : ICodeHost
         StepErrors.Require(part.IsReadOnly ? throw SqlErrors.ReadOnly(0) : CallerStore.RefusalOfWrites(_site.Request.Whole));
         if (!_site.Stack.MayWrite)
         {
-            throw SqlException.Unsupported("a write by a function that has a built-in name, or that only a view or a default names,");
+            throw SqlException.Unsupported("a write by a function that has a built-in name, or that a cursor or a view calls,");
         }
     }
 

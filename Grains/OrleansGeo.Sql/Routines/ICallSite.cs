@@ -21,6 +21,9 @@ internal interface ICallSite
     /// <summary>True if the statements of the code are a part of this one, and begin again with it.</summary>
     bool IsOneStatement { get; }
 
+    /// <summary>True if it takes values from sequences itself. It takes those of many rows at once.</summary>
+    bool ChangesSequences => false;
+
     /// <summary>Executes a statement of the code. Call it on the node's thread.</summary>
     Task<SqlResult> ExecuteAsync(SqlText text, ScriptPart part);
 

@@ -32,7 +32,7 @@ internal sealed class KeptEffects(GatewayServices core)
         return part with
         {
             Effects = mayDefine ? effects : effects & ~CodeEffects.ChangesSchema,
-            AdvisoryUse = effects.HasFlag(CodeEffects.UsesAdvisoryLocks) ? AdvisoryUse.Takes : part.AdvisoryUse,
+            AdvisoryUse = effects.HasFlag(CodeEffects.UsesAdvisoryLocks) && part.Cursor is null ? AdvisoryUse.Takes : part.AdvisoryUse,
         };
     }
 

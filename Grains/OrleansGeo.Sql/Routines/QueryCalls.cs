@@ -27,7 +27,7 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
     public CallStack Stack { get; init; } = run.Request.Part.Inner?.Caller.Site.Stack ?? new(run.Prepared.Context)
     {
         View = run.Scope.View,
-        MayWrite = run.Request.Whole.Sql.MayWrite && run.Request.Part is { FirstWritten: not null } or { CallsRoutines: true },
+        MayWrite = run.Request.Whole.Sql.MayWrite && run.Request.Part is { FirstWritten: not null } or { CallsRoutines: true, Cursor: null },
         MayDefine = run.Statement is { MayDefine: true },
     };
 
@@ -38,6 +38,8 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
     public OpenBlock? Block => run.Statement?.Block;
 
     public bool IsOneStatement => true;
+
+    public bool ChangesSequences => query.ChangesSequences;
 
     /// <summary>Null unless the statement may fire triggers.</summary>
     public StatementTriggers? Triggers { get; set; }
@@ -111,8 +113,14 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
     // PostgreSQL changes one row after the other, and a volatile function sees the earlier ones. Here they change after the last call.
     public void CheckBeside(PartPlan plan)
     {
-        var used = _hasChanges ? plan.Queries[0].Tables : plan.Queries[0].WrittenTables;
-        if (!AllowsOwnTables && used.FirstOrDefault(table => query.WrittenTables.Any(own => own.Name == table.Name)) is { } shared)
+        var named = _hasChanges ? plan.Queries[0].Tables : plan.Queries[0].WrittenTables;
+
+        // Foreign keys use tables too. Their checks would miss the rows that the statement has added or removed.
+        var reached = plan.Queries[0].WrittenTables.IsEmpty ? []
+            : plan.UsedTables.Written.AddRange(_hasChanges && query.Command != "UPDATE" ? plan.UsedTables.Read : []);
+        var shared = query.WrittenTables
+            .FirstOrDefault(own => named.Any(table => table.Name == own.Name) || reached.Contains(StoreCatalog.InfoOf(own).Id));
+        if (!AllowsOwnTables && shared is not null)
         {
             throw new SqlException(
                 SqlStates.FeatureNotSupported,

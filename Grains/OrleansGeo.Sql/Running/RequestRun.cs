@@ -37,6 +37,9 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     /// <summary>The memory of the results so far.</summary>
     public long ResultBytes { get; private set; }
 
+    /// <summary>Null unless the present statement calls code, or is a part of some.</summary>
+    public CallStack? Stack => _routines?.Stack ?? run.Request.Part.Inner?.Caller.Site.Stack;
+
     // Without a disk, an early spill would only fail a statement that fits into memory.
     long IQueryHost.WorkBytesMax => Spilling.WorkBytesMax / (_isMemoryScarce && Spilling.NodeBytesMax > 0 ? ScarceShare : 1);
 
@@ -171,7 +174,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         var meter = new WorkMeter(run.Core, run.Scope);
         var rows = query.ReturnsRows ? RowsOf(query, shape) : null;
         var sink = new StoreSink(run, _thread, _transaction, this);
-        _routines?.Triggers = run.Prepared.Plan.FiresTriggers ? new(run, query, _routines, sink) : null;
+        _routines?.Triggers = run.Prepared.Plan.FiresTriggers ? new(run, query, _routines) : null;
         await foreach (var batch in query.RunAsync(this, sink, this))
         {
             for (var i = 0; i < batch.Count; i++)
@@ -190,6 +193,11 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         }
 
         ShowWritesOfCalls();
+        if (!query.Routines.IsEmpty)
+        {
+            sink.RequireSameCurrentValues();
+        }
+
         if (_routines?.Triggers is { } triggers)
         {
             await triggers.FinishAsync(_transaction!);

@@ -30,7 +30,7 @@ internal sealed record SessionQuery(int Command, int Start, SqlText Sql, ScriptP
         var other => other as QueryStatement,
     };
 
-    /// <summary>True for a statement about the catalog, LOCK TABLE, and a call of code that may have them. It is a step of its own.</summary>
+    /// <summary>True for a statement about the catalog, LOCK TABLE, and code that may have them. It is a step of its own.</summary>
     public bool IsDefinition => Part.Statements[0] is DefinitionStatement or SessionStatement.LockTable || MayDo(CodeEffects.ChangesSchema);
 
     /// <summary>True also if one of its routines may write. The routine may have changed since this node has read it.</summary>

@@ -4,7 +4,7 @@ using OrleansGeo.Sql.Planning.Plans;
 namespace OrleansGeo.Sql;
 
 /// <summary>Fires the triggers for one run of a statement, on its thread. See docs/adr/0081.</summary>
-internal sealed class StatementTriggers(PartRun run, PreparedQuery query, QueryCalls calls, StoreSink sink) : ITriggerHost, IDisposable
+internal sealed class StatementTriggers(PartRun run, PreparedQuery query, QueryCalls calls) : ITriggerHost, IDisposable
 {
     private readonly TriggerQueue _queue = new(calls.Stack, run.Prepared.Context);
 
@@ -44,7 +44,6 @@ internal sealed class StatementTriggers(PartRun run, PreparedQuery query, QueryC
     /// <summary>Enforces the foreign keys, and fires the AFTER triggers. Call it when the transaction has all changes.</summary>
     public async ValueTask FinishAsync(SqlTransaction transaction)
     {
-        NoteSequences();
         if (transaction.HasUncheckedWrites)
         {
             await calls.Thread.OnNodeAsync(() => query.Truncates ? transaction.EndTruncationAsync()
@@ -61,18 +60,10 @@ internal sealed class StatementTriggers(PartRun run, PreparedQuery query, QueryC
 
     private async ValueTask<SqlValue> CallAsync(BoundRoutine function, bool hasChanges, bool mayWriteTable)
     {
-        NoteSequences();
         calls.AllowsOwnTables = mayWriteTable;
         var value = await calls.CallAsync(function, [], hasChanges);
         calls.AllowsOwnTables = false;
         return value;
-    }
-
-    // lastval must return the value of a trigger that has run after the defaults.
-    private void NoteSequences()
-    {
-        calls.Stack.Note(new([], []) { Sequences = sink.Taken });
-        sink.Taken = null;
     }
 
     private void RequireUnchanged(TableInfo table, SqlValue handle)

@@ -18,8 +18,7 @@ internal static class CurrentValues
             throw SqlException.Unsupported("currval or lastval, other than on the SQL port of a node of an upgraded cluster,");
         }
 
-        var found = table is null ? known.Items.FirstOrDefault(static one => one.IsLast)
-            : known.Find(table.Identity, table.ColumnIds[column]);
+        var found = In(known, table, column);
         return found is null && known.IsIncomplete
                 ? throw SqlException.Unsupported("currval or lastval after a failed statement, or after very many other sequences,")
             : found is not null && (table is not null || Exists(ObjectGraph.Of(view, database), found)) ? found.Value
@@ -27,6 +26,10 @@ internal static class CurrentValues
                 SqlStates.WrongObjectState,
                 $"{(table is null ? "lastval" : "currval of this sequence")} is not yet defined in this session");
     }
+
+    /// <summary>Returns the same from some values; null if they lack it.</summary>
+    public static SqlSequenceValue? In(SqlSequenceValues values, TableInfo? table, int column) =>
+        table is null ? values.Items.FirstOrDefault(static one => one.IsLast) : values.Find(table.Identity, table.ColumnIds[column]);
 
     private static bool Exists(ObjectGraph objects, SqlSequenceValue value) => objects.FindSequence(value.Table) is not null
         || objects.DependentsOf(ObjectId.OfColumn(value.Table, value.Column)).Any();

@@ -18,8 +18,11 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
 
     private const int StepRows = 128;
 
-    /// <summary>See <see cref="SqlResult.Sequences"/>.</summary>
-    public SqlSequenceValues? Taken { get; set; }
+    // The results of currval, and of lastval without a table.
+    private HashSet<(TableInfo? Table, int Column, long Value)>? _shown;
+
+    /// <summary>See <see cref="SqlResult.Sequences"/>. With code, its <see cref="CallStack"/> has all values in their order instead.</summary>
+    public SqlSequenceValues? Taken { get; private set; }
 
     public int ChunkRows => LargeWriteRules.ChunkRowsOf(run.Request);
 
@@ -70,9 +73,23 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         Note(table, column, isCalled ? value : null, isNext: false);
     }
 
-    public async ValueTask<long> CurrentValueAsync(SqlTable? table, int column) => CurrentValues.Find(
-        run.Request.Whole.Sql.Connection, await OnNodeAsync(() => Task.FromResult(run.Scope.View)), run.Request.Whole.Database,
-        table is null ? null : StoreCatalog.InfoOf(table), column);
+    public async ValueTask<long> CurrentValueAsync(SqlTable? table, int column)
+    {
+        var (view, info) = (await OnNodeAsync(() => Task.FromResult(run.Scope.View)), table is null ? null : StoreCatalog.InfoOf(table));
+        var value = CurrentValues.Find(run.Request.Whole.Sql.Connection, view, run.Request.Whole.Database, info, column);
+        (_shown ??= []).Add((info, column, value));
+        return value;
+    }
+
+    /// <summary>Fails if a function has changed a value that the statement has read. They may run in another order in PostgreSQL.</summary>
+    public void RequireSameCurrentValues()
+    {
+        if (_shown is not null && statements.Stack?.Taken is { } taken
+            && _shown.Any(one => CurrentValues.In(taken, one.Table, one.Column) is { } now && now.Value != one.Value))
+        {
+            throw SqlException.Unsupported("currval or lastval in a statement whose functions change its value");
+        }
+    }
 
     public async ValueTask<(long Last, bool IsCalled)> ReadSequenceAsync(SqlTable table, int column) =>
         await OnNodeAsync(() => Sequences.ReadAsync(InfoOf(table), column));
@@ -142,7 +159,15 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         if (value is { } known && run.Request.Whole.Sql.Connection is not null)
         {
             var info = StoreCatalog.InfoOf(table);
-            Taken = (Taken ?? SqlSequenceValues.None).Then(new SqlSequenceValue(info.Identity, info.ColumnIds[column], known, isNext));
+            var taken = new SqlSequenceValue(info.Identity, info.ColumnIds[column], known, isNext);
+            if (statements.Stack is { } stack)
+            {
+                stack.Note(taken);
+            }
+            else
+            {
+                Taken = (Taken ?? SqlSequenceValues.None).Then(taken);
+            }
         }
     }
 

@@ -4,7 +4,7 @@ using OrleansGeo.Sql.Procedures;
 
 namespace OrleansGeo.Tests.Sql.Syntax;
 
-/// <summary>Tests the parsers of routines and of PL/pgSQL. The script <c>plpgsql.sql</c> compares their execution with PostgreSQL.</summary>
+/// <summary>Tests the parsers of routines and of PL/pgSQL. <c>plpgsql.sql</c> compares their execution with PostgreSQL.</summary>
 public sealed class CodeParserTests
 {
     private const string Head =

@@ -14,9 +14,11 @@ internal static class DoSettings
         var (tokens, changes) = (new TokenCursor(code), ImmutableArray.CreateBuilder<SessionStatement.Set>());
         if (!tokens.Accept("begin"))
             return statement;
-        while (tokens.Accept("perform"))
+        while (!tokens.At("end"))
         {
-            if (TakeChange(tokens) is not { } change)
+            if (tokens.Accept("null", ";"))
+                continue;
+            if (!tokens.Accept("perform") || TakeChange(tokens) is not { } change)
                 return statement;
             changes.Add(change);
         }

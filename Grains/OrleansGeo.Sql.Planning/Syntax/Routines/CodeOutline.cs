@@ -62,7 +62,24 @@ internal sealed record CodeOutline(CodeEffects Effects, ImmutableArray<TableSynt
         return new(effects, [.. names.Distinct()], [.. calls.Distinct()]);
     }
 
-    private static List<Token> TokensOf(string text) => Lexer.SplitBeginning(text, SyntaxLimits.TokensMax).Tokens;
+    // Leaves out each FROM that is a part of an expression.
+    private static List<Token> TokensOf(string text)
+    {
+        var (tokens, callers, before) = (new List<Token>(), new Stack<string?>(), default(Token));
+        foreach (var token in Lexer.SplitBeginning(text, SyntaxLimits.TokensMax).Tokens)
+        {
+            if (token.Is("("))
+                callers.Push(before.Word);
+            else if (token.Is(")"))
+                callers.TryPop(out _);
+            var isInCall = callers.TryPeek(out var caller) && caller is "extract" or "substring" or "trim" or "overlay";
+            if (!token.Is("from") || !(isInCall || before.Is("distinct")))
+                tokens.Add(token);
+            before = token;
+        }
+
+        return tokens;
+    }
 
     private static bool IsName(Token token) => token.Kind is TokenKind.Word or TokenKind.QuotedName;
 

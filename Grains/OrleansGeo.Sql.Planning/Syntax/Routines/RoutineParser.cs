@@ -48,11 +48,16 @@ internal static class RoutineParser
         routine = RoutineOptionParser.ParseAll(tokens, isCreate: true).Aggregate(routine, static (before, option) => option(before));
         tokens.Refuse("BEGIN ATOMIC, instead of a body in quotes,", "begin", "atomic");
         if (tokens.At("return"))
-            routine = ParseReturn(tokens, routine);
+            routine = RefuseTables(ParseReturn(tokens, routine));
         if (routine.Language == "")
             throw Invalid("no language specified", name.Offset);
         return routine.BodyOffset > 0 ? new(name, routine, replaces) : throw Invalid("no function body specified", name.Offset);
     }
+
+    // PostgreSQL binds such a body once, so it would keep its tables after a rename and with another search path.
+    private static RoutineSyntax RefuseTables(RoutineSyntax routine) =>
+        !CodeOutline.Of(routine.Body).Effects.HasFlag(CodeEffects.ReadsRows) ? routine
+        : throw new SqlException(SqlStates.FeatureNotSupported, "a body with tables must be a string: AS $$ … $$", routine.BodyOffset);
 
     private static RoutineSyntax ParseReturn(TokenCursor tokens, RoutineSyntax routine)
     {

@@ -316,20 +316,23 @@ SELECT mood_of(0);
 -- Views.
 CREATE FUNCTION halves(n int) RETURNS SETOF int LANGUAGE sql AS 'VALUES (n / 2), (n - n / 2)';
 > CREATE FUNCTION
-CREATE VIEW parts AS SELECT plus(id, 1), halves, public.counted(0) > 0 AS filled FROM items, halves(id) WHERE id = 3;
+CREATE VIEW parts AS SELECT plus(id, 1), halves, public.plus(0) AS qualified FROM items, halves(id) WHERE id = 3;
 > CREATE VIEW
 CREATE FUNCTION part_count() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM parts';
 > CREATE FUNCTION
 SELECT *, part_count() FROM parts;
-> plus: integer | halves: integer | filled: boolean | part_count: bigint
-> 4 | 1 | t | 2
-> 4 | 2 | t | 2
+> plus: integer | halves: integer | qualified: integer | part_count: bigint
+> 4 | 1 | 20 | 2
+> 4 | 2 | 20 | 2
 DROP FUNCTION halves;
 > ERROR 2BP01
 CREATE OR REPLACE FUNCTION halves(n int) RETURNS SETOF int LANGUAGE sql AS 'SELECT n';
 > CREATE FUNCTION
 SET search_path = ''; SELECT * FROM public.parts; RESET search_path;
-> ERROR 42P01
+> SET
+> plus: integer | halves: integer | qualified: integer
+> 4 | 3 | 20
+> RESET
 CREATE VIEW entries AS SELECT n FROM log; CREATE PROCEDURE enter() LANGUAGE sql AS 'INSERT INTO entries VALUES (-1)';
 > CREATE VIEW
 > CREATE PROCEDURE
