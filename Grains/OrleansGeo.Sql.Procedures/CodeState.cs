@@ -25,6 +25,10 @@ internal sealed class CodeState(EvaluationContext context)
 
     public List<string> Warnings { get; } = [];
 
+    public bool DropsNotices { get; set; }
+
+    public bool DropsWarnings { get; set; }
+
     /// <summary>Fails if further memory would exceed the limit.</summary>
     public void Check(long bytes)
     {
@@ -56,6 +60,11 @@ internal sealed class CodeState(EvaluationContext context)
 
     public void Notify(string message, bool isWarning)
     {
+        if (isWarning ? DropsWarnings : DropsNotices)
+        {
+            return;
+        }
+
         var hadRoom = _messageChars <= MessageCharsMax;
         _messageChars += message.Length + CharsOfEachMessage;
         if (_messageChars <= MessageCharsMax)

@@ -15,6 +15,7 @@ internal sealed class CodeHost : ICodeHost
     private readonly SqlConnection? _connection;
     private readonly int _depth;
     private readonly bool _isVolatile;
+    private int _savepoints;
 
     private CodeHost(ICallSite site, SqlRoutine routine)
     {
@@ -87,6 +88,7 @@ internal sealed class CodeHost : ICodeHost
 
     public string AddSavepoint()
     {
+        _savepoints++;
         var name = _site.Stack.NameSavepoint();
         return _site.Transaction?.TryAddSavepoint(name, _site.Block?.Locks.Transaction.Count ?? 0) != false ? name : throw new SqlException(
             SqlStates.LimitExceeded, $"a transaction can have {GeoLimits.SavepointsMax} savepoints and blocks with EXCEPTION at once");
@@ -106,7 +108,11 @@ internal sealed class CodeHost : ICodeHost
         return Task.FromResult(FollowCatalog());
     });
 
-    public void RemoveSavepoint(string savepoint) => _site.Transaction?.Savepoints.RemoveAll(one => one.Name == savepoint);
+    public void RemoveSavepoint(string savepoint)
+    {
+        _savepoints--;
+        _site.Transaction?.Savepoints.RemoveAll(one => one.Name == savepoint);
+    }
 
     public async ValueTask YieldAsync() => StepErrors.Require(await _site.Thread.OnNodeAsync(() => Task.FromResult(_site.Obstacle())));
 
@@ -136,6 +142,9 @@ internal sealed class CodeHost : ICodeHost
                 break;
             case QueryStatement { ReadsCurrentValues: true } when IsBesideSequences:
                 throw SqlException.Unsupported("currval or lastval in a function whose calling statement changes a sequence");
+            case SessionStatement.Set { Name: SessionSettings.MessageLevel, Value: not null, Earlier.IsEmpty: true }
+                when _site is DoRun && _caller is null && _savepoints == 0:
+                break;
             case ShowStatement or SessionStatement or TransactionStatement:
                 throw SqlException.Unsupported("a statement about the session or the transaction in a function or DO");
             case var _ when part.FirstWritten is not null:

@@ -14,6 +14,7 @@ internal sealed class DoRun : ICallSite
     private readonly BlockStatement _statement;
     private readonly SharedLimit.Share _memory;
     private readonly HlcTimestamp _began;
+    private readonly List<SqlSettingChange> _settings = [];
 
     private DoRun(SqlServices sql, BlockStatement statement, PartRequest request, CallStack stack, SharedLimit.Share memory)
     {
@@ -49,7 +50,7 @@ internal sealed class DoRun : ICallSite
         using var memory = sql.Memory.Open(request.Scope);
         var run = new DoRun(sql, statement, request, stack, memory);
         await run.Thread.RunAsync(run, site => CodeHost.CallAsync(site, routine, []));
-        var result = new SqlResult([], []) { Command = code.Command };
+        var result = new SqlResult([], []) { Command = code.Command, Settings = [.. run._settings] };
         return request.Part.Inner is null ? stack.Finish(result) : result;
     }
 
@@ -61,6 +62,11 @@ internal sealed class DoRun : ICallSite
 
     public async Task<SqlResult> ExecuteAsync(SqlText text, ScriptPart part)
     {
+        if (part.Statements[0] is SessionStatement.Set set)
+        {
+            return SetMessageLevel(set);
+        }
+
         var scope = Request.Scope.Fork();
         try
         {
@@ -70,5 +76,15 @@ internal sealed class DoRun : ICallSite
         {
             Request.Scope.Join([scope]);
         }
+    }
+
+    // Scripts silence the notices of DROP IF EXISTS in this way. The connection gets the change with the result.
+    private SqlResult SetMessageLevel(SessionStatement.Set set)
+    {
+        var level = SessionSettings.Read(set.Name, set.Value)!;
+        _settings.RemoveAll(earlier => earlier.IsLocal || !set.IsLocal);
+        _settings.Add(new(set.Name, level, set.IsLocal));
+        (Stack.Code.DropsNotices, Stack.Code.DropsWarnings) = (level is "warning" or "error", level == "error");
+        return new([], []);
     }
 }

@@ -106,6 +106,7 @@ public sealed class CallTests
         ok DO $$BEGIN FOR i IN 1..300 LOOP BEGIN PERFORM bump(1), i / (i % 2); EXCEPTION WHEN others THEN NULL; END; END LOOP; END$$
         ok DO $$BEGIN ASSERT n = 150 FROM items WHERE id = 1; END$$
         0A000 UPDATE items SET u = bump(id) + 10
+        ok DO $$BEGIN SET client_min_messages = WARNING; DROP TABLE IF EXISTS missing; SET client_min_messages = NOTICE; END$$
         0A000 DO $$BEGIN COMMIT; END$$
         0A000 DO $$BEGIN SET LOCAL lock_timeout = 1; EXCEPTION WHEN others THEN NULL; END$$
         0A000 CREATE FUNCTION f() RETURNS int SET timezone = 'UTC' RETURN 1

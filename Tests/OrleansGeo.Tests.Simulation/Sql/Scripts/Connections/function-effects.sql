@@ -65,3 +65,18 @@ CREATE FUNCTION is_other(day date) RETURNS boolean RETURN extract(year FROM day)
 -- refused: 0A000
 DO $$DECLARE document jsonb; BEGIN document['a'] := '1'; END$$;
 > DO
+
+DO $$BEGIN SET client_min_messages = WARNING; SET LOCAL client_min_messages = error; END$$; SHOW client_min_messages;
+> DO
+> client_min_messages: text
+> error
+> SHOW
+SHOW client_min_messages;
+> client_min_messages: text
+> warning
+> SHOW
+DO $$BEGIN SET client_min_messages = loud; END$$;
+> ERROR 22023
+-- refused: 0A000
+DO $$BEGIN SET client_min_messages = error; RAISE 'undone'; EXCEPTION WHEN others THEN NULL; END$$;
+> DO
