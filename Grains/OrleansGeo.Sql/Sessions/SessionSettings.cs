@@ -197,6 +197,13 @@ internal static class SessionSettings
 
     private static string? ReadOther(string name, string? value)
     {
+        // PL/pgSQL does not read these settings, so another value would be ignored.
+        if ((name, value?.ToLowerInvariant()) is ("plpgsql.extra_errors", not (null or "none"))
+            or ("plpgsql.variable_conflict", not (null or "error")) or ("plpgsql.check_asserts", not (null or "on" or "true")))
+        {
+            throw Unsupported(name);
+        }
+
         if (name.Contains('.') && !name.StartsWith("geo.", StringComparison.Ordinal))
         {
             return value;

@@ -69,7 +69,7 @@ internal static class DeclaredTypes
         "anynonarray" => SqlType.AnyNonArray,
         "anycompatible" => SqlType.AnyCompatible,
         "anycompatiblearray" => SqlType.AnyCompatibleArray,
-        "refcursor" or "event_trigger" or "anyrange" or "anycompatiblenonarray" or "internal" or "cstring" =>
+        "refcursor" or "event_trigger" or "anyrange" or "anycompatiblerange" or "anycompatiblenonarray" or "internal" or "cstring" =>
             throw SqlException.Unsupported($"the type {name}"),
         _ => null,
     };
