@@ -29,6 +29,21 @@ internal class OidBehavior(SqlType type) : TypeBehavior
     public virtual SqlValue FromOid(long oid, EvaluationContext context) => SqlValue.Int64(oid);
 }
 
+/// <summary>The type oid itself. Unlike the types that name objects, a column can have it.</summary>
+internal sealed class PlainOidBehavior() : OidBehavior(new(TypeKind.Oid))
+{
+    public override DatumType Storage => DatumType.Int64;
+
+    public override SqlValue FromStored(Datum value, StoredType column, EvaluationContext context) => SqlValue.Int64(value.AsInt64());
+
+    public override Datum? ToStored(SqlValue value, StoredType column) => Datum.FromInt64(value.AsInt64);
+
+    public override bool HasLimits(SqlType type) => true;
+
+    public override Datum Assign(Datum value, StoredType column, EvaluationContext context) =>
+        value.AsInt64() is >= 0 and <= uint.MaxValue ? value : throw new SqlException(SqlStates.NumericOutOfRange, "oid out of range");
+}
+
 /// <summary>An oid whose text is the name of its object. The oid 0 is a hyphen, and one without an object stays a number.</summary>
 internal abstract class NamedOidBehavior(SqlType type) : OidBehavior(type)
 {
@@ -149,6 +164,10 @@ internal sealed class NameBehavior() : ShortTextBehavior(Identifiers.BytesMax)
     public override int Length => Identifiers.BytesMax + 1;
 
     public override long CollationOid => BuiltInObjects.CCollationOid;
+
+    public override DatumType Storage => DatumType.String;
+
+    public override bool HasLimits(SqlType type) => true;
 }
 
 internal sealed class LetterBehavior : StringBehavior

@@ -33,7 +33,8 @@ internal static class TypeBehaviors
 
         // Types of the system tables.
         TypeKind.RegType => new RegTypeBehavior(),
-        TypeKind.Oid or TypeKind.Xid => new OidBehavior(new(kind)),
+        TypeKind.Oid => new PlainOidBehavior(),
+        TypeKind.Xid => new OidBehavior(new(kind)),
         TypeKind.RegClass => new RegClassBehavior(),
         TypeKind.RegNamespace => new RegNamespaceBehavior(),
         TypeKind.RegProc or TypeKind.RegProcedure => new RegProcBehavior(new(kind)),

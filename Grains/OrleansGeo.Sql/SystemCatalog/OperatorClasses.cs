@@ -12,7 +12,7 @@ internal static class OperatorClasses
         (3128, 434, SqlType.Timestamp), (10_003, 424, SqlType.Boolean), (10_004, 426, SqlType.Char), (10_006, 428, SqlType.Bytea),
         (10_012, 1970, SqlType.Real), (10_038, 1996, SqlType.Time), (10_065, 2968, SqlType.Uuid), (10_088, 4033, SqlType.Jsonb),
         (10_069, 3522, new EnumType(new(BuiltInObjects.CatalogSchema, "enum", 3500), []).Type),
-        (10_015, 1974, SqlType.Inet), (16_004, 16_005, SqlType.Citext),
+        (1981, 1989, SqlType.Oid), (10_015, 1974, SqlType.Inet), (10_028, 1994, SqlType.Identifier), (16_004, 16_005, SqlType.Citext),
     ];
 
     public static SystemTable Create() =>
@@ -28,15 +28,20 @@ internal static class OperatorClasses
             .Of(s_all);
 
     /// <summary>Returns the class of a column of an index.</summary>
-    public static int OidOf(CatalogColumn column)
+    public static int OidOf(CatalogColumn column) => Find(column.Type).Oid;
+
+    /// <summary>Tells whether an index of the type has this class if it names none.</summary>
+    public static bool IsDefault(string name, SqlType type) => Find(type).Type is { } owner && name == $"{owner.ShortName}_ops";
+
+    private static (int Oid, long Family, SqlType Type) Find(SqlType type)
     {
-        var kind = column.Type.Kind switch
+        var kind = type.Kind switch
         {
             TypeKind.VarChar => TypeKind.Text,
             TypeKind.Json => TypeKind.Jsonb,
             TypeKind.Cidr => TypeKind.Inet,
             var other => other,
         };
-        return Array.Find(s_all, one => one.Type.Kind == kind).Oid;
+        return Array.Find(s_all, one => one.Type.Kind == kind);
     }
 }

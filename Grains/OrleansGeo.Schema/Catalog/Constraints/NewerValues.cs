@@ -17,7 +17,8 @@ internal static class NewerValues
                 return $"the column {column.Name} has the type json";
             }
 
-            if (RowLayout.TypeOf(column).Sql.IsSinceThird)
+            var type = RowLayout.TypeOf(column).Sql;
+            if (type.IsSinceThird || (type.Element ?? type).Kind is TypeKind.Name or TypeKind.Oid)
             {
                 return $"the column {column.Name} has the type {column.SqlType}";
             }

@@ -89,7 +89,9 @@ internal static class IndexParser
         column = column with { Collation = CollationParser.TryParseClause(tokens) };
         if (Keywords.IsName(tokens.Current) && !tokens.At("nulls")
             && tokens.TakeName() is { Text: not ("text_pattern_ops" or "varchar_pattern_ops" or "bpchar_pattern_ops") } other)
-            throw SqlException.Unsupported($"the operator class {other.Text}", other.Offset);
+            column = column with { OperatorClass = other };
+        if (column.OperatorClass is not null && (tokens.At("(") || tokens.At(".")))
+            throw SqlException.Unsupported("an operator class with a schema or with options", tokens.Offset);
         var isDescending = !tokens.Accept("asc") && tokens.Accept("desc");
         var hasNullsFirst = tokens.Accept("nulls", "first") || (!tokens.Accept("nulls", "last") && isDescending);
         return column with { IsDescending = isDescending, HasNullsFirst = hasNullsFirst };

@@ -83,7 +83,8 @@ internal enum IndexForm
 /// <summary>A part of a key or index.</summary>
 /// <param name="Name">The column. For an expression it is empty, and has only the position.</param>
 internal readonly record struct IndexColumnSyntax(
-    Identifier Name, bool IsDescending = false, bool HasNullsFirst = false, TableSyntax? Collation = null)
+    Identifier Name, bool IsDescending = false, bool HasNullsFirst = false, TableSyntax? Collation = null,
+    Identifier? OperatorClass = null)
 {
     /// <summary>Null for a column.</summary>
     public WrittenExpression? Expression { get; init; }

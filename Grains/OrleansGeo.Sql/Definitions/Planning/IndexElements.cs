@@ -16,6 +16,7 @@ internal sealed class IndexElements(TableDraft table, EvaluationContext written)
             var column = table.ColumnOf(part.Name);
             var type = RowLayout.TypeOf(column).Sql;
             CheckCollation(part, type);
+            CheckClass(part, type);
             return type.Kind is TypeKind.Interval or TypeKind.Array
                 ? throw SqlException.Unsupported($"a key or index on the type {type.Name}", part.Name.Offset)
                 : IndexSpec.ElementOf(column.Name);
@@ -23,6 +24,7 @@ internal sealed class IndexElements(TableDraft table, EvaluationContext written)
 
         var (text, bound) = Store(expression, isPredicate: false);
         CheckCollation(part, bound.Type);
+        CheckClass(part, bound.Type);
         return ShortFormOf(bound) ?? IndexSpec.Expression(text);
     }
 
@@ -35,6 +37,14 @@ internal sealed class IndexElements(TableDraft table, EvaluationContext written)
     // Entries have the order of "C" whenever the collation of their column is deterministic.
     private static bool Fits(SqlType own, SqlType indexed) =>
         indexed.Collation == own.Collation || (indexed.Collation?.Order is null && Collation.EqualityOf(own.Collation) is null);
+
+    private static void CheckClass(IndexColumnSyntax part, SqlType type)
+    {
+        if (part.OperatorClass is { } name && !OperatorClasses.IsDefault(name.Text, type))
+        {
+            throw SqlException.Unsupported($"the operator class {name.Text} for the type {type.Name}", name.Offset);
+        }
+    }
 
     private void CheckCollation(IndexColumnSyntax part, SqlType type)
     {

@@ -328,7 +328,7 @@ SELECT relname FROM pg_class WHERE oid = to_regclass('notes');
 DELETE FROM pg_enum;
 > DELETE 0
 -- refused: 0A000
-CREATE TABLE ids (id oid);
+CREATE TABLE ids (id xid);
 > CREATE TABLE
 -- refused: 0A000
 ALTER TABLE lines ALTER line SET DEFAULT current_user;
