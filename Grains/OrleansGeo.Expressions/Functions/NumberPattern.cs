@@ -1,70 +1,114 @@
-using System.Text;
 using System.Text.RegularExpressions;
 
 namespace OrleansGeo.Expressions;
 
-/// <summary>to_char of exact numbers, for patterns that have only digits, separators of groups, a decimal point and FM.</summary>
-internal static partial class NumberPattern
+/// <summary>A pattern of to_char and to_number for exact numbers. Its symbols are those of the locale C.</summary>
+internal sealed partial class NumberPattern
 {
+    private const int LengthMax = 1000;
+
+    private readonly HashSet<string> _codes = [];
+
+    private NumberPattern(string pattern)
+    {
+        if (pattern.Length > LengthMax)
+        {
+            throw SqlException.Unsupported($"a pattern of a number with more than {LengthMax} characters");
+        }
+
+        foreach (Match match in Part().Matches(pattern))
+        {
+            var code = match.Groups["code"].Value.ToUpperInvariant() switch { "D" => ".", "G" => ",", var other => other };
+            Count(code);
+            _codes.Add(code);
+            Parts.Add((code, code.Length > 0 ? match.Value : string.Concat(match.Groups["text"].Captures.Select(static one => one.Value))));
+        }
+    }
+
+    /// <summary>Each part has its code in upper case, and its spelling. A literal text has an empty code.</summary>
+    public List<(string Code, string Text)> Parts { get; } = [];
+
+    public int WholeDigits { get; private set; }
+
+    public int FractionDigits { get; private set; }
+
+    /// <summary>The number of digits before the first 0 of the whole part; null if it has no 0.</summary>
+    public int? ZerosStart { get; private set; }
+
+    /// <summary>The number of digits up to the last 0.</summary>
+    public int ZerosEnd { get; private set; }
+
+    public int DigitsBeforeSign { get; private set; }
+
+    /// <summary>Whether a sign has a fixed place, rather than one next to the digits.</summary>
+    public bool HasFixedSign => Has("MI") || Has("PL") || Has("SG");
+
     public static void AddTo(FunctionCatalog catalog)
     {
-        catalog.AddUnsupported("to_char", SqlType.Real, SqlType.Text);
-        catalog.AddUnsupported("to_char", SqlType.Double, SqlType.Text);
+        var text = SqlType.Text;
+        catalog.AddUnsupported("to_char", SqlType.Real, text);
+        catalog.AddUnsupported("to_char", SqlType.Double, text);
         foreach (var type in (SqlType[])[SqlType.Integer, SqlType.BigInt, SqlType.Numeric])
         {
-            catalog.Add(
-                "to_char", [type, SqlType.Text], SqlType.Text,
-                call => SqlValue.Text(Format(type.IsInteger ? new(call[0].AsInt64, 0) : call[0].AsNumeric, call[1].AsText)),
-                FunctionTraits.SinceThird);
+            catalog.Add("to_char", [type, text], text, Format, FunctionTraits.SinceThird);
         }
+
+        catalog.Add("to_number", [text, text], SqlType.Numeric, Read, FunctionTraits.SinceThird);
     }
 
-    private static string Format(Numeric number, string pattern)
+    public bool Has(string code) => _codes.Contains(code);
+
+    private static SqlValue Format(Invocation call)
     {
-        var parts = number.IsFinite && Form().Match(pattern) is { Success: true } match ? match.Groups
-            : throw SqlException.Unsupported($"to_char of this number with the pattern \"{ValueLimits.Excerpt(pattern)}\"");
-        var (before, after, isCompact) = (parts["before"].Value, parts["after"].Value, parts["compact"].Success);
-        var rounded = number.Round(after.Length);
-        var digits = rounded.Abs().ToString().Split('.');
-        var (whole, fraction, places) = (digits[0], digits.ElementAtOrDefault(1) ?? "", before.Count(char.IsAsciiDigit));
-        if (whole.Length > places)
-        {
-            (whole, fraction) = (new('#', places), new('#', after.Length));
-        }
-
-        if (isCompact)
-        {
-            fraction = fraction.TrimEnd('0').PadRight(after.LastIndexOf('0') + 1, '0');
-        }
-
-        // A lone zero is left out before a fraction.
-        var text = (rounded.Sign < 0 ? "-" : "") + Grouped(whole == "0" && fraction.Length > 0 ? "" : whole, before);
-        return (isCompact ? text : text.PadLeft(before.Length + 1)) + (after.Length > 0 ? $".{fraction}" : "");
+        var number = call.TypeOf(0).IsInteger ? new(call[0].AsInt64, 0) : call[0].AsNumeric;
+        return number.IsFinite ? SqlValue.Text(new NumberWriter(new(call[1].AsText), number).Write())
+            : throw SqlException.Unsupported("to_char of a number that is not finite");
     }
 
-    // The result begins at the first digit of the number, or at the first 0 of the pattern.
-    private static string Grouped(string digits, string pattern)
+    private static SqlValue Read(Invocation call) =>
+        call[1].AsText.Length == 0 ? default : new NumberReader(new(call[1].AsText), call[0].AsText).Read().ToValue();
+
+    [GeneratedRegex("""
+        (?<code>EEEE|eeee|FM|fm|MI|mi|PL|pl|PR|pr|RN|rn|SG|sg|SP|sp|TH|th|[09.,BCDGLSVbcdglsv])
+        | "(?:\\(?<text>.)|(?<text>[^"]))*"?
+        | \\(?<text>")
+        | (?<text>\p{Cs}{2}|.)
+        """, RegexOptions.IgnorePatternWhitespace | RegexOptions.Singleline)]
+    private static partial Regex Part();
+
+    private bool Conflicts(string code) => code switch
     {
-        var (text, next) = (new StringBuilder(), digits.Length - pattern.Count(char.IsAsciiDigit));
-        foreach (var place in pattern)
+        "9" or "0" => Has("PR"),
+        "." => Has("."),
+        "S" => Has("S") || Has("PR") || HasFixedSign,
+        "PR" => Has("S") || HasFixedSign,
+        "MI" or "PL" or "SG" => Has("S"),
+        _ => false,
+    };
+
+    private void Count(string code)
+    {
+        if (Conflicts(code))
         {
-            if (!char.IsAsciiDigit(place))
-            {
-                text.Append(text.Length > 0 ? "," : "");
-                continue;
-            }
-
-            if (next >= 0 || place == '0' || text.Length > 0)
-            {
-                text.Append(next >= 0 ? digits[next] : '0');
-            }
-
-            next++;
+            throw new SqlException(SqlStates.SyntaxError, $"\"{code}\" conflicts with an earlier part of the pattern");
         }
 
-        return text.ToString();
-    }
+        switch (code)
+        {
+            case "EEEE" or "RN" or "V":
+                throw SqlException.Unsupported($"{code} in the pattern of a number");
+            case "9" or "0" when Has("."):
+                FractionDigits++;
+                break;
+            case "9" or "0":
+                ZerosStart ??= code == "0" ? WholeDigits : null;
+                WholeDigits++;
+                break;
+            case "S":
+                DigitsBeforeSign = WholeDigits;
+                break;
+        }
 
-    [GeneratedRegex(@"\A(?<compact>FM|fm)?(?<before>[09](?:[,Gg]?[09]){0,200})(?:[.Dd](?<after>[09]{1,200}))?\z")]
-    private static partial Regex Form();
+        ZerosEnd = code == "0" ? WholeDigits + FractionDigits : ZerosEnd;
+    }
 }
