@@ -27,6 +27,7 @@ internal static class SqlStates
     public const string InvalidRegularExpression = "2201B";
     public const string InvalidLogarithmArgument = "2201E";
     public const string InvalidPowerArgument = "2201F";
+    public const string InvalidBucket = "2201G";
     public const string InvalidLimit = "2201W";
     public const string InvalidOffset = "2201X";
     public const string InvalidCharacter = "22021";

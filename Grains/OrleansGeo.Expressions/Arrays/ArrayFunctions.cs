@@ -19,6 +19,13 @@ internal static class ArrayFunctions
         catalog.Add("array_to_string", [array, text, text], text, Join, AcceptsNulls);
         catalog.Add("string_to_array", [text, text], text.ToArray(), Split, AcceptsNulls);
         catalog.Add("string_to_array", [text, text, text], text.ToArray(), Split, AcceptsNulls);
+        const FunctionTraits Newer = AcceptsNulls | FunctionTraits.SinceThird;
+        catalog.Add(new TableFunction("string_to_table", [text, text], text, Newer, static call => ElementsOf(Split(call))));
+        catalog.Add(new TableFunction("string_to_table", [text, text, text], text, Newer, static call => ElementsOf(Split(call))));
+        var numbers = SqlType.Integer.ToArray();
+        catalog.Add("array_fill", [SqlType.AnyNonArray, numbers], array, Fill, Newer);
+        catalog.Add("array_fill", [SqlType.AnyNonArray, numbers, numbers], array, Fill, Newer);
+        catalog.Add("trim_array", [array, SqlType.Integer], array, Trim, FunctionTraits.SinceThird);
         catalog.AddTable("unnest", [array], SqlType.AnyElement, call => call[0].AsArray);
         catalog.AddAggregate("array_agg", [SqlType.AnyNonArray], array, _ => new Collected());
         catalog.AddUnsupported("array_agg", array);
@@ -151,6 +158,34 @@ internal static class ArrayFunctions
         }
 
         return SqlValue.Array([.. parts]);
+    }
+
+    private static SqlValue Trim(Invocation call) => call[1].AsInt64 >= 0 && call[1].AsInt64 <= call[0].AsArray.Length
+        ? SqlValue.Array(call[0].AsArray[..^(int)call[1].AsInt64])
+        : throw new SqlException(SqlStates.ArraySubscriptError, $"the number of elements to trim must be 0 to {call[0].AsArray.Length}");
+
+    private static SqlValue Fill(Invocation call)
+    {
+        if (call.ToArray().Skip(1).Any(static list => list.IsNull || Array.Exists(list.AsArray, static one => one.IsNull)))
+        {
+            throw new SqlException(SqlStates.NullNotAllowed, "the lengths and lower bounds of an array must not be null");
+        }
+
+        var lengths = call[1].AsArray;
+        if (call.Count > 2 && call[2].AsArray.Length != lengths.Length)
+        {
+            throw new SqlException(SqlStates.ArraySubscriptError, "an array needs one lower bound for each length");
+        }
+
+        if (lengths.Length > 1 || (call.Count > 2 && call[2].AsArray is [{ AsInt64: not 1 }]))
+        {
+            throw SqlException.Unsupported("an array that has several dimensions or does not begin at 1");
+        }
+
+        var length = lengths.FirstOrDefault().AsInt64;
+        ValueLimits.CheckLength(length * call[0].Bytes / 4);
+        return length < 0 ? throw new SqlException(SqlStates.LimitExceeded, "the length of an array must not be negative")
+            : SqlValue.Array([.. Enumerable.Repeat(call[0], ValueLimits.CheckArrayLength(length))]);
     }
 
     private static IEnumerable<string> PartsOf(string text, string? separator) =>

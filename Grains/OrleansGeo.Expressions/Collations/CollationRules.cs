@@ -123,6 +123,7 @@ internal static class CollationRules
         "~" or "!~" or "~*" or "!~*" or ['r', 'e', 'g', 'e', 'x', 'p', '_', ..] => RegularExpressions,
         "substring" when arguments is [_, { Type.IsString: true }] => RegularExpressions,
         "position" or "strpos" or "replace" or "split_part" or "string_to_array" or "starts_with" or "^@" => "substring searches",
+        "string_to_table" => "substring searches",
         "hashtext" or "hashtextextended" => name,
         _ => null,
     };

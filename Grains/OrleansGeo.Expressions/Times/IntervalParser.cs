@@ -34,17 +34,25 @@ internal sealed class IntervalParser
 
     private void ReadIso()
     {
-        var inTime = false;
+        var (inTime, hasUnit) = (false, false);
         do
         {
             if (_scanner.Take('T'))
             {
-                inTime = true;
+                (inTime, hasUnit) = (true, false);
                 continue;
             }
 
             var sign = _scanner.Take('-') ? -1 : 1;
+            var digits = _scanner.DigitCount;
             var (whole, fraction) = ReadAmount();
+            if (!hasUnit && (_scanner.Peek(), inTime) is ('-' or 'T', false) or (':', true) or ('\0', _))
+            {
+                ReadIsoWithoutUnits(inTime, digits, sign * whole, sign * fraction);
+                continue;
+            }
+
+            hasUnit = true;
             var unit = (_scanner.Peek(), inTime) switch
             {
                 ('Y', false) => TimeField.Year,
@@ -61,6 +69,37 @@ internal sealed class IntervalParser
             Add(unit, sign * whole, sign * fraction);
         }
         while (!_scanner.IsAtEnd);
+    }
+
+    // Reads the rest of the date or of the time in P0001-02-03T04:05:06 or P00010203T040506, after its first number.
+    private void ReadIsoWithoutUnits(bool inTime, int digits, Int128 whole, double fraction)
+    {
+        TimeField[] units = inTime
+            ? [TimeField.Hour, TimeField.Minute, TimeField.Second]
+            : [TimeField.Year, TimeField.Month, TimeField.Day];
+        var separator = inTime ? ':' : '-';
+        if (digits == (inTime ? 6 : 8) && _scanner.Peek() != separator)
+        {
+            Add(units[0], whole / 10_000, 0);
+            Add(units[1], whole / 100 % 100, 0);
+            Add(units[2], whole % 100, fraction == 0 ? 0 : throw _scanner.Unsupported());
+        }
+        else
+        {
+            Add(units[0], whole, fraction);
+        }
+
+        for (var i = 1; i < units.Length && _scanner.Take(separator); i++)
+        {
+            var sign = _scanner.Take('-') ? -1 : 1;
+            (whole, fraction) = ReadAmount();
+            Add(units[i], sign * whole, sign * fraction);
+        }
+
+        if (!_scanner.IsAtEnd && (inTime || _scanner.Peek() != 'T'))
+        {
+            throw _scanner.Invalid();
+        }
     }
 
     private void ReadFields()

@@ -31,6 +31,23 @@ internal static class AggregateBinder
         return scope.Columns.Place(column, syntax.Offset);
     }
 
+    /// <summary>Binds GROUPING, which belongs to a query as an aggregate does.</summary>
+    public static Expression BindGrouping(ImmutableArray<Expression> keys, int offset, Scope scope)
+    {
+        if (keys.Length > 31)
+            throw new SqlException(SqlStates.TooManyArguments, "GROUPING must have fewer than 32 arguments", offset);
+        var owner = FindOwner(keys, scope);
+        if (!owner.Clause.AllowsAggregates)
+            throw new SqlException(SqlStates.GroupingError, $"GROUPING is not allowed in {owner.Clause.Name}", offset);
+        var column = owner.Level.FindOrAdd(["grouping", .. keys], isShared: true, () =>
+        {
+            var added = owner.AddColumn("grouping", SqlType.Integer, ColumnRole.Aggregate);
+            owner.Level.GroupingCalls.Add((added, [.. keys.Select(key => scope.Resolver.Known(CollationRules.ForSorting(key)))]));
+            return added;
+        });
+        return scope.Columns.Place(column, offset);
+    }
+
     public static AggregateCall Resolve(CallSyntax syntax, ImmutableArray<Expression> arguments, Scope scope)
     {
         var call = scope.Resolver.Aggregate(syntax.Name, arguments);

@@ -16,6 +16,13 @@ internal static class CallBinder
             return special;
         }
 
+        // The text of a stored expression would lose the word VARIADIC.
+        if (call.Arguments is [.. var before, ArgumentSyntax { Name: null } array] && scope.Statement.Catalog is not null)
+        {
+            RequirePlain(call);
+            return VariadicCalls.Resolve(scope.Resolver, call.Name, ExpressionBinder.BindAll([.. before, array.Value], scope));
+        }
+
         var arguments = RowArguments.BindAll(call, scope);
         if (call.IsWithinGroup)
             return OrderedSetBinder.Bind(call, arguments, scope);
@@ -68,6 +75,7 @@ internal static class CallBinder
         {
             "coalesce" => RefuseSetFunction(resolver.Coalesce(arguments), "COALESCE", scope),
             "nullif" => BindNullIf(arguments[0], arguments[1], call.Offset, scope),
+            "grouping" => AggregateBinder.BindGrouping(arguments, call.Offset, scope),
             "greatest" => resolver.Greatest(arguments),
             "least" => resolver.Least(arguments),
             "current_date" => Now("date"),

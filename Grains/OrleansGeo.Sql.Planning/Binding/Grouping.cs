@@ -6,6 +6,7 @@ namespace OrleansGeo.Sql.Planning.Binding;
 internal sealed class Grouping
 {
     private readonly Scope _scope;
+    private readonly GroupingSets? _sets;
     private readonly bool _isGrouped;
     private readonly List<Projection> _keys = [];
     private readonly Dictionary<Expression, PlanColumn> _computedKeys = [];
@@ -15,14 +16,19 @@ internal sealed class Grouping
     private readonly HashSet<int> _earlySetFunctions = [];
 
     /// <summary>Creates the groups of a query whose clauses are all bound.</summary>
-    /// <param name="keys">Null if the query has neither GROUP BY nor HAVING.</param>
-    public Grouping(Scope scope, ImmutableArray<Expression>? keys)
+    /// <param name="sets">Null if the query has neither GROUP BY nor HAVING.</param>
+    public Grouping(Scope scope, GroupingSets? sets)
     {
-        _scope = scope;
-        _isGrouped = keys is not null || scope.Level.Aggregates.Count > 0;
-        foreach (var key in keys ?? [])
+        (_scope, _sets) = (scope, sets);
+        _isGrouped = sets is not null || scope.Level.Aggregates.Count > 0;
+        if (scope.Level.GroupingCalls.Exists(call => call.Keys.Except(sets?.Keys ?? []).Any()))
+            throw new SqlException(SqlStates.GroupingError, "the arguments of GROUPING must be keys of GROUP BY");
+        foreach (var key in sets?.Keys ?? [])
         {
-            if (key is ColumnRef column && Owns(column))
+            var isOptional = sets!.IsOptional(key);
+            if (isOptional && key is Constant)
+                throw SqlException.Unsupported("a constant in a grouping set");
+            if (!isOptional && key is ColumnRef column && Owns(column))
                 AddKey(column);
             else if (!_computedKeys.ContainsKey(key))
                 _keys.Add(new(_computedKeys[key] = scope.AddColumn(ResultNames.Unnamed, key.Type), key));
@@ -57,7 +63,8 @@ internal sealed class Grouping
             if (_scope.Columns.Find(argument, _scope.Level, ColumnRole.Window) is { } window)
                 throw WindowBinder.NotAllowed(Clause.GroupBy, _scope.Columns.OffsetOf(window));
         }
-        return new AggregateNode(Expand(plan, [.. early]), [.. _keys], [.. _scope.Level.Aggregates]);
+        plan = Expand(plan, [.. early]);
+        return _sets?.Apply(plan, _keys) ?? new AggregateNode(plan, [], [.. _scope.Level.Aggregates]);
     }
 
     private bool Owns(ColumnRef column) => _scope.Columns[column.Column].Level == _scope.Level;
@@ -88,6 +95,8 @@ internal sealed class Grouping
             return;
         var origin = _scope.Columns[column.Column];
         var offset = _scope.Columns.OffsetOf(column);
+        if (_computedKeys.ContainsKey(column))
+            throw SqlException.Unsupported("a subquery that reads a key which some grouping sets lack", offset);
         if (_earlySetFunctions.Contains(column.Column))
             throw SqlException.Unsupported("a set-returning function both inside and outside of a key of GROUP BY", offset);
         if (origin.Role != ColumnRole.Input)

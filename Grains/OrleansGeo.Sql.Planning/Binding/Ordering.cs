@@ -4,7 +4,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql.Planning.Binding;
 
 /// <summary>The arguments of LIMIT and OFFSET.</summary>
-internal readonly record struct RowLimit(Expression? Count, Expression? Skip);
+internal readonly record struct RowLimit(Expression? Count, Expression? Skip, bool HasTies = false);
 
 /// <summary>ORDER BY and DISTINCT of a query, as indexes into its <see cref="TargetList"/>.</summary>
 internal sealed record Ordering(ImmutableArray<(int Target, OrderSyntax Syntax)> Keys, ImmutableArray<int> Distinct, bool IsDistinctOn)
@@ -23,7 +23,8 @@ internal sealed record Ordering(ImmutableArray<(int Target, OrderSyntax Syntax)>
 
     public static RowLimit BindLimit(QuerySyntax query, Scope scope) => new(
         Skip: BindCount(query.Skip, scope with { Clause = Clause.Offset }),
-        Count: BindCount(query.Limit, scope with { Clause = Clause.Limit }));
+        Count: BindCount(query.Limit is WithTiesSyntax ties ? ties.Count : query.Limit, scope with { Clause = Clause.Limit }),
+        HasTies: query.Limit is WithTiesSyntax);
 
     /// <summary>Sorts the rows, and removes duplicates. As in PostgreSQL, nextval and its like follow the sort, except in a key.</summary>
     /// <param name="targets">Computes each target.</param>
@@ -39,10 +40,12 @@ internal sealed record Ordering(ImmutableArray<(int Target, OrderSyntax Syntax)>
             [.. targets.Items.Select(item => late.Contains(item.Column.Id) ? item : Projection.Keep(item.Column))]);
     }
 
+    public ImmutableArray<SortKey> SortKeysOf(ImmutableArray<PlanColumn> columns) =>
+        [.. Keys.Select(key => new SortKey(columns[key.Target].Reference, key.Syntax.IsDescending, key.Syntax.NullsFirst))];
+
     private PlanNode Apply(PlanNode plan, ImmutableArray<PlanColumn> columns)
     {
-        PlanNode Sort(PlanNode input) => Keys.IsEmpty ? input : new SortNode(
-            input, [.. Keys.Select(key => new SortKey(columns[key.Target].Reference, key.Syntax.IsDescending, key.Syntax.NullsFirst))]);
+        PlanNode Sort(PlanNode input) => Keys.IsEmpty ? input : new SortNode(input, SortKeysOf(columns));
         PlanNode Deduplicate(PlanNode input) =>
             Distinct.IsEmpty ? input : new DistinctNode(input, [.. Distinct.Select(target => columns[target].Reference)]);
         return IsDistinctOn ? Deduplicate(Sort(plan)) : Sort(Deduplicate(plan));

@@ -67,7 +67,7 @@ internal static class QueryBinder
         if (query is SetOperationSyntax && targets.Count > targets.VisibleCount)
             throw SqlException.Unsupported("an expression in the ORDER BY of a set operation", query.OrderBy[0].Expression.Offset);
         var limit = Ordering.BindLimit(query, query is SetOperationSyntax ? scope : inner);
-        return SelectBinder.Finish(rows.Plan, new Grouping(inner, keys: null), having: null, targets, ordering, limit, locked: []);
+        return SelectBinder.Finish(rows.Plan, new Grouping(inner, sets: null), having: null, targets, ordering, limit, locked: []);
     }
 
     private static BoundRows BindValues(ValuesSyntax values, Scope scope)

@@ -40,6 +40,8 @@ internal sealed class QueryLevel(int depth)
 
     public List<AggregateColumn> Aggregates => field ??= [];
 
+    public List<(PlanColumn Column, ImmutableArray<Expression> Keys)> GroupingCalls => field ??= [];
+
     public List<(BoundWindow Window, WindowColumn Call)> WindowCalls => field ??= [];
 
     public List<TableFunctionColumn> SetFunctions => field ??= [];

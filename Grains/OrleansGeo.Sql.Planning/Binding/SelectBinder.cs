@@ -27,16 +27,18 @@ internal static class SelectBinder
             ? null
             : ExpressionBinder.BindCondition(select.Having, scope with { Clause = Clause.Having }, "HAVING");
         var ordering = Ordering.Bind(select, targets);
-        ImmutableArray<Expression> keys = [.. Flatten(select.GroupBy).Select(targets.BindGroupKey)];
+        var sets = select.GroupBy.IsEmpty && having is null ? null : new GroupingSets(select, targets);
         var limit = Ordering.BindLimit(select, scope);
         if (scope.Level is { SelfReferenceOffset: { } offset, Aggregates.Count: > 0 })
             throw new SqlException(SqlStates.InvalidRecursion, "aggregate functions are not allowed in a recursive term", offset);
         if (ordering.IsDistinctOn && scope.Level.SetFunctions.Count > 0)
             throw SqlException.Unsupported("a set-returning function in a query with DISTINCT ON", select.DistinctOn[0].Offset);
         Locking.Check(select, scope);
-        var grouping = new Grouping(scope, select.GroupBy.IsEmpty && having is null ? null : keys);
+        var grouping = new Grouping(scope, sets);
         var rows = Finish(plan, grouping, having, targets, ordering, limit, locked);
-        return SkipsEffects(select, targets, limit) ? new(new ProjectNode(plan, []), []) : rows;
+        return sets is not ({ AreSeveral: true } or { Keys: [] }) && SkipsEffects(select, targets, limit)
+            ? new(new ProjectNode(plan, []), [])
+            : rows;
     }
 
     /// <summary>Builds the plan from the filtered rows of FROM to the result.</summary>
@@ -61,7 +63,9 @@ internal static class SelectBinder
         plan = ordering.Apply(new ProjectNode(plan, items));
         plan = locked.Aggregate(
             plan, (input, scan) => new LockNode(input, scan.Table, scan.Output[^1].Reference, scan.Locking, scan.Strength));
-        if (limit is not { Count: null, Skip: null })
+        if (limit.HasTies)
+            plan = TiedRows.Limit(plan, ordering.SortKeysOf(columns), limit, values, scope);
+        else if (limit is not { Count: null, Skip: null })
             plan = new LimitNode(plan, limit.Count, limit.Skip);
         var visible = columns[..targets.VisibleCount];
         if (visible.Length < columns.Length)
@@ -78,10 +82,6 @@ internal static class SelectBinder
         && select is { Having: null, Locks.IsEmpty: true }
         && limit is { Skip: null, Count: null or Constant { Value: { IsNull: true } or { AsInt64: > 0 } } }
         && targets.Items.Any(item => item.Value.HasEffects());
-
-    // GROUP BY (a, b) means GROUP BY a, b.
-    private static IEnumerable<ExpressionSyntax> Flatten(ImmutableArray<ExpressionSyntax> keys) =>
-        keys.SelectMany(key => key is RowSyntax { HasKeyword: false } row ? Flatten(row.Fields) : [key]);
 
     private static ImmutableArray<Projection> Project(TargetList targets, List<Expression> values)
     {

@@ -24,10 +24,10 @@ internal static class CallParser
             return null;
         if (Keywords.IsFunctionOrTypeName(first))
             return ParseCall(tokens, tokens.Take().Text, first.Offset);
-        if (first.Word is "grouping" or "treat" or "normalize" || first.Word.StartsWith("xml", StringComparison.Ordinal))
+        if (first.Word is "treat" or "normalize" || first.Word.StartsWith("xml", StringComparison.Ordinal))
             throw SqlException.Unsupported(first.Word.ToUpperInvariant(), first.Offset);
         if (first.Word is not ("cast" or "coalesce" or "greatest" or "least" or "nullif" or "extract" or "position" or "substring"
-            or "overlay" or "trim"))
+            or "overlay" or "trim" or "grouping"))
             return null;
         tokens.Expect(first.Word, "(");
         var form = ParseKeywordForm(tokens, first.Word, first.Offset);

@@ -221,9 +221,16 @@ internal static class ExpressionParser
             case "ilike":
                 return ParseLike(tokens, isNegated ? "!~~*" : "~~*", left, offset);
             case "similar":
-                throw SqlException.Unsupported("SIMILAR TO", offset);
+                tokens.Expect("to");
+                ImmutableArray<ExpressionSyntax> pattern = [ParseRight(tokens, Precedence.Pattern)];
+                if (tokens.Accept("escape"))
+                    pattern = pattern.Add(ParseRight(tokens, Precedence.Pattern));
+                return new OperatorSyntax(isNegated ? "!~" : "~", left, new CallSyntax(SimilarPattern.Name, pattern, offset), offset);
             default:
-                throw SqlException.Unsupported("OVERLAPS", offset);
+                var right = ParseRight(tokens, Precedence.Pattern);
+                return left is RowSyntax { Fields.Length: 2 } one && right is RowSyntax { Fields.Length: 2 } other
+                    ? new CallSyntax("overlaps", [.. one.Fields, .. other.Fields], offset)
+                    : throw new SqlException(SqlStates.SyntaxError, "OVERLAPS needs two values in parentheses on each side", offset);
         }
     }
 

@@ -111,7 +111,7 @@ internal sealed class Lexer
         '\'' => (TokenKind.String, ReadString(_next, hasEscapes: false)),
         'e' or 'E' when Peek(1) == '\'' => (TokenKind.String, ReadString(_next++, hasEscapes: true)),
         'b' or 'B' or 'x' or 'X' when Peek(1) == '\'' => throw SqlException.Unsupported("a bit string", _next),
-        'u' or 'U' when Peek(1) == '&' && Peek(2) is '\'' or '"' => throw SqlException.Unsupported("quoting with U&", _next),
+        'u' or 'U' when Peek(1) == '&' && Peek(2) is '\'' or '"' => ReadUnicodeQuote(),
         'n' or 'N' when Peek(1) == '\'' => Take(TokenKind.Word, "nchar", 1),
         '"' => (TokenKind.QuotedName, ReadQuotedName()),
         '$' when char.IsAsciiDigit(Peek(1)) => (TokenKind.Parameter, ReadParameter()),
@@ -141,6 +141,35 @@ internal sealed class Lexer
             for (var i = 0; i < word.Length; i++)
                 word[i] = char.IsAsciiLetterUpper(given[i]) ? char.ToLowerInvariant(given[i]) : given[i];
         });
+    }
+
+    private (TokenKind Kind, string Value) ReadUnicodeQuote()
+    {
+        var start = _next;
+        _next += "U&".Length;
+        var (kind, value) = Read();
+        try
+        {
+            return (kind, UnicodeEscapes.Decode(value, ReadEscapeCharacter(), isFunction: false));
+        }
+        catch (SqlException error)
+        {
+            throw error.At(start);
+        }
+    }
+
+    private char ReadEscapeCharacter()
+    {
+        var end = _next;
+        if (!SkipSpace() || !BeginsName(Peek()) || ReadWord() != "uescape")
+        {
+            _next = end;
+            return '\\';
+        }
+
+        var text = SkipSpace() && (At("'") || At("E'") || At("e'")) ? Read().Value : "";
+        return text is [> ' ' and <= '~' and not ('+' or '\'' or '"') and var escape] && !char.IsAsciiHexDigit(escape) ? escape
+            : throw Mistake("invalid Unicode escape character", end);
     }
 
     private string ReadQuotedName()

@@ -164,7 +164,8 @@ internal static class QueryParser
             : ExpressionParser.ParseSigned(tokens);
         if (!tokens.Accept("row"))
             tokens.Expect("rows");
-        tokens.Refuse("FETCH with WITH TIES", "with", "ties");
+        if (tokens.Accept("with", "ties"))
+            return new WithTiesSyntax(count, offset);
         tokens.Expect("only");
         return count;
     }

@@ -49,7 +49,10 @@ internal sealed record SelectSyntax(ImmutableArray<SelectItemSyntax> Items, int 
 
     public ExpressionSyntax? Where { get; init; }
 
+    /// <summary>ROLLUP, CUBE and GROUPING SETS are a <see cref="KeywordCallSyntax"/> with their last word.</summary>
     public ImmutableArray<ExpressionSyntax> GroupBy { get; init; } = [];
+
+    public bool HasDistinctGroupingSets { get; init; }
 
     public ExpressionSyntax? Having { get; init; }
 
@@ -135,3 +138,6 @@ internal sealed record JoinSyntax(JoinForm Form, FromSyntax Left, FromSyntax Rig
 
     public Identifier? UsingAlias { get; init; }
 }
+
+/// <summary>The limit <c>FETCH FIRST count ROWS WITH TIES</c>.</summary>
+internal sealed record WithTiesSyntax(ExpressionSyntax Count, int Offset) : ExpressionSyntax(Offset);

@@ -19,6 +19,7 @@ internal static class SelectParser
             From = tokens.Accept("from") ? FromParser.Parse(tokens) : null,
             AsOfSystemTime = tokens.Accept("as", "of", "system", "time") ? ExpressionParser.Parse(tokens) : null,
             Where = tokens.Accept("where") ? ExpressionParser.Parse(tokens) : null,
+            HasDistinctGroupingSets = tokens.At("group", "by", "distinct"),
             GroupBy = tokens.Accept("group") ? ParseGroupBy(tokens) : [],
             Having = tokens.Accept("having") ? ExpressionParser.Parse(tokens) : null,
             Windows = tokens.Accept("window") ? tokens.TakeList(WindowParser.ParseNamed) : [],
@@ -48,10 +49,16 @@ internal static class SelectParser
 
     private static ExpressionSyntax ParseGroupKey(TokenCursor tokens)
     {
-        tokens.Refuse("ROLLUP", "rollup", "(");
-        tokens.Refuse("CUBE", "cube", "(");
-        tokens.Refuse("GROUPING SETS", "grouping", "sets");
         var offset = tokens.Offset;
+        if (tokens.At("rollup", "(") || tokens.At("cube", "("))
+            return new KeywordCallSyntax(tokens.Take().Text, tokens.TakeListInParentheses(ExpressionParser.Parse), offset);
+        if (tokens.Accept("grouping", "sets"))
+        {
+            var entered = tokens.Nesting.Enter(offset);
+            var sets = tokens.TakeListInParentheses(ParseGroupKey);
+            tokens.Nesting.Leave(entered);
+            return new KeywordCallSyntax("sets", sets, offset);
+        }
         return tokens.Accept("(", ")") ? new RowSyntax([], HasKeyword: false, offset) : ExpressionParser.Parse(tokens);
     }
 }

@@ -34,7 +34,9 @@ internal static class TypeParser
             return null;
         var type = ParseElement(tokens, isConstant: true);
         var text = tokens.Current.Kind == TokenKind.String ? tokens.Take() : throw tokens.Unexpected();
-        var value = type is { Name: "interval" } && IsIntervalField(tokens.Current) ? AddIntervalField(tokens, text.Text) : text.Text;
+        var value = text.Text;
+        if (type is { Name: "interval" } && IsIntervalField(tokens.Current))
+            (value, type) = ApplyIntervalFields(tokens, value, type);
         return new CastSyntax(new LiteralSyntax(LiteralKind.String, value, text.Offset), type, type.Offset);
     }
 
@@ -60,13 +62,21 @@ internal static class TypeParser
 
     private static bool IsIntervalField(Token token) => token.Word is "year" or "month" or "day" or "hour" or "minute" or "second";
 
-    // In general the fields also cut the value. A whole number with one field needs no cutting, and is the form in common use.
-    private static string AddIntervalField(TokenCursor tokens, string text)
+    private static (string Text, TypeSyntax Type) ApplyIntervalFields(TokenCursor tokens, string text, TypeSyntax type)
     {
-        var field = tokens.Take();
-        if (tokens.At("to") || tokens.At("(") || !int.TryParse(text, CultureInfo.InvariantCulture, out var count))
-            throw SqlException.Unsupported("an interval with fields, other than a whole number with one field,", field.Offset);
-        return string.Create(CultureInfo.InvariantCulture, $"{count} {field.Text}");
+        var first = tokens.Take().Text;
+        var last = first;
+        if (tokens.Accept("to"))
+        {
+            var isRange = (first, tokens.Current.Word)
+                is ("year", "month") or ("day", "hour") or ("day" or "hour", "minute") or ("day" or "hour" or "minute", "second");
+            last = isRange ? tokens.Take().Text : throw tokens.Unexpected();
+        }
+        if (last == "second" && tokens.At("("))
+            type = type with { Modifiers = ParseLength(tokens) };
+        return int.TryParse(text, CultureInfo.InvariantCulture, out var count)
+            ? (string.Create(CultureInfo.InvariantCulture, $"{count} {last}"), type)
+            : (IntervalFields.Apply(text, first, last), type);
     }
 
     private static TypeSyntax ParseElement(TokenCursor tokens, bool isConstant = false)

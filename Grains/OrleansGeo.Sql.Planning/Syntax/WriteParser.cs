@@ -140,13 +140,19 @@ internal static class WriteParser
     private static AssignmentSyntax ParseElementAssignment(TokenCursor tokens)
     {
         var name = tokens.TakeName();
-        tokens.Expect("[");
-        var index = tokens.At(":") ? null : ExpressionParser.Parse(tokens);
-        if (index is null || tokens.At(":") || tokens.At("]", "[") || tokens.At("]", "."))
-            throw SqlException.Unsupported("an assignment to a slice, or to a part of an element,", tokens.Offset);
-        tokens.Expect("]", "=");
+        var path = new List<ExpressionSyntax>();
+        while (tokens.Accept("["))
+        {
+            var index = tokens.At(":") ? null : ExpressionParser.Parse(tokens);
+            if (index is null || tokens.At(":") || tokens.At("]", "."))
+                throw SqlException.Unsupported("an assignment to a slice, or to a part of an element,", tokens.Offset);
+            tokens.Expect("]");
+            path.Add(index);
+        }
+        tokens.Expect("=");
         tokens.Refuse("DEFAULT for an element", "default");
-        return new([new(name, HasField: false)], false, new ElementAssignmentSyntax(index, ExpressionParser.Parse(tokens), name.Offset));
+        var value = new ElementAssignmentSyntax([.. path], ExpressionParser.Parse(tokens), name.Offset);
+        return new([new(name, HasField: false)], false, value);
     }
 
     public static TargetSyntax ParseTarget(TokenCursor tokens)

@@ -59,7 +59,8 @@ internal sealed record SetConstraintsSyntax(ImmutableArray<TableSyntax> Names, b
 internal readonly record struct TargetSyntax(Identifier Name, bool HasField);
 
 /// <summary>The new value of a column in <c>SET column[index] = element</c>.</summary>
-internal sealed record ElementAssignmentSyntax(ExpressionSyntax Index, ExpressionSyntax Element, int Offset) : ExpressionSyntax(Offset);
+internal sealed record ElementAssignmentSyntax(ImmutableArray<ExpressionSyntax> Path, ExpressionSyntax Element, int Offset)
+    : ExpressionSyntax(Offset);
 
 /// <summary>An item of SET.</summary>
 /// <param name="IsRow">Whether the columns are in parentheses, so that the value must be a row.</param>

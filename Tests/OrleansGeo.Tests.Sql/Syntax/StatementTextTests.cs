@@ -28,7 +28,7 @@ public sealed class StatementTextTests
     [InlineData("insert into t values ('it's secret')", "insert into t values ($1...")]
     [InlineData("select a /* secret", "select a...")]
     [InlineData("do $x$ secret", "do...")]
-    [InlineData("select U&'secret', 1", "select...")]
+    [InlineData("select B'secret', 1", "select...")]
     [InlineData("select 1secret", "select...")]
     [InlineData("select \0 'secret'", "...")]
     public void Nothing_follows_where_a_text_may_have_lost_a_quote(string text, string expected) =>

@@ -8,7 +8,7 @@ internal static class PatternFunctions
 {
     public static void AddTo(FunctionCatalog catalog)
     {
-        var (text, integer, bytea) = (SqlType.Text, SqlType.Integer, SqlType.Bytea);
+        var (text, bytea) = (SqlType.Text, SqlType.Bytea);
         foreach (var (prefix, expected) in new[] { ("", true), ("!", false) })
         {
             // A char(n) keeps its padding here.
@@ -39,10 +39,8 @@ internal static class PatternFunctions
                 catalog, "regexp_match", [text, text, .. flags], text.ToArray(), call => FlagsAt(call, 2, allowsGlobal: false), Captures);
             AddRegex(catalog, "regexp_like", [text, text, .. flags], SqlType.Boolean, call => FlagsAt(call, 2, allowsGlobal: false),
                 (call, pattern, _) => SqlValue.Boolean(pattern.IsMatch(call[0].AsText, call.Context)));
-            catalog.AddUnsupported("regexp_replace", [text, text, text, integer, integer, .. flags]);
         }
 
-        catalog.AddUnsupported("regexp_replace", text, text, text, integer);
         catalog.AddUnsupported("substring", text, text, text);
     }
 
@@ -66,10 +64,10 @@ internal static class PatternFunctions
         });
 
     /// <summary>Adds a function whose second argument is a pattern. Each call in a statement keeps the patterns that it compiled.</summary>
-    private static void AddRegex(
+    public static void AddRegex(
         FunctionCatalog catalog, string name, ImmutableArray<SqlType> parameters, SqlType result, Func<Invocation, RegexFlags> flagsOf,
-        Func<Invocation, RegexPattern, RegexFlags, SqlValue> body) =>
-        catalog.Add(new ScalarFunction(name, parameters, result, FunctionTraits.None, _ =>
+        Func<Invocation, RegexPattern, RegexFlags, SqlValue> body, FunctionTraits traits = FunctionTraits.None) =>
+        catalog.Add(new ScalarFunction(name, parameters, result, traits, _ =>
         {
             var cache = new RegexCache();
             return call =>
@@ -106,10 +104,14 @@ internal static class PatternFunctions
         return SqlValue.Array([.. numbers.Select(number => SqlValue.Text(RegexPattern.Capture(match, number)))]);
     }
 
-    private static SqlValue Replace(Invocation call, RegexPattern pattern, RegexFlags flags)
+    private static SqlValue Replace(Invocation call, RegexPattern pattern, RegexFlags flags) =>
+        ReplaceMatches(call, pattern.Matches(call[0].AsText, call.Context).Take(flags.IsGlobal ? int.MaxValue : 1));
+
+    /// <summary>Returns the first argument with the third in the place of each match.</summary>
+    public static SqlValue ReplaceMatches(Invocation call, IEnumerable<Match> matches)
     {
         var (text, replacement, result, copied) = (call[0].AsText, call[2].AsText, new StringBuilder(), 0);
-        foreach (var match in pattern.Matches(text, call.Context).Take(flags.IsGlobal ? int.MaxValue : 1))
+        foreach (var match in matches)
         {
             result.AppendBounded(text.AsSpan(copied..match.Index));
             copied = match.Index + match.Length;

@@ -40,8 +40,11 @@ internal sealed class RegexPattern
     public int Captures { get; }
 
     /// <summary>Returns a capture, or the whole match for 0. It is null if the capture took no part in the match.</summary>
-    public static string? Capture(Match match, int number) =>
-        number == 0 ? match.Value : match.Groups[$"g{number}"] is { Success: true } group ? group.Value : null;
+    public static string? Capture(Match match, int number) => GroupOf(match, number)?.Value;
+
+    /// <summary>Does the same, with the position.</summary>
+    public static Group? GroupOf(Match match, int number) =>
+        number == 0 ? match : match.Groups[$"g{number}"] is { Success: true } group ? group : null;
 
     public bool IsMatch(string text, EvaluationContext context)
     {
@@ -50,12 +53,12 @@ internal sealed class RegexPattern
     }
 
     /// <summary>Returns the matches that PostgreSQL finds from the left. Each branch searches alone, and the longest match wins.</summary>
-    public IEnumerable<Match> Matches(string text, EvaluationContext context)
+    public IEnumerable<Match> Matches(string text, EvaluationContext context, int first = 0)
     {
         Admit(text, context);
         _branches ??= BuildBranches(context);
         var next = new Match?[_branches.Length];
-        for (var start = 0; start <= text.Length;)
+        for (var start = first; start <= text.Length;)
         {
             Match? best = null;
             for (var i = 0; i < next.Length; i++)

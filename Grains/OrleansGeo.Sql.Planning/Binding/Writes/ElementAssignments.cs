@@ -2,7 +2,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
 
-/// <summary>Binds <c>SET column[index] = element</c> as a new value for the whole array.</summary>
+/// <summary>Binds <c>SET column[index] = element</c> as a new value for the whole array or jsonb.</summary>
 internal static class ElementAssignments
 {
     private static readonly ScalarFunction s_replace = new(
@@ -11,11 +11,17 @@ internal static class ElementAssignments
 
     public static Expression Bind(ElementAssignmentSyntax syntax, Expression array, Scope scope)
     {
-        if (array.Type.IsJson)
-            throw SqlException.Unsupported("an assignment to a subscript of JSON, rather than jsonb_set,", syntax.Offset);
+        if (array.Type.Kind == TypeKind.Jsonb)
+        {
+            var steps = ExpressionBinder.BindAll(syntax.Path, scope);
+            var part = ExpressionBinder.BindAs(syntax.Element, scope, SqlType.Jsonb, "an assignment");
+            return JsonSubscript.ResolveAssignment(scope.Resolver, array, steps, part);
+        }
         if (array.Type.Element is not { } type)
             throw new SqlException(SqlStates.DatatypeMismatch, $"cannot subscript type {array.Type.Name}", syntax.Offset);
-        var index = ExpressionBinder.BindAs(syntax.Index, scope, SqlType.Integer, "a subscript");
+        if (syntax.Path.Length > 1)
+            throw SqlException.Unsupported("an assignment to a part of an element", syntax.Offset);
+        var index = ExpressionBinder.BindAs(syntax.Path[0], scope, SqlType.Integer, "a subscript");
         return new Call(s_replace, [array, index, ExpressionBinder.BindAs(syntax.Element, scope, type, "an assignment")], array.Type);
     }
 
