@@ -1,6 +1,6 @@
 namespace OrleansGeo.Expressions;
 
-/// <summary>Percentiles and the most frequent value. Each function takes the sorted values of a group as an array.</summary>
+/// <summary>Percentiles, ranks and the most frequent value. Each function takes the sorted values of a group as an array.</summary>
 internal static class OrderedSets
 {
     private const FunctionTraits Traits = FunctionTraits.AcceptsNulls | FunctionTraits.SinceThird;
@@ -10,9 +10,31 @@ internal static class OrderedSets
         new("percentile_cont", [SqlType.AnyArray, SqlType.Double], SqlType.Double, Traits, static _ => Continuous),
         new("percentile_disc", [SqlType.AnyArray, SqlType.Double], SqlType.AnyElement, Traits, static _ => Discrete),
         new("mode", [SqlType.AnyArray], SqlType.AnyElement, Traits, static _ => Mode),
+        Rank("rank", SqlType.BigInt, static (call, all) => SqlValue.Int64(1 + all.Count(one => OrderOf(one, call) < 0))),
+        Rank("dense_rank", SqlType.BigInt, DenseRank),
+        Rank("percent_rank", SqlType.Double,
+            static (call, all) => SqlValue.Double(all.Count(one => OrderOf(one, call) < 0) / Math.Max(all.Length, 1.0))),
+        Rank("cume_dist", SqlType.Double,
+            static (call, all) => SqlValue.Double((1 + all.Count(one => OrderOf(one, call) <= 0)) / (all.Length + 1.0))),
     ];
 
     public static ScalarFunction? Find(string name) => Array.Find(s_all, function => function.Name == name);
+
+    /// <summary>Tells whether the function ranks a further value. Its last arguments are true for DESC and for NULLS FIRST.</summary>
+    public static bool IsRank(ScalarFunction function) => function.Parameters[^1] == SqlType.Boolean;
+
+    private static ScalarFunction Rank(string name, SqlType result, Func<Invocation, SqlValue[], SqlValue> body) => new(
+        name, [SqlType.AnyArray, SqlType.AnyElement, SqlType.Boolean, SqlType.Boolean], result, Traits,
+        _ => call => body(call, call[0].IsNull ? [] : call[0].AsArray));
+
+    private static SqlValue DenseRank(Invocation call, SqlValue[] all) =>
+        SqlValue.Int64(1 + all.Where((one, i) => OrderOf(one, call) < 0 && (i == 0 || Compare(all[i - 1], one, call) != 0)).Count());
+
+    private static int OrderOf(SqlValue member, Invocation call) => Compare(member, call[1], call);
+
+    private static int Compare(SqlValue left, SqlValue right, Invocation call) => left.IsNull || right.IsNull
+        ? left.IsNull.CompareTo(right.IsNull) * (call[3].IsTrue ? -1 : 1)
+        : Math.Sign(call.TypeOf(1).Behavior.Compare(left, right)) * (call[2].IsTrue ? -1 : 1);
 
     private static SqlValue Continuous(Invocation call)
     {

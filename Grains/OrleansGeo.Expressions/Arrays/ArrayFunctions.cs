@@ -39,6 +39,7 @@ internal static class ArrayFunctions
         catalog.Add("array_lower", [array, integer], integer, call => Bound(call[0], call[1].AsInt64, call.TypeOf(0).LowerBound));
         catalog.Add("array_upper", [array, integer], integer,
             call => Bound(call[0], call[1].AsInt64, call.TypeOf(0).LowerBound + call[0].AsArray.Length - 1));
+        catalog.Add("array_dims", [array], SqlType.Text, Dimensions, FunctionTraits.SinceThird);
         catalog.Add("array_length", array, integer, integer, (a, dimension) => Bound(a, dimension.AsInt64, a.AsArray.Length));
         catalog.AddTable("generate_subscripts", [array, integer], integer, Subscripts);
         catalog.AddTable("generate_subscripts", [array, integer, SqlType.Boolean], integer,
@@ -158,6 +159,12 @@ internal static class ArrayFunctions
         }
 
         return SqlValue.Array([.. parts]);
+    }
+
+    private static SqlValue Dimensions(Invocation call)
+    {
+        var (first, length) = (call.TypeOf(0).LowerBound, call[0].AsArray.Length);
+        return length == 0 ? default : SqlValue.Text($"[{first}:{first + length - 1}]");
     }
 
     private static SqlValue Trim(Invocation call) => call[1].AsInt64 >= 0 && call[1].AsInt64 <= call[0].AsArray.Length

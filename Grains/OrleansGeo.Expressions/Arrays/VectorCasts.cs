@@ -23,7 +23,7 @@ internal static class VectorCasts
 
     /// <summary>Does the same for the first argument of a function that returns positions.</summary>
     public static ImmutableArray<Expression> KeepBounds(string function, ImmutableArray<Expression> arguments) =>
-        function is "array_lower" or "array_upper" or "array_position" or "array_positions" or "generate_subscripts"
+        function is "array_lower" or "array_upper" or "array_dims" or "array_position" or "array_positions" or "generate_subscripts"
             ? arguments.SetItem(0, KeepBounds(arguments[0]))
             : arguments;
 }

@@ -94,6 +94,6 @@ internal static class FloatFunctions
         return x;
     }
 
-    private static double AtMost(double x, double magnitude) =>
+    public static double AtMost(double x, double magnitude) =>
         Math.Abs(x) > magnitude ? throw new SqlException(SqlStates.NumericOutOfRange, "input is out of range") : x;
 }

@@ -18,6 +18,7 @@ internal sealed class FunctionCatalog
         FloatFunctions.AddTo(this);
         NumericFunctions.AddTo(this);
         MathFunctions.AddTo(this);
+        DegreeFunctions.AddTo(this);
         TextFunctions.AddTo(this);
         TextHash.AddTo(this);
         PatternFunctions.AddTo(this);

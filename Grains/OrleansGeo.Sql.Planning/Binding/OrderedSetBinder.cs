@@ -11,17 +11,22 @@ internal static class OrderedSetBinder
         if (call.Over is not null)
             throw SqlException.Unsupported("OVER after WITHIN GROUP");
         var value = WindowBinder.BindOrder(call.OrderBy, scope)[0].Value;
-        var isContinuous = function.Result == SqlType.Double;
+        var isContinuous = call.Name == "percentile_cont";
 
         // The value is evaluated once for the array, and once for its order.
         if (value.IsVolatile || arguments.Append(value).Any(one => one.Type.Element is not null))
             throw SqlException.Unsupported($"{call.Name} with an array or a volatile value");
         if (isContinuous && value.Type.Kind is TypeKind.Interval or TypeKind.Time)
             throw SqlException.Unsupported($"{call.Name} of intervals");
-        if (call.OrderBy.Length > 1 || arguments.Length != function.Parameters.Length - 1)
+        var isRank = OrderedSets.IsRank(function);
+        if (isRank && (call.OrderBy.Length > 1 || arguments.Append(value).Any(one => one.Type.Collation is not null)))
+            throw SqlException.Unsupported($"{call.Name} WITHIN GROUP with several keys or with a collation");
+        if (call.OrderBy.Length > 1 || arguments.Length != (isRank ? 1 : function.Parameters.Length - 1))
             throw Missing();
         if (arguments is [var fraction] && scope.Columns.Find(fraction, scope.Level, ColumnRole.Aggregate) is not null)
             throw new SqlException(SqlStates.GroupingError, "aggregate function calls cannot be nested");
+        if (isRank)
+            return BindRank(call, function, value, arguments[0], scope);
         value = isContinuous ? AsDouble(value) : value;
         var sorted = AggregateBinder.Bind(call with { Name = "array_agg" }, [value], scope);
         return new Call(function, [sorted, .. arguments.Select(AsDouble)], value.Type.WithoutModifiers);
@@ -31,5 +36,14 @@ internal static class OrderedSetBinder
         Expression AsDouble(Expression number) => Conversions.Exists(number.Type, SqlType.Double, CastContext.Implicit)
             ? scope.Resolver.Cast(number, SqlType.Double, CastContext.Implicit)
             : throw Missing();
+    }
+
+    private static Call BindRank(CallSyntax call, ScalarFunction function, Expression key, Expression sought, Scope scope)
+    {
+        var operands = scope.Resolver.Unify([key, sought], "WITHIN GROUP").Operands;
+        var sorted = AggregateBinder.Bind(call with { Name = "array_agg" }, [operands[0]], scope);
+        return new(function, [sorted, operands[1], Flag(call.OrderBy[0].IsDescending), Flag(call.OrderBy[0].NullsFirst)], function.Result);
+
+        static Constant Flag(bool isSet) => new(SqlValue.Boolean(isSet), SqlType.Boolean);
     }
 }

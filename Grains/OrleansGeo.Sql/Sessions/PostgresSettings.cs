@@ -27,6 +27,11 @@ internal static class PostgresSettings
         Memory("maintenance_work_mem", "64MB", leastKilobytes: 1024),
         Memory("temp_buffers", "8MB", leastKilobytes: 800, unitKilobytes: 8),
         Memory("effective_cache_size", "4GB", leastKilobytes: 8, unitKilobytes: 8),
+        Memory("min_parallel_index_scan_size", "512kB", leastKilobytes: 0, unitKilobytes: 8),
+        Memory("min_parallel_table_scan_size", "8MB", leastKilobytes: 0, unitKilobytes: 8),
+        Cost("jit_above_cost", "100000", least: -1),
+        Cost("jit_inline_above_cost", "500000", least: -1),
+        Cost("jit_optimize_above_cost", "500000", least: -1),
         Cost("seq_page_cost", "1"),
         Cost("random_page_cost", "4"),
         Cost("cpu_tuple_cost", "0.01"),
@@ -36,6 +41,7 @@ internal static class PostgresSettings
         Cost("parallel_tuple_cost", "0.1"),
         Number("default_statistics_target", "100", 1, 10_000),
         Number("from_collapse_limit", "8", 1, int.MaxValue),
+        Number("geqo_threshold", "12", 2, int.MaxValue),
         Number("join_collapse_limit", "8", 1, int.MaxValue),
         Number("max_parallel_maintenance_workers", "2", 0, 1024),
         Number("max_parallel_workers_per_gather", "2", 0, 1024),
@@ -57,13 +63,13 @@ internal static class PostgresSettings
         debug_discard_caches debug_pretty_print debug_print_parse debug_print_plan debug_print_rewritten
         default_text_search_config default_toast_compression default_transaction_deferrable
         dynamic_library_path effective_io_concurrency exit_on_error extension_destdir geqo_effort geqo_generations
-        geqo_pool_size geqo_seed geqo_selection_bias geqo_threshold gin_fuzzy_search_limit gin_pending_list_limit hash_mem_multiplier
-        idle_session_timeout ignore_checksum_failure jit_above_cost jit_dump_bitcode jit_inline_above_cost jit_optimize_above_cost
+        geqo_pool_size geqo_seed geqo_selection_bias gin_fuzzy_search_limit gin_pending_list_limit hash_mem_multiplier
+        idle_session_timeout ignore_checksum_failure jit_dump_bitcode
         lc_messages lc_monetary lc_numeric lc_time lo_compat_privileges local_preload_libraries log_duration log_error_verbosity
         log_executor_stats log_lock_waits log_min_duration_sample log_min_duration_statement log_min_error_statement log_min_messages
         log_parameter_max_length log_parameter_max_length_on_error log_parser_stats log_planner_stats log_replication_commands log_statement
         log_statement_sample_rate log_statement_stats log_temp_files log_transaction_sample_rate logical_decoding_work_mem
-        maintenance_io_concurrency max_parallel_workers max_stack_depth min_parallel_index_scan_size min_parallel_table_scan_size
+        maintenance_io_concurrency max_parallel_workers max_stack_depth
         password_encryption recursive_worktable_factor restrict_nonsystem_relation_kind role seed
         session_preload_libraries session_replication_role ssl_renegotiation_limit stats_fetch_consistency tcp_keepalives_count
         tcp_keepalives_idle tcp_keepalives_interval tcp_user_timeout temp_file_limit temp_tablespaces timezone_abbreviations trace_notify

@@ -49,10 +49,10 @@ internal static class SettingForms
         text => AmountOf(text, []) is { } number && number >= least && number <= most ? Print(number) : null,
         $"between {least} and {most}");
 
-    public static Setting Cost(string name, string value) => new(
+    public static Setting Cost(string name, string value, int least = 0) => new(
         name, value,
-        static text => NumberOf(text) is >= 0 and var cost ? cost.ToString("g6", CultureInfo.InvariantCulture) : null,
-        "a number that is not negative");
+        text => NumberOf(text) is { } cost && cost >= least ? cost.ToString("g6", CultureInfo.InvariantCulture) : null,
+        $"a number that is at least {least}");
 
     public static Setting Duration(string name, string value) => new(
         name, value,

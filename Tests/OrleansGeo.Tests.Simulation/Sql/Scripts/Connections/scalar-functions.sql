@@ -125,3 +125,24 @@ SELECT to_number('none', '999');
 > ERROR 22P02
 SELECT to_char(1, '9.9.9');
 > ERROR 42601
+-- Degrees, bounds and ranks.
+SELECT sind(-390), cosd(240), tand(135), cotd(90), asind(-0.5), acosd(-1), atand(1), atan2d(-2, 0);
+> sind: double precision | cosd: double precision | tand: double precision | cotd: double precision | asind: double precision | acosd: double precision | atand: double precision | atan2d: double precision
+> -0.5 | -0.5 | -1 | 0 | -30 | 180 | 45 | -90
+SELECT asind(2);
+> ERROR 22003
+SELECT array_dims(ARRAY[5, 6]), array_dims('{}'::text[]);
+> array_dims: text | array_dims: text
+> [1:2] | NULL
+SELECT rank(6.5) WITHIN GROUP (ORDER BY n), dense_rank(4) WITHIN GROUP (ORDER BY n DESC), percent_rank(NULL) WITHIN GROUP (ORDER BY n), cume_dist(5) WITHIN GROUP (ORDER BY n) FROM unnest(ARRAY[5, NULL, 5, 8]) n;
+> rank: bigint | dense_rank: bigint | percent_rank: double precision | cume_dist: double precision
+> 3 | 4 | 0.75 | 0.6
+SELECT rank(1) WITHIN GROUP (ORDER BY id), cume_dist(1) WITHIN GROUP (ORDER BY id) FROM notes WHERE id < 0;
+> rank: bigint | cume_dist: double precision
+> 1 | 1
+SET jit_above_cost = -1;
+> SET
+SHOW jit_above_cost;
+> jit_above_cost: text
+> -1
+> SHOW

@@ -141,7 +141,6 @@ SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY name) FROM m;
 SELECT percentile_cont(ARRAY[0.5]) WITHIN GROUP (ORDER BY id) FROM m;
 > percentile_cont: double precision[]
 > {3}
--- refused: 0A000
 SELECT rank(1) WITHIN GROUP (ORDER BY id) FROM m;
 > rank: bigint
 > 1
