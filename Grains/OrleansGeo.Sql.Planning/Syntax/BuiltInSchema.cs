@@ -1,6 +1,6 @@
 namespace OrleansGeo.Sql.Planning.Syntax;
 
-/// <summary>The schema <c>pg_catalog</c>, which has all functions and types.</summary>
+/// <summary>The schema <c>pg_catalog</c>, which has the built-in functions and types.</summary>
 internal static class BuiltInSchema
 {
     /// <summary>Returns the name under which a qualified function or type is looked up. Only extensions are in other schemas.</summary>
