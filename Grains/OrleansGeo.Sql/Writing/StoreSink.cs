@@ -21,7 +21,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     // The results of currval, and of lastval without a table.
     private HashSet<(TableInfo? Table, int Column, long Value)>? _shown;
 
-    /// <summary>See <see cref="SqlResult.Sequences"/>. With code, its <see cref="CallStack"/> has all values in their order instead.</summary>
+    /// <summary>See <see cref="SqlResult.Sequences"/>. With code, its <see cref="CallStack"/> has the values instead.</summary>
     public SqlSequenceValues? Taken { get; private set; }
 
     public int ChunkRows => LargeWriteRules.ChunkRowsOf(run.Request);
