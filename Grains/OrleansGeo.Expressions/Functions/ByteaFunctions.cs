@@ -24,6 +24,7 @@ internal static class ByteaFunctions
         catalog.Add("sha256", bytea, bytea, a => SqlValue.Bytea(SHA256.HashData(a.AsBytes)));
         catalog.Add("encode", bytea, text, text, (a, b) => SqlValue.Text(Encode(a.AsBytes, b.AsText)));
         catalog.Add("decode", text, text, bytea, (a, b) => SqlValue.Bytea(Decode(a.AsText, b.AsText)));
+        AddEncodings(catalog);
         catalog.AddUnsupported("length", bytea, text);
         foreach (var name in new[] { "substring", "substr" })
         {
@@ -36,6 +37,23 @@ internal static class ByteaFunctions
         {
             catalog.Add(name, bytea, bytea, bytea, (a, b) => Trim(a.AsBytes, [.. b.AsBytes.Distinct()], start, end));
         }
+    }
+
+    private static void AddEncodings(FunctionCatalog catalog)
+    {
+        const FunctionTraits Traits = FunctionTraits.Stable | FunctionTraits.SinceThird;
+        catalog.Add("convert_from", [SqlType.Bytea, SqlType.Identifier], SqlType.Text,
+            static call => SqlValue.Text(WireReader.Text(Recode(call[0].AsBytes, call[1].AsText, isInput: true))), Traits);
+        catalog.Add("convert_to", [SqlType.Text, SqlType.Identifier], SqlType.Bytea,
+            static call => Concatenate(Recode(Encoding.UTF8.GetBytes(call[0].AsText), call[1].AsText, isInput: false), [], []), Traits);
+    }
+
+    private static byte[] Recode(byte[] bytes, string encoding, bool isInput)
+    {
+        var name = ClientEncoding.NameOf(encoding) ?? throw (ClientEncoding.IsUnsupported(encoding)
+            ? SqlException.Unsupported($"the encoding {encoding}")
+            : new SqlException(SqlStates.InvalidParameterValue, $"invalid encoding name \"{encoding}\""));
+        return Recoder.Of(name, isInput) is { } recoder ? recoder.Text(bytes).ToArray() : bytes;
     }
 
     [SuppressMessage("Security", "CA5351", Justification = "The caller asks for MD5 by name.")]

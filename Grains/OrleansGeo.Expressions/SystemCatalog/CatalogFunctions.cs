@@ -22,6 +22,7 @@ internal static class CatalogFunctions
         PrivilegeFunctions.AddTo(catalog);
         RelationFunctions.AddTo(catalog);
         TriggerFunctions.AddTo(catalog);
+        TypeLimits.AddTo(catalog);
         AddAbsentObjects(catalog);
     }
 

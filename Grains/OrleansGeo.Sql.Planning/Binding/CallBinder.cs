@@ -23,6 +23,14 @@ internal static class CallBinder
             return VariadicCalls.Resolve(scope.Resolver, call.Name, ExpressionBinder.BindAll([.. before, array.Value], scope));
         }
 
+        // No value has the type cstring. Migrations use it only to read a text as a uuid.
+        if (call is { Name: "uuid_in", Arguments: [CastSyntax { Type: { Name: "cstring", IsArray: false }, Operand: var operand }] })
+        {
+            RequirePlain(call);
+            var text = scope.Resolver.Convert(ExpressionBinder.Bind(operand, scope), SqlType.Text, CastContext.Explicit);
+            return scope.Resolver.Convert(text, SqlType.Uuid, CastContext.Explicit);
+        }
+
         var arguments = RowArguments.BindAll(call, scope);
         if (call.IsWithinGroup)
             return OrderedSetBinder.Bind(call, arguments, scope);

@@ -8,7 +8,7 @@ internal static class BuiltInSchema
     {
         "pg_catalog" => name,
         _ when BuiltInExtension.OfFunction(name) is not null || name == CitextBehavior.Name => name,
-        "information_schema" when $"{schema.Text}.{name}" == RecordFunctions.ExpandArray => RecordFunctions.ExpandArray,
+        "information_schema" when FunctionCatalog.BuiltIn.Find($"{schema.Text}.{name}").Count > 0 => $"{schema.Text}.{name}",
         "information_schema" => throw SqlException.Unsupported("the schema information_schema", schema.Offset),
         _ => $"{schema.Text}.{name}",
     };

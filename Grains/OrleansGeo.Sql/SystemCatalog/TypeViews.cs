@@ -7,7 +7,6 @@ internal static class TypeViews
 {
     private const int TextBytesMax = 1 << 30;
     private const int CharacterBytesMax = 4;
-    private const int SecondDigits = 6;
 
     public static SystemTable[] Create() => [Domains(), DomainConstraints()];
 
@@ -31,23 +30,13 @@ internal static class TypeViews
         .With("character_maximum_length", item => type(item).Length)
         .With("character_octet_length", item =>
             type(item) is { Kind: >= TypeKind.Text and <= TypeKind.Char } text ? text.Length * CharacterBytesMax ?? TextBytesMax : null)
-        .With("numeric_precision", item => DigitsOf(type(item)).Precision)
-        .With("numeric_precision_radix", item => DigitsOf(type(item)).Radix)
-        .With("numeric_scale", item => type(item).IsInteger ? 0 : type(item).Scale)
-        .With("datetime_precision", item => type(item).Kind == TypeKind.Date ? 0
-            : type(item).Kind is >= TypeKind.Time and <= TypeKind.Interval ? type(item).Precision ?? SecondDigits : null);
+        .With("numeric_precision", item => TypeLimits.DigitsOf(type(item)).Precision)
+        .With("numeric_precision_radix", item => TypeLimits.DigitsOf(type(item)).Radix)
+        .With("numeric_scale", item => TypeLimits.ScaleOf(type(item)))
+        .With("datetime_precision", item => TypeLimits.SecondDigitsOf(type(item)));
 
     private static string NameOf(SqlType type) =>
         type is { Definition: not null } or { Kind: TypeKind.Citext } ? "USER-DEFINED" : type.Name;
-
-    private static (int? Precision, int? Radix) DigitsOf(SqlType type) => type.Kind switch
-    {
-        TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt => (8 * type.Behavior.Length, 2),
-        TypeKind.Real => (24, 2),
-        TypeKind.Double => (53, 2),
-        TypeKind.Numeric => (type.Precision, 10),
-        _ => (null, null),
-    };
 
     private static SystemTable Domains() => new SystemTableBuilder<DomainType>(13320, "information_schema.domains", """
         domain_catalog domain_schema domain_name:name data_type:varchar character_maximum_length character_octet_length:int4

@@ -117,3 +117,43 @@ WHERE refobjid IN ('a'::regclass, 'b'::regclass, 'a_pkey'::regclass, 'a_id_seq':
 > pg_constraint | a | 3 | n
 > pg_constraint | a_pkey | 0 | n
 > pg_constraint | b | 2 | a
+
+-- As migrations convert bytes and make identifiers
+SELECT convert_from('\x5ac3bc', 'UTF8') AS a, convert_from('\x5afc', 'latin1') AS b, convert_to('Zü', 'utf-8') AS c, convert_to('€', 'WIN1252') AS d;
+> a: text | b: text | c: bytea | d: bytea
+> Zü | Zü | \x5ac3bc | \x80
+SELECT convert_from('\x5afc', 'UTF8');
+> ERROR 22021
+SELECT convert_from('\x5a00', 'LATIN1');
+> ERROR 22021
+SELECT convert_to('€', 'LATIN1');
+> ERROR 22P05
+SELECT convert_to('a', 'runes');
+> ERROR 22023
+SELECT uuid_in(md5('a')::cstring);
+> uuid_in: uuid
+> 0cc175b9-c0f1-b6a8-31c3-99e269772661
+SELECT uuid_in('a'::cstring);
+> ERROR 22P02
+-- As linq2db reads the types of columns
+CREATE DOMAIN short_code AS varchar(7);
+> CREATE DOMAIN
+CREATE TABLE measured (a short_code, b char(3), c numeric(9, 2), d numeric, e int2, f real, g date, h timestamptz(2), i time, j text, k varchar(4)[]);
+> CREATE TABLE
+SELECT attname, kind::regtype, information_schema._pg_char_max_length(kind, modifier) AS length,
+information_schema._pg_numeric_precision(kind, modifier) AS digits, information_schema._pg_numeric_scale(kind, modifier) AS scale,
+information_schema._pg_datetime_precision(kind, modifier) AS of_seconds
+FROM (SELECT attname, information_schema._pg_truetypid(a.*, t.*) AS kind, information_schema._pg_truetypmod(a, t) AS modifier
+FROM pg_attribute a JOIN pg_type t ON t.oid = atttypid WHERE attrelid = 'measured'::regclass AND attnum > 0) columns ORDER BY 1;
+> attname: name | kind: regtype | length: integer | digits: integer | scale: integer | of_seconds: integer
+> a | character varying | 7 | NULL | NULL | NULL
+> b | character | 3 | NULL | NULL | NULL
+> c | numeric | NULL | 9 | 2 | NULL
+> d | numeric | NULL | NULL | NULL | NULL
+> e | smallint | NULL | 16 | 0 | NULL
+> f | real | NULL | 24 | NULL | NULL
+> g | date | NULL | NULL | NULL | 0
+> h | timestamp with time zone | NULL | NULL | NULL | 2
+> i | time without time zone | NULL | NULL | NULL | 6
+> j | text | NULL | NULL | NULL | NULL
+> k | character varying[] | NULL | NULL | NULL | NULL
