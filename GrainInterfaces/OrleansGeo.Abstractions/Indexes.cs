@@ -46,6 +46,10 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
     [StoredSince(3)]
     internal bool NullsNotDistinct { get; init; }
 
+    /// <summary>The functions of the database whose bodies stand in its expressions and its predicate, instead of their calls.</summary>
+    [StoredSince(3)]
+    internal ImmutableArray<ObjectUse> Functions { get; init; } = [];
+
     /// <summary>True if it has a predicate or an expression. Only SQL can then tell which queries it serves.</summary>
     internal bool IsComputed => Predicate is not null || Columns.Any(IsExpression);
 

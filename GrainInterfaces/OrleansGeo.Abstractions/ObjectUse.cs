@@ -8,6 +8,9 @@ internal enum UserKind : byte
     Column,
     Routine,
     Trigger,
+
+    /// <summary>The indexes of a table. They have no id here, and CASCADE does not drop them.</summary>
+    Index,
 }
 
 /// <summary>A record, or a part of it, needs another record of its database. See docs/adr/0077.</summary>

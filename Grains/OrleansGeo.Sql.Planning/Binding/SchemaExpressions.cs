@@ -83,7 +83,8 @@ internal static class SchemaExpressions
         return BindWithoutSession(value, Scope.Outermost(new(catalog: null, [], context)) with { Clause = clause }, type, "DEFAULT");
     }
 
-    private static Scope ScopeOfRow(string table, IReadOnlyList<SqlColumn> columns, BindingContext statement)
+    /// <summary>Returns the scope of an expression on one row. The id of each column is its position.</summary>
+    public static Scope ScopeOfRow(string table, IReadOnlyList<SqlColumn> columns, BindingContext statement)
     {
         var scope = Scope.Outermost(statement);
         var values = columns.Select(column =>

@@ -77,7 +77,12 @@ internal sealed class StoredExpression
 
     /// <summary>Returns the text with the exact names of its columns, and without the name of the table, which may change.</summary>
     /// <param name="rename">Returns the new name of a column.</param>
-    public string WithColumnNames(Func<string, string> rename)
+    public string WithColumnNames(Func<string, string> rename) => ReplaceColumns((column, token, isQualified) =>
+        rename(column) is var name && token.Text == name && !isQualified ? null : Spell(name, token));
+
+    /// <summary>Returns the text with other texts in the places of its columns.</summary>
+    /// <param name="replace">Gets a column, its first token, and whether that is a qualifier. It returns null to keep the text.</param>
+    public string ReplaceColumns(Func<string, Token, bool, string?> replace)
     {
         var (tokens, result, copied) = (new TokenCursor(_text), new StringBuilder(), 0);
         while (tokens.Current.Kind != TokenKind.End)
@@ -87,10 +92,9 @@ internal sealed class StoredExpression
                 continue;
             while (tokens.Accept("."))
                 tokens.Take();
-            var name = rename(column);
-            if (tokens.TakenEnd == token.End && token.Text == name)
+            if (replace(column, token, tokens.TakenEnd != token.End) is not { } other)
                 continue;
-            result.Append(_text, copied, token.Offset - copied).Append(Spell(name, token));
+            result.Append(_text, copied, token.Offset - copied).Append(other);
             copied = tokens.TakenEnd;
         }
 

@@ -75,9 +75,20 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
     private void Put(string schema, RoutineSyntax routine, int? id, string? comment)
     {
         var name = StoredRoutines.NameOf(schema, routine.Name);
+        RefuseChangeOfIndexed(name, id, RoutinePrinter.Print(routine, schema: null));
         var others = SpecsOf(name).RemoveAll(one => one.Id == id);
         id ??= 1 + others.Select(static one => one.Id).DefaultIfEmpty().Max();
         _changed[name] = [.. others.Add(new(id.Value, RoutinePrinter.Print(routine, schema: null), comment)).OrderBy(static one => one.Id)];
+    }
+
+    // An index has its own copy of the body.
+    private void RefuseChangeOfIndexed(string name, int? id, string text)
+    {
+        if (RecordOf(name) is { } record && record.Spec.Routines.Any(one => one.Id == id && one.Text != text)
+            && catalog.Objects.UsesOf(record.Identity).Any(one => one.Use.User == UserKind.Index && one.Use.Part == id))
+        {
+            throw SqlException.Unsupported("a change of a function that an index calls");
+        }
     }
 
     private void Remove(SqlRoutine routine)
@@ -85,7 +96,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         var name = StoredRoutines.NameOf(routine.Schema, routine.Syntax.Name);
         if (catalog.Objects.UsesOf(RecordOf(name)!.Identity).Any(one => one.Use.Part == routine.Id))
         {
-            throw SqlException.Unsupported("another name or schema for a function that a view or trigger calls");
+            throw SqlException.Unsupported("another name or schema for a function that a view, trigger or index calls");
         }
 
         _changed[name] = SpecsOf(name).RemoveAll(one => one.Id == routine.Id);

@@ -5,11 +5,16 @@ internal sealed class CatalogUses(DatabaseObjects objects)
 {
     public IEnumerable<CatalogDependency> List() =>
         from user in objects.Records
-        from use in ObjectUses.Of(user)
-        let dependent = AddressOfUser(user, use)
+        from use in ObjectUses.Of(user).Distinct()
+        from dependent in use.User == UserKind.Index ? IndexesWith(user, use) : [AddressOfUser(user, use)]
         let referenced = objects.Graph.FindRecord(use.Record) is { } needed ? AddressOf(needed, use.Part) : null
         where dependent is not null && referenced is not null
         select new CatalogDependency(dependent.Value, referenced.Value, 'n');
+
+    private IEnumerable<CatalogAddress?> IndexesWith(TableInfo user, ObjectUse use) =>
+        from index in ((CatalogTable)objects.RelationsByOid[ObjectOids.Of(user.Identity)]).Indexes
+        where index.Spec.Functions.Contains(use)
+        select (CatalogAddress?)new CatalogAddress(CatalogDependencies.Classes, index.Oid);
 
     private CatalogAddress? AddressOfUser(TableInfo user, ObjectUse use) => use.User switch
     {

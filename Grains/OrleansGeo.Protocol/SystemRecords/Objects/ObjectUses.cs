@@ -6,7 +6,7 @@ internal static class ObjectUses
     /// <summary>Returns all that a record needs. A use ends with the column that has it.</summary>
     public static IEnumerable<ObjectUse> Of(TableInfo record) =>
         record.Spec.Uses.Where(use => use.User != UserKind.Column || record.ColumnIds.Contains(use.UserId))
-            .Concat(TypeRecords.UsesIn(record));
+            .Concat(record.Spec.Indexes.SelectMany(static index => index.Functions)).Concat(TypeRecords.UsesIn(record));
 
     /// <summary>Returns a record whose references follow the records that have got other identities.</summary>
     public static TableInfo Map(TableInfo record, IReadOnlyDictionary<long, long> identities)
@@ -16,7 +16,11 @@ internal static class ObjectUses
             return record;
         }
 
-        var spec = record.Spec with { Uses = [.. record.Spec.Uses.Select(use => use with { Record = Next(use.Record) })] };
+        var spec = record.Spec with
+        {
+            Uses = MapAll(record.Spec.Uses),
+            Indexes = [.. record.Spec.Indexes.Select(index => index with { Functions = MapAll(index.Functions) })],
+        };
         if (spec.View is { } view)
         {
             spec = spec with { View = view with { Names = [.. view.Names.Select(name => name with { Record = Next(name.Record) })] } };
@@ -25,6 +29,8 @@ internal static class ObjectUses
         return record with { Spec = TypeCopies.Map(spec, Next) };
 
         long Next(long identity) => identities.GetValueOrDefault(identity, identity);
+
+        ImmutableArray<ObjectUse> MapAll(ImmutableArray<ObjectUse> uses) => [.. uses.Select(use => use with { Record = Next(use.Record) })];
     }
 
     /// <summary>True if a record has an <see cref="ObjectUse.Part"/>.</summary>
@@ -52,9 +58,13 @@ internal static class ObjectUses
     };
 
     /// <summary>Names the part of a record that has a use, such as "column mood of table people".</summary>
-    public static string DescribeUser(TableInfo record, ObjectUse use) => use.User == UserKind.Trigger
-        ? $"trigger {record.Spec.Triggers.First(one => one.Id == use.UserId).Name} on {RowlessObjects.Describe(record.Spec)}"
-        : Describe(record, use.UserId);
+    public static string DescribeUser(TableInfo record, ObjectUse use) => use.User switch
+    {
+        UserKind.Trigger =>
+            $"trigger {record.Spec.Triggers.First(one => one.Id == use.UserId).Name} on {RowlessObjects.Describe(record.Spec)}",
+        UserKind.Index => $"index {record.Spec.Indexes.First(one => one.Functions.Contains(use)).Name}",
+        _ => Describe(record, use.UserId),
+    };
 
     /// <summary>Does the same for an <see cref="ObjectUse.Part"/>.</summary>
     public static string Describe(TableInfo record, int part)

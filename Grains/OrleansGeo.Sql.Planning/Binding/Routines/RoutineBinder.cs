@@ -20,7 +20,7 @@ internal static class RoutineBinder
         if (call.Target.Routine.Syntax.ReturnsSet)
             return CallBinder.AddSetFunction(syntax, RowsOf(call), scope);
         if (call.HasEffects || call.Arguments.Any(static one => one.IsVolatile || one.FindColumns().Count > 0))
-            return call;
+            return InlinedFunction.Expand(call, scope.Statement.Catalog!);
 
         // GROUP BY and ORDER BY find an equal expression only if it has the same plan.
         if (!scope.Level.StableCalls.TryGetValue(call, out var value))
@@ -46,7 +46,8 @@ internal static class RoutineBinder
         }
     }
 
-    private static RoutineCall? TryResolve(CallSyntax call, Scope scope)
+    /// <summary>Returns the call of a routine with its arguments; null if the name means none.</summary>
+    public static RoutineCall? TryResolve(CallSyntax call, Scope scope)
     {
         if (scope.Statement.Catalog is not { } catalog)
             return null;

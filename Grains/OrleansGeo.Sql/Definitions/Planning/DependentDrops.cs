@@ -49,7 +49,7 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
 
     private void Cascade(ObjectDrop drop, TableInfo user, ObjectUse use)
     {
-        var mayHaveUsers = use.User != UserKind.Trigger;
+        var mayHaveUsers = use.User is not (UserKind.Trigger or UserKind.Index);
         if (_dropped.Contains((user.Identity, ObjectUse.Whole)) || (mayHaveUsers && !_dropped.Add((user.Identity, use.UserId)))
             || !PartsOf(user).Add((use.User, use.UserId)))
         {
@@ -57,6 +57,11 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
         }
 
         var name = ObjectUses.DescribeUser(user, use);
+        if (drop.Cascades && use.User == UserKind.Index)
+        {
+            throw SqlException.Unsupported($"CASCADE from a function to the {name}, which must be dropped first,", plan.Offset);
+        }
+
         plan.Notices.Add(drop.Cascades ? $"drop cascades to {name}" : throw new SqlException(
             SqlStates.DependentObjects,
             $"cannot drop {ObjectUses.Describe(drop.Record, drop.Part)} because {name} depends on it; use CASCADE to drop that too",

@@ -8,6 +8,14 @@ namespace OrleansGeo.Sql;
 /// <param name="written">The context in which their literals are read.</param>
 internal sealed class IndexElements(TableDraft table, EvaluationContext written)
 {
+    private readonly List<ObjectUse> _functions = [];
+
+    // A call gives its name to its element, also if it was replaced.
+    private readonly Dictionary<string, string> _callNames = new(StringComparer.Ordinal);
+
+    /// <summary>Returns the <see cref="IndexSpec.Functions"/> of the parts and the predicate so far.</summary>
+    public ImmutableArray<ObjectUse> ListFunctions() => [.. _functions.Distinct()];
+
     /// <summary>Returns the element of <see cref="IndexSpec.Columns"/> for a part.</summary>
     public string ElementOf(IndexColumnSyntax part)
     {
@@ -25,11 +33,18 @@ internal sealed class IndexElements(TableDraft table, EvaluationContext written)
         var (text, bound) = Store(expression, isPredicate: false);
         CheckCollation(part, bound.Type);
         CheckClass(part, bound.Type);
-        return ShortFormOf(bound) ?? IndexSpec.Expression(text);
+        var element = ShortFormOf(bound) ?? IndexSpec.Expression(text);
+        if (expression.Syntax is CallSyntax { IsBuiltIn: false } call)
+        {
+            _callNames[element] = call.RoutineName.Name;
+        }
+
+        return element;
     }
 
     /// <summary>Returns the name that a part gives to its column of the index.</summary>
-    public string NameOf(string element) => IndexExpressions.BindPart(element, table.Spec)?.Name ?? IndexSpec.ColumnOf(element);
+    public string NameOf(string element) =>
+        _callNames.GetValueOrDefault(element) ?? IndexExpressions.BindPart(element, table.Spec)?.Name ?? IndexSpec.ColumnOf(element);
 
     /// <summary>Returns the text of a predicate; null without one.</summary>
     public string? PredicateOf(IndexSyntax index) => index.Predicate is { } predicate ? Store(predicate, isPredicate: true).Text : null;
@@ -57,13 +72,23 @@ internal sealed class IndexElements(TableDraft table, EvaluationContext written)
     private (string Text, Expression Bound) Store(WrittenExpression expression, bool isPredicate)
     {
         StoredExpression.RefuseSubqueries(expression.Text, isPredicate ? "index predicate" : "index expression", expression.Syntax.Offset);
-        expression = StoredTypeNames.Qualify(expression, table);
+        expression = StoredTypeNames.Qualify(InlineCalls(expression), table);
         var bound = Bind(expression.Syntax, written);
         var text = written.Times.Changed == TimeUse.None ? expression.Text : StoredLiterals.Fix(expression, bound, written, Bind);
         return (text, bound);
 
         Expression Bind(ExpressionSyntax syntax, EvaluationContext context) => SchemaExpressions.BindIndexed(
             syntax, isPredicate, table.Spec.Name, RowExpression.ColumnsOf(table.Spec), new(catalog: null, [], context));
+    }
+
+    private WrittenExpression InlineCalls(WrittenExpression expression)
+    {
+        var catalog = table.Catalog.ForQueries();
+        var calls = new IndexedCalls(table.Spec.Name, RowExpression.ColumnsOf(table.Spec), catalog, written);
+        expression = calls.Inline(expression);
+        _functions.AddRange(calls.Routines.Select(one =>
+            new ObjectUse(catalog.RecordOfRoutines(one.Schema, one.Syntax.Name)!.Identity, one.Id, UserKind.Index)));
+        return expression;
     }
 
     // The store has elements of its own for these expressions, which REST can scan. Older nodes know only the one with folded texts.

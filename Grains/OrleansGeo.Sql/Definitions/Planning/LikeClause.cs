@@ -42,7 +42,7 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
         var indexes = Spec.Indexes.Where((_, i) => Has(LikeParts.Indexes) && _source.IndexStates[i].Phase == IndexPhase.Ready);
         foreach (var index in indexes.Where(static one => !PrimaryKeys.IsAdded(one)))
         {
-            table.AddIndex(table.StoredIndexOf(SyntaxOf(index)), Offset);
+            table.AddIndex(table.StoredIndexOf(SyntaxOf(index)) with { Functions = index.Functions }, Offset);
             SetComment(new(CommentTarget.Index, table.Spec.Indexes[^1].Name, index.Comment));
         }
 

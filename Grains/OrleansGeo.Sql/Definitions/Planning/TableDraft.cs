@@ -159,6 +159,7 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
         {
             Role = role,
             Predicate = elements.PredicateOf(syntax),
+            Functions = elements.ListFunctions(),
             NullsNotDistinct = syntax.NullsNotDistinct,
             Storing = [.. included.Where(column => !columns.Contains(IndexSpec.ElementOf(column))).Except(Spec.PrimaryKey)],
         };

@@ -37,6 +37,30 @@ public sealed class CallTests
         Assert.Equal("3; 0; 0; -3", story.Values());
     }
 
+    [Fact]
+    [Long]
+    public void An_index_has_the_body_of_a_simple_function_and_refuses_others()
+    {
+        var story = Start();
+        story.Host.Expect("""
+            ok CREATE FUNCTION twice(a bigint) RETURNS bigint LANGUAGE sql IMMUTABLE AS 'SELECT 2 * a'
+            ok CREATE FUNCTION coded(a bigint) RETURNS bigint LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN a; END'
+            ok CREATE FUNCTION nested(a bigint) RETURNS bigint LANGUAGE sql IMMUTABLE AS 'SELECT twice(a)'
+            ok CREATE INDEX by_twice ON items (twice(u))
+            0A000 CREATE INDEX ON items (coded(u))
+            0A000 CREATE INDEX ON items (nested(u))
+            0A000 CREATE INDEX ON items (twice(a => u))
+            0A000 CREATE OR REPLACE FUNCTION twice(a bigint) RETURNS bigint LANGUAGE sql IMMUTABLE AS 'SELECT 3 * a'
+            0A000 ALTER FUNCTION twice STRICT
+            0A000 ALTER FUNCTION twice RENAME TO doubled
+            0A000 DROP FUNCTION twice CASCADE
+            """);
+
+        var plan = story.Send(story.Connect(1), "EXPLAIN SELECT id FROM items WHERE twice(u) = 4");
+
+        Assert.Contains("by_twice", plan, StringComparison.Ordinal);
+    }
+
     [Theory]
     [Long]
     [InlineData("regional")]

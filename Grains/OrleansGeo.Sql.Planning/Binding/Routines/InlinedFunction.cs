@@ -1,0 +1,106 @@
+using System.Globalization;
+using System.Text;
+using OrleansGeo.Primitives;
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>
+/// A function in SQL whose body is one expression that an index can have. An index stores that expression instead of the call. A query
+/// gets it too, so that it finds the index.
+/// </summary>
+internal sealed class InlinedFunction
+{
+    private readonly StoredExpression _body;
+    private readonly List<SqlColumn> _parameters;
+
+    private InlinedFunction(StoredExpression body, List<SqlColumn> parameters) => (_body, _parameters) = (body, parameters);
+
+    /// <summary>Returns the expression that a query computes for a call, which may be the call itself.</summary>
+    public static Expression Expand(RoutineCall call, ISqlCatalog catalog) =>
+        !call.HasEffects && call.Arguments.All(IsCheap) && call.Target.ParameterTypes.All(static one => one.Collation is null)
+        && TryCreate(call.Target, catalog) is { } function
+            ? function._body.Bound.Rewrite(node => node is ColumnRef parameter ? call.Arguments[parameter.Column] : null)
+            : call;
+
+    /// <summary>Returns null for any other routine.</summary>
+    public static InlinedFunction? TryCreate(BoundRoutine target, ISqlCatalog catalog)
+    {
+        var syntax = target.Routine.Syntax;
+        if (syntax is not { Language: RoutineSyntax.Sql, ReturnsSet: false, SearchPath: null }
+            || syntax.Parameters.Any(static one => one.Mode != ParameterMode.In) || !target.ParameterTypes.Add(target.Result).All(IsPlain))
+            return null;
+
+        var parameters = syntax.Parameters
+            .Select((one, i) => new SqlColumn(one.Name ?? $"${i + 1}", target.ParameterTypes[i].Plain, IsNullable: true)).ToList();
+        try
+        {
+            if (ExpressionOf(syntax.Body, parameters, catalog) is not { } text)
+                return null;
+            text = CastOf(text, target.Result);
+            if (syntax.IsStrict && parameters.Count > 0)
+            {
+                var lacksValue = string.Join(" OR ", parameters.Select(static one => $"{QuotedNames.Quote(one.Name)} IS NULL"));
+                text = $"CASE WHEN {lacksValue} THEN NULL ELSE {text} END";
+            }
+
+            var body = StoredExpression.OfIndex(text, isPredicate: false, QualifiedNames.PartOf(syntax.Name), parameters);
+            return body.Bound.Type == target.Result.Plain && !body.Bound.Contains(IsTimeConstant) ? new(body, parameters) : null;
+        }
+        catch (SqlException)
+        {
+            // The body is more than such an expression. If it is wrong, its call reports that.
+            return null;
+        }
+    }
+
+    /// <summary>Returns the text of the expression for the texts of some arguments.</summary>
+    public string TextFor(ImmutableArray<string> arguments) => _body.ReplaceColumns((name, _, _) =>
+    {
+        var position = _parameters.FindIndex(one => one.Name == name);
+        return $" {CastOf(arguments[position], _parameters[position].Type)} ";
+    });
+
+    // The expression may use an argument several times, or never.
+    private static bool IsCheap(Expression argument) => argument is ColumnRef or Constant or Parameter
+        || (argument is Cast { Type.Domain: null } cast && IsCheap(cast.Operand));
+
+    private static bool IsPlain(SqlType type) => type.Definition is null && (type.Element ?? type).Kind <= TypeKind.Cidr;
+
+    // The settings of a session decide which time a literal means.
+    private static bool IsTimeConstant(Expression node) =>
+        node is Constant { Value.IsNull: false } && (node.Type.Element ?? node.Type).Kind is >= TypeKind.Date and <= TypeKind.Interval;
+
+    private static string CastOf(string text, SqlType type) =>
+        $"CAST({text} AS {(type.Element ?? type).ShortName}{(type.Element is null ? "" : "[]")})";
+
+    // Returns what follows SELECT, with names instead of $1 and its like. It is null if a call in it may mean a routine.
+    private static string? ExpressionOf(string body, List<SqlColumn> parameters, ISqlCatalog catalog)
+    {
+        var tokens = new TokenCursor(body);
+        tokens.Expect("select");
+        var written = ColumnParser.ParseWritten(tokens, ExpressionParser.Parse).Text;
+        tokens.Accept(";");
+        if (tokens.Current.Kind != TokenKind.End)
+            return null;
+
+        var (text, copied) = (new StringBuilder(), 0);
+        for (tokens = new(written); tokens.Current.Kind != TokenKind.End;)
+        {
+            var token = tokens.Take();
+            if (tokens.At("(") && token.Kind is TokenKind.Word or TokenKind.QuotedName
+                && RoutineBinder.Find(new(null, token.Text), catalog, catalog.Path).Any())
+                return null;
+            if (token.Kind == TokenKind.Parameter && int.TryParse(token.Text, CultureInfo.InvariantCulture, out var number)
+                && parameters.ElementAtOrDefault(number - 1) is { } parameter)
+            {
+                text.Append(written, copied, token.Offset - copied).Append(QuotedNames.Quote(parameter.Name));
+                copied = token.End;
+            }
+        }
+
+        return text.Append(written, copied, written.Length - copied).ToString();
+    }
+}
