@@ -1,3 +1,4 @@
+using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
 using OrleansGeo.Tests.Simulation.Seeds;
@@ -35,6 +36,45 @@ public sealed class CallTests
         var both = story.Send(far, "SELECT (SELECT n FROM items WHERE id = made - 2) FROM bump(1) made");
         Assert.True(both == "2", "the statement saw the write of its call");
         Assert.Equal("3; 0; 0; -3", story.Values());
+    }
+
+    // Orleans' storage for ADO.NET writes the state of a grain in this way, to a table without a key.
+    [Fact]
+    public void A_versioned_write_with_parameters_from_another_region_is_one_round_trip()
+    {
+        var story = new LockStory();
+        Ok(story.Host.Define("""
+            CREATE TABLE states (hash int NOT NULL, owner varchar(40), body bytea, version int);
+            CREATE INDEX ON states (hash);
+            CREATE FUNCTION save(h int, o varchar, seen int, b bytea) RETURNS TABLE (stored int) LANGUAGE plpgsql AS $$
+            DECLARE changed int;
+            BEGIN
+                IF seen IS NULL THEN
+                    INSERT INTO states SELECT h, o, b, 1 WHERE NOT EXISTS (SELECT FROM states WHERE hash = h AND owner = o);
+                ELSE
+                    UPDATE states SET body = b, version = seen + 1 WHERE hash = h AND owner = o AND version = seen;
+                END IF;
+                GET DIAGNOSTICS changed = ROW_COUNT;
+                RETURN QUERY SELECT CASE WHEN changed > 0 THEN coalesce(seen, 0) + 1 ELSE -1 END;
+            END $$
+            """));
+        var far = story.Connect(Europe);
+        (string Version, int RoundTrips) Save(string owner, string? seen, string body)
+        {
+            var command = SimSqlConnection.Command("SELECT * FROM save($1, $2, $3, $4)", "7", owner, seen, body);
+            return (story.Finish(story.Start(() => far.SendAsync(new(far.Session, [command])))).Text, far.Session.RoundTrips);
+        }
+
+        Assert.Equal("1", Save("ann", null, "a").Version);
+
+        Assert.Equal(("1", 1), Save("bob", null, "b"));
+        Assert.Equal(("-1", 1), Save("bob", null, "c"));
+        Assert.Equal(("2", 1), Save("bob", "1", "d"));
+        var (saved, ms) = story.Host.Measure(() => Save("bob", "2", "e"));
+        Assert.Equal(("3", 1), saved);
+        Assert.InRange(ms, 64, 100);
+        Assert.Equal(("-1", 1), Save("bob", "2", "f"));
+        Assert.Equal("a 1; e 3", story.Send(far, "SELECT convert_from(body, 'UTF8'), version FROM states ORDER BY owner"));
     }
 
     [Fact]
