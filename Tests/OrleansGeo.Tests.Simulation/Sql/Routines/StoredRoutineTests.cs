@@ -1,4 +1,5 @@
 using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Sql;
 using OrleansGeo.Tests.Simulation.Backups;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
@@ -57,6 +58,23 @@ public sealed class StoredRoutineTests
         Assert.Equal("1 all", story.Host.Define("SELECT id, obj_description('f'::regproc) FROM f()", "copy").Text());
         Ok(story.Host.Define("DROP TABLE t CASCADE", "copy"));
         Assert.Equal("null", story.Host.Define("SELECT to_regproc('f')", "copy").Text());
+    }
+
+    [Fact]
+    [Long]
+    public void A_restored_index_needs_the_restored_function()
+    {
+        var story = Begin();
+        Ok(story.Host.Define("CREATE FUNCTION g(n int) RETURNS int IMMUTABLE RETURN n % 10; CREATE UNIQUE INDEX last_digit ON t (g(id))"));
+        story.BackUp(BackupStory.Spec("full"));
+
+        story.End(Ok(story.Try(static (store, options) => store.RestoreBackupAsync(new(new("main", "full"), "copy"), options, default))));
+
+        Assert.Equal("23505", StateOf("INSERT INTO t VALUES (11)"));
+        Assert.Equal("2BP01", StateOf("DROP FUNCTION g"));
+        Ok(story.Host.Define("DROP INDEX last_digit; DROP FUNCTION g", "copy"));
+
+        string? StateOf(string text) => story.Host.Define(text, "copy").Error?.Facts?[SqlFacts.State];
     }
 
     [Fact]
