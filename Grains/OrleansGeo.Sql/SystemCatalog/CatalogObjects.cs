@@ -55,6 +55,9 @@ internal sealed record CatalogColumn(CatalogRelation Relation, int Number, strin
 {
     public bool IsRequired { get; init; }
 
+    /// <summary>True if it only fills a gap in the numbers of pg_attribute.</summary>
+    public bool IsDropped { get; init; }
+
     /// <summary>Null unless this is a column of a table of the database.</summary>
     public ColumnSpec? Spec { get; init; }
 

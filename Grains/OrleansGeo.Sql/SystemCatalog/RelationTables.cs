@@ -43,7 +43,8 @@ internal static class RelationTables
             """)
             .With("attrelid", static column => column.Relation.Oid).WithRole("attrelid", SystemColumnRole.Relation)
             .With("attname", static column => column.Name)
-            .With("atttypid", static column => TypeNames.DeclaredOid(column.Type))
+            .With("atttypid", static column => column.IsDropped ? 0 : TypeNames.DeclaredOid(column.Type))
+            .With("attisdropped", static column => column.IsDropped)
             .With("attlen", static column => column.Type.Behavior.Length)
             .With("attnum", static column => column.Number)
             .With("attndims", static column => column.Type is { Element: not null, Domain: null } ? 1 : 0)
@@ -58,8 +59,22 @@ internal static class RelationTables
             .With("attgenerated", static column => column.IsGenerated ? "s" : "")
             .WithCatalog("attcollation", static (column, catalog) => CatalogCollations.OidOf(column.Type, catalog))
             .WithConstant(-1, "attstattarget", "attcacheoff").WithConstant(true, "attislocal")
-            .WithOidKey("attrelid", static (objects, oid) => objects.RelationsWith(oid).SelectMany(static one => one.Columns))
-            .Of(static catalog => catalog.Objects.Relations.SelectMany(static one => one.Columns));
+            .WithOidKey("attrelid", static (objects, oid) => objects.RelationsWith(oid).SelectMany(WithDropped))
+            .Of(static catalog => catalog.Objects.Relations.SelectMany(WithDropped));
+
+    // Entity Framework Core finds the columns of a key by their positions among these rows, so each gap in the numbers needs one.
+    private static IEnumerable<CatalogColumn> WithDropped(CatalogRelation relation)
+    {
+        if (relation is not CatalogTable)
+        {
+            return relation.Columns;
+        }
+
+        var numbers = relation.Columns.Select(static column => column.Number).ToList();
+        var gaps = Enumerable.Range(1, numbers.Append(0).Max()).Except(numbers).Select(number =>
+            new CatalogColumn(relation, number, $"........pg.dropped.{number}........", SqlType.Integer) { IsDropped = true }).ToList();
+        return gaps.Count == 0 ? relation.Columns : relation.Columns.Concat(gaps).OrderBy(static column => column.Number);
+    }
 
     private static SystemTable Defaults() =>
         new SystemTableBuilder<(long Oid, CatalogColumn Column)>(2604, "pg_attrdef", "oid adrelid:oid adnum:int2 adbin:text")

@@ -157,3 +157,21 @@ FROM pg_attribute a JOIN pg_type t ON t.oid = atttypid WHERE attrelid = 'measure
 > i | time without time zone | NULL | NULL | NULL | 6
 > j | text | NULL | NULL | NULL | NULL
 > k | character varying[] | NULL | NULL | NULL | NULL
+-- As Entity Framework Core numbers the columns when it scaffolds
+ALTER TABLE measured DROP a, DROP d, DROP e;
+> ALTER TABLE
+ALTER TABLE measured ALTER g TYPE text;
+> ALTER TABLE
+SELECT attnum, attname, attisdropped, atttypid, attnotnull FROM pg_attribute WHERE attrelid = 'measured'::regclass AND attnum > 0 ORDER BY 1;
+> attnum: smallint | attname: name | attisdropped: boolean | atttypid: oid | attnotnull: boolean
+> 1 | ........pg.dropped.1........ | t | 0 | f
+> 2 | b | f | 1042 | f
+> 3 | c | f | 1700 | f
+> 4 | ........pg.dropped.4........ | t | 0 | f
+> 5 | ........pg.dropped.5........ | t | 0 | f
+> 6 | f | f | 700 | f
+> 7 | g | f | 25 | f
+> 8 | h | f | 1184 | f
+> 9 | i | f | 1083 | f
+> 10 | j | f | 25 | f
+> 11 | k | f | 1015 | f
