@@ -1,5 +1,3 @@
-using OrleansGeo.Sql.Planning.Binding;
-
 namespace OrleansGeo.Sql.Procedures;
 
 /// <summary>
@@ -18,19 +16,10 @@ internal sealed class Interpreter(ICodeHost host, SqlSteps sql, CallResult resul
 
     public async ValueTask<Step?> RunAsync(Step.Block block)
     {
-        foreach (var (variable, type, like, value) in block.Declarations)
-        {
-            _frame.Define(variable, like is null ? TypeOf(type) : _frame.TypeOf(like));
-            _frame.Assign(new(variable), value is null ? new(SqlType.Text, SqlValue.Null) : await sql.EvaluateAsync(value));
-        }
-
+        await sql.DeclareAsync(block.Declarations);
         var jump = await (block.Exceptions is { } clause ? RunGuardedAsync(block.Steps, clause) : RunAsync(block.Steps));
         return jump is Step.Exit { Label: { } label } && label == block.Label ? null : jump;
     }
-
-    private SqlType TypeOf(DeclaredType declared) =>
-        DeclaredTypes.Bind(declared, host.Catalog) is var type && !DeclaredTypes.IsPolymorphic(type) && type != SqlType.Void ? type
-            : throw SqlException.Unsupported($"a variable of the type {declared.Text}");
 
     private async ValueTask<Step?> RunAsync(ImmutableArray<Step> steps)
     {
@@ -69,6 +58,12 @@ internal sealed class Interpreter(ICodeHost host, SqlSteps sql, CallResult resul
             case Step.GetDiagnostics diagnostics:
                 Report(diagnostics);
                 return null;
+            case Step.Fetch fetch:
+                sql.Cursors.Fetch(fetch);
+                return null;
+            case Step.Close close:
+                sql.Cursors.Close(close);
+                return null;
             default:
                 await PerformAsync(step);
                 return null;
@@ -79,6 +74,7 @@ internal sealed class Interpreter(ICodeHost host, SqlSteps sql, CallResult resul
     {
         Step.Assign assign => AssignAsync(assign),
         Step.Run run => sql.RunAsync(run),
+        Step.Open open => sql.Cursors.OpenAsync(open),
         Step.ReturnNext next => result.ReturnAsync(next.Value!),
         Step.ReturnQuery rows => result.ReturnQueryAsync(rows.Query),
         Step.ReturnRows rows => result.ReturnRowsAsync(rows.Query),
@@ -140,6 +136,11 @@ internal sealed class Interpreter(ICodeHost host, SqlSteps sql, CallResult resul
             }
         }
 
+        if (loop.Iteration is Iteration.Fetched fetched)
+        {
+            sql.Cursors.Forget(fetched.Open.Cursor);
+        }
+
         if (loop.Iteration is not Iteration.While)
         {
             _frame.SetFound(hasRun);
@@ -151,7 +152,7 @@ internal sealed class Interpreter(ICodeHost host, SqlSteps sql, CallResult resul
     private async ValueTask<Step?> RunGuardedAsync(ImmutableArray<Step> steps, ExceptionClause clause)
     {
         CodeException caught;
-        var savepoint = host.AddSavepoint();
+        var (savepoint, opened) = (host.AddSavepoint(), sql.Cursors.Opened);
         try
         {
             return await RunAsync(steps);
@@ -159,6 +160,7 @@ internal sealed class Interpreter(ICodeHost host, SqlSteps sql, CallResult resul
         catch (Exception failure) when (CodeException.Of(failure) is { } error && clause.Handlers.Any(one => one.Takes(error.State)))
         {
             caught = error;
+            sql.Cursors.CloseAfter(opened);
             await host.RollBackAsync(savepoint);
         }
         finally

@@ -10,6 +10,7 @@ internal sealed class Iterations(SqlSteps sql)
         Iteration.While loop => WhileAsync(loop),
         Iteration.Numbers numbers => CountAsync(numbers),
         Iteration.Rows rows => ReadAsync(rows),
+        Iteration.Fetched fetched => FetchAsync(fetched),
         _ => ListAsync((Iteration.Elements)iteration),
     };
 
@@ -61,6 +62,15 @@ internal sealed class Iterations(SqlSteps sql)
         finally
         {
             _frame.Hold(-result.Bytes);
+        }
+    }
+
+    private async IAsyncEnumerable<bool> FetchAsync(Iteration.Fetched loop)
+    {
+        await sql.Cursors.OpenAsync(loop.Open);
+        while (sql.Cursors.TryFetch(loop))
+        {
+            yield return true;
         }
     }
 

@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Procedures;
@@ -10,6 +11,19 @@ internal sealed class SqlSteps(ICodeHost host, Frame frame)
     public Frame Frame => frame;
 
     public EvaluationContext Context => host.State.Context;
+
+    public CursorSteps Cursors => field ??= new(this);
+
+    /// <summary>Gives variables their types and their first values.</summary>
+    public async ValueTask DeclareAsync(ImmutableArray<Declaration> declarations)
+    {
+        foreach (var (variable, type, like, value) in declarations)
+        {
+            (variable.Cursor is null ? null : Cursors)?.Forget(variable);
+            frame.Define(variable, like is null ? TypeOf(type) : frame.TypeOf(like));
+            frame.Assign(new(variable), value is null ? new(SqlType.Text, SqlValue.Null) : await EvaluateAsync(value));
+        }
+    }
 
     /// <inheritdoc cref="PlainExpressions.TryEvaluate"/>
     public TypedValue? TryEvaluate(EmbeddedSql sql) => host.State.Expressions.TryEvaluate(sql, ValuesOf(sql), host.Catalog);
@@ -81,6 +95,10 @@ internal sealed class SqlSteps(ICodeHost host, Frame frame)
         ParameterSyntax parameter => $"${parameter.Number}",
         _ => null,
     };
+
+    private SqlType TypeOf(DeclaredType declared) =>
+        DeclaredTypes.Bind(declared, host.Catalog) is var type && !DeclaredTypes.IsPolymorphic(type) && type != SqlType.Void ? type
+            : throw SqlException.Unsupported($"a variable of the type {declared.Text}");
 
     private TypedValue[] ValuesOf(EmbeddedSql sql)
     {

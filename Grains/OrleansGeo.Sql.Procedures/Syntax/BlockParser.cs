@@ -7,6 +7,7 @@ internal sealed class BlockParser(SqlReader reader, StepParser simple)
 
     private readonly TokenCursor _tokens = reader.Tokens;
     private readonly VariableScopes _names = reader.Names;
+    private readonly CursorStepParser _cursors = new(reader);
 
     public Step.Block ParseOutermost() => ParseBlock(ParseLabel());
 
@@ -50,9 +51,7 @@ internal sealed class BlockParser(SqlReader reader, StepParser simple)
     private Declaration? ParseDeclaration()
     {
         var name = _tokens.TakeLabel();
-        if (_tokens.Current.Word is "cursor" or "scroll" || _tokens.At("no", "scroll"))
-            throw StepParser.NoCursors(_tokens.Offset);
-        var declaration = _tokens.Accept("alias", "for") ? null : ParseVariable(name);
+        var declaration = _tokens.Accept("alias", "for") ? null : _cursors.TryParseDeclaration(name) ?? ParseVariable(name);
         var place = declaration is null ? reader.TakePlace() : new(declaration.Variable);
         if (place.Field is not null || !_names.TryAdd(name.Text, place.Variable))
             throw SqlReader.Mistake($"the declaration of \"{name.Text}\" is a duplicate, or an alias of a field", name.Offset);
@@ -168,7 +167,7 @@ internal sealed class BlockParser(SqlReader reader, StepParser simple)
         {
             "while" => new Iteration.While(reader.TakeExpression("loop")),
             "for" when HasRange() => ParseNumbers(),
-            "for" => ParseRows(),
+            "for" => (Iteration?)TryParseFetched() ?? ParseRows(),
             "foreach" => ParseElements(),
             _ => (Iteration)new Iteration.While(Condition: null),
         };
@@ -190,6 +189,17 @@ internal sealed class BlockParser(SqlReader reader, StepParser simple)
         _tokens.Expect("..");
         var (last, by) = (reader.TakeExpression("by", "loop"), _tokens.Accept("by") ? reader.TakeExpression("loop") : null);
         return new(_names.Declare(name.Text), first, last, by, isReverse);
+    }
+
+    private Iteration.Fetched? TryParseFetched()
+    {
+        if (!_tokens.Peek(1).Is("in") || _tokens.Peek(2) is not { Kind: TokenKind.Word or TokenKind.QuotedName } cursor
+            || _names.Find([cursor.Text]) is not { Variable.Cursor.Query: not null })
+            return null;
+        var name = _tokens.TakeLabel();
+        _tokens.Expect("in");
+        var open = _cursors.ParseOpen();
+        return new(_names.Declare(name.Text), open);
     }
 
     private Iteration.Rows ParseRows()

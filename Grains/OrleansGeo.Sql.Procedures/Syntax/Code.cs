@@ -14,7 +14,13 @@ internal sealed record Variable(int Slot, string Name)
     public bool IsConstant { get; init; }
 
     public bool IsNotNull { get; init; }
+
+    /// <summary>Null unless it is a cursor.</summary>
+    public CursorKind? Cursor { get; init; }
 }
+
+/// <summary>The declaration of a cursor. A refcursor has no query.</summary>
+internal sealed record CursorKind(ImmutableArray<Declaration> Parameters, Command? Query);
 
 /// <summary>A line of DECLARE.</summary>
 /// <param name="Variable">The variable.</param>
@@ -66,6 +72,9 @@ internal abstract record Iteration
 
     public sealed record Rows(ImmutableArray<Place> Targets, Command Query) : Iteration;
 
+    /// <summary>FOR over a cursor, with a record of its own.</summary>
+    public sealed record Fetched(Variable Record, Step.Open Open) : Iteration;
+
     public sealed record Elements(ImmutableArray<Place> Targets, EmbeddedSql Array) : Iteration;
 }
 
@@ -106,6 +115,14 @@ internal abstract record Step
 
     /// <summary>A statement of SQL, PERFORM or EXECUTE.</summary>
     public sealed record Run(Command Command, Into? Into, bool DiscardsRows) : Step;
+
+    /// <summary>OPEN. The parameters of the cursor have the arguments as their values.</summary>
+    public sealed record Open(Variable Cursor, ImmutableArray<Declaration> Parameters, Command Query) : Step;
+
+    /// <summary>FETCH, or without targets MOVE.</summary>
+    public sealed record Fetch(Variable Cursor, ImmutableArray<Place> Targets) : Step;
+
+    public sealed record Close(Variable Cursor) : Step;
 
     /// <summary>RAISE. The format is split at its placeholders.</summary>
     public sealed record Raise(string Level, ImmutableArray<string> Format, ImmutableArray<EmbeddedSql> Values) : Step

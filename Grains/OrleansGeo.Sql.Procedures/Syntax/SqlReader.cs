@@ -77,6 +77,8 @@ internal sealed class SqlReader(TokenCursor tokens, VariableScopes names)
     public Place TakeTarget()
     {
         var (start, place) = (tokens.Offset, TakePlace());
+        if (place.Variable.Cursor is not null)
+            throw SqlException.Unsupported("an assignment to a cursor", start);
         return !place.Variable.IsConstant ? place
             : throw new SqlException(SqlStates.ErrorInAssignment, $"variable \"{place.Variable.Name}\" is declared CONSTANT", start);
     }

@@ -7,9 +7,6 @@ internal sealed class StepParser(SqlReader reader, RoutineSyntax routine)
 
     private bool HasOutputs => routine.Parameters.Any(static one => one.IsOutput);
 
-    public static SqlException NoCursors(int offset) =>
-        new(SqlStates.FeatureNotSupported, "a cursor in PL/pgSQL is not supported; use FOR … IN query LOOP", offset);
-
     public Step Parse() => _tokens.Current.Word switch
     {
         _ when reader.AtAssignment => ParseAssignment(),
@@ -20,7 +17,7 @@ internal sealed class StepParser(SqlReader reader, RoutineSyntax routine)
         _ when _tokens.Accept("assert") => new Step.Assert(reader.TakeExpression(","), ExpressionAfter(",")),
         _ when _tokens.Accept("get") => ParseDiagnostics(),
         "exit" or "continue" => ParseExit(_tokens.Take()),
-        "open" or "fetch" or "move" or "close" => throw NoCursors(_tokens.Offset),
+        "open" or "fetch" or "move" or "close" => new CursorStepParser(reader).Parse(),
         _ => reader.TakeStatement(),
     };
 

@@ -228,3 +228,47 @@ CREATE PROCEDURE clear() LANGUAGE plpgsql AS 'BEGIN TRUNCATE copy1; ALTER TABLE 
 CALL clear(); SELECT * FROM copy1;
 > CALL
 > id: integer | owner: character varying | cents: integer | note: text
+
+-- Cursors.
+CREATE FUNCTION walk(last int) RETURNS SETOF text LANGUAGE plpgsql AS $$
+DECLARE
+    steps CURSOR (first int, step int) FOR SELECT n, n * n AS square FROM generate_series(first, last, step) n;
+    other refcursor;
+    a int; b int; r record;
+BEGIN
+    OPEN steps (1, 2);
+    LOOP
+        FETCH steps INTO a, b;
+        EXIT WHEN NOT FOUND;
+        RETURN NEXT a || ':' || b;
+    END LOOP;
+    CLOSE steps;
+    RETURN NEXT coalesce(a, -1);
+    FOR one IN steps (step := 3, first := 2) LOOP RETURN NEXT one.square; END LOOP;
+    OPEN other NO SCROLL FOR EXECUTE 'SELECT generate_series($1, 9) AS n' USING last;
+    MOVE other; FETCH NEXT FROM other INTO r;
+    RETURN NEXT r.n;
+    FOR i IN 1..2 LOOP
+        BEGIN OPEN steps (i, 1); RAISE 'undone'; EXCEPTION WHEN raise_exception THEN RETURN NEXT steps; END;
+    END LOOP;
+END $$;
+> CREATE FUNCTION
+SELECT ARRAY(SELECT walk(5));
+> array: text[]
+> {1:1,3:9,5:25,-1,4,25,6,steps,steps}
+DO $$DECLARE c CURSOR FOR SELECT 1; BEGIN OPEN c; OPEN c; END$$;
+> ERROR 42P03
+DO $$DECLARE c CURSOR FOR SELECT 1; BEGIN CLOSE c; END$$;
+> ERROR 34000
+DO $$DECLARE c refcursor; n int; BEGIN FETCH c INTO n; END$$;
+> ERROR 22004
+DO $$DECLARE c CURSOR (a int) FOR SELECT a; BEGIN OPEN c (1, 2); END$$;
+> ERROR 42601
+DO $$DECLARE c int; BEGIN CLOSE c; END$$;
+> ERROR 42804
+-- refused: 0A000
+DO $$DECLARE c SCROLL CURSOR FOR SELECT 1; n int; BEGIN OPEN c; FETCH LAST FROM c INTO n; END$$;
+> DO
+-- refused: 0A000
+DO $$DECLARE c refcursor; BEGIN c := 'named'; END$$;
+> DO
