@@ -59,7 +59,10 @@ internal static class LargeWriteRules
     /// <summary>Returns null if a statement can run in chunks.</summary>
     public static SqlException? RefusalOf(PartRequest request, PartPlan plan) =>
         plan.LocksRows || request.Part.CallsAdvisoryFunctions ? Refusal("the statement also takes locks")
-        : plan.FiresTriggers ? SqlException.Unsupported("a large write or an atomic import that fires triggers")
+        : plan.FiresTriggers && request.Whole.Sql.Connection?.CopyData?.Rows is not null
+            ? SqlException.Unsupported("an atomic import that fires triggers")
+        : plan is { FiresTriggers: true } and ({ TriggersPrecedeRows: false } or { CallsUseRows: true })
+            ? SqlException.Unsupported("a large write that fires triggers, other than BEFORE triggers of its rows that use no tables,")
         : plan.CallsUseRows ? Refusal("the statement calls a function that uses tables")
         : plan.Tables.Select(RefusalOf).FirstOrDefault(static refusal => refusal is not null);
 

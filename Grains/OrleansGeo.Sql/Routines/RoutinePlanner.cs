@@ -40,6 +40,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         foreach (var (name, routines) in _changed)
         {
             plan.Add(StepOf(name, routines, "changeFunction"));
+            CloseTriggeredTables(name, routines);
         }
     }
 
@@ -61,6 +62,26 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
 
         var spec = SignatureUses.With(RowlessObjects.TableOf(name, RecordKind.Routines), routines, catalog);
         return new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, TemporarySpecs.NearConnection(spec, catalog, context)));
+    }
+
+    // No write asks the range of a function. So the ranges of the tables must refuse the nodes that have its former code.
+    private void CloseTriggeredTables(string name, ImmutableArray<RoutineSpec> routines)
+    {
+        if (RecordOf(name) is not { } record)
+        {
+            return;
+        }
+
+        var replaced = record.Spec.Routines.Where(old => routines.Any(one => one.Id == old.Id && one.Text != old.Text));
+        var uses = catalog.Objects.UsesOf(record.Identity)
+            .Where(one => one.Use.User == UserKind.Trigger && replaced.Any(routine => routine.Id == one.Use.Part));
+        foreach (var table in uses.Select(static one => one.User).DistinctBy(static table => table.Id))
+        {
+            if (!TemporaryNames.IsTable(table.Spec.Name))
+            {
+                plan.Add(new DefinitionStep.OnDefinition(new(table, table.Spec), "changeTrigger"));
+            }
+        }
     }
 
     private TableInfo? RecordOf(string name) =>

@@ -8,10 +8,11 @@ namespace OrleansGeo.Sql;
 internal static class ReachedTriggers
 {
     /// <summary>Returns their functions. The catalog notes the children, so that no kept plan misses a new trigger of one.</summary>
-    public static List<SqlRoutine> FunctionsOf(IEnumerable<PreparedQuery> queries, StoreCatalog catalog)
+    /// <returns>The functions, and whether each runs before a row that the statements write themselves.</returns>
+    public static (List<SqlRoutine> Functions, bool PrecedeRows) FunctionsOf(IEnumerable<PreparedQuery> queries, StoreCatalog catalog)
     {
         var changes = queries.Where(static query => !query.WrittenTables.IsEmpty).SelectMany(ChangesOf).ToList();
-        var seen = new HashSet<(ForeignKeyName, TriggerEvent)>();
+        var (seen, direct) = (new HashSet<(ForeignKeyName, TriggerEvent)>(), changes.Count);
         for (var i = 0; i < changes.Count; i++)
         {
             foreach (var key in ForeignKey.To(catalog.View, changes[i].Table))
@@ -24,13 +25,17 @@ internal static class ReachedTriggers
             }
         }
 
-        return
-        [
-            .. from change in changes
-               from trigger in change.Table.Spec.Triggers
-               where trigger.IsFiredBy(change.Kind)
-               select StoredTriggers.FunctionOf(change.Table, trigger, ObjectGraph.Of(catalog.View, change.Table.Database)),
-        ];
+        var (functions, precedeRows) = (new List<SqlRoutine>(), true);
+        foreach (var (position, change) in changes.Index())
+        {
+            foreach (var trigger in change.Table.Spec.Triggers.Where(one => one.IsFiredBy(change.Kind)))
+            {
+                functions.Add(StoredTriggers.FunctionOf(change.Table, trigger, ObjectGraph.Of(catalog.View, change.Table.Database)));
+                precedeRows &= position < direct && trigger is { IsBefore: true, IsForRows: true };
+            }
+        }
+
+        return (functions, precedeRows);
     }
 
     private static TableEvent? ActionOf(ForeignKey key, TableEvent change) => change.Kind switch

@@ -1,5 +1,7 @@
 using OrleansGeo.Localities;
+using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Sql;
 using OrleansGeo.Tests.Simulation.Backups;
 using OrleansGeo.Tests.Simulation.Seeds;
 using OrleansGeo.Tests.Simulation.Sql;
@@ -142,6 +144,41 @@ public sealed class TriggerTests
         _story.Cluster.BackUp(BackupStory.Spec("full"));
         _story.Cluster.End(_story.Cluster.BeginRestore("full", "other"));
         Assert.Equal("2; 2", Host.Define("UPDATE items SET n = 1 RETURNING edits; SELECT count(*) FROM log", "other").Text());
+    }
+
+    [Fact]
+    public void A_large_write_fires_triggers_that_only_edit_its_rows()
+    {
+        Create();
+        var connection = new SimSqlConnection(Host.StoreOf(new(1))!, SqlHost.Database) { Options = SqlHost.Patient };
+        string Send(string text) => Host.Ask(1, _ => connection.QueryAsync(text)).Text;
+        Send($"ALTER TABLE items DISABLE TRIGGER note; SET {LargeWriteRules.AlwaysSetting} = on");
+        var before = Host.NodeOf(new(1)).System.FindTable(Items)!.Info.Id;
+
+        Send("INSERT INTO items SELECT i, i FROM generate_series(1, 7) i");
+        Send("UPDATE items SET n = 0 WHERE id > 2");
+
+        Assert.Equal("15", Send("SELECT sum(total) FROM items"));
+        Assert.NotEqual(before, Host.NodeOf(new(1)).System.FindTable(Items)!.Info.Id);
+    }
+
+    [Fact]
+    public void A_node_that_was_cut_off_runs_no_replaced_function()
+    {
+        var story = new LockStory();
+        var node = story.Followers[^1];
+        const string Function = "FUNCTION mark() RETURNS trigger LANGUAGE plpgsql AS";
+        Ok(story.Host.Query(LockStory.Europe, $"""
+            CREATE {Function} 'BEGIN NEW.n := 1; RETURN NEW; END';
+            CREATE TRIGGER mark BEFORE UPDATE ON items FOR EACH ROW EXECUTE FUNCTION mark()
+            """));
+        Assert.Equal("1", Update());
+
+        story.ChangeBehind(node, $"CREATE OR REPLACE {Function} 'BEGIN NEW.n := 2; RETURN NEW; END'");
+
+        Assert.Equal("2", Update());
+
+        string Update() => story.Host.Query(node, "UPDATE items SET n = 0 WHERE id = 1 RETURNING n").Text();
     }
 
     /// <summary>Returns the statements for a table that counts the edits of its rows, refuses negative numbers, and keeps a log.</summary>

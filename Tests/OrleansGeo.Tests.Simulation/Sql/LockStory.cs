@@ -1,3 +1,5 @@
+using OrleansGeo.Consensus;
+using OrleansGeo.Hosting;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
@@ -62,6 +64,19 @@ internal sealed class LockStory
     {
         var (range, name) = (Host.RangeOf(Items).Id.Value, Host.NodeOf(new(heir)).Self.Name);
         Ok(Host.Ask(heir, store => store.TransferLeaderAsync(range, name, SqlHost.Patient, default)));
+    }
+
+    /// <summary>Changes the schema while a node is cut off. That node then reaches the others before it gets the change.</summary>
+    public void ChangeBehind(int node, string statement)
+    {
+        Host.Cluster.Net.Model.Partition(WanSide.Nodes(new NodeId(node)), CutDirection.Both);
+        Host.RunFor(10_000);
+        Ok(Host.Query(Europe, statement));
+        Host.Cluster.Net.Delays = message =>
+            message is Message { Kind: MessageKind.Append or MessageKind.SnapshotOffer } sent
+            && sent.To.Value == node && sent.Range == SystemKeys.RangeId ? 3_000_000 : 0;
+        Host.Cluster.Net.Model.HealAll();
+        Host.RunFor(2_000);
     }
 
     public int CountLocks() => Host.Nodes.Where(node => Host.StoreOf(node) is not null)

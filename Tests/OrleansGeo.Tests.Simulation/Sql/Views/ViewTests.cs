@@ -1,5 +1,3 @@
-using OrleansGeo.Consensus;
-using OrleansGeo.Hosting;
 using OrleansGeo.Schema;
 using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Simulation.Scenarios;
@@ -86,16 +84,8 @@ public sealed class ViewTests
         var (host, node) = (story.Host, story.Followers[^1]);
         Ok(host.Query(Europe, $"{Create}; CREATE VIEW w AS SELECT 'old' AS age {from}"));
         Assert.Equal("old", host.Query(node, "SELECT * FROM w").Text());
-        host.Cluster.Net.Model.Partition(WanSide.Nodes(new NodeId(node)), CutDirection.Both);
-        host.RunFor(10_000);
-        Ok(host.Query(Europe, "CREATE OR REPLACE VIEW w AS SELECT 'new' AS age"));
 
-        // The node reaches the others again before it gets the change.
-        host.Cluster.Net.Delays = message =>
-            message is Message { Kind: MessageKind.Append or MessageKind.SnapshotOffer } sent
-            && sent.To.Value == node && sent.Range == SystemKeys.RangeId ? 3_000_000 : 0;
-        host.Cluster.Net.Model.HealAll();
-        host.RunFor(2_000);
+        story.ChangeBehind(node, "CREATE OR REPLACE VIEW w AS SELECT 'new' AS age");
 
         var behind = host.NodeOf(new(node)).System.FindTable(new(SqlHost.Database, "w"))!.Info;
         Assert.Contains("old", behind.Spec.View!.Query, StringComparison.Ordinal);
