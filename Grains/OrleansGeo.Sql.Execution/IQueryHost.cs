@@ -30,8 +30,8 @@ internal interface IQueryHost
     /// <summary>Does the same for a routine of a user.</summary>
     /// <param name="routine">The routine.</param>
     /// <param name="arguments">The values of its inputs.</param>
-    /// <param name="hasChanges">True if the statement has changed rows that its sink does not know yet.</param>
-    ValueTask<SqlValue> CallAsync(Planning.Plans.BoundRoutine routine, SqlValue[] arguments, bool hasChanges) =>
+    /// <param name="changes">The changes of the statement so far, or null.</param>
+    ValueTask<SqlValue> CallAsync(Planning.Plans.BoundRoutine routine, SqlValue[] arguments, PendingChanges? changes) =>
         throw new NotSupportedException($"{GetType().Name} has no routines");
 }
 

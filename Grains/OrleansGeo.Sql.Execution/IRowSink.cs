@@ -20,7 +20,7 @@ internal interface IRowSink
     ValueTask<bool> TryWriteChunkAsync(IReadOnlyList<RowChange> changes, long bytes) => new(false);
 
     /// <summary>
-    /// Applies all other changes. It is called once if there are any, after the last read, so a statement never sees them.
+    /// Applies all other changes. It is called after the last read, and before a routine that must see the changes so far.
     /// No stored row is changed twice. A row may take a key or a unique value that another one gives up.
     /// </summary>
     /// <exception cref="SqlException">A constraint is violated.</exception>

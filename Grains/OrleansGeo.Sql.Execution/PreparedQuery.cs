@@ -70,6 +70,7 @@ internal sealed class PreparedQuery
         _explanation = _explain is null ? null : new(Plan, _explain.Options, new(Plan, options.Facts, values));
         WritesOnce = (_syntax, nodes.OfType<WriteNode>().ToList()) is (InsertSyntax, [InsertNode { Arbiters.IsEmpty: true }])
             or (UpdateSyntax { From: null } or DeleteSyntax { Using: null }, [_]);
+        WriteCount = query.Writes.Length;
         ReadsDefinitions = bound.ReadsDefinitions || (nodes.Exists(node => node is SystemScanNode)
             && SystemTable.NeedDefinitions([.. Plan.Descendants().OfType<SystemScanNode>().Select(scan => scan.Table)]));
         _pushed = options is { Optimizes: true, PushesDown: true }
@@ -102,6 +103,9 @@ internal sealed class PreparedQuery
 
     /// <summary>True if it is one write that cannot meet a row twice, so that it need not remember the rows that it has changed.</summary>
     public bool WritesOnce { get; }
+
+    /// <summary>The number of its parts that write, also in WITH.</summary>
+    public int WriteCount { get; }
 
     /// <summary>True if a run may insert a row for which a MERGE has found no match.</summary>
     public bool InsertsByMerge { get; }

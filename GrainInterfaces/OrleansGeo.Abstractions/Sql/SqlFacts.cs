@@ -24,6 +24,15 @@ internal static class SqlFacts
     /// <summary>Advice for people, which PostgreSQL's protocol has in the field of this name.</summary>
     public const string Hint = "hint";
 
+    /// <summary>The notices that code has raised before the error of a connection's statement, with <see cref="Separator"/>.</summary>
+    public const string Notices = "notices";
+
+    /// <summary>The same for warnings.</summary>
+    public const string Warnings = "warnings";
+
+    /// <summary>Divides the messages in one fact. No text of SQL has this character.</summary>
+    public const char Separator = '\0';
+
     /// <summary>The timestamp of the commit that has caused a conflict.</summary>
     public const string Writer = "writer";
 

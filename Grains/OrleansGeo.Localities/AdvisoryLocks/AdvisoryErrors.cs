@@ -21,6 +21,11 @@ internal static class AdvisoryErrors
         GeoErrorKind.RegionUnavailable, "advisory-lock-unconfirmed", SqlStates.SerializationFailure,
         "the node of the connection did not confirm its advisory locks; nothing was written: begin the transaction again");
 
+    /// <summary>Ends a statement whose session did not expect a lock, and so would not keep it.</summary>
+    public static GeoError Unannounced { get; } = Of(
+        GeoErrorKind.Unprocessable, "sql-error", SqlStates.FeatureNotSupported,
+        "an advisory lock is not supported in code that only a cascade, a cursor, a view or an EXECUTE reaches; use FOR UPDATE");
+
     public static GeoError TooMany(string what, int limit) =>
         Of(GeoErrorKind.TooLarge, "sql-error", SqlStates.OutOfMemory, FormattableString.Invariant($"{what}; the limit is {limit}"));
 

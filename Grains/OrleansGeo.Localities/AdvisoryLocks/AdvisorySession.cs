@@ -67,7 +67,7 @@ internal sealed class AdvisorySession(GatewayServices core, SqlSessionLink link,
     public bool Uses(AdvisoryLease lease) => _lease == lease && !IsEmpty;
 
     /// <summary>Begins statements, of which one at most changes locks.</summary>
-    /// <param name="level">The <see cref="AdvisoryHold.TransactionLevel"/> of the locks that it takes for its transaction.</param>
+    /// <param name="level">The <see cref="AdvisoryHold.TransactionLevel"/> of its locks; 0 if it takes none.</param>
     public SqlAdvisoryClaim BeginStatement(int level)
     {
         _level = level;
@@ -138,7 +138,7 @@ internal sealed class AdvisorySession(GatewayServices core, SqlSessionLink link,
         switch (call.Action)
         {
             case AdvisoryAction.Lock:
-                return await LockAsync(call);
+                return _level == 0 ? new(IsDone: false, AdvisoryErrors.Unannounced) : await LockAsync(call);
             case AdvisoryAction.Unlock:
                 if (_holds.GetValueOrDefault(NameOf(call.Lock, call.IsShared)) is not { Count: > 0 } held)
                 {

@@ -57,9 +57,7 @@ internal sealed class OperatorCompiler
             LookupJoinNode join => CompileLookupJoin(join, outer),
             ApplyNode apply => CompileApply(apply, outer),
             SetOperationNode set => CompileSetOperation(set, outer),
-            WriteNode { Triggered.IsEmpty: false } write =>
-                new TriggeredOperator(CompileWrite(write, Compile(write.Input, outer), outer), write.Triggered),
-            WriteNode write => CompileWrite(write, Compile(write.Input, outer), outer),
+            WriteNode write => CompileWithTriggers(write, outer),
             WithNode with => _run.Track(new WithOperator(
                 with, Compile(with.Definition, outer), Compile(with.Body, outer), _invariance.IsInvariant(with.Definition))),
             CteScanNode scan => new CteScanOperator(scan.Id),
@@ -87,8 +85,9 @@ internal sealed class OperatorCompiler
 
     private StepMeter? MeterOf(PlanNode node) => _meters is null ? null : _meters.GetValueOrDefault(node) ?? (_meters[node] = new(_run));
 
-    // A common table computes its rows when they are read.
-    private bool IsStepwise(PlanNode node) => _hasSteps && (node.IsStepwise() || node.Descendants().Any(part => part is CteScanNode));
+    // A common table computes its rows when they are read. A function in RETURNING must not see the changes of later rows.
+    private bool IsStepwise(PlanNode node) =>
+        _hasSteps && (node.IsStepwise() || node.Descendants().Any(part => part is CteScanNode or WriteNode));
 
     private Calculation Calculate(IEnumerable<Expression> expressions, IEnumerable<PlanColumn> row, ImmutableArray<int> outer) =>
         _calculations.Compile(expressions, new(row, outer));
@@ -130,6 +129,13 @@ internal sealed class OperatorCompiler
         }
 
         return new(CompileReads(scan, [], outer), [.. steps]);
+    }
+
+    private Operator CompileWithTriggers(WriteNode node, ImmutableArray<int> outer)
+    {
+        var write = CompileWrite(node, Compile(node.Input, outer), outer);
+        write.IsStepwise = _hasSteps;
+        return node.Triggered.IsEmpty ? write : new TriggeredOperator(write, node.Triggered);
     }
 
     private WriteOperator CompileWrite(WriteNode node, Operator input, ImmutableArray<int> outer)

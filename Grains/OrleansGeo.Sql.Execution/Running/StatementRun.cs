@@ -106,7 +106,7 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
 
     public ValueTask<SqlValue> CallAsync(WaitingCall call, SqlValue[] arguments) => call switch
     {
-        Planning.Plans.RoutineCall routine => _host.CallAsync(routine.Target, arguments, _changes?.Bytes > 0),
+        Planning.Plans.RoutineCall routine => _host.CallAsync(routine.Target, arguments, _changes),
         Planning.Plans.TriggerCall trigger => Triggers.CallAsync(trigger, arguments, Changes),
         _ => _host.CallAsync(((GatewayCall)call).Function, arguments),
     };

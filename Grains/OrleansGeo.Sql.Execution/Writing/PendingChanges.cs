@@ -27,6 +27,9 @@ internal sealed class PendingChanges(long bytesMax, bool writesOnce)
     /// <summary>The estimated memory.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>True if it has changes that the sink does not know yet.</summary>
+    public bool HasUnapplied => _changes.Count > 0;
+
     public void Insert(InsertNode node, SqlValue[] values)
     {
         var insert = new RowChange.Insert(node.Table, values, node.RandomColumns)
@@ -75,6 +78,15 @@ internal sealed class PendingChanges(long bytesMax, bool writesOnce)
         _changes.Count - _offered.Count >= sink.ChunkRows || Bytes - _offered.Bytes >= IRowSink.ChunkBytes
             ? OfferChunkAsync(sink)
             : default;
+
+    /// <summary>Applies the changes so far, for a routine that must see them. The caller hides them from the statement.</summary>
+    public async ValueTask ApplyEarlyAsync(IRowSink sink)
+    {
+        await sink.WriteAsync(_changes);
+        _changes.Clear();
+        (Bytes, _listedBytes) = (Bytes - _listedBytes, 0);
+        _offered = (0, Bytes);
+    }
 
     public async ValueTask ApplyAsync(IRowSink sink)
     {

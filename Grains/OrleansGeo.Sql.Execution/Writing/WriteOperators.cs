@@ -21,6 +21,11 @@ internal abstract class WriteOperator(Operator input) : Operator
 
                 await frame.Run.SpendAsync(StatementRun.RowWorkBytes + MemoryBudget.BytesOf(row));
                 await frame.Run.Changes.OfferAsync(frame.Run.Sink);
+                if (IsStepwise && output.Count > 0)
+                {
+                    yield return output;
+                    output = [];
+                }
             }
 
             if (output.Count > 0)

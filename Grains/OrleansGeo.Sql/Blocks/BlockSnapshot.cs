@@ -170,8 +170,12 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         }
     }
 
-    /// <summary>Notes that the running statement begins again.</summary>
-    public void NoteRestart() => _restarts++;
+    /// <summary>Notes that the running statement begins again. A lock in its code may have ended its pin.</summary>
+    public void NoteRestart()
+    {
+        _restarts++;
+        block.State.Pinned = _isOfStatement ? _pinned : block.State.Pinned;
+    }
 
     /// <summary>Lets the commit follow all that the queries have seen.</summary>
     /// <exception cref="StoreFailedException">The block has met a conflict.</exception>

@@ -334,7 +334,8 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
 
         try
         {
-            Follower.IsAllowed = plan is { UpdatesOneRow: true, ShowsOnlyCount: true } && block.Snapshot.Queries is null;
+            Follower.IsAllowed = plan is { UpdatesOneRow: true, ShowsOnlyCount: true } && block.Snapshot.Queries is null
+                && !request.Part.IsWithinStatement;
             var result = await ExecuteAsync(run);
             return result.RowCount == 0 && MustConfirm ? throw Unconfirmed() : result;
         }

@@ -6,6 +6,9 @@ namespace OrleansGeo.Sql;
 /// <param name="context">The context of that statement.</param>
 internal sealed class CallStack(EvaluationContext context)
 {
+    // An error is a small message between nodes, so it has only the last of many notices.
+    private const int CharsInErrorMax = 32 << 10;
+
     private readonly Dictionary<string, StoreCatalog> _catalogs = [];
     private int _savepoints;
 
@@ -19,6 +22,12 @@ internal sealed class CallStack(EvaluationContext context)
 
     /// <summary>True if its step has the time for a change of the schema, and its session expects one.</summary>
     public required bool MayDefine { get; init; }
+
+    /// <summary>True from an advisory lock or a pause until the next statement in code.</summary>
+    public bool HasWaited { get; set; }
+
+    /// <summary>True once a statement with FOR UPDATE or FOR SHARE has begun.</summary>
+    public bool LocksRows { get; set; }
 
     /// <summary>The values that the statements have taken from sequences, or null.</summary>
     public SqlSequenceValues? Taken { get; private set; }
@@ -51,6 +60,28 @@ internal sealed class CallStack(EvaluationContext context)
         Warnings = [.. Code.Warnings, .. result.Warnings],
         Sequences = Join(Taken, result.Sequences),
     };
+
+    /// <summary>Returns the error of the client's statement with the messages before it; null if it needs none.</summary>
+    public GeoError? WithMessages(Exception failure, SqlConnection? connection)
+    {
+        if (connection is null || Code is { Notices: [], Warnings: [] }
+            || SqlErrors.OfFailure(failure, text: "") is not { Code: SqlErrors.Code } error || LargeWriteRules.AskedBy(error) is not null)
+        {
+            return null;
+        }
+
+        var level = SessionSettings.ValueOf(connection.Settings, SessionSettings.MessageLevel);
+        error = error with { Facts = error.Facts?.Remove(SqlFacts.Position) };
+        error = level is "warning" or "error" ? error : With(error, SqlFacts.Notices, Code.Notices);
+        return level == "error" ? error : With(error, SqlFacts.Warnings, Code.Warnings);
+    }
+
+    private static GeoError With(GeoError error, string fact, List<string> messages)
+    {
+        var chars = 0;
+        var last = Enumerable.Reverse(messages).TakeWhile(one => (chars += 1 + one.Length) <= CharsInErrorMax).Reverse().ToList();
+        return last is [] ? error : SqlErrors.With(error, fact, string.Join(SqlFacts.Separator, last));
+    }
 
     private static SqlSequenceValues? Join(SqlSequenceValues? earlier, SqlSequenceValues? later) =>
         later is null ? earlier : earlier?.Then(later) ?? later;

@@ -78,6 +78,7 @@ internal sealed class CodeHost : ICodeHost
         if (plan.LocksRows)
         {
             RequireVolatile();
+            _site.Stack.LocksRows = true;
         }
 
         for (var host = this; host is { _isVolatile: true }; host = host._caller)

@@ -49,7 +49,15 @@ internal sealed class DoRun : ICallSite
         };
         using var memory = sql.Memory.Open(request.Scope);
         var run = new DoRun(sql, statement, request, stack, memory);
-        await run.Thread.RunAsync(run, site => CodeHost.CallAsync(site, routine, []));
+        try
+        {
+            await run.Thread.RunAsync(run, site => CodeHost.CallAsync(site, routine, []));
+        }
+        catch (Exception failure) when (request.Part.Inner is null && stack.WithMessages(failure, request.Whole.Sql.Connection) is { } told)
+        {
+            throw new StoreFailedException(told);
+        }
+
         var result = new SqlResult([], []) { Command = code.Command, Settings = [.. run._settings] };
         return request.Part.Inner is null ? stack.Finish(result) : result;
     }

@@ -4,8 +4,8 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Finds what the routines of a statement may do, so that its session can prepare a block, its advisory locks or a temporary schema. Used
-/// on the node's thread.
+/// Finds what the routines and triggers of a statement may do, so that its session can prepare a block, its advisory locks or a temporary
+/// schema. Used on the node's thread.
 /// </summary>
 internal sealed class KeptEffects(GatewayServices core)
 {
@@ -17,16 +17,32 @@ internal sealed class KeptEffects(GatewayServices core)
     private RecentItems<(ImmutableArray<RoutineName> Calls, string Database, string Path), CodeEffects> _kept = new(GenerationSize);
     private object? _tables;
 
+    // See TriggerNeeds. Null until it is known.
+    private Dictionary<long, CodeEffects>? _ofTriggers;
+
+    /// <summary>False if a write without calls has no effects. Hot path.</summary>
+    public bool MayConcernWrites
+    {
+        get
+        {
+            Follow(core.View);
+            return _ofTriggers is not { Count: 0 };
+        }
+    }
+
     /// <summary>Returns a statement with its <see cref="ScriptPart.Effects"/>.</summary>
     public async Task<ScriptPart> AddToAsync(ScriptPart part, string database, SessionState session)
     {
         var (statement, view) = (part.Statements[0], core.View);
         var connection = new SqlConnection(session.Session.User, session.Changed, NowUnixMs: 0, ParameterTypes: [], BinaryColumns: []);
+        var (catalog, ofTriggers) = (StoreCatalog.OfNames(view, database, connection), await FindTriggersAsync(view));
 
         // Only the node of the block knows the routines of its draft.
-        var effects = session.Session.MayHaveDraft && statement is not DoStatement ? Any
-            : await FindAsync(Script.CallsOf(statement), database, StoreCatalog.OfNames(view, database, connection));
+        var effects = !part.CallsRoutines ? CodeEffects.None
+            : session.Session.MayHaveDraft && statement is not DoStatement ? Any
+            : await FindAsync(Script.CallsOf(statement), database, catalog, ofTriggers);
         effects |= (statement as DoStatement)?.Outline.Effects ?? CodeEffects.None;
+        effects |= ofTriggers.Count == 0 ? CodeEffects.None : TriggerNeeds.Of(WrittenBy(part, catalog), ofTriggers);
         var mayDefine = !session.IsReadOnly && session.SystemTime is null && session.Session.Block is not { IsOptimistic: true }
             && statement is not QueryStatement { Cursor: not null } and not QueryStatement { Copy: not null };
         return part with
@@ -36,18 +52,45 @@ internal sealed class KeptEffects(GatewayServices core)
         };
     }
 
-    private async ValueTask<CodeEffects> FindAsync(ImmutableArray<RoutineName> calls, string database, StoreCatalog catalog)
+    private static IEnumerable<TableInfo> WrittenBy(ScriptPart part, StoreCatalog catalog)
     {
-        if (!ReferenceEquals(_tables, catalog.View.Tables))
+        IEnumerable<TableSyntax> names = part.Statements[0] switch
         {
-            (_kept, _tables) = (new(GenerationSize), catalog.View.Tables);
-        }
+            DoStatement { Outline: var outline } => outline.Effects.HasFlag(CodeEffects.Writes) ? outline.Tables : [],
+            QueryStatement query => query.Writes.Select(static write => write.Table),
+            _ => part.FirstWritten is { } first ? [first] : [],
+        };
+        return names.Select(name => CalledRoutines.Find(name, catalog.Path, catalog)).OfType<TableInfo>()
+            .SelectMany(found => StoredViews.TablesOf(found, catalog));
+    }
 
+    private void Follow(SystemView view)
+    {
+        if (!ReferenceEquals(_tables, view.Tables))
+        {
+            (_kept, _tables) = (new(GenerationSize), view.Tables);
+            _ofTriggers = view.Tables.Values.Any(static table => !table.Info.Spec.Triggers.IsEmpty) ? null : [];
+        }
+    }
+
+    private async ValueTask<Dictionary<long, CodeEffects>> FindTriggersAsync(SystemView view)
+    {
+        Follow(view);
+        var needs = _ofTriggers ?? await core.Host.ScanBesideAsync(() => TriggerNeeds.Of(view));
+        _ofTriggers = ReferenceEquals(_tables, view.Tables) ? needs : _ofTriggers;
+        return needs;
+    }
+
+    private async ValueTask<CodeEffects> FindAsync(
+        ImmutableArray<RoutineName> calls, string database, StoreCatalog catalog, Dictionary<long, CodeEffects> ofTriggers)
+    {
+        Follow(catalog.View);
         var (kept, key) = (_kept, (calls, database, catalog.Path.KeyWithTemporary));
         if (!kept.TryGet(key, out var effects))
         {
             var routines = calls.SelectMany(name => RoutineBinder.Find(name, catalog, catalog.Path));
-            effects = await core.Host.ScanBesideAsync(() => CalledRoutines.Of(routines, catalog)?.Effects ?? CodeEffects.None);
+            effects = await core.Host.ScanBesideAsync(() =>
+                CalledRoutines.Of(routines, catalog) is { } called ? called.Effects | TriggerNeeds.Of(called, ofTriggers) : default);
             kept.Set(key, effects);
         }
 

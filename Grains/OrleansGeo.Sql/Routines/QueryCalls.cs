@@ -1,4 +1,5 @@
 using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -9,7 +10,7 @@ namespace OrleansGeo.Sql;
 /// and a conflict lets all begin again.
 /// <para>
 /// As in PostgreSQL, the statement does not see what its calls write. So the transaction has those writes only during a call of a volatile
-/// routine, and from <see cref="ShowWrites"/> on.
+/// routine, and from <see cref="ShowWrites"/> on. The same holds for the earlier changes of the statement, if a routine needs them.
 /// </para>
 /// </summary>
 internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun outer, IStoreReads reads) : ICallSite
@@ -19,6 +20,10 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
 
     private (WriteBuffer Own, WriteBuffer All)? _hidden;
     private bool _hasChanges;
+    private Dictionary<SqlRoutine, bool>? _needsChanges;
+
+    // The statements of a routine enforce the foreign keys of all unchecked writes. So those of this statement wait here.
+    private ImmutableList<UncheckedWrite> _unchecked = [];
 
     public SqlServices Sql => run.Sql;
 
@@ -30,6 +35,7 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
         MayWrite = run.Request.Whole.Sql.MayWrite
             && run.Request.Part is { FirstWritten: not null } or { CallsRoutines: true, Cursor: null },
         MayDefine = run.Statement is { MayDefine: true },
+        LocksRows = run.Prepared.Plan.LocksRows,
     };
 
     public required QueryThread Thread { get; init; }
@@ -45,15 +51,24 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
     /// <summary>Null unless the statement may fire triggers.</summary>
     public StatementTriggers? Triggers { get; set; }
 
-    /// <summary>True while a trigger runs that misses no change of the statement.</summary>
+    /// <summary>Takes the changes of the statement.</summary>
+    public IRowSink? Sink { get; set; }
+
+    /// <summary>True while a trigger runs that may write the tables of the statement.</summary>
     public bool AllowsOwnTables { get; set; }
 
     /// <summary>True if the calls so far have written a stored key.</summary>
     public bool HaveWritten(Key place) => _hidden is var (own, all) && !ReferenceEquals(own.Find(place), all.Find(place));
 
-    public async ValueTask<SqlValue> CallAsync(BoundRoutine routine, SqlValue[] arguments, bool hasChanges)
+    /// <summary>Returns the value of a call.</summary>
+    /// <param name="routine">The routine.</param>
+    /// <param name="arguments">The values of its inputs.</param>
+    /// <param name="changes">The changes of the statement so far, or null.</param>
+    /// <param name="mayWriteTable">True if the statement notices it when the routine changes one of its rows.</param>
+    public async ValueTask<SqlValue> CallAsync(
+        BoundRoutine routine, SqlValue[] arguments, PendingChanges? changes, bool mayWriteTable = false)
     {
-        _hasChanges = hasChanges;
+        (_hasChanges, AllowsOwnTables) = (changes is { HasUnapplied: true }, false);
         await Thread.LeaveNodeAsync();
         if (Transaction is not { Writes: var own } transaction || routine.Routine.Syntax.Volatility != Volatility.Volatile)
         {
@@ -61,6 +76,14 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
         }
 
         ShowWrites();
+        if (_hasChanges && NeedsChanges(routine.Routine))
+        {
+            await changes!.ApplyEarlyAsync(Sink!);
+            (_hasChanges, _unchecked) = (false, _unchecked.AddRange(transaction.Writes.Unchecked));
+            transaction.Writes = transaction.Writes.With([]);
+        }
+
+        AllowsOwnTables = mayWriteTable && !_hasChanges;
         var definitions = transaction.Definitions;
         var value = await CodeHost.CallAsync(this, routine, arguments);
         RequireSameTables(definitions, transaction.Definitions);
@@ -83,12 +106,28 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
         }
     }
 
+    /// <summary>Does the same after the last change of the statement, whose foreign keys are then due.</summary>
+    public void EndCalls()
+    {
+        ShowWrites();
+        if (!_unchecked.IsEmpty)
+        {
+            Transaction!.Writes = Transaction.Writes.With(_unchecked.AddRange(Transaction.Writes.Unchecked));
+        }
+    }
+
+    /// <inheritdoc cref="CallStack.WithMessages"/>
+    public GeoError? WithMessages(Exception failure) =>
+        Request.Part.Inner is null ? Stack.WithMessages(failure, Request.Whole.Sql.Connection) : null;
+
     public SqlResult Finish(SqlResult result) => Request.Part.Inner is null ? Stack.Finish(result) : result;
 
     public GeoError? Obstacle() => outer.Obstacle();
 
     public async Task<SqlResult> ExecuteAsync(SqlText text, ScriptPart part)
     {
+        FollowLocks();
+
         // Only the first rows show where a transaction on tables that are regional by row belongs.
         var mayLeave = run.MayLeave && Transaction is { Rows.Count: 0, Scans: 0, Writes.Count: 0 };
         var context = run.Prepared.Context;
@@ -111,7 +150,7 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
             : await ExecuteAloneAsync(request, mayLeave);
     }
 
-    // PostgreSQL changes one row after the other, and a volatile function sees the earlier ones. Here they change after the last call.
+    // PostgreSQL changes one row after the other, and a volatile function sees the earlier ones. The outline may miss that it needs them.
     public void CheckBeside(PartPlan plan)
     {
         var named = _hasChanges ? plan.Queries[0].Tables : plan.Queries[0].WrittenTables;
@@ -126,8 +165,46 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
             throw new SqlException(
                 SqlStates.FeatureNotSupported,
                 $"a volatile function cannot use the table \"{shared.LocalName}\" while its calling statement changes that; "
-                + "declare it STABLE if it needs only the rows from before the statement, or use an AFTER trigger");
+                + "use an AFTER trigger, or declare it STABLE if it only reads the rows from before the statement");
         }
+    }
+
+    // Each early change costs its own calls, so only a routine that may notice them gets them.
+    private bool NeedsChanges(SqlRoutine routine)
+    {
+        // PostgreSQL runs the writes in WITH in another order.
+        if (query.WriteCount > 1 || (query.Command == "SELECT" && routine.Syntax.Result is not { IsTrigger: true }))
+        {
+            return false;
+        }
+
+        if (!(_needsChanges ??= []).TryGetValue(routine, out var needs))
+        {
+            var catalog = StoreCatalog.OfNames(Stack.View, Request.Whole.Database, Request.Whole.Sql.Connection);
+            var called = CalledRoutines.Of([routine], catalog)!;
+            var own = query.WrittenTables.Select(StoreCatalog.InfoOf).ToList();
+            var linked = called.Writes && query.Command != "UPDATE" ? own.SelectMany(TableWait.LinkedTo) : [];
+            _needsChanges[routine] = needs = called.Effects.HasFlag(CodeEffects.ChangesSchema)
+                || own.Select(static table => table.Id).Concat(linked).Intersect(called.Tables.Select(static table => table.Id)).Any();
+        }
+
+        return needs;
+    }
+
+    // At READ COMMITTED, code that has taken a lock relies on all that the former holder has committed.
+    private void FollowLocks()
+    {
+        var hasNewLocks = (reads as SqlTransaction)?.Locks?.Transaction.TakeHasNewLocks() == true;
+        if ((hasNewLocks || Stack.HasWaited) && Transaction is { Nearby: null } transaction
+            && Request.Whole.Sql.Connection is { } connection && SessionSettings.IsReadCommitted(connection.Settings))
+        {
+            transaction.ForgetFirstReads(rereadsKeptRows: true);
+
+            // A pin lets a long statement end beside other writers. It stays unless the code has asked for a lock.
+            transaction.Pinned = Stack.HasWaited || Stack.LocksRows ? null : transaction.Pinned;
+        }
+
+        Stack.HasWaited = false;
     }
 
     private async Task<SqlResult> ExecuteAloneAsync(PartRequest request, bool mayLeave)

@@ -96,11 +96,12 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     async ValueTask<SqlValue> IQueryHost.CallAsync(GatewayFunction function, SqlValue[] arguments) => await _thread.OnNodeAsync(async () =>
     {
         var value = await (_calls ??= new(run)).CallAsync(function, arguments);
+        Stack?.HasWaited |= function is AdvisoryFunction { Unlocks: false } or { Name: GatewayFunction.Sleep };
         return Obstacle() is { } error ? throw new StoreFailedException(error) : value;
     });
 
-    ValueTask<SqlValue> IQueryHost.CallAsync(Planning.Plans.BoundRoutine routine, SqlValue[] arguments, bool hasChanges) =>
-        _routines!.CallAsync(routine, arguments, hasChanges);
+    ValueTask<SqlValue> IQueryHost.CallAsync(Planning.Plans.BoundRoutine routine, SqlValue[] arguments, PendingChanges? changes) =>
+        _routines!.CallAsync(routine, arguments, changes);
 
     // The node and the query take turns, so the state of the request is at rest.
     WorkReading IQueryHost.ReadWork() => new(
@@ -142,6 +143,10 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             {
                 throw new StoreFailedException(LargeWriteRules.WithUnused(failure.Error, run));
             }
+            catch (Exception failure) when (ResultBytes <= ResultBytesMax && _routines?.WithMessages(failure) is { } told)
+            {
+                throw new StoreFailedException(told);
+            }
             finally
             {
                 _routines?.Triggers?.Dispose();
@@ -174,6 +179,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         var meter = new WorkMeter(run.Core, run.Scope);
         var rows = query.ReturnsRows ? RowsOf(query, shape) : null;
         var sink = new StoreSink(run, _thread, _transaction, this);
+        _routines?.Sink = sink;
         _routines?.Triggers = run.Prepared.Plan.FiresTriggers ? new(run, query, _routines) : null;
         await foreach (var batch in query.RunAsync(this, sink, this))
         {
@@ -192,9 +198,9 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             }
         }
 
-        ShowWritesOfCalls();
-        if (!query.Routines.IsEmpty)
+        if (_routines is not null)
         {
+            _routines.EndCalls();
             sink.RequireSameCurrentValues();
         }
 

@@ -27,6 +27,9 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     /// <summary>The version of the cluster when the batch began.</summary>
     public ClusterVersion Version { get; init; }
 
+    /// <inheritdoc cref="KeptEffects.MayConcernWrites"/>
+    public bool OutlinesWrites { get; init; }
+
     public SessionState State { get; } = new(batch.Session);
 
     private SqlBlock Block => State.Block;
@@ -200,7 +203,8 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         OpenCursors.Of(State.Session)?.Follow(State.Changed);
         return _at.Statement switch
         {
-            _ when _at.Alone is { CallsRoutines: true, Effects: null } calling => new SessionAction.Outline(calling),
+            _ when _at.Alone is { Effects: null } one && (one.CallsRoutines || (OutlinesWrites && one.FirstWritten is not null)) =>
+                new SessionAction.Outline(one),
             QueryStatement { Cursor: { } cursor } when _at.Alone is { } part =>
                 _queued.Count > 0 ? Run(CommitCause.None) : Declare(part, cursor),
 

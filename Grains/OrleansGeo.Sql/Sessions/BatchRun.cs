@@ -11,7 +11,11 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private static readonly StatementFingerprint s_commit = StatementFingerprint.Of("COMMIT");
     private static readonly SqlResult s_committed = new([], []);
 
-    private readonly BatchMachine _machine = new(request.Batch, sql.Core.Host.Self.Region) { Version = sql.Core.View.Version };
+    private readonly BatchMachine _machine = new(request.Batch, sql.Core.Host.Self.Region)
+    {
+        Version = sql.Core.View.Version,
+        OutlinesWrites = sql.Effects.MayConcernWrites,
+    };
 
     private AdvisoryBatch? _advisory;
 

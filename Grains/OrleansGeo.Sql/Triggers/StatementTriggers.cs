@@ -10,7 +10,7 @@ internal sealed class StatementTriggers(PartRun run, PreparedQuery query, QueryC
 
     // In PostgreSQL too, no table is truncated before the last of these triggers.
     public ValueTask BeginAsync(TriggeredWrite write, PendingChanges changes) =>
-        _queue.BeginAsync(ChangeOf(write), function => CallAsync(function, changes.Bytes > 0 && !query.Truncates, mayWriteTable: false));
+        _queue.BeginAsync(ChangeOf(write), function => calls.CallAsync(function, [], query.Truncates ? null : changes));
 
     public async ValueTask<SqlValue> CallAsync(TriggerCall call, SqlValue[] arguments, PendingChanges changes)
     {
@@ -27,8 +27,7 @@ internal sealed class StatementTriggers(PartRun run, PreparedQuery query, QueryC
         if (old is null || !changes.IsChanged(call.Write.Table, handle))
         {
             RequireUnchanged(change.Table, handle);
-            var (hasChanges, isFirst) = (changes.Bytes > 0, changes.Bytes == 0 && query.WritesOnce);
-            if (!await _queue.FireBeforeAsync(change, old, next, function => CallAsync(function, hasChanges, mayWriteTable: isFirst)))
+            if (!await _queue.FireBeforeAsync(change, old, next, function => calls.CallAsync(function, [], changes, query.WritesOnce)))
             {
                 return SqlValue.Null;
             }
@@ -57,14 +56,6 @@ internal sealed class StatementTriggers(PartRun run, PreparedQuery query, QueryC
     public void Dispose() => _queue.Dispose();
 
     private static TableEvent ChangeOf(TriggeredWrite write) => new(StoreCatalog.InfoOf(write.Table), write.Event, write.Columns);
-
-    private async ValueTask<SqlValue> CallAsync(BoundRoutine function, bool hasChanges, bool mayWriteTable)
-    {
-        calls.AllowsOwnTables = mayWriteTable;
-        var value = await calls.CallAsync(function, [], hasChanges);
-        calls.AllowsOwnTables = false;
-        return value;
-    }
 
     private void RequireUnchanged(TableInfo table, SqlValue handle)
     {

@@ -39,11 +39,14 @@ internal static class StoredTriggers
 
     /// <summary>Returns the function of a trigger.</summary>
     /// <exception cref="StoreFailedException">The table is older than the catalog, in which the function is dropped.</exception>
-    public static SqlRoutine FunctionOf(TableInfo table, TriggerSpec trigger, ObjectGraph objects)
+    public static SqlRoutine FunctionOf(TableInfo table, TriggerSpec trigger, ObjectGraph objects) =>
+        FindFunction(table, trigger, objects) ?? throw new StoreFailedException(GatewayServices.Outdated);
+
+    /// <summary>Does the same, but returns null if it is dropped.</summary>
+    public static SqlRoutine? FindFunction(TableInfo table, TriggerSpec trigger, ObjectGraph objects)
     {
         var use = UseOfFunction(table, trigger);
-        return StoredRoutines.In(objects.FindRecord(use.Record)?.Spec).FirstOrDefault(one => one.Id == use.Part)
-            ?? throw new StoreFailedException(GatewayServices.Outdated);
+        return StoredRoutines.In(objects.FindRecord(use.Record)?.Spec).FirstOrDefault(one => one.Id == use.Part);
     }
 
     /// <summary>Returns the columns of a table as its triggers see them.</summary>

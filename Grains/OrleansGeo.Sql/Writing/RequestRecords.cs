@@ -18,6 +18,7 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     // Values take more memory than bytes of their encoding. Larger results are not encoded to find out that they do not fit.
     private const long ResultBytesMax = 16L * RequestName.AnswerBytesMax;
     private const int DetailCharsMax = 1_000;
+    private const int FactCharsMax = 2_000;
     private const int NamingParametersMax = 16;
     private const string BlockFact = "runsAsBlock";
     private const string WithheldDetail = "the request has failed before; its message is not kept, because rows must stay in their regions";
@@ -54,6 +55,14 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
         {
             var detail = mayShowRows ? DatumText.Quote(error.Detail) : WithheldDetail;
             outcome = outcome with { Error = error with { Detail = detail, Facts = error.Facts?.Remove(SqlFacts.Detail) } };
+        }
+
+        // RAISE can put any text into these fields. A record without its error would say that the request has committed.
+        if (outcome.Error is { Facts: { } facts } failed)
+        {
+            var omitted = facts.Where(one => one.Value.Length > FactCharsMax || one.Key is SqlFacts.Notices or SqlFacts.Warnings
+                || (one.Key == SqlFacts.Hint && !mayShowRows && CodeErrors.IsRaised(failed)));
+            outcome = outcome with { Error = failed with { Facts = facts.RemoveRange(omitted.Select(static one => one.Key)) } };
         }
 
         var hasValues = outcome.Results?.Items.Any(static result => result.Sequences is not null) == true;

@@ -21,6 +21,9 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     // The results of currval, and of lastval without a table.
     private HashSet<(TableInfo? Table, int Column, long Value)>? _shown;
 
+    // The number of changes of the statement that are applied already.
+    private int _applied;
+
     /// <summary>See <see cref="SqlResult.Sequences"/>. With code, its <see cref="CallStack"/> has the values instead.</summary>
     public SqlSequenceValues? Taken { get; private set; }
 
@@ -113,6 +116,9 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         return [.. keys];
     }
 
+    private static (int, RowChange)[] Numbered(IEnumerable<(int Index, RowChange Item)> changes, int first) =>
+        [.. changes.Select(one => (first + one.Index, one.Item))];
+
     private TableInfo InfoOf(SqlTable table) => statements.Large?.CurrentOf(StoreCatalog.InfoOf(table)) ?? StoreCatalog.InfoOf(table);
 
     private ValueTask ApplyToChunkAsync(SqlTransaction chunk, RowChange[] changes) =>
@@ -142,15 +148,17 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
             return;
         }
 
+        var first = _applied;
+        _applied += changes.Count;
         if (changes is [var only])
         {
-            await WriteToTableAsync([(0, only)]);
+            await WriteToTableAsync([(first, only)]);
             return;
         }
 
         foreach (var table in changes.Index().GroupBy(static change => StoreCatalog.InfoOf(change.Item.Table).Id))
         {
-            await WriteToTableAsync([.. table]);
+            await WriteToTableAsync(Numbered(table, first));
         }
     }
 

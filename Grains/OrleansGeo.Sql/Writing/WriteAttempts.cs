@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Sql;
@@ -58,7 +59,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     {
         // A setval takes effect before the commit finds a record.
         var plan = run.Prepared.Plan;
-        if (_name.IsSome && await (plan.SetsSequences
+        if (_name.IsSome && await (plan.SetsSequences || plan.Routines?.Effects.HasFlag(CodeEffects.SetsSequences) == true
                 ? records.FindAsync(run.Request, plan.FirstWritten!)
                 : records.FindEarlierAsync(run.Request, plan.FirstWritten!)) is { } known)
         {

@@ -106,6 +106,8 @@ internal static class BackendMessages
 
     public static void ErrorResponse(this MessageWriter writer, GeoError error, bool isFatal = false)
     {
+        Array.ForEach(error.Facts?.GetValueOrDefault(SqlFacts.Notices)?.Split(SqlFacts.Separator) ?? [], writer.NoticeResponse);
+        Array.ForEach(error.Facts?.GetValueOrDefault(SqlFacts.Warnings)?.Split(SqlFacts.Separator) ?? [], writer.WarningResponse);
         writer.AddReport(isFatal ? "FATAL" : "ERROR", PostgresError.StateOf(error), error.Detail);
         if (error.Facts?.GetValueOrDefault(SqlFacts.Table) is { } table)
         {

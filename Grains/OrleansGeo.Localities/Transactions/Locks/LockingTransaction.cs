@@ -33,6 +33,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     private GeoError? _lost;
     private WriteMark _before;
     private bool _isReadCommitted;
+    private int _counted;
 
     /// <summary>The number of locks that its statements have kept. A savepoint can return to it.</summary>
     public int Count => _kept.Count;
@@ -49,6 +50,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     {
         (_isReadCommitted, _before, _lost, holder.Statement) = (isReadCommitted, transaction.Mark, null, _locks);
         _statement.Begin(isReadCommitted);
+        _counted = holder.Count;
         transaction.Locks = transaction.Nearby is null && ParentLocks.AreTaken(core) ? this : null;
         if (isReadCommitted && !PlantedBug.Is(BugKeepsSnapshot))
         {
@@ -107,6 +109,13 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         return isLocked;
     }
 
+    /// <summary>True if this run of the statement has got further locks since it began, or since the last call.</summary>
+    public bool TakeHasNewLocks()
+    {
+        (var before, _counted) = (_counted, holder.Count);
+        return _counted > before;
+    }
+
     /// <summary>Returns the keys that this run of the statement has skipped, if it skips locked rows.</summary>
     public IReadOnlySet<Key> SkippedBy(LockWaiting waiting) => waiting == LockWaiting.Skip ? _locks.Skipped : FrozenSet<Key>.Empty;
 
@@ -117,6 +126,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         transaction.ReturnTo(_before);
         _statement.Begin(_isReadCommitted);
         _locks.Restart(holder.Locks);
+        _counted = holder.Count;
         if (await Follower.AwaitCommitAsync(scope) is { } failed)
         {
             return failed;

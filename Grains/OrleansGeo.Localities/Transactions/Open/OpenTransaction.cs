@@ -47,6 +47,9 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     private readonly Dictionary<Key, HlcTimestamp> _keysRead = [];
     private readonly HashSet<Key> _locked = [];
     private readonly HashSet<Key> _released = [];
+
+    // Null unless the rows that it keeps may be outdated. It then has the keys that were read since.
+    private HashSet<Key>? _readAgain;
     private long _readBytes;
     private long _keptBytes;
 
@@ -194,6 +197,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>Adds a row that was read; the version that was found first stays.</summary>
     public void AddRow(Key key, ReadRow row, byte[]? value = null)
     {
+        _readAgain?.Add(key);
         var kept = _keptBytes + value?.Length <= Limits.KeptBytesMax ? value : null;
         if (_rows.TryAdd(key, kept is null ? row : row with { Value = kept }))
         {
@@ -238,12 +242,14 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     }
 
     /// <summary>Lets its next read of every range see all that is committed there; see <see cref="IgnoredAbove(KeySpan)"/>.</summary>
-    public void ForgetFirstReads()
+    /// <param name="rereadsKeptRows">True if the rows that it keeps may be outdated too. A changed one is then a conflict.</param>
+    public void ForgetFirstReads(bool rereadsKeptRows = false)
     {
         _readBytes -= _spansRead.Sum(static one => BytesOf(one.Span))
             + _keysRead.Keys.Sum(static key => HeapSize.EntryBytes + HeapSize.Of(key));
         _spansRead.Clear();
         _keysRead.Clear();
+        _readAgain = rereadsKeptRows ? [] : null;
     }
 
     /// <summary>Adds a row that was read to <see cref="LockedRows"/>, or removes it.</summary>
@@ -460,6 +466,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
 
     private ReadRow? KeptRow(Key key) =>
         Limits.KeptBytesMax > 0 && _rows.TryGetValue(key, out var row) && (row.Value is not null || row.Version == HlcTimestamp.Zero)
+        && (_readAgain?.Contains(key) != false || row.IsAssumed || Locks?.Holder.Locks.FindGranted(key, LockStrength.Share) is not null)
             ? row
             : null;
 

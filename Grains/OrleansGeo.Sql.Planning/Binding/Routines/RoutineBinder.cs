@@ -16,7 +16,7 @@ internal static class RoutineBinder
     public static Expression? TryBind(CallSyntax syntax, Scope scope)
     {
         if (TryResolve(syntax, scope) is not { } call)
-            return null;
+            return TriggerArguments.TryBindBound(syntax, scope);
         if (call.Target.Routine.Syntax.ReturnsSet)
             return CallBinder.AddSetFunction(syntax, RowsOf(call), scope);
         if (call.HasEffects || call.Arguments.Any(static one => one.IsVolatile || one.FindColumns().Count > 0))

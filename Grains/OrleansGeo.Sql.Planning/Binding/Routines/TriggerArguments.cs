@@ -7,15 +7,20 @@ internal static class TriggerArguments
 {
     public const string Name = "tg_argv";
 
+    private static readonly Constant s_one = new(SqlValue.Int64(1), SqlType.Integer);
+
     /// <summary>Binds the subscript of any value.</summary>
     public static Expression BindIndex(SubscriptSyntax subscript, Expression operand, Scope scope)
     {
         var index = ExpressionBinder.Bind(subscript.Index, scope);
-        return (operand, subscript.Operand) is (Parameter, ColumnSyntax { Name.Text: Name })
-            && scope.Statement.Variables is { IsOfTrigger: true }
-            ? scope.Resolver.Operator("+", index, new Constant(SqlValue.Int64(1), SqlType.Integer))
-            : index;
+        return operand is Parameter && IsArguments(subscript.Operand, scope) ? scope.Resolver.Operator("+", index, s_one) : index;
     }
+
+    /// <summary>Returns null unless a call asks for one of its bounds.</summary>
+    public static Expression? TryBindBound(CallSyntax call, Scope scope) =>
+        call is { Name: "array_lower" or "array_upper", Arguments: [var array, _] } && IsArguments(array, scope)
+            ? scope.Resolver.Operator("-", scope.Resolver.Function(call.Name, ExpressionBinder.BindAll(call.Arguments, scope)), s_one)
+            : null;
 
     /// <summary>Refuses the uses in the body of a trigger function that could show where the array begins.</summary>
     public static void CheckUses(string body)
@@ -28,6 +33,9 @@ internal static class TriggerArguments
         }
     }
 
+    private static bool IsArguments(ExpressionSyntax value, Scope scope) =>
+        value is ColumnSyntax { Name.Text: Name } && scope.Statement.Variables is { IsOfTrigger: true };
+
     private static bool HidesBounds(List<Token> tokens, int at)
     {
         var (before, next) = (tokens[at - 1], tokens[at + 1]);
@@ -35,6 +43,8 @@ internal static class TriggerArguments
             return IsElement(tokens, at + 1);
         if (before.Is("(") && tokens[at - 2].Word is "any" or "all" or "unnest" or "cardinality" or "array_length" or "array_to_string")
             return true;
+        if (before.Is("(") && tokens[at - 2].Word is "array_lower" or "array_upper")
+            return next.Is(",");
         return before.Is("array") || before.Is("-") || next.Is("is");
     }
 

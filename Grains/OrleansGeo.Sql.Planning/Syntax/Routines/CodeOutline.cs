@@ -17,6 +17,9 @@ internal enum CodeEffects : byte
 
     /// <summary>It calls currval or lastval.</summary>
     ReadsCurrentValues = 32,
+
+    /// <summary>It calls setval, which no rollback undoes.</summary>
+    SetsSequences = 64,
 }
 
 /// <summary>The name of a function or procedure.</summary>
@@ -46,7 +49,7 @@ internal sealed record CodeOutline(CodeEffects Effects, ImmutableArray<TableSynt
             tokens.AddRange([.. tokens.Where(static one => one.Kind == TokenKind.String).SelectMany(static one => TokensOf(one.Text))]);
 
         var (effects, calls) = (CodeEffects.None, new List<RoutineName>());
-        var tables = new List<(TableSyntax Name, bool IsWritten)>();
+        var (tables, lists) = (new List<(TableSyntax Name, bool IsWritten)>(), new Stack<bool>([false]));
         for (var i = 0; i < tokens.Count; i++)
         {
             var (token, before, next) = (tokens[i], tokens.ElementAtOrDefault(i - 1), tokens.ElementAtOrDefault(i + 1));
@@ -54,7 +57,8 @@ internal sealed record CodeOutline(CodeEffects Effects, ImmutableArray<TableSynt
             if (IsName(token) && next.Is("("))
                 calls.Add(new(before.Is(".") && i > 1 ? tokens[i - 2].Text : null, token.Text));
             var isWritten = token.Is("update") || before.Word is "insert" or "merge" or "upsert" or "delete";
-            if ((isWritten || token.Word is "from" or "join" or "using") && IsName(next))
+            var isListed = FollowLists(lists, token) && token.Is(",");
+            if ((isWritten || isListed || token.Word is "from" or "join" or "using") && IsName(next))
                 tables.Add((TableAt(tokens, i + 1), isWritten));
         }
 
@@ -81,6 +85,22 @@ internal sealed record CodeOutline(CodeEffects Effects, ImmutableArray<TableSynt
         return tokens;
     }
 
+    // The stack tells for each level of parentheses whether it is within a list of tables. Returns that for the innermost.
+    private static bool FollowLists(Stack<bool> lists, Token token)
+    {
+        if (token.Is("("))
+            lists.Push(false);
+        else if (token.Is(")") && lists.Count > 1)
+            lists.Pop();
+        else if (token.Is(";") || token.Word is "from" or "select" or "where" or "by" or "returning" or "into" or "set" or "loop" or "then")
+        {
+            lists.Pop();
+            lists.Push(token.Is("from"));
+        }
+
+        return lists.Peek();
+    }
+
     private static bool IsName(Token token) => token.Kind is TokenKind.Word or TokenKind.QuotedName;
 
     private static TableSyntax TableAt(List<Token> tokens, int first)
@@ -93,7 +113,8 @@ internal sealed record CodeOutline(CodeEffects Effects, ImmutableArray<TableSynt
     private static CodeEffects EffectsOf(Token token, Token next) => token.Word switch
     {
         "from" or "table" => CodeEffects.ReadsRows,
-        "insert" or "update" or "delete" or "merge" or "upsert" or "share" or "constraints" or "nextval" or "setval" => Writing,
+        "insert" or "update" or "delete" or "merge" or "upsert" or "share" or "constraints" or "nextval" => Writing,
+        "setval" => Writing | CodeEffects.SetsSequences,
         "create" or "alter" or "drop" or "truncate" or "lock" or "execute" => Writing | CodeEffects.ChangesSchema,
         "comment" when next.Is("on") => Writing | CodeEffects.ChangesSchema,
         "temp" or "temporary" or TemporaryNames.Alias => CodeEffects.CreatesTemporaryTables,

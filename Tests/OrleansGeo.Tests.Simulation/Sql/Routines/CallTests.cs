@@ -1,3 +1,4 @@
+using OrleansGeo.Rights;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
@@ -141,6 +142,108 @@ public sealed class CallTests
 
     [Theory]
     [Long]
+    [InlineData("pg_advisory_xact_lock(1)", "id = 2", "BEGIN")]
+    [InlineData("pg_advisory_xact_lock(1)", "id > 1", "SELECT")]
+    [InlineData("FROM items WHERE id = 1 FOR UPDATE", "id = 2", "SELECT")]
+    [InlineData("FROM items WHERE id = 1 FOR UPDATE", "id > 1", "BEGIN")]
+    public void Code_that_gets_a_lock_sees_what_the_former_holder_has_committed(string locking, string rows, string before)
+    {
+        var story = Start();
+        Ok(story.Host.Define($"""
+            CREATE FUNCTION seen() RETURNS bigint LANGUAGE plpgsql AS $$ BEGIN
+                PERFORM sum(n) FROM items WHERE {rows}; PERFORM {locking}; RETURN sum(n) FROM items WHERE {rows}; END $$
+            """));
+        var (holder, waiter) = (Connect(story, 1), Connect(story, Europe));
+        story.Send(holder, $"BEGIN; SELECT {locking}; UPDATE items SET n = 5 WHERE id = 2");
+        story.Send(waiter, before);
+
+        var call = story.StartWaiting(waiter, "SELECT seen()");
+        story.Send(holder, "COMMIT");
+
+        Assert.Equal("5", story.Finish(call).Text);
+    }
+
+    [Fact]
+    [Long]
+    public void A_repeated_request_does_not_set_a_sequence_back()
+    {
+        var host = Start().Host;
+        Ok(host.Define("CREATE SEQUENCE s; CREATE FUNCTION rewind() RETURNS bigint LANGUAGE sql AS $$SELECT setval('s', 10)$$"));
+        string Rewind() => host.Define("SELECT rewind()", options: SqlHost.Patient with { IdempotencyKey = "a" }).Text();
+        string Next() => host.Define("SELECT nextval('s')").Text();
+
+        Assert.Equal(["10", "11", "10", "12"], [Rewind(), Next(), Rewind(), Next()]);
+    }
+
+    [Fact]
+    [Long]
+    public void Code_has_only_the_rights_of_its_caller()
+    {
+        var host = Start().Host;
+        Ok(host.Define("""
+            CREATE SEQUENCE s;
+            CREATE FUNCTION run(code text) RETURNS int LANGUAGE plpgsql SECURITY DEFINER AS
+            'BEGIN EXECUTE code; RETURN (SELECT count(*) FROM items); END'
+            """));
+        GeoResult<SqlResults> Send(RightLevel level, string text) => host.Ask(Europe, store => store.ExecuteSqlAsync(
+            SqlHost.Database, new(text, []) { Rights = new(level, null) }, ReadBound.Strong, SqlHost.Patient, default));
+
+        Assert.Equal("4", Send(RightLevel.Read, "SELECT run('TABLE items')").Text());
+        Assert.All(
+            ["SELECT bump(1)", "SELECT nextval('s')", "SELECT setval('s', 5)", "SELECT FROM items FOR UPDATE", "TRUNCATE items"],
+            code => Assert.Equal("42501", Send(RightLevel.Read, $"SELECT run($${code}$$)").State()));
+        Assert.Equal("42501", Send(RightLevel.Write, "DO $$BEGIN PERFORM run('CREATE TABLE t ()'); END$$").State());
+    }
+
+    [Fact]
+    [Long]
+    public void A_loop_with_a_pause_sees_the_commit_that_it_waits_for()
+    {
+        var story = Start();
+        Ok(story.Host.Define("""
+            CREATE FUNCTION poll() RETURNS int LANGUAGE plpgsql AS
+            'BEGIN WHILE n = 0 FROM items WHERE id = 1 LOOP PERFORM pg_sleep(0.1); END LOOP; RETURN 1; END'
+            """));
+
+        var call = story.StartWaiting(Connect(story, 1), "SELECT poll()");
+        Ok(story.Host.Query(1, "UPDATE items SET n = 1 WHERE id = 1"));
+
+        Assert.Equal("1", story.Finish(call).Text);
+    }
+
+    [Fact]
+    [Long]
+    public void An_advisory_lock_that_its_session_would_not_keep_is_refused()
+    {
+        var story = Start();
+        Ok(story.Host.Define("CREATE FUNCTION run(code text) RETURNS void LANGUAGE plpgsql AS 'BEGIN EXECUTE code; END'"));
+        var connection = Connect(story, 1);
+        story.Send(connection, "SELECT pg_advisory_lock(1); BEGIN");
+
+        Assert.Equal("0A000", story.Send(connection, "SELECT run('SELECT pg_advisory_xact_lock(2)')"));
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("SELECT fail()")]
+    [InlineData("DO 'BEGIN PERFORM fail(); END'")]
+    public void An_error_has_the_notices_before_it_and_is_recorded_despite_long_fields(string call)
+    {
+        var story = Start();
+        Ok(story.Host.Define("""
+            CREATE FUNCTION fail() RETURNS void LANGUAGE plpgsql AS $$ BEGIN
+                RAISE NOTICE 'a'; RAISE WARNING 'b'; RAISE NOTICE '%', bump(1); RAISE 'no' USING DETAIL = repeat('x', 100000); END $$
+            """));
+
+        var facts = story.Finish(story.Start(story.Connect(Europe), call)).Error!.Facts!;
+
+        Assert.Equal(("a\u00001", "b"), (facts.GetValueOrDefault(SqlFacts.Notices), facts.GetValueOrDefault(SqlFacts.Warnings)));
+        var once = SqlHost.Patient with { IdempotencyKey = "a" };
+        Assert.All([1, 2], node => Assert.Equal("P0001", story.Host.Define(call, options: once, node: node).State()));
+    }
+
+    [Theory]
+    [Long]
     [InlineData("SELECT endless()")]
     [InlineData("DO 'BEGIN PERFORM endless(); END'")]
     public void No_handler_takes_a_timeout(string call)
@@ -176,6 +279,16 @@ public sealed class CallTests
         0A000 CREATE FUNCTION f() RETURNS int SET timezone = 'UTC' RETURN 1
         42883 CREATE TABLE t (n int DEFAULT deep(1))
         """);
+
+    private static SimSqlConnection Connect(LockStory story, int node)
+    {
+        var connection = new SimSqlConnection(story.Host.StoreOf(new(node))!, SqlHost.Database)
+        {
+            Options = SqlHost.Patient with { Link = new(0, static () => { }, static () => { }) },
+        };
+        story.Send(connection, $"SET default_transaction_isolation = '{ReadCommitted}'");
+        return connection;
+    }
 
     private static LockStory Start(string locality = "regional")
     {

@@ -37,10 +37,8 @@ INSERT INTO parents VALUES (1), (2); UPDATE parents SET n = add_child(id) RETURN
 > 1
 > 2
 > UPDATE 2
--- refused: 0A000
 DELETE FROM parents WHERE id = 1 RETURNING add_child(id);
 > ERROR 23503
--- refused: 0A000
 INSERT INTO parents VALUES (3) RETURNING add_child(id);
 > add_child: integer
 > 3
@@ -80,3 +78,99 @@ DO $$BEGIN SET client_min_messages = loud; END$$;
 -- refused: 0A000
 DO $$BEGIN SET client_min_messages = error; RAISE 'undone'; EXCEPTION WHEN others THEN NULL; END$$;
 > DO
+
+-- Volatile functions and BEFORE triggers see the earlier rows of their statement, which does not see them itself.
+CREATE TABLE nodes (id int PRIMARY KEY, parent int REFERENCES nodes ON DELETE CASCADE, depth int, rank int UNIQUE, is_main bool);
+> CREATE TABLE
+CREATE FUNCTION next_rank() RETURNS int LANGUAGE sql AS 'SELECT coalesce(max(rank + step), 1) FROM abs(1) step, nodes';
+> CREATE FUNCTION
+CREATE FUNCTION place() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+    NEW.depth := coalesce((SELECT depth + 1 FROM nodes WHERE id = NEW.parent), 0);
+    IF NEW.is_main THEN UPDATE nodes SET is_main = false WHERE is_main; END IF;
+    RETURN NEW;
+END $$;
+> CREATE FUNCTION
+CREATE TRIGGER place BEFORE INSERT ON nodes FOR EACH ROW EXECUTE FUNCTION place();
+> CREATE TRIGGER
+INSERT INTO nodes (id, parent, rank, is_main) VALUES (1, 4, next_rank(), false), (2, 1, next_rank(), true), (3, 2, next_rank(), false),
+    (4, NULL, next_rank(), true); SELECT * FROM nodes ORDER BY id;
+> INSERT 0 4
+> id: integer | parent: integer | depth: integer | rank: integer | is_main: boolean
+> 1 | 4 | 0 | 1 | f
+> 2 | 1 | 1 | 2 | f
+> 3 | 2 | 2 | 3 | f
+> 4 | NULL | 0 | 4 | t
+INSERT INTO nodes (id, parent) VALUES (5, 9), (6, 5);
+> ERROR 23503
+INSERT INTO nodes (id, rank) VALUES (5, 7), (6, 7), (7, 8);
+> ERROR 23505
+INSERT INTO nodes (id, parent, rank) SELECT id + 10, id, next_rank() FROM nodes ORDER BY id RETURNING id, depth, rank;
+> id: integer | depth: integer | rank: integer
+> 11 | 1 | 5
+> 12 | 2 | 6
+> 13 | 3 | 7
+> 14 | 1 | 8
+> INSERT 0 4
+UPDATE nodes SET rank = next_rank() WHERE id > 10; SELECT array_agg(rank ORDER BY rank) FROM nodes;
+> UPDATE 4
+> array_agg: integer[]
+> {1,2,3,4,9,10,11,12}
+INSERT INTO nodes (id, parent) VALUES (20, 3), (1, 3), (21, 20), (21, 1) ON CONFLICT DO NOTHING RETURNING id, depth;
+> id: integer | depth: integer
+> 20 | 3
+> 21 | 4
+> INSERT 0 2
+-- refused: 0A000
+BEGIN; INSERT INTO nodes (id, is_main) VALUES (22, true) ON CONFLICT DO NOTHING;
+ROLLBACK;
+> BEGIN
+> INSERT 0 1
+> ROLLBACK
+BEGIN ISOLATION LEVEL REPEATABLE READ; DELETE FROM nodes WHERE id IN (2, 12) RETURNING next_rank() > 0;
+COMMIT;
+> BEGIN
+> ?column?: boolean
+> t
+> t
+> DELETE 2
+> COMMIT
+SELECT array_agg(id ORDER BY id) FROM nodes;
+> array_agg: integer[]
+> {1,4,11,14}
+INSERT INTO nodes (id, rank) VALUES (30, 30), (31, 31) RETURNING next_rank(), (SELECT count(*) FROM nodes);
+> next_rank: integer | count: bigint
+> 31 | 4
+> 32 | 4
+> INSERT 0 2
+-- refused: 0A000
+WITH added AS (INSERT INTO nodes (id, rank) VALUES (32, 32), (33, 33) RETURNING id) SELECT next_rank() FROM added;
+> next_rank: integer
+> 33
+> 34
+
+-- Triggers that need the session.
+CREATE TABLE tickets (id int PRIMARY KEY, n bigint); CREATE TABLE orders (id int PRIMARY KEY);
+> CREATE TABLE
+> CREATE TABLE
+CREATE FUNCTION number() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+    PERFORM pg_advisory_xact_lock(NEW.id), nextval('s'); NEW.n := currval('s') - lastval(); RETURN NEW; END $$;
+> CREATE FUNCTION
+CREATE FUNCTION issue() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO tickets VALUES (NEW.id); RETURN NULL; END';
+> CREATE FUNCTION
+CREATE TRIGGER number BEFORE INSERT ON tickets FOR EACH ROW EXECUTE FUNCTION number();
+> CREATE TRIGGER
+CREATE TRIGGER issue AFTER INSERT ON orders FOR EACH ROW EXECUTE FUNCTION issue();
+> CREATE TRIGGER
+BEGIN; INSERT INTO tickets VALUES (1) RETURNING n; INSERT INTO orders VALUES (2);
+    SELECT objid FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid() ORDER BY 1;
+COMMIT;
+> BEGIN
+> n: bigint
+> 0
+> INSERT 0 1
+> INSERT 0 1
+> objid: oid
+> 1
+> 2
+> COMMIT
