@@ -30,6 +30,7 @@ internal sealed class SpillCodec
         Interval,
         Jsonb,
         SentJson,
+        Address,
         LargeNumeric,
 
         /// <summary>Its scale is added to this number.</summary>
@@ -68,6 +69,7 @@ internal sealed class SpillCodec
         UInt128 => Form.Uuid,
         Interval => Form.Interval,
         Jsonb json => json.SentText is null ? Form.Jsonb : Form.SentJson,
+        NetworkAddress => Form.Address,
         _ => Form.LargeNumeric,
     };
 
@@ -77,6 +79,7 @@ internal sealed class SpillCodec
         Form.Uuid => SqlType.Uuid.Behavior,
         Form.Interval => SqlType.Interval.Behavior,
         Form.Jsonb => SqlType.Jsonb.Behavior,
+        Form.Address => SqlType.Inet.Behavior,
         Form.LargeNumeric => SqlType.Numeric.Behavior,
         _ => throw new UnreachableException(),
     };

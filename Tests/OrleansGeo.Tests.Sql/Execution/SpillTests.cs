@@ -23,6 +23,7 @@ public sealed class SpillTests
     [InlineData("SELECT n, d FROM t ORDER BY d")]
     [InlineData("SELECT n FROM t ORDER BY s DESC, left(m, 1) LIMIT 50000")]
     [InlineData("SELECT n FROM t ORDER BY k % 100 LIMIT 25000")]
+    [InlineData("SELECT '9.255.255.0/8'::inet + k, set_masklen('::1'::inet + n, 120)::cidr FROM t ORDER BY 1, n")]
     [InlineData("SELECT DISTINCT d, n % 2 FROM t")]
     [InlineData("SELECT DISTINCT ON (k) k, n FROM t ORDER BY k, m DESC")]
     [InlineData("SELECT DISTINCT ON (s) n FROM t")]
