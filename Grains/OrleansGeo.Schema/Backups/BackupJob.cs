@@ -8,8 +8,10 @@ namespace OrleansGeo.Schema.Backups;
 /// <param name="Parts">Its own parts.</param>
 /// <param name="HasHeaders">True once the header is in all its locations.</param>
 /// <param name="Sequences">The counters of its tables; null until all rows are written, and if the tables have none.</param>
+/// <param name="Objects">The ids of its views, routines and types, which have no parts; or null.</param>
 internal sealed record BackupState(
-    string Location, BackupHeader Header, ImmutableArray<ExportedPart> Parts, bool HasHeaders = false, SavedSequence[]? Sequences = null);
+    string Location, BackupHeader Header, ImmutableArray<ExportedPart> Parts, bool HasHeaders = false, SavedSequence[]? Sequences = null,
+    long[]? Objects = null);
 
 /// <summary>A part of a backup, and the keys that it covers. Their bounds are those of ranges, which all regions know.</summary>
 /// <param name="Table">The id of its table.</param>
@@ -155,7 +157,8 @@ internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCa
             return BackupSteps.After(job, error);
         }
 
-        TableInfo[] saved = [.. schema!.Tables.Where(table => own.Contains(table.Id))];
+        HashSet<long> objects = [.. state.Objects ?? []];
+        TableInfo[] saved = [.. schema!.Tables.Where(table => own.Contains(table.Id) || objects.Contains(table.Id))];
         if (state.Sequences is null && Array.Exists(saved, SavedSequences.HasAny))
         {
             var (values, unread) = await new SavedSequences(core).ReadAsync(scope, saved, state.Header.At);
@@ -164,7 +167,7 @@ internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCa
 
         var tables = saved.Select(table => ManifestTable.Of(table,
         [
-            .. own[table.Id].First().Since is null ? [] : earlier[table.Id],
+            .. own[table.Id].FirstOrDefault()?.Since is null ? [] : earlier[table.Id],
             .. own[table.Id].Where(static part => part.Progress.File is not null).Select(static part =>
                 part.Part with { LastFile = part.Progress.File, Rows = part.Progress.Rows, Bytes = part.Progress.Bytes }),
         ]) with

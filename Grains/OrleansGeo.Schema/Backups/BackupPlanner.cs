@@ -31,11 +31,15 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
             return (null, error);
         }
 
-        TableInfo[] tables = [.. schema.Tables.Where(table => BackupCatalog.IsAmong(table, source.Tables))];
+        var byIdentity = schema.Tables.ToLookup(static table => table.Identity);
+        var tables = ObjectUses.WithNeeded(
+            schema.Tables.Where(table => BackupCatalog.IsAmong(table, source.Tables)), identity => byIdentity[identity].FirstOrDefault());
+        long[] objects = [.. tables.Where(static one => one.Spec.Kind != RecordKind.Table).Select(static one => one.Id)];
         var header = new BackupHeader(
             BackupHeader.FormatOf(core.View, schema.Database.Spec, tables), name, BackupNames.IdOf(schema.At, id), core.View.ClusterId,
             source.Database, schema.At, [], [], schedule, Instance: BackupHeader.InstanceOf(core.View));
-        ImmutableArray<ExportedPart> parts = [.. tables.SelectMany(table => PartsOf(table, database.Spec, spec, header))];
+        ImmutableArray<ExportedPart> parts =
+            [.. tables.Where(static one => one.Spec.Kind == RecordKind.Table).SelectMany(one => PartsOf(one, database.Spec, spec, header))];
         if (CheckParts(parts, source) is { } refused)
         {
             return (null, refused);
@@ -57,7 +61,8 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
         header = header with { Locations = [.. parts.Select(static part => part.Part.Location).OfType<string>().Distinct()] };
         var what = $"back up {source.Database} as of {schema.At} to {location}/{name}"
             + (header.Needs.IsEmpty || spec.Base is null ? "" : $", based on {spec.Base}");
-        JobState job = new(BackupJob.Name, what, BackupJson.Encode(new BackupState(location, header, parts))) { Ranges = parts.Length };
+        var state = new BackupState(location, header, parts, Objects: objects.Length == 0 ? null : objects);
+        JobState job = new(BackupJob.Name, what, BackupJson.Encode(state)) { Ranges = parts.Length };
         return (job.WithMoment(schema.At, core.View.Version), null);
     }
 

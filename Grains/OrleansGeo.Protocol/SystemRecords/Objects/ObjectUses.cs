@@ -8,6 +8,22 @@ internal static class ObjectUses
         record.Spec.Uses.Where(use => use.User != UserKind.Column || record.ColumnIds.Contains(use.UserId))
             .Concat(record.Spec.Indexes.SelectMany(static index => index.Functions)).Concat(TypeRecords.UsesIn(record));
 
+    /// <summary>Returns some records, and then the views, routines and types that they need, directly or through each other.</summary>
+    /// <param name="records">The records.</param>
+    /// <param name="find">Returns the record with an identity, or null to leave it out.</param>
+    public static List<TableInfo> WithNeeded(IEnumerable<TableInfo> records, Func<long, TableInfo?> find)
+    {
+        var found = records.ToList();
+        var seen = found.Select(static record => record.Identity).ToHashSet();
+        for (var i = 0; i < found.Count; i++)
+        {
+            var needed = Of(found[i]).Select(static use => use.Record).Where(seen.Add).Select(find).OfType<TableInfo>();
+            found.AddRange(needed.Where(static record => record.Spec.Kind != RecordKind.Table));
+        }
+
+        return found;
+    }
+
     /// <summary>Returns a record whose references follow the records that have got other identities.</summary>
     public static TableInfo Map(TableInfo record, IReadOnlyDictionary<long, long> identities)
     {

@@ -9,12 +9,15 @@ namespace OrleansGeo.Protocol;
 internal sealed class TypeCopies(Func<long, TableInfo?> find)
 {
     /// <summary>Returns a definition whose copies refer to the records that have got other identities.</summary>
-    public static TableSpec Map(TableSpec spec, Func<long, long> next)
+    public static TableSpec Map(TableSpec spec, Func<long, long> next) =>
+        Change(spec, old => old.With(old.Identity with { Oid = TypeRecords.OidOf(next(TypeRecords.IdOf(old))) }));
+
+    /// <summary>Returns a definition in which each copy is changed, also one below a domain.</summary>
+    public static TableSpec Change(TableSpec spec, Func<DefinedType, DefinedType> change)
     {
         return WithTypes(spec, [.. spec.Columns.Select(one => TypeRecords.Parse(one.SqlType) is { } type ? Mapped(type) : null)]);
 
-        SqlType Mapped(SqlType type) => type.Definition is not { } old ? type
-            : Replace(type, Rebased(old, Mapped).With(old.Identity with { Oid = TypeRecords.OidOf(next(TypeRecords.IdOf(old))) }));
+        SqlType Mapped(SqlType type) => type.Definition is not { } old ? type : Replace(type, change(Rebased(old, Mapped)));
     }
 
     /// <summary>Returns a definition with other types for some columns. Its expressions follow the names of their enums.</summary>

@@ -41,22 +41,27 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             return (null, invalid with { Detail = $"{invalid.Detail}; map the regions of the backup, or create the database first" });
         }
 
-        var plan = new Plan(id, database, existing is null, nextId, regions, before.Regions)
+        var isSame = !manifest.Backup.IsForeign(core.View) && existing?.Id == manifest.DecodeDatabase().Id;
+        var saved = manifest.Tables.Select(static table => (Entry: table, Record: table.DecodeTable())).ToList();
+        var uses = new RestoredUses(core.View, database.Spec, saved.Select(static one => one.Record), isSame);
+        var plan = new Plan(id, database, existing is null, nextId, regions, before.Regions, uses)
         {
             Schemas = DatabaseSchemas.AreNewer(restored) ? [.. restored.Schemas] : null,
-            IsSameDatabase = !manifest.Backup.IsForeign(core.View) && existing?.Id == manifest.DecodeDatabase().Id,
+            IsSameDatabase = isSame,
         };
-        foreach (var table in manifest.Tables.Where(table => spec.Tables.IsEmpty || spec.Tables.ContainsKey(table.Name)))
+        var entries = saved.ToDictionary(static one => one.Record.Id, static one => one.Entry);
+        var chosen = saved.Where(one => spec.Tables.IsEmpty || spec.Tables.ContainsKey(one.Entry.Name)).Select(static one => one.Record);
+        foreach (var record in uses.Complete(chosen))
         {
-            var original = WithRows(
-                table.DecodeTable(), partition => table.Parts.Any(part => part.Partition == partition && part.Rows > 0));
+            var table = entries[record.Id];
+            var original = WithRows(record, partition => table.Parts.Any(part => part.Partition == partition && part.Rows > 0));
             var name = spec.Tables.GetValueOrDefault(table.Name, table.Name);
             plan.Sequences.AddRange((table.Sequences ?? []).Select(one => one with { Table = plan.Tables.Count }));
             error ??= await AddAsync(scope, plan, original, name, HomesOf(manifest, table, regions), (partition, pattern, isShared) =>
                 table.Parts.Where(part => part.Partition == partition.Id).SelectMany(part => Passes(part, pattern, isShared)));
         }
 
-        error ??= RestoredUses.Check(plan.Records, plan.IsSameDatabase ? ObjectGraph.Of(core.View, spec.Database) : null);
+        error ??= uses.Check(plan.Records);
 
         // This comes last, because the checks of the tables name a more exact reason.
         if (error is null && manifest.Backup.Format >= BackupHeader.WithNewerValues)
@@ -97,14 +102,18 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         }
 
         (original, error) = KeptAtHome(WithRows(original, static _ => true), database.Spec);
-        var plan = new Plan(id, database, false, nextId, RegionMapping.None, database.Spec.Regions)
+
+        // A copy is one table, so it gets only objects that the database has.
+        var uses = new RestoredUses(core.View, database.Spec, saved: [], isSameDatabase: true);
+        original = uses.Complete([original])[0];
+        var plan = new Plan(id, database, false, nextId, RegionMapping.None, database.Spec.Regions, uses)
         {
             SequencesOf = SavedSequences.HasAny(original) ? original.Id : null,
             IsSameDatabase = true,
         };
         error ??= RowlessObjects.CheckIsTable(original.Spec) ?? await AddAsync(
             scope, plan, original, copy.Name, [], (partition, pattern, _) => [pattern with { Original = partition.Id }]);
-        error ??= RestoredUses.Check(plan.Records, ObjectGraph.Of(core.View, name.Database));
+        error ??= uses.Check(plan.Records);
         if (error is not null)
         {
             return (null, error);
@@ -226,7 +235,8 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
     }
 
     private sealed record Plan(
-        string Id, DatabaseRecord Database, bool IsNew, long FirstId, RegionMapping Regions, ImmutableArray<string> RegionsBefore)
+        string Id, DatabaseRecord Database, bool IsNew, long FirstId, RegionMapping Regions, ImmutableArray<string> RegionsBefore,
+        RestoredUses Uses)
     {
         public long NextId = FirstId + (IsNew ? 1 : 0);
 
@@ -253,7 +263,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
                 at, [.. Tables], [.. Parts], location, folder, IsNew ? Database.Id : null, originals,
                 Sequences.Count == 0 ? null : [.. Sequences], SequencesOf, Schemas);
             var owner = CatalogChanges.Touch(Database);
-            var (tables, leftOut) = RestoredForeignKeys.Link(RestoredSequences.Link(RestoredUses.Link(Records), IsSameDatabase), Regions);
+            var (tables, leftOut) = RestoredForeignKeys.Link(RestoredSequences.Link(Uses.Link(Records), IsSameDatabase), Regions);
             var records = tables.Select(static table => new KeyWrite(
                 WriteKind.Put, SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(table), Precondition.Absent));
             what += leftOut.Count == 0 ? "" : $", without the foreign keys to other tables ({string.Join(", ", leftOut.Take(10))})";

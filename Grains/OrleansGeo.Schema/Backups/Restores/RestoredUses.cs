@@ -3,32 +3,92 @@ using OrleansGeo.Expressions;
 namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
-/// Makes the records of a restore or copy use those that are restored with them. They can use others only in the database of these. Pure.
+/// Gives the records of a restore or copy what they need. That is a record which is restored with them, or else one that the database has:
+/// the original itself, an equal function, or a type or function of triggers with its name. Other objects are restored too. Pure.
 /// </summary>
-internal static class RestoredUses
+/// <param name="view">The catalog.</param>
+/// <param name="database">The database that gets the records.</param>
+/// <param name="saved">All records of the backup, or of the moment of the copy.</param>
+/// <param name="isSameDatabase">True if that is the database of their originals.</param>
+internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnumerable<TableInfo> saved, bool isSameDatabase)
 {
-    /// <summary>Returns null if each record will have what it needs.</summary>
-    /// <param name="tables">The records.</param>
-    /// <param name="existing">The objects of their database if that is the database of their originals; otherwise null.</param>
-    public static GeoError? Check(List<RestoredTable> tables, ObjectGraph? existing)
+    private readonly ObjectGraph _objects = ObjectGraph.Of(view, database.Name);
+    private readonly ILookup<long, TableInfo> _saved = saved.ToLookup(static record => record.Identity);
+
+    // The records of the database that take the place of others, by the identities of those.
+    private readonly Dictionary<long, TableInfo> _present = [];
+
+    /// <summary>Returns the chosen records, and then those that must be restored with them.</summary>
+    public List<TableInfo> Complete(IEnumerable<TableInfo> chosen)
+    {
+        var records = ObjectUses.WithNeeded(chosen, Resolve);
+        var ofRegions = records.Select(static one => RegionTypes.EnumOf(one.Spec, one.Spec.Locality)).OfType<EnumType>()
+            .Select(static type => type.Identity.Oid).ToHashSet();
+        return ofRegions.Count == 0 ? records : records.ConvertAll(one => one with { Spec = TypeCopies.Change(one.Spec, Next) });
+
+        DefinedType Next(DefinedType type) => type is EnumType old && ofRegions.Contains(old.Identity.Oid) ? WithRegions(old) : type;
+    }
+
+    /// <summary>Returns null if each of these records will have what it needs.</summary>
+    public GeoError? Check(List<RestoredTable> tables)
     {
         var restored = tables.Select(static one => one.Original.Identity).ToHashSet();
-        TableInfo? Kept(long identity) => restored.Contains(identity) ? null : existing?.FindRecord(identity);
-        var outdated = tables.Select(one => TypeLinks.Check(one.Original, Kept, out _)).FirstOrDefault(static error => error is not null);
         var users =
             from table in tables
             from use in ObjectUses.Of(table.Original)
-            where !restored.Contains(use.Record) && existing?.FindRecord(use.Record) is null
+            where !restored.Contains(use.Record) && !_present.ContainsKey(use.Record)
             select ObjectUses.DescribeUser(table.Original, use);
-        return users.FirstOrDefault() is not { } user ? outdated : DefinitionErrors.Of(
-            SqlStates.UndefinedObject, "needed-object-missing",
-            $"{user} needs an object that the database does not have; restore that with it, or the whole database", "tables");
+        if (users.FirstOrDefault() is { } user)
+        {
+            return DefinitionErrors.Of(
+                SqlStates.UndefinedObject, "needed-object-missing",
+                $"{user} needs an object that the database does not have; restore that with it, or the whole database", "tables");
+        }
+
+        return Link(tables).Select(static one => one.Table with { Spec = one.Table.Spec with { Name = one.Name } })
+            .Select(table => TypeLinks.Check(table, _objects.FindRecord, out _)).FirstOrDefault(static error => error is not null);
     }
 
     /// <summary>Returns the records with their new references.</summary>
-    public static List<RestoredTable> Link(List<RestoredTable> tables)
+    public List<RestoredTable> Link(List<RestoredTable> tables)
     {
-        var identities = tables.ToDictionary(static one => one.Original.Identity, static one => one.Table.Id);
+        var identities = _present.ToDictionary(static one => one.Key, static one => one.Value.Identity);
+        tables.ForEach(one => identities[one.Original.Identity] = one.Table.Id);
         return tables.ConvertAll(one => one with { Table = ObjectUses.Map(one.Table, identities) });
+    }
+
+    // A use names a routine by its id. All functions of triggers have the same signature.
+    private static bool CanReplace(TableSpec present, TableSpec original) => present.Kind == original.Kind && present.Kind switch
+    {
+        RecordKind.Type => true,
+        RecordKind.Routines => (TriggerFunctionIn(original) is { } id && id == TriggerFunctionIn(present))
+            || original.Routines.All(one => present.Routines.Any(other => (other.Id, other.Text) == (one.Id, one.Text))),
+        _ => false,
+    };
+
+    private static int? TriggerFunctionIn(TableSpec record) =>
+        StoredRoutines.In(record).FirstOrDefault(static one => one.Syntax.Result is { IsTrigger: true })?.Id;
+
+    private TableInfo? Resolve(long identity)
+    {
+        var original = _saved[identity].FirstOrDefault();
+        var namesake = original is null ? null : view.Tables.GetValueOrDefault((database.Name, original.Spec.Name))?.Info;
+        if (((isSameDatabase ? _objects.FindRecord(identity) : null)
+            ?? (namesake is not null && CanReplace(namesake.Spec, original!.Spec) ? namesake : null)) is not { } present)
+        {
+            return original;
+        }
+
+        _present[identity] = present;
+        return null;
+    }
+
+    // The database may have other regions than the original had. A restored enum gets them, and one that is present must have them.
+    private EnumType WithRegions(EnumType type)
+    {
+        var labels = _present.GetValueOrDefault(TypeRecords.IdOf(type)) is { } present
+            ? (TypeRecords.Of(present) as EnumType ?? type).Labels
+            : type.Labels.AddRange(database.Regions.Except(type.Labels));
+        return new EnumType(type.Identity, labels) is var next && next.Extends(type) ? next : type;
     }
 }

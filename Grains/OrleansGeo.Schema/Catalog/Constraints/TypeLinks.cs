@@ -27,9 +27,18 @@ internal static class TypeLinks
                 return (null, error);
             }
 
-            if (Array.Exists(changes, static type => type is not null))
+            var isOutdated = Array.Exists(changes, static type => type is not null);
+            var next = isOutdated ? IndexSteps.Newer(table) with { Spec = TypeCopies.WithTypes(table.Spec, changes) } : table;
+
+            // The database may have got a region while the table was dropped.
+            var regions = view.Databases.GetValueOrDefault(table.Database)?.Spec.Regions ?? [];
+            if (RegionTypes.CheckLabels(next.Spec, next.Spec.Locality, regions) is { } lacking)
             {
-                var next = IndexSteps.Newer(table) with { Spec = TypeCopies.WithTypes(table.Spec, changes) };
+                return (null, lacking);
+            }
+
+            if (isOutdated)
+            {
                 writes = writes.SetItem(index, writes[index] with { Value = SystemRecords.Encode(next) });
             }
         }
