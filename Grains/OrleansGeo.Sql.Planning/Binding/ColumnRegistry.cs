@@ -65,8 +65,6 @@ internal sealed class ColumnRegistry
         return column;
     }
 
-    public void ForgetSource(PlanColumn column) => _sources.Remove(column.Id);
-
     /// <summary>Returns an equal expression whose columns remember this place in the text.</summary>
     public Expression Place(Expression value, int offset) => value.Rewrite(node =>
     {

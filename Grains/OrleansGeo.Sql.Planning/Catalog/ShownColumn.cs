@@ -1,6 +1,6 @@
 namespace OrleansGeo.Sql.Planning.Catalog;
 
-/// <summary>The column of a table that a column of a result shows. Closed.</summary>
+/// <summary>The column of a table or view that a column of a result shows. Closed.</summary>
 internal abstract record ShownColumn
 {
     private ShownColumn() { }

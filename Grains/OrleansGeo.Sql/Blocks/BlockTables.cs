@@ -28,6 +28,12 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
         return [.. TablesOf(statement, StoreCatalog.OfNames(scope.View, request.Database, request.Sql.Connection))];
     }
 
+    /// <summary>Returns the table with a name in a LOCK TABLE, or the tables of that view.</summary>
+    public static List<TableInfo> TablesOf(TableSyntax name, StoreCatalog catalog) =>
+        StoredViews.TablesOf(StoreCatalog.InfoOf(TableResolution.FindTableOrView(name, catalog)), catalog).ToList() is [_, ..] tables
+            ? tables
+            : throw SqlException.Unsupported("LOCK of a view without tables", name.Offset);
+
     /// <summary>
     /// Returns true if the plan may run. After false, its tables may have changed, so the statement must be planned again.
     /// </summary>
@@ -106,8 +112,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
         StepErrors.Require(await _wait.AwaitOpenAsync(scope, [.. block.State.Tables.All.Select(static table => table.Id)]));
 
     private static IEnumerable<TableInfo> TablesOf(SessionStatement.LockTable statement, StoreCatalog catalog) =>
-        statement.Tables.Select(name => TableResolution.FindTableOrView(TableResolution.InSchema(name, catalog), catalog))
-            .Select(static table => table.View is null ? StoreCatalog.InfoOf(table) : throw SqlException.Unsupported("LOCK of a view"));
+        statement.Tables.SelectMany(name => TablesOf(TableResolution.InSchema(name, catalog), catalog)).DistinctBy(static one => one.Id);
 
     // The commit checks what foreign keys read of other tables, so these need not be closed yet. But new ones need their ranges.
     private async Task<bool> AdmitToDraftAsync(PartPlan plan, CatalogDraft draft)

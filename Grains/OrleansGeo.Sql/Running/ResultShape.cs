@@ -50,6 +50,7 @@ internal sealed class ResultShape((string Name, SqlType Type)[] columns, IReadOn
 
     private static (long Table, int Number) PlaceOf(ShownColumn? source) => source switch
     {
+        ShownColumn.Stored({ View: not null } view, var position) => (ObjectOids.Of(StoreCatalog.InfoOf(view).Identity), position + 1),
         ShownColumn.Stored(var table, var position) when StoreCatalog.InfoOf(table) is var info && position < info.ColumnIds.Length =>
             (ObjectOids.Of(info.Identity), CatalogTable.NumberOf(info, position)),
         ShownColumn.OfSystem(var table, var position) when position < table.Visible.Length => (table.Oid, position + 1),

@@ -46,7 +46,7 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
         TableInfo[] tables =
         [
             .. statement.Tables.Where(name => !closes || TableResolution.TryFind(name, catalog) is not null)
-                .Select(name => StoreCatalog.InfoOf(TableResolution.Find(name, catalog))),
+                .SelectMany(name => BlockTables.TablesOf(name, catalog)).DistinctBy(static table => table.Id),
         ];
 
         // A block with a record but without its table is between two of its transactions. It may need the table again before it can end.

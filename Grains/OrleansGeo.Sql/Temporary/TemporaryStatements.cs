@@ -24,6 +24,14 @@ internal static class TemporaryStatements
     {
         var (statement, spec) = (define.Statement, view.Databases.GetValueOrDefault(database)?.Spec);
         var path = SessionSettings.PathOf(define.Sql.Connection, DatabaseSchemas.In(view, database));
+
+        // CASCADE may drop a temporary view or function, which the connection must learn.
+        if (MayCascade(statement) && DefinitionRunner.IsTransactional(statement) && path.Temporary is { } own
+            && TemporaryTables.In(view, database, own).Any(static one => one.Spec.Kind != RecordKind.Table))
+        {
+            return true;
+        }
+
         if (spec is null || TargetsOf(statement) is not [_, ..] targets)
         {
             // Only the plan shows whether a view reads a temporary table.
@@ -78,6 +86,9 @@ internal static class TemporaryStatements
     };
 
     private static TableSyntax TargetOf(IndexName index) => new(index.Schema, index.Table ?? index.Name, index.Name.Offset);
+
+    private static bool MayCascade(DefinitionStatement statement) => statement is AlterTableStatement
+        or DropTableStatement or DropViewStatement or DropRoutineStatement or DropTypeStatement or DropSchemaStatement;
 
     private static bool DropsIfExists(DefinitionStatement statement) => statement
         is DropTableStatement { IfExists: true } or DropIndexStatement { IfExists: true } or DropSequenceStatement { IfExists: true }

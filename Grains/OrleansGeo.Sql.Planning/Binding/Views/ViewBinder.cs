@@ -18,8 +18,8 @@ internal static class ViewBinder
             return QueryBinder.Bind(query is ValuesSyntax ? query : query with { Locks = locks }, inner);
         }, view.View);
         ImmutableArray<PlanColumn> columns = [.. rows.Columns.Zip(view.Columns, (column, named) => column with { Name = named.Name })];
-        foreach (var column in columns)
-            scope.Columns.ForgetSource(column);
+        foreach (var (position, column) in columns.Index())
+            scope.Columns.WithSource(column, new ShownColumn.Stored(view, position));
         var relation = FromBinder.Expose(view.LocalName, columns, syntax.Alias, scope, syntax.Offset) with
         {
             Schema = syntax.Alias is null ? view.Schema : null,

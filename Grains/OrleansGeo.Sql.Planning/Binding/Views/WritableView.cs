@@ -32,6 +32,8 @@ internal sealed class WritableView
                 : -1)];
     }
 
+    public SqlTable View => _view;
+
     /// <summary>The table that has the rows.</summary>
     public SqlTable Table => _inner?.Table ?? _source;
 

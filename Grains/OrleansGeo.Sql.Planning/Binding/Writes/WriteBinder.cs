@@ -126,16 +126,15 @@ internal static class WriteBinder
     // The values of a written row are computed, so only the text tells that one is a column of the table.
     private static ShownColumn.Stored? SourceOf(ExpressionSyntax item, string name, WriteTarget target, Scope scope)
     {
-        if (target.View is not null)
-            return null;
+        var table = target.View?.View ?? target.Table;
         var (qualifier, column) = item switch
         {
             StarSyntax star when !star.Qualifier.IsEmpty || scope.Relations.Length == 1 => (star.Qualifier, name),
             ColumnSyntax named => (named.Qualifier, scope.Statement.ResolvedNames[named.Offset]),
             _ => ([], null),
         };
-        var position = target.Table.Columns.Select(static one => one.Name).ToList().IndexOf(column!);
-        return position >= 0 && (qualifier.IsEmpty || qualifier[^1].Text == target.Name) ? new(target.Table, position) : null;
+        var position = table.Columns.Select(static one => one.Name).ToList().IndexOf(column!);
+        return position >= 0 && (qualifier.IsEmpty || qualifier[^1].Text == target.Name) ? new(table, position) : null;
     }
 
     private static BoundRows BindReturning(ImmutableArray<SelectItemSyntax> items, PlanNode plan, WriteTarget target, Scope scope)

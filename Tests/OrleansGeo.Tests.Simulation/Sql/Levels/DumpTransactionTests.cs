@@ -93,11 +93,14 @@ public sealed class DumpTransactionTests
     [InlineData("WITH c AS (SELECT * FROM sales) SELECT q.v, count(*) FROM (SELECT v FROM c) q GROUP BY v", "2 0")]
     [InlineData("SELECT id FROM sales UNION SELECT id FROM sales", "0")]
     [InlineData("UPDATE sales SET v = 1 RETURNING *, v AS again, -v", "1 2 2 0")]
-    public void A_column_of_a_result_names_the_column_that_it_shows(string text, string numbers)
+    [InlineData("SELECT id, twice, -v FROM shown", "3 2 0", "shown")]
+    [InlineData("UPDATE shown SET v = 1 RETURNING *", "1 2 3", "shown")]
+    public void A_column_of_a_result_names_the_column_that_it_shows(string text, string numbers, string relation = "sales")
     {
         var story = new LevelStory();
+        story.Host.Expect("ok CREATE VIEW shown AS SELECT v, v * 2 AS twice, id FROM sales");
         var connection = story.Begin(Europe, "");
-        var table = story.Send(connection, "SELECT 'sales'::regclass::oid");
+        var table = story.Send(connection, $"SELECT '{relation}'::regclass::oid");
 
         var columns = story.Ask(connection, text).Results.Single().Columns;
         Assert.Equal(numbers, string.Join(' ', columns.Select(static column => column.ColumnNumber)));

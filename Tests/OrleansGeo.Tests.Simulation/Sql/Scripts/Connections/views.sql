@@ -352,3 +352,20 @@ SELECT * FROM of_c;
 > 1
 DROP VIEW of_c CASCADE;
 > DROP VIEW
+CREATE TABLE locked (n int); CREATE VIEW of_locked AS TABLE locked;
+> CREATE TABLE
+> CREATE VIEW
+BEGIN; LOCK of_locked; LOCK of_locked IN ACCESS SHARE MODE; INSERT INTO of_locked VALUES (1);
+COMMIT;
+> BEGIN
+> LOCK TABLE
+> LOCK TABLE
+> INSERT 0 1
+> COMMIT
+CREATE TEMP VIEW passing AS TABLE locked;
+> CREATE VIEW
+DROP TABLE locked CASCADE;
+> DROP TABLE
+SELECT count(*) FROM pg_views WHERE viewname = 'passing';
+> count: bigint
+> 0
