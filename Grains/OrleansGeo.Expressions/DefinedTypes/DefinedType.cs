@@ -17,6 +17,4 @@ internal abstract class DefinedType(TypeIdentity identity)
     public sealed override bool Equals(object? obj) => obj is DefinedType other && Declaration == other.Declaration;
 
     public sealed override int GetHashCode() => identity.Oid;
-
-    protected static string Literal(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
 }

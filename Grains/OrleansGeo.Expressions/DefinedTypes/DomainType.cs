@@ -31,8 +31,8 @@ internal sealed class DomainType(TypeIdentity identity, SqlType baseType, Domain
     public override SqlType Type => field ??= baseType with { Definition = this };
 
     public override string Declaration => field ??= $"{baseType.Declaration} DOMAIN {Identity.Declaration}"
-        + (rules.IsRequired ? " NOT NULL" : "") + (rules.Default is { } text ? $" DEFAULT {Literal(text)}" : "")
-        + string.Concat(rules.Checks.Select(static one => $" CHECK {Identifiers.Quote(one.Name)} {Literal(one.Text)}"));
+        + (rules.IsRequired ? " NOT NULL" : "") + (rules.Default is { } text ? $" DEFAULT {Identifiers.QuoteText(text)}" : "")
+        + string.Concat(rules.Checks.Select(static one => $" CHECK {Identifiers.Quote(one.Name)} {Identifiers.QuoteText(one.Text)}"));
 
     /// <summary>Tests a value, which may be null. Returns the work that this took.</summary>
     /// <exception cref="SqlException">The domain does not have the value.</exception>

@@ -16,7 +16,7 @@ internal sealed class EnumType(TypeIdentity identity, ImmutableArray<string> lab
 
     public TypeBehavior ArrayBehavior => field ??= new ArrayBehavior(Type.ToArray(), Behavior);
 
-    private string Clause => $"ENUM {Identity.Declaration} ({string.Join(", ", labels.Select(Literal))})";
+    private string Clause => $"ENUM {Identity.Declaration} ({string.Join(", ", labels.Select(Identifiers.QuoteText))})";
 
     /// <summary>Returns a type that can only decode and print the values of an enum, or of an array of one.</summary>
     public static SqlType ForOutput(int oid)

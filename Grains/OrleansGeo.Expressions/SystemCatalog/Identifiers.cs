@@ -34,6 +34,9 @@ internal static class Identifiers
             ? name
             : QuotedNames.Quote(name);
 
+    /// <summary>Returns a text as a literal.</summary>
+    public static string QuoteText(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
+
     /// <summary>Returns the name of a built-in object in a text, without its quotes and without pg_catalog.</summary>
     public static string OfBuiltIn(string text)
     {

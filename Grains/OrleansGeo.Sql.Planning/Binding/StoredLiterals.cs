@@ -1,4 +1,3 @@
-using System.Text;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
@@ -11,6 +10,7 @@ internal static class StoredLiterals
 {
     // Each trial binds the whole expression.
     private const int TrialsMax = 32;
+    private const int CastsMax = 256;
 
     // With these, each literal that depends on a setting has another value than with the defaults.
     private static readonly TimeSettings s_foreign = TimeSettings.Default with
@@ -66,6 +66,37 @@ internal static class StoredLiterals
         }
     }
 
+    /// <summary>Returns a stored text whose literals of a type have a cast to it. They then stay as they are if a column changes.</summary>
+    /// <exception cref="SqlException">The text has too many literals.</exception>
+    public static string WithCasts(string text, SqlType type, Func<string, StoredExpression> bind)
+    {
+        var (constants, tokens) = (ConstantsOf(bind(text).Bound).ToList(), Lexer.Split(text));
+        var name = type.Definition?.Identity.QualifiedName ?? type.ShortName;
+        var literals = tokens.Where((token, i) => token.Kind == TokenKind.String && !tokens[i + 1].Is("::")).ToList();
+        var edits = new List<LiteralEdit>();
+        foreach (var literal in literals.Count <= CastsMax ? literals : throw SqlException.Unsupported(
+            $"such a change of a column in a check or index with more than {CastsMax} strings"))
+        {
+            var written = text[literal.Offset..literal.End];
+            LiteralEdit[] casts = [new(literal, $"({written}::{name})"), new(literal, $"({written}::{name}[])")];
+            edits.AddRange(casts.Where(KeepsConstants).Take(1));
+        }
+
+        return LiteralEdit.Apply(text, edits);
+
+        bool KeepsConstants(LiteralEdit edit)
+        {
+            try
+            {
+                return ConstantsOf(bind(LiteralEdit.Apply(text, [edit])).Bound).SequenceEqual(constants);
+            }
+            catch (SqlException)
+            {
+                return false;
+            }
+        }
+    }
+
     private static string Rewrite(
         WrittenExpression written, Expression bound, EvaluationContext writer, EvaluationContext reader, Binding bind) =>
         Rewrite(written.Text, written.Syntax.Offset, [bound], writer, reader, text => [bind(SchemaExpressions.Parse(text), reader)]);
@@ -82,7 +113,7 @@ internal static class StoredLiterals
         }
 
         var (values, types) = (times.ToHashSet(), times.Select(static one => one.Type).Distinct().ToList());
-        var changes = Lexer.Split(written).Where(static token => token.Kind == TokenKind.String)
+        var changes = LiteralEdit.StringsIn(written)
             .Select(token => (Token: token, Text: ChangedText(token.Text))).Where(static one => one.Text is not null).ToList();
 
         // One text may stand for values of several types, such as a date and an instant. Then only some of its places must change.
@@ -103,17 +134,8 @@ internal static class StoredLiterals
             constants.Zip(read(Replace(written, some)).SelectMany(ConstantsOf)).Count(static one => one.First != one.Second);
     }
 
-    private static string Replace(string written, List<(Token Token, string? Text)> changes)
-    {
-        var (text, copied) = (new StringBuilder(), 0);
-        foreach (var (token, changed) in changes)
-        {
-            text.Append(written, copied, token.Offset - copied).Append('\'').Append(changed).Append('\'');
-            copied = token.End;
-        }
-
-        return text.Append(written, copied, written.Length - copied).ToString();
-    }
+    private static string Replace(string written, List<(Token Token, string? Text)> changes) =>
+        LiteralEdit.Apply(written, changes.Select(static one => new LiteralEdit(one.Token, Identifiers.QuoteText(one.Text!))));
 
     private static IEnumerable<(SqlType Type, string? Text)> ConstantsOf(Expression expression) =>
         expression is Constant { Value.IsNull: false } constant

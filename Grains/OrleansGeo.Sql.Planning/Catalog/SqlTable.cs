@@ -94,7 +94,7 @@ internal sealed record SqlTable(
     /// <summary>The name of the primary key as a constraint.</summary>
     public string PrimaryKeyName { get; init; } = $"{Name}_pkey";
 
-    /// <summary>The positions of the columns of a primary key that is only a unique index, because it was added later; else null.</summary>
+    /// <summary>The positions of the columns of a primary key that is only a unique index; else null.</summary>
     public ImmutableArray<int>? AddedPrimaryKey { get; init; }
 
     /// <summary>

@@ -84,7 +84,7 @@ public sealed class TableDefinitionTests
             42P07 CREATE TABLE e (a int CONSTRAINT plain UNIQUE)
             0A000 CREATE TABLE e (a date CHECK (a < current_date))
             0A000 CREATE TABLE e (a interval UNIQUE)
-            0A000 CREATE TABLE e (a int, b int GENERATED ALWAYS AS (a + 1) STORED PRIMARY KEY)
+            0A000 CREATE TABLE e (a timestamp, b timestamptz GENERATED ALWAYS AS (a) STORED)
             3F000 CREATE TABLE other.e (a int)
             42P07 CREATE TABLE t_pkey (a int)
             notice CREATE TABLE IF NOT EXISTS t (a nosuch)

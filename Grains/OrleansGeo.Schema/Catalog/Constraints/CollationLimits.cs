@@ -39,9 +39,9 @@ internal static class CollationLimits
     private static GeoError? CheckCitext(TableSpec table)
     {
         var column = table.Columns.Where(static one => RowLayout.TypeOf(one).Sql.Kind == TypeKind.Citext).Select(static one => one.Name)
-            .FirstOrDefault(name => IsInPrimaryKey(table, name) || DecidesRegion(table, name));
+            .FirstOrDefault(name => table.PrimaryKey.Contains(name) || DecidesRegion(table, name));
         return column is null ? null : DefinitionErrors.Unsupported(
-            "wrong-type", $"the column {column} has the type citext: it can be unique, but not in the primary key or a rule for regions",
+            "wrong-type", $"the column {column} has the type citext: it can be unique, but rows and regions cannot be chosen by it",
             column);
     }
 

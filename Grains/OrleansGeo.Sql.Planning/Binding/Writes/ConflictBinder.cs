@@ -53,10 +53,11 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
         var table = target.Table;
         if (table.PrimaryKey.IsEmpty)
             throw SqlException.Unsupported("UPSERT into a table that has no primary key, or one with JSON or times in nanoseconds,");
-        var assigned = listed.Except(table.PrimaryKey)
+        var columns = table.AddedPrimaryKey is { } added && !listed.Contains(table.PrimaryKey[0]) ? added : table.PrimaryKey;
+        var assigned = listed.Except(columns)
             .Where(column => table.Columns[column].Default is not (ColumnDefault.Computed or ColumnDefault.Sequence { IsAlways: true }))
-            .DefaultIfEmpty(table.PrimaryKey[0]);
-        var key = target.UniqueKeys.First();
+            .DefaultIfEmpty(columns[0]);
+        var key = target.UniqueKeys.First(one => one.Predicate is null && one.Columns.Select(part => part.Column).SequenceEqual(columns));
         return BindUpdate(key, Join(key), where: null, assignments => assignments.Copy(assigned, insert.Values));
     }
 

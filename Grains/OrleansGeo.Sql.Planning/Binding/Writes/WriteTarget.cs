@@ -26,9 +26,10 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope, SqlTable? tab
         write.Table.Name.Text.Equals(Table.LocalName, StringComparison.OrdinalIgnoreCase)
         || TableResolution.TryFind(write.Table, scope.Statement.Catalog)?.View is not null);
 
-    /// <summary>The primary key and the unique indexes.</summary>
+    /// <summary>The stored key and the unique indexes. The name of a primary key that is an index means that index.</summary>
     public IEnumerable<SqlIndex> UniqueKeys => Table.Indexes.Where(index => index.IsUnique).Concat(Table.ConflictKeys)
-        .Prepend(new(Table.PrimaryKeyName, Table.KeyOf(null), IsUnique: true)).Where(index => !index.Columns.IsEmpty);
+        .Prepend(new(Table.AddedPrimaryKey is null ? Table.PrimaryKeyName : "", Table.KeyOf(null), IsUnique: true))
+        .Where(index => !index.Columns.IsEmpty);
 
     /// <summary>Returns the target of a statement, which may name a view.</summary>
     public static WriteTarget Of(WriteSyntax write, Scope scope)

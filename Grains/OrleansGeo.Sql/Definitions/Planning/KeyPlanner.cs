@@ -16,7 +16,8 @@ internal sealed class KeyPlanner(TableSteps steps)
         syntax.Columns.ToList().ForEach(column => _table.ColumnOf(column.Name));
         var key = PrimaryKeys.ColumnsOf(_table.Spec).IsEmpty ? _table.IndexOf(syntax) : throw _table.SecondPrimaryKey(syntax.Offset);
         var (stored, hasRowId) = (_table.Spec.PrimaryKey, PrimaryKeys.HasRowId(_table.Spec));
-        if (steps.CanRewrite && !(hasRowId && key.ColumnNames().SequenceEqual(stored)))
+        var needsIndex = !PrimaryKeys.CanStoreBy(_table.Spec, key.ColumnNames());
+        if (steps.CanRewrite && !(hasRowId && (needsIndex || key.ColumnNames().SequenceEqual(stored))))
         {
             Set(key.ColumnNames(), key.Name);
         }
@@ -28,6 +29,7 @@ internal sealed class KeyPlanner(TableSteps steps)
             }
 
             steps.AddIndex(key);
+            steps.Plan.Notices.AddRange(needsIndex ? [PrimaryKeys.RowIdNotice(_table.Spec)] : []);
         }
         else
         {

@@ -46,7 +46,7 @@ internal static class NewTables
             table.AddCheck(check);
         }
 
-        AddIndexes(table, create, likes.Select(static like => like.Key).OfType<IndexSyntax>());
+        AddIndexes(table, create, likes.Select(static like => like.Key).OfType<IndexSyntax>(), notices);
         likes.ForEach(static like => like.AddConstraints());
         if (region is not null)
         {
@@ -78,7 +78,7 @@ internal static class NewTables
         null => null,
     };
 
-    private static void AddIndexes(TableDraft table, CreateTableStatement create, IEnumerable<IndexSyntax> copiedKeys)
+    private static void AddIndexes(TableDraft table, CreateTableStatement create, IEnumerable<IndexSyntax> copiedKeys, List<string> notices)
     {
         List<IndexSyntax> indexes = [.. WithoutRepeatedKeys(create.Constraints.OfType<IndexSyntax>()), .. copiedKeys];
         var keys = indexes.FindAll(static index => index.Form == IndexForm.PrimaryKey);
@@ -89,7 +89,8 @@ internal static class NewTables
 
         // SHOW CREATE TABLE lists the hidden key of a table, also if it has got a primary key since.
         var rowId = table.Spec.Columns.FirstOrDefault(PrimaryKeys.IsRowId);
-        if (keys is [var key] && (rowId is null || (key.Columns is [var only] && only.Name.Text == rowId.Name)))
+        var needsIndex = keys.Exists(one => !PrimaryKeys.CanStoreBy(table.Spec, one.Columns.Select(static column => column.Name.Text)));
+        if (keys is [var key] && !needsIndex && (rowId is null || (key.Columns is [var only] && only.Name.Text == rowId.Name)))
         {
             var stored = table.IndexOf(key);
             table.Spec = table.Spec with { PrimaryKey = stored.ColumnNames(), PrimaryKeyName = stored.Name };
@@ -103,6 +104,7 @@ internal static class NewTables
             }
 
             table.Spec = table.Spec with { PrimaryKey = [rowId.Name] };
+            notices.AddRange(needsIndex ? [PrimaryKeys.RowIdNotice(table.Spec)] : []);
         }
 
         foreach (var index in indexes)

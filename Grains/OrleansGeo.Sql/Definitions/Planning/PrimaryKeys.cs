@@ -2,7 +2,8 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Tells the key under which rows are stored from the primary key that SQL sees. They differ if a table has no primary key, and while
-/// its transaction has dropped that. Before cluster version 3, an added key became an index, and a dropped one stayed the stored key.
+/// its transaction has dropped that. A key by which rows cannot be stored is an index. Before cluster version 3, so was every added key,
+/// and a dropped one stayed the stored key.
 /// </summary>
 internal static class PrimaryKeys
 {
@@ -22,6 +23,14 @@ internal static class PrimaryKeys
 
     public static bool HasRowId(TableSpec table) =>
         table.PrimaryKey is [var key] && table.Columns.Any(one => one.Name == key && IsRowId(one));
+
+    /// <summary>False if equal values of a column can differ, or if a write has one only when its row is complete.</summary>
+    public static bool CanStoreBy(TableSpec table, IEnumerable<string> key) => !table.Columns.Any(column => key.Contains(column.Name)
+        && (column.GeneratedAs is not null || RowLayout.TypeOf(column).Sql.Kind == TypeKind.Citext));
+
+    /// <summary>Returns the notice for a table whose primary key is an index for that reason.</summary>
+    public static string RowIdNotice(TableSpec table) => $"the primary key of \"{table.Name}\" has citext or a generated column, "
+        + $"so clients of REST and .NET name its rows by {table.PrimaryKey[0]}";
 
     /// <summary>True if the rows are stored by a key that was dropped.</summary>
     public static bool IsDropped(TableSpec table) => table.PrimaryKeyName is "" && !HasRowId(table);

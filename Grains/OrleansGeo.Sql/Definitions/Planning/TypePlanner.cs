@@ -65,8 +65,8 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
 
         RequireUnused();
         ForeignKeySteps.Recreate(steps, _column.Name);
-        var uncast = FindUncastDefault();
-        if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound) && !usesSettings && uncast is null)
+        var (uncast, hasNewTexts) = (FindUncastDefault(), KeepMeanings());
+        if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound) && !usesSettings && uncast is null && !hasNewTexts)
         {
             AddInPlace();
         }
@@ -91,10 +91,34 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         var context = new EvaluationContext();
         var before = From.Sql.Format(From.ToSql(value, context));
         var after = _to.Sql.Format(_to.ToSql(From.Convert(_to, value, context), context));
-        var literal = $"'{before.Replace("'", "''", StringComparison.Ordinal)}'::{From.Sql.Plain.Name}";
+        var literal = $"{Identifiers.QuoteText(before)}::{From.Sql.Plain.Name}";
         var cast = SchemaExpressions.BindDefault(SchemaExpressions.Parse(literal), _to.Sql, context);
         var isChanged = From.Sql.Kind == TypeKind.Numeric ? WithoutZeros(before) != WithoutZeros(after) : before != after;
         return isChanged || cast.Contains(static node => TimeUses.Of(node) != TimeUse.None) ? literal : null;
+    }
+
+    // PostgreSQL stores checks and indexes with the types of their literals, and with the cast of a varchar to text. Our texts would take
+    // the operators of the new type instead, for example those that ignore case. Returns true if a text was changed.
+    private bool KeepMeanings()
+    {
+        var (from, to, isChanged) = (From.Sql.Element ?? From.Sql, _to.Sql.Element ?? _to.Sql, false);
+        if (!steps.CanRewrite || (from.Category() == to.Category() && (from.Kind == TypeKind.Citext || to.Kind != TypeKind.Citext)))
+        {
+            return false;
+        }
+
+        steps.Table.Spec = StoredTexts.InConstraints(steps.Table.Spec, steps.Before.Spec, (text, bind) =>
+        {
+            var next = !bind(text).Columns.Contains(_column.Name) ? text
+                : From.Sql.Kind == TypeKind.VarChar ? bind(text).ReplaceColumns(AsText)
+                : StoredLiterals.WithCasts(text, from, bind);
+            isChanged |= next != text;
+            return next;
+        });
+        return isChanged;
+
+        string? AsText(string column, Token first, bool isQualified) =>
+            column == _column.Name ? $"({Identifiers.Quote(column)})::text" : null;
     }
 
     // As in PostgreSQL, this holds also if the type stays.

@@ -55,6 +55,17 @@ public sealed class CitextAndInetTests
 
     [Long]
     [Fact]
+    public void A_primary_key_with_citext_serves_UPSERT_and_SHOW_CREATE()
+    {
+        Host.Expect("notice CREATE TABLE t (k citext PRIMARY KEY, n int)\nok UPSERT INTO t VALUES ('a', 1); UPSERT INTO t VALUES ('A', 2)");
+
+        Assert.Equal("a 2", Host.Define("TABLE t").Text());
+        Ok(Host.Define($"DROP TABLE t; {Host.ShowCreate("t")}"));
+        Host.Expect("23505 INSERT INTO t VALUES ('a'), ('A')");
+    }
+
+    [Long]
+    [Fact]
     public void Definitions_with_the_types_wait_for_cluster_version_three()
     {
         var host = new ScenarioHost(880_082, syncMicros: 200);

@@ -261,13 +261,11 @@ public sealed class DefinedTypeTests
             0A000 ALTER DOMAIN positive ADD CHECK (VALUE > 1) NOT VALID
             0A000 CREATE TABLE t (s text CHECK (s::mood > 'sad'))
             0A000 CREATE TABLE t (n positive CHECK (n > 1::positive))
-            ok CREATE TABLE t (m mood CHECK (m <> ALL('{sad}')))
+            ok CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'
+            ok CREATE TRIGGER sad BEFORE INSERT ON people FOR EACH ROW WHEN (NEW.m = 'sad') EXECUTE FUNCTION f()
             0A000 ALTER TYPE mood RENAME VALUE 'sad' TO 'low'
-            ok ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'
-            ok CREATE VIEW glad AS SELECT id FROM people WHERE m = 'happy'
-            0A000 ALTER TYPE mood RENAME VALUE 'happy' TO 'glad'
-            ok ALTER TYPE mood RENAME VALUE 'fine' TO 'good'; TABLE glad
-            ok ALTER TABLE t ADD FOREIGN KEY (m) REFERENCES people (m)
+            ok ALTER TYPE mood RENAME VALUE 'ok' TO 'good'
+            ok CREATE TABLE t (m mood REFERENCES people (m))
             0A000 ALTER TYPE mood RENAME VALUE 'good' TO 'ok'
             """);
     }

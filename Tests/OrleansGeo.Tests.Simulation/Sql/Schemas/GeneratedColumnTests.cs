@@ -79,7 +79,7 @@ public sealed class GeneratedColumnTests
             ok CREATE TABLE t (r text NOT NULL, g text NOT NULL AS (upper(r)) STORED)
             0A000 ALTER TABLE t SET LOCALITY REGIONAL BY ROW AS r
             0A000 ALTER TABLE t SET LOCALITY REGIONAL BY ROW AS g
-            0A000 ALTER TABLE t ADD PRIMARY KEY (g)
+            0A000 ALTER TABLE t ALTER PRIMARY KEY USING COLUMNS (g)
             """);
     }
 

@@ -1,4 +1,5 @@
 using OrleansGeo.Schema;
+using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -6,6 +7,8 @@ namespace OrleansGeo.Sql;
 /// <summary>Plans the work of RENAME VALUE on the users of an enum. Rows store labels, so each table is rewritten.</summary>
 internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to, TypeAction.RenameLabel rename)
 {
+    private readonly LabelLiterals _literals = new(from, rename);
+
     public void Add(TableInfo type)
     {
         var (found, seen) = (new List<TableInfo> { type }, new HashSet<long>());
@@ -22,20 +25,16 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to,
                 throw SqlException.Unsupported($"a new name for a label in {use}{RowlessObjects.Describe(user.Spec)}", steps.Plan.Offset);
             }
 
-            if (user.Spec.Columns.Any(HasEnum))
+            if (user.Spec.View is { } view)
+            {
+                Redefine(user, view);
+            }
+            else if (user.Spec.Columns.Any(HasEnum))
             {
                 Rewrite(user);
             }
         }
     }
-
-    private static IEnumerable<string?> TextsOf(TableSpec record) =>
-    [
-        record.View?.Query, .. record.Checks.Select(static one => one.Expression), .. record.Routines.Select(static one => one.Text),
-        .. record.Columns.Select(static one => one.DefaultFunction ?? one.GeneratedAs),
-        .. record.Triggers.Select(static one => one.Condition),
-        .. record.Indexes.SelectMany(static index => index.Columns.Where(IndexSpec.IsExpression).Append(index.Predicate)),
-    ];
 
     private bool HasEnum(ColumnSpec column) => TypeRecords.Parse(column.SqlType)?.Definition?.Identity.Oid == from.Identity.Oid;
 
@@ -57,28 +56,40 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to,
             return "the region column of ";
         }
 
-        return TextsOf(user.Spec).OfType<string>().SelectMany(static text => Lexer.Split(text)).Any(HasLabel) ? "an expression of " : null;
+        var texts = user.Spec.Routines.Select(static one => one.Text).Concat(user.Spec.Triggers.Select(static one => one.Condition ?? ""));
+        return texts.Any(_literals.MayBeIn) ? "an expression of " : null;
     }
 
-    // A text is bound again later, and its literal would then fail, or mean another label.
-    private bool HasLabel(Token token)
+    private void Redefine(TableInfo view, ViewSpec spec)
     {
-        try
+        var tables = steps.Catalog.ForQueries();
+        var edits = _literals.Find(spec.Query, some => ViewBinder.BindAlone(
+            tables.FindTable(view.Spec.Name)!.View! with { Query = new ViewTexts(With(some), steps.Catalog.Objects.FindRecord).Query() },
+            tables, new()));
+        if (edits.Count > 0)
         {
-            return token.Kind == TokenKind.String
-                && (token.Text == rename.Label || (token.Text.Contains('{') && ArrayText.Parse(token.Text).Contains(rename.Label)));
+            steps.Plan.Add(new DefinitionStep.OnDefinition(new(view, view.Spec with { View = With(edits) }), "changeView"));
         }
-        catch (SqlException)
+
+        ViewSpec With(List<LiteralEdit> some) => spec with
         {
-            return false;
-        }
+            Query = LiteralEdit.Apply(spec.Query, some),
+            Names =
+            [
+                .. spec.Names.Select(name => name with
+                {
+                    Offset = name.Offset + some.Where(edit => edit.Literal.Offset < name.Offset).Sum(static edit => edit.Growth),
+                }),
+            ],
+        };
     }
 
     // A rewrite replaces all steps of its plan, so each table gets its own.
     private void Rewrite(TableInfo table)
     {
         var own = new TableSteps(new(steps.Catalog, table.Spec, steps.Context), new() { Offset = steps.Plan.Offset });
-        foreach (var (position, column) in table.Spec.Columns.Index().Where(one => HasEnum(one.Item)))
+        own.Table.Spec = StoredTexts.InConstraints(StoredTexts.InColumns(table.Spec, _literals.Rename), table.Spec, _literals.Rename);
+        foreach (var (position, column) in own.Table.Spec.Columns.Index().Where(one => HasEnum(one.Item)))
         {
             var before = RowLayout.TypeOf(column);
             var after = StoredType.Declared(TypeCopies.Replace(before.Sql, to));

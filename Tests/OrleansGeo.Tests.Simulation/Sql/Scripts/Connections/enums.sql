@@ -331,6 +331,52 @@ UPDATE boxes SET inside = DEFAULT, lid = DEFAULT WHERE s = 'large' RETURNING *;
 > large | {large,small} | large
 > UPDATE 1
 
+-- A new name reaches the literals of the label, and no other literal.
+CREATE TYPE step AS ENUM ('new', 'on', 'end'); CREATE TYPE power AS ENUM ('on', 'off');
+> CREATE TYPE
+> CREATE TYPE
+CREATE TABLE jobs (
+    id int PRIMARY KEY, s step DEFAULT CASE WHEN random() < 2 THEN 'on'::step END, p power DEFAULT 'on', t text DEFAULT 'on',
+    b boolean DEFAULT 'on', runs boolean GENERATED ALWAYS AS (s = 'on' AND t = 'on') STORED,
+    CHECK (s <> ALL('{on,end}') OR (p = 'on' AND t = $$on$$ AND b = 'on')));
+> CREATE TABLE
+CREATE UNIQUE INDEX ON jobs (t, (s >= 'on')) WHERE s = 'on';
+> CREATE INDEX
+CREATE VIEW running AS SELECT s = 'on' AS runs, step 'on' AS label, 'on' AS word, count(*) FROM jobs GROUP BY s = 'on';
+> CREATE VIEW
+CREATE VIEW above AS SELECT 'on'::step = label AS same, id FROM running, jobs WHERE s IN ('on', 'end') AND running.runs;
+> CREATE VIEW
+INSERT INTO jobs (id) VALUES (1);
+> INSERT 0 1
+ALTER TYPE step RENAME VALUE 'on' TO 'it''s "busy"';
+> ALTER TYPE
+SELECT * FROM running, above;
+> runs: boolean | label: step | word: text | count: bigint | same: boolean | id: integer
+> t | it's "busy" | on | 1 | t | 1
+INSERT INTO jobs (id) VALUES (2);
+> ERROR 23505
+INSERT INTO jobs (id, t) VALUES (2, 'other');
+> ERROR 23514
+DELETE FROM jobs; INSERT INTO jobs (id) VALUES (2) RETURNING *;
+> DELETE 1
+> id: integer | s: step | p: power | t: text | b: boolean | runs: boolean
+> 2 | it's "busy" | on | on | t | t
+> INSERT 0 1
+DROP TYPE step, power CASCADE;
+> DROP TYPE
+
+-- A check keeps the types of its literals.
+CREATE TABLE retyped (s size CHECK (s < 'large'), t text CHECK (t > 'large'), v varchar(9) CHECK (v < 'small'));
+> CREATE TABLE
+ALTER TABLE retyped ALTER t TYPE size USING t::size;
+> ERROR 42883
+ALTER TABLE retyped ALTER v TYPE size USING v::size;
+> ALTER TABLE
+INSERT INTO retyped (v) VALUES ('large');
+> INSERT 0 1
+DROP TABLE retyped;
+> DROP TABLE
+
 -- Changes of columns, as the migrations of TypeORM and Prisma make them.
 DROP TABLE boxes;
 > DROP TABLE

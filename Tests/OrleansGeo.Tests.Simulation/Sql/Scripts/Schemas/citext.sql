@@ -130,9 +130,36 @@ SELECT data_type::text, udt_name::text, column_default::text FROM information_sc
 > USER-DEFINED | citext | ''Red'::citext'
 > USER-DEFINED | citext | NULL
 > integer | int4 | NULL
--- refused: 0A000
-CREATE TABLE keyed (k citext PRIMARY KEY);
+CREATE TABLE checked (t text CHECK (t NOT IN ('NO', 'X')) CHECK (t !~ '^Z'), v varchar(9) CHECK (v LIKE 'A%'), n int);
 > CREATE TABLE
+CREATE UNIQUE INDEX ON checked (n) WHERE t = 'A';
+> CREATE INDEX
+ALTER TABLE checked ALTER t TYPE citext, ALTER v TYPE citext;
+> ALTER TABLE
+INSERT INTO checked VALUES ('no', 'Ab', 1), ('a', NULL, 1), ('A', NULL, 1);
+> INSERT 0 3
+INSERT INTO checked (t) VALUES ('z');
+> ERROR 23514
+INSERT INTO checked (v) VALUES ('a');
+> ERROR 23514
+CREATE TABLE keyed (k citext PRIMARY KEY, n int); CREATE TABLE late (k citext, n int); ALTER TABLE late ADD PRIMARY KEY (n, k);
+> CREATE TABLE
+> CREATE TABLE
+> ALTER TABLE
+INSERT INTO keyed VALUES ('a', 1); INSERT INTO late VALUES ('a', 1);
+> INSERT 0 1
+> INSERT 0 1
+INSERT INTO late VALUES ('A', 1);
+> ERROR 23505
+INSERT INTO keyed VALUES (NULL, 1);
+> ERROR 23502
+INSERT INTO keyed VALUES ('A', 2) ON CONFLICT ON CONSTRAINT keyed_pkey DO UPDATE SET n = excluded.n RETURNING *;
+> k: citext | n: integer
+> a | 2
+> INSERT 0 1
+SELECT * FROM keyed WHERE k = 'A' GROUP BY k;
+> k: citext | n: integer
+> a | 2
 -- refused: 0A000
 CREATE TABLE child (k citext REFERENCES users (mail));
 > CREATE TABLE
@@ -157,6 +184,5 @@ CREATE VIEW anns AS SELECT mail FROM logins WHERE mail = 'ANN@x'::public.citext;
 SELECT mail::text FROM anns WHERE mail LIKE 'a%';
 > mail: text
 > Ann@x
--- refused: 0A000
 CREATE TABLE by_mail (mail email PRIMARY KEY);
 > CREATE TABLE

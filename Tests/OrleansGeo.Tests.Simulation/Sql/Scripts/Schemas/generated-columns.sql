@@ -84,9 +84,18 @@ CREATE TABLE bad (a serial GENERATED ALWAYS AS (1) STORED);
 > ERROR 42601
 CREATE TABLE bad (a int, b int GENERATED ALWAYS AS (a) STORED REFERENCES lines ON UPDATE CASCADE);
 > ERROR 42601
--- refused: 0A000
-CREATE TABLE keyed (a int, b int GENERATED ALWAYS AS (a) STORED PRIMARY KEY);
+CREATE TABLE keyed (a int, b int GENERATED ALWAYS AS (a / 2) STORED PRIMARY KEY);
 > CREATE TABLE
+INSERT INTO keyed VALUES (2), (4);
+> INSERT 0 2
+UPDATE keyed SET a = 5 WHERE b = 1;
+> ERROR 23505
+INSERT INTO keyed VALUES (NULL);
+> ERROR 23502
+INSERT INTO keyed VALUES (3) ON CONFLICT (b) DO UPDATE SET a = 6 RETURNING *;
+> a: integer | b: integer
+> 6 | 3
+> INSERT 0 1
 -- refused: 0A000
 CREATE TABLE zoned (a timestamp, b timestamptz GENERATED ALWAYS AS (a) STORED);
 > CREATE TABLE
@@ -246,7 +255,6 @@ SELECT less::int, s::text FROM boxes;
 > 4 | big
 ALTER TYPE size RENAME TO bulk;
 > ALTER TYPE
--- refused: 0A000
 ALTER TYPE bulk RENAME VALUE 'big' TO 'large';
 > ALTER TYPE
 UPDATE boxes SET n = 8 RETURNING less::int, s = enum_first(s) AS first;
