@@ -46,21 +46,16 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
     /// <summary>Creates and fills the tables, and measures one round.</summary>
     public async Task MeasureAsync(PeerInterface one, PeerServers servers, CancellationToken cancellation)
     {
-        var (addresses, cpu) = (servers.AddressesOf(one), new ProcessTimes(servers.Processes));
+        var addresses = servers.AddressesOf(one);
         await using var source = NpgsqlDataSource.Create($"{servers.SqlConnection};Command Timeout=0;Max Auto Prepare=10");
         if (one.System != PeerInterface.OrleansGeo)
         {
             await FillAsync(source, cancellation);
-            await MeasureAsync(await QueriesAsync(one.System, (text, value) => QueryAsync(source, text, value)), cpu, cancellation);
+            await MeasureAsync(await QueriesAsync(one.System, (text, value) => QueryAsync(source, text, value)), servers, cancellation);
             return;
         }
 
         await FillAsync(addresses[0], cancellation);
-        foreach (var table in s_tables)
-        {
-            await servers.LeadOnFirstAsync(table, cancellation);
-        }
-
         using var sender = new JsonSender(JsonSerializerOptions.Web);
         (string Load, string Through, Func<int, long, Task> Send)[] byKey =
         [
@@ -81,7 +76,7 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
             loads.Add(new(load, through, clients, (client, prng) => send(client, client + (prng.Below(_customers / clients) * clients))));
         }
 
-        await MeasureAsync(loads, cpu, cancellation);
+        await MeasureAsync(loads, servers, cancellation);
 
         string Url(int client, string path) => $"{addresses[client % addresses.Length]}/v1/databases/{BenchCluster.Database}/{path}";
 
@@ -166,18 +161,30 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
     }
 
     // No measurement shares the cores with the compiler of the silos, or with the work that an import or another load has left.
-    private async Task MeasureAsync(List<SqlLoad> loads, ProcessTimes cpu, CancellationToken cancellation)
+    private async Task MeasureAsync(List<SqlLoad> loads, PeerServers servers, CancellationToken cancellation)
     {
+        var cpu = new ProcessTimes(servers.Processes);
         foreach (var load in loads)
         {
+            await MoveLeasesAsync();
             await RunAsync(load, bench.WarmupSeconds * WarmupFactor, seconds: 0, cpu, cancellation);
         }
 
         foreach (var load in loads)
         {
+            await MoveLeasesAsync();
             await cpu.WaitForRestAsync(cancellation);
             var result = await RunAsync(load, bench.WarmupSeconds, bench.Seconds, cpu, cancellation);
             _results.Add((load.Name, load.Through, load.Clients, result));
+        }
+
+        // The cluster spreads the leases again under the load of many clients.
+        async Task MoveLeasesAsync()
+        {
+            foreach (var table in s_tables)
+            {
+                await servers.LeadOnFirstAsync(table, cancellation);
+            }
         }
     }
 
