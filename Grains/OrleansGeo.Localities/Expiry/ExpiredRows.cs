@@ -83,7 +83,7 @@ internal static class ExpiredRows
                 && TableKeys.TryDecodeRow(entry.Key.Span, out _, out var id, out _)
                 && RowLayout.Of(table).Indexes.FirstOrDefault(one => one.State.Id == id) is { } index)
             {
-                yield return (table, index.RowOf(entry.Key, index.Decode(entry.Key, entry.Value)));
+                yield return (table, index.RowOf(entry.Key, entry.Value));
             }
         }
     }

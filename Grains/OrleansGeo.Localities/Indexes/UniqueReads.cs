@@ -44,7 +44,7 @@ internal sealed class UniqueReads(GatewayServices core)
         var readsRow = entry?.Value is not null && needsRow?.Invoke(entry) != false;
         if (readsRow)
         {
-            end = await GetAsync(scope, index.RowOf(key, index.Decode(key, entry!.Value)));
+            end = await GetAsync(scope, index.RowOf(key, entry!.Value));
         }
 
         if (end.Outcome is not RangeOutcome.Found { Values: [var last] } found)

@@ -235,7 +235,7 @@ internal sealed class ScanPageBuilder
         for (var i = 0; i < answer.Rows.Length - 1; i++)
         {
             var one = answer.Rows[i];
-            var row = _index is null ? one : indexedRows?.GetValueOrDefault(_index.RowOf(one.Key, _index.Decode(one.Key, one.Value)));
+            var row = _index is null ? one : indexedRows?.GetValueOrDefault(_index.RowOf(one.Key, one.Value));
             if (row is not null && expiry.IsExpired(row, at) && --room <= 0)
             {
                 return (answer.Rows[..(i + 1)], Descending ? new KeySpan(span.Start, one.Key) : new KeySpan(one.Key.Successor, span.End));

@@ -183,7 +183,25 @@ internal sealed class RowIndex
         return row;
     }
 
-    /// <summary>Returns the stored key of the row of an entry, given the decoded entry.</summary>
+    /// <summary>Returns the stored key of the row of an entry.</summary>
+    public Key RowOf(Key entry, ReadOnlySpan<byte> value)
+    {
+        if (Spec.Unique || _restOfKey.Length < _layout.KeyPositions.Length)
+        {
+            return RowOf(entry, Decode(entry, value));
+        }
+
+        // The entry ends with the bytes of the row's whole key.
+        var rest = entry.Span[TableKeys.IndexPrefixLength(entry.Span)..];
+        for (var i = 0; i < _columns.Length; i++)
+        {
+            PartOrder.Decode(ref rest, out _);
+        }
+
+        return new([.. TableKeys.IndexPrefix(TableKeys.TableOf(entry.Span), TableKeys.PrimaryIndex).Span, .. rest]);
+    }
+
+    /// <summary>Does the same for a decoded entry.</summary>
     public Key RowOf(Key entry, ReadOnlySpan<Datum> row) =>
         TableKeys.Row(TableKeys.TableOf(entry.Span), TableKeys.PrimaryIndex, _layout.KeyOf(row).AsSpan());
 

@@ -153,7 +153,7 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, LargeWrite
     {
         TableKeys.TryDecodeRow(entry.Key.Span, out _, out var id, out _);
         var index = RowLayout.Of(_table!).Indexes.First(one => one.State.Id == id);
-        var key = index.RowOf(entry.Key, index.Decode(entry.Key, entry.Value));
+        var key = index.RowOf(entry.Key, entry.Value);
         return new(SqlErrors.Duplicate(_table!, index.Spec, RowMapper.KeyOf(key), await tables.ReadAsync(key)));
     }
 }

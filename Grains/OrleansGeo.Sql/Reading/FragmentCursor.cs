@@ -122,9 +122,8 @@ internal sealed class FragmentCursor
         var (index, partitions, rows) = (_plan.Index!, new List<int>(), new List<Key>());
         while (rows.Count < _lookups && _scan.TakeRow(out var key, out var value) is >= 0 and var partition)
         {
-            var entry = new Key(key.ToArray());
             partitions.Add(partition);
-            rows.Add(index.RowOf(entry, index.Decode(entry, value)));
+            rows.Add(index.RowOf(new(key.ToArray()), value));
         }
 
         return (partitions, rows);

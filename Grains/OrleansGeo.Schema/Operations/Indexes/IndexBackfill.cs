@@ -180,7 +180,7 @@ internal sealed class IndexBackfill(
     // Only the entries were kept, so this reads their rows again.
     private async Task<IndexJobState?> ExamineAsync(Filling fill, IndexJobState job, KeyWrite[] entries)
     {
-        Key[] keys = [.. entries.Select(entry => fill.Index.RowOf(entry.Key, fill.Index.Decode(entry.Key, entry.Value.Span))).Order()];
+        Key[] keys = [.. entries.Select(entry => fill.Index.RowOf(entry.Key, entry.Value.Span)).Order()];
         fill.Scope.SetRemaining(s_timeout);
         var (rows, at, _) = await reads.ReadAsync(fill.Scope, keys, HlcTimestamp.Later(core.Host.Clock, job.At), false);
         return rows is null ? null

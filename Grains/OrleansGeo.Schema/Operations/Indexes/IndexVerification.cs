@@ -67,7 +67,7 @@ internal sealed class IndexVerification(GatewayServices core, RowReads rows, Fix
         var entries = await core.RunAsync(index.IsCostly, () => isRow ? some.ToDictionary(static row => row.Key, index.EntryOf) : []);
         Key[] others =
         [
-            .. some.SelectMany(one => !isRow ? [index.RowOf(one.Key, index.Decode(one.Key, one.Value))]
+            .. some.SelectMany(one => !isRow ? [index.RowOf(one.Key, one.Value)]
                 : entries[one.Key] is { } entry ? index.PlacesOf(entry) : []).Order().Distinct(),
         ];
         if (others.Length == 0)
@@ -111,7 +111,7 @@ internal sealed class IndexVerification(GatewayServices core, RowReads rows, Fix
 
     private static IndexFinding? OfEntry(RowIndex index, FoundValue entry, Dictionary<Key, FoundValue> found)
     {
-        var row = found[index.RowOf(entry.Key, index.Decode(entry.Key, entry.Value))];
+        var row = found[index.RowOf(entry.Key, entry.Value)];
         return row.Value is not null && index.EntryOf(row)?.Key == entry.Key ? null
             : new(IndexFault.Extra, index.KeyOf(entry.Key, entry.Value), []);
     }
