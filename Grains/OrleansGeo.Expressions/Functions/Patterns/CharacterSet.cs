@@ -42,6 +42,9 @@ internal sealed class CharacterSet
         _ranges.Select(range => range.Last + 1).Prepend(0).Zip(_ranges.Select(range => range.First - 1).Append(LastCodePoint))
             .Where(gap => gap.First <= gap.Second));
 
+    public bool Contains(int codePoint) =>
+        ~_ranges.BinarySearch((codePoint, int.MaxValue)) is > 0 and var next && _ranges[next - 1].Last >= codePoint;
+
     public bool Overlaps(CharacterSet other)
     {
         for (int i = 0, j = 0; i < _ranges.Count && j < other._ranges.Count;)

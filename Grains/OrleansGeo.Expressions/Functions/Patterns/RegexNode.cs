@@ -36,6 +36,11 @@ internal abstract record RegexNode
 
     internal sealed record Anchor(string Pattern) : RegexNode
     {
+        public const string TextStart = @"\A";
+        public const string TextEnd = @"\z";
+        public const string LineStart = "(?m:^)";
+        public const string LineEnd = "(?m:$)";
+
         public override long? Width => 0;
 
         public override bool CanBeEmpty => true;
@@ -45,6 +50,22 @@ internal abstract record RegexNode
         public override double Size => 1;
 
         public override string ToPattern() => Pattern;
+    }
+
+    /// <summary>Lookahead or lookbehind: the condition that a match of the body begins, or ends, at a position.</summary>
+    internal sealed record Lookaround(RegexNode Body, bool IsAhead, bool IsNegated) : RegexNode
+    {
+        public override long? Width => 0;
+
+        public override bool CanBeEmpty => true;
+
+        public override CharacterSet First => CharacterSet.Empty;
+
+        public override double Size => 1 + Body.Size;
+
+        public override IEnumerable<RegexNode> Parts => [Body];
+
+        public override string ToPattern() => $"(?{(IsAhead ? "" : "<")}{(IsNegated ? '!' : '=')}{Body.ToPattern()})";
     }
 
     internal sealed record Sequence(List<RegexNode> Items) : RegexNode

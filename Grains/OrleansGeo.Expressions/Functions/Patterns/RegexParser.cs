@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace OrleansGeo.Expressions;
 
-/// <summary>Reads PostgreSQL's advanced regular expressions (section 9.7.3 of its manual), without those that need backtracking.</summary>
+/// <summary>Reads PostgreSQL's advanced regular expressions (section 9.7.3 of its manual), without back references.</summary>
 internal sealed class RegexParser(string pattern, RegexFlags flags)
 {
     private const int DepthMax = 50;
@@ -17,6 +17,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
     private int _position;
     private int _namedClasses;
     private int _casedCharacters;
+    private int _openLookarounds;
 
     public int Captures { get; private set; }
 
@@ -66,7 +67,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
             while (Rest is [not ('|' or ')'), ..])
             {
                 var atom = ParseAtom(depth);
-                items.Add(atom is RegexNode.Anchor ? atom : ParseQuantifier(atom));
+                items.Add(atom is RegexNode.Anchor or RegexNode.Lookaround ? atom : ParseQuantifier(atom));
             }
 
             if (items.Where((item, i) => ReferenceEquals(item, s_wordStart) ? !IsInWord(items.ElementAtOrDefault(i + 1), 0)
@@ -88,20 +89,37 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
             throw Invalid("quantifier operand invalid");
         }
 
-        if (Rest is ['(', '?', '=' or '!' or '#', ..] or ['(', '?', '<', '=' or '!', ..])
+        if (Rest is ['(', '?', '#', ..])
         {
-            throw Unsupported("lookahead, lookbehind or a comment");
+            throw Unsupported("a comment");
+        }
+
+        if (Rest is ['(', '?', '=' or '!', ..] or ['(', '?', '<', '=' or '!', ..])
+        {
+            return ParseLookaround(depth);
         }
 
         if (Take("("))
         {
-            var group = ParseBranches(Take("?:") ? 0 : ++Captures, depth + 1);
+            var group = ParseBranches(Take("?:") || _openLookarounds > 0 ? 0 : ++Captures, depth + 1);
             return Take(")") ? group : throw Invalid("parentheses () not balanced");
         }
 
         return ParseAnchor() ?? (RegexNode)new RegexNode.Character(
             Take(".") ? Negate(CharacterSet.Empty) : Take("[") ? ParseBracket()
             : ParseClassEscape() ?? Cased(CharacterSet.Of(ParseCharacter())));
+    }
+
+    // Parentheses within it capture nothing.
+    private RegexNode.Lookaround ParseLookaround(int depth)
+    {
+        _position += 2;
+        var isAhead = !Take("<");
+        var isNegated = pattern[_position++] == '!';
+        _openLookarounds++;
+        var body = ParseBranches(number: 0, depth + 1);
+        _openLookarounds--;
+        return Take(")") ? new(body, isAhead, isNegated) : throw Invalid("parentheses () not balanced");
     }
 
     private RegexNode.Anchor? ParseAnchor()
@@ -114,9 +132,10 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
             return boundary;
         }
 
-        return Take(@"\Y") ? throw Unsupported(@"\Y") : Take(@"\A") ? new(@"\A") : Take(@"\Z") ? new(@"\z")
-            : Take("^") ? new(_flags.AnchorsAtNewline ? "(?m:^)" : @"\A")
-            : Take("$") ? new(_flags.AnchorsAtNewline ? "(?m:$)" : @"\z") : null;
+        return Take(@"\Y") ? throw Unsupported(@"\Y")
+            : Take(@"\A") ? new(RegexNode.Anchor.TextStart) : Take(@"\Z") ? new(RegexNode.Anchor.TextEnd)
+            : Take("^") ? new(_flags.AnchorsAtNewline ? RegexNode.Anchor.LineStart : RegexNode.Anchor.TextStart)
+            : Take("$") ? new(_flags.AnchorsAtNewline ? RegexNode.Anchor.LineEnd : RegexNode.Anchor.TextEnd) : null;
     }
 
     private RegexNode ParseQuantifier(RegexNode atom)

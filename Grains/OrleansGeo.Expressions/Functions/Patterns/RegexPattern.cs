@@ -2,8 +2,8 @@ using System.Text.RegularExpressions;
 
 namespace OrleansGeo.Expressions;
 
-/// <summary>A regular expression of PostgreSQL, translated for the engine of .NET that does not backtrack.</summary>
-internal sealed class RegexPattern
+/// <summary>A regular expression of PostgreSQL, for the engine of .NET that does not backtrack, or for a search by positions.</summary>
+internal sealed partial class RegexPattern
 {
     private const int LengthMax = 2000;
     private const int SizeMax = 1000;
@@ -13,6 +13,7 @@ internal sealed class RegexPattern
     private const int BuildWorkBytes = 2 << 20;
 
     private readonly RegexNode.Group _root;
+    private readonly bool _hasLookaround;
     private readonly ClassUse _classUse;
     private readonly bool _readsAhead;
     private readonly long _workPerCharacter;
@@ -29,6 +30,7 @@ internal sealed class RegexPattern
         }
 
         (Captures, _classUse) = (parser.Captures, parser.ClassUse);
+        _hasLookaround = _root.WithAllParts.Any(part => part is RegexNode.Lookaround);
         _readsAhead = (_root.Branches.Count > 1 || !RegexAmbiguity.IsChain(_root))
             && _root.WithAllParts.Any(part => part is RegexNode.Repeat { Max: null });
 
@@ -49,11 +51,35 @@ internal sealed class RegexPattern
     public bool IsMatch(string text, EvaluationContext context)
     {
         Admit(text, context);
-        return (_whole ??= Build(_root, context)).IsMatch(text);
+        return _hasLookaround ? new LookaroundSearch(text, context).StartsOf(_root).Count > 0
+            : (_whole ??= Build(_root, context)).IsMatch(text);
     }
 
-    /// <summary>Returns the matches that PostgreSQL finds from the left. Each branch searches alone, and the longest match wins.</summary>
-    public IEnumerable<Match> Matches(string text, EvaluationContext context, int first = 0)
+    /// <summary>Returns the matches that PostgreSQL finds from the left.</summary>
+    public IEnumerable<Match> Matches(string text, EvaluationContext context, int first = 0) =>
+        _hasLookaround ? MatchesWithLookaround(text, context, first) : MatchesOfBranches(text, context, first);
+
+    private IEnumerable<Match> MatchesWithLookaround(string text, EvaluationContext context, int first)
+    {
+        if (Captures > 0 || _root.WithAllParts.Any(part => part is RegexNode.Repeat { IsLazy: true }))
+        {
+            throw SqlException.Unsupported("extracting or replacing with lookahead or lookbehind beside a capture or a lazy quantifier");
+        }
+
+        Admit(text, context);
+        var search = new LookaroundSearch(text, context);
+        foreach (var start in search.StartsOf(_root).Order())
+        {
+            if (start >= first)
+            {
+                first = search.EndOf(_root, start);
+                yield return Everything().Match(text, start, first - start);
+            }
+        }
+    }
+
+    // Each branch searches alone, and the longest match wins.
+    private IEnumerable<Match> MatchesOfBranches(string text, EvaluationContext context, int first)
     {
         Admit(text, context);
         _branches ??= BuildBranches(context);
@@ -85,6 +111,9 @@ internal sealed class RegexPattern
     /// <summary>.NET needs seconds for a hundred characters if a large repetition can divide them among its parts in many ways.</summary>
     private static bool IsNestedAndAmbiguous(RegexNode node) =>
         node is RegexNode.Repeat { Body.Width: null, Max: not 1, Size: > 100 } && !RegexAmbiguity.IsDeterministic(node, CharacterSet.Empty);
+
+    [GeneratedRegex(".*", RegexOptions.Singleline | RegexOptions.CultureInvariant)]
+    private static partial Regex Everything();
 
     private static double OptionalSize(RegexNode node) => node is RegexNode.Repeat { Width: null } ? node.Size
         : node.Parts.Sum(OptionalSize) + (node is RegexNode.Group { Width: null, Branches.Count: > 1 } ? 1 : 0);
