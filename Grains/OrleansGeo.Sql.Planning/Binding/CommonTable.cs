@@ -15,9 +15,16 @@ internal sealed class CommonTable
     // Those of the non-recursive term while the recursive term is bound, and those of the result afterwards.
     private ImmutableArray<PlanColumn>? _columns;
 
-    private CommonTable(CommonTableSyntax syntax, int id, List<CommonTable> finished) => (_syntax, Id, _finished) = (syntax, id, finished);
+    private CommonTable(CommonTableSyntax syntax, int id, List<CommonTable> finished)
+    {
+        (_syntax, Id, _finished) = (syntax, id, finished);
+        Traversal = syntax is { Search: null, Cycle: null } ? null : new(syntax);
+    }
 
     public int Id { get; }
+
+    /// <summary>Null without SEARCH and CYCLE.</summary>
+    public Traversal? Traversal { get; }
 
     public string Name => _syntax.Name.Text;
 
@@ -56,14 +63,19 @@ internal sealed class CommonTable
     }
 
     /// <summary>Returns a node that reads the visible query with this name, or null if there is none.</summary>
-    public static PlanNode? TryRead(Identifier name, Scope scope)
+    /// <param name="hiddenCount">The number of its last columns that a star leaves out.</param>
+    public static PlanNode? TryRead(Identifier name, Scope scope, out int hiddenCount)
     {
         string? barrier = null;
+        hiddenCount = 0;
         foreach (var outer in scope.Outwards())
         {
             scope.Budget.SpendOnSearch(outer.CommonTables.Length, name.Offset);
             if (outer.CommonTables.FirstOrDefault(table => table.Name == name.Text) is { } found)
+            {
+                hiddenCount = outer.Defines == found ? found.Traversal?.Added.Length ?? 0 : 0;
                 return outer.Defines == found ? found.ReadItself(scope, barrier, name.Offset) : found.Read(scope, name.Offset);
+            }
             barrier ??= outer.RecursionBarrier;
         }
         return null;
@@ -72,21 +84,24 @@ internal sealed class CommonTable
     /// <summary>Lets the last operand of the union read the query itself, with the columns of the operands before it.</summary>
     public void AllowRecursion(ImmutableArray<PlanColumn> columns) => _columns = Rename(columns);
 
+    /// <summary>Gives columns the names that the clause lists.</summary>
+    public ImmutableArray<PlanColumn> Rename(ImmutableArray<PlanColumn> columns)
+    {
+        var names = FromBinder.RenameColumns([.. columns.Select(column => column.Name)], new(_syntax.Name, _syntax.Columns));
+        return [.. columns.Zip(names, (column, name) => column with { Name = name })];
+    }
+
     private void Define()
     {
         if (_isStarted)
             return;
         _isStarted = true;
         var query = QueryBinder.Bind(_syntax.Query, _scope!, defined: this);
+        if (Traversal is not null && !IsRecursive)
+            throw new SqlException(SqlStates.SyntaxError, $"WITH query \"{Name}\" is not recursive", _syntax.Name.Offset);
         _scope!.Budget.MeasureCommonTable(Id, query.Plan, _syntax.Name.Offset);
         (_definition, _columns) = (query.Plan, Rename(query.Columns));
         _finished.Add(this);
-    }
-
-    private ImmutableArray<PlanColumn> Rename(ImmutableArray<PlanColumn> columns)
-    {
-        var names = FromBinder.RenameColumns([.. columns.Select(column => column.Name)], new(_syntax.Name, _syntax.Columns));
-        return [.. columns.Zip(names, (column, name) => column with { Name = name })];
     }
 
     private CteScanNode Read(Scope scope, int offset)

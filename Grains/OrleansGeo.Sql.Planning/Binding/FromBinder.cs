@@ -31,12 +31,14 @@ internal static class FromBinder
     /// <summary>Makes the columns of a plan those of the scope's query, under the names that the alias gives.</summary>
     /// <param name="table">The table whose columns they are, or null.</param>
     public static Relation Expose(
-        string? name, ImmutableArray<PlanColumn> columns, AliasSyntax? alias, Scope scope, int offset, SqlTable? table = null)
+        string? name, ImmutableArray<PlanColumn> columns, AliasSyntax? alias, Scope scope, int offset, SqlTable? table = null,
+        int hiddenCount = 0)
     {
         scope.Budget.Spend(columns.Length, offset);
         ImmutableArray<int> order = table?.ColumnOrder ?? [.. Enumerable.Range(0, columns.Length)];
-        var values = order.Select(i =>
-            table is null ? new(columns[i].Name, columns[i].Reference) : NamedValue.Of(table.Columns[i], columns[i].Reference));
+        var values = order.Select(i => table is not null ? NamedValue.Of(table.Columns[i], columns[i].Reference)
+            : i < columns.Length - hiddenCount ? new(columns[i].Name, columns[i].Reference)
+            : new NamedValue(columns[i].Name, columns[i].Reference) { IsHidden = true, IsInWholeRow = true });
         var relation = Rename(name, [.. values], alias);
         foreach (var (column, named) in order.Select(i => columns[i]).Zip(relation.Columns))
             scope.Columns[column.Id] = new(column, scope.Level, ColumnRole.Input) { Label = $"{relation.Name}.{named.Name}" };
@@ -63,8 +65,8 @@ internal static class FromBinder
     private static BoundFrom BindTable(TableSyntax syntax, Scope scope)
     {
         TableResolution.CheckDatabase(syntax, scope.Statement.Catalog);
-        if (syntax.Schema is null && CommonTable.TryRead(syntax.Name, scope) is { } common)
-            return new(common, [Expose(syntax.Name.Text, common.Columns, syntax.Alias, scope, syntax.Offset)]);
+        if (syntax.Schema is null && CommonTable.TryRead(syntax.Name, scope, out var hiddenCount) is { } common)
+            return new(common, [Expose(syntax.Name.Text, common.Columns, syntax.Alias, scope, syntax.Offset, hiddenCount: hiddenCount)]);
         if (TableResolution.FindSystem(syntax, scope.Statement.Catalog) is { } system)
             return BindSystemTable(system, syntax, scope);
         if (SequenceBinder.TryFind(syntax, scope.Statement.Catalog) is var (owner, counter))

@@ -9,6 +9,9 @@ internal sealed record NamedValue(string Name, Expression Value)
     /// <summary>Whether only its name finds the column: a star, NATURAL and the columns of an alias leave it out.</summary>
     public bool IsHidden { get; init; }
 
+    /// <summary>Whether the whole row has the column although it is hidden.</summary>
+    public bool IsInWholeRow { get; init; }
+
     /// <summary>See <see cref="SqlColumn.IsImplicit"/>.</summary>
     public bool IsImplicit { get; init; }
 

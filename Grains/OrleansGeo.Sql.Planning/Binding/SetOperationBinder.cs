@@ -26,10 +26,9 @@ internal sealed class SetOperationBinder
 
     private BoundRows Bind(CommonTable? defined)
     {
-        foreach (var (index, syntax) in _syntax.Operands.Index())
+        foreach (var (index, written) in _syntax.Operands.Index())
         {
-            if (defined is not null && index == _syntax.Operands.Length - 1)
-                defined.AllowRecursion([.. _operands[0].Columns.Zip(_types, (column, type) => column with { Type = KnownType(type) })]);
+            var syntax = defined is not null && index == _syntax.Operands.Length - 1 ? AllowRecursion(defined) : written;
             var forbidsRecursion = _syntax.Form != SetForm.Union && (_syntax.IsAll || (_syntax.Form == SetForm.Except && index > 0));
             var scope = _scope with { RecursionBarrier = forbidsRecursion ? Keyword : null };
             var operand = QueryBinder.Bind(syntax, scope, use: QueryUse.UntypedRows);
@@ -38,6 +37,21 @@ internal sealed class SetOperationBinder
             Add(operand, syntax.Offset);
         }
         return Collapse();
+    }
+
+    // Returns the last operand, which may now read the query.
+    private QuerySyntax AllowRecursion(CommonTable defined)
+    {
+        var last = _syntax.Operands[^1];
+        if (defined.Traversal is { } traversal)
+        {
+            last = traversal.Extend(_syntax);
+            _operands[0] = traversal.Begin(new(_operands[0].Plan, defined.Rename(_operands[0].Columns)), _scope);
+            _types = TypesOf(_operands[0]);
+        }
+
+        defined.AllowRecursion([.. _operands[0].Columns.Zip(_types, (column, type) => column with { Type = KnownType(type) })]);
+        return last;
     }
 
     // PostgreSQL finds the types pair by pair from the left. So the operands so far are united before their type changes.
@@ -128,7 +142,9 @@ internal sealed class SetOperationBinder
         _types = types;
         var anchor = Collapse();
         var output = AddColumnsLike(anchor);
-        return new(new RecursiveUnionNode(defined.Id, output, anchor.Plan, Convert(step).Plan, _syntax.IsAll), output);
+        step = Convert(step);
+        step = defined.Traversal?.Continue(step, anchor.Columns, _scope) ?? step;
+        return new(new RecursiveUnionNode(defined.Id, output, anchor.Plan, step.Plan, _syntax.IsAll), output);
     }
 
     private ImmutableArray<PlanColumn> AddColumnsLike(BoundRows rows) =>

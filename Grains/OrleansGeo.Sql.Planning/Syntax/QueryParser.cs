@@ -53,9 +53,7 @@ internal static class QueryParser
         tokens.Expect("(");
         var query = Parse(tokens, allowsWrite: true);
         tokens.Expect(")");
-        tokens.Refuse("SEARCH in a recursive query", "search");
-        tokens.Refuse("CYCLE in a recursive query", "cycle");
-        return new(name, columns, isMaterialized, query);
+        return new(name, columns, isMaterialized, query) { Search = SearchSyntax.TryParse(tokens), Cycle = CycleSyntax.TryParse(tokens) };
     }
 
     private static QuerySyntax ParseUnions(TokenCursor tokens)

@@ -92,7 +92,12 @@ internal sealed record NamedWindowSyntax(Identifier Name, WindowSyntax Window);
 internal sealed record WithSyntax(bool IsRecursive, ImmutableArray<CommonTableSyntax> Tables, int Offset);
 
 /// <summary>A query of a WITH clause. <paramref name="IsMaterialized"/> is null if the text does not say it.</summary>
-internal sealed record CommonTableSyntax(Identifier Name, ImmutableArray<Identifier> Columns, bool? IsMaterialized, QuerySyntax Query);
+internal sealed record CommonTableSyntax(Identifier Name, ImmutableArray<Identifier> Columns, bool? IsMaterialized, QuerySyntax Query)
+{
+    public SearchSyntax? Search { get; init; }
+
+    public CycleSyntax? Cycle { get; init; }
+}
 
 internal sealed record AliasSyntax(Identifier Name, ImmutableArray<Identifier> Columns);
 
