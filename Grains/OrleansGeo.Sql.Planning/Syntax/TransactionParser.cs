@@ -21,6 +21,9 @@ internal sealed record TransactionStatement(TransactionCommand Command, string T
     : SqlStatement(Offset, Length)
 {
     public bool IsReadOnly => Modes.IsReadOnly == true;
+
+    /// <summary>True with AND CHAIN, which begins a block with the modes of the one that ends.</summary>
+    public bool Chains { get; init; }
 }
 
 /// <summary>Parses all spellings of BEGIN, COMMIT and ROLLBACK.</summary>
@@ -41,10 +44,9 @@ internal static class TransactionParser
         if (verb == "begin")
             return new(TransactionCommand.Begin, "BEGIN", ParseModes(tokens), start, tokens.TakenEnd - start);
 
-        tokens.Refuse("AND CHAIN", "and", "chain");
-        tokens.Accept("and", "no", "chain");
+        var chains = !tokens.Accept("and", "no", "chain") && tokens.Accept("and", "chain");
         var (command, tag) = verb is "commit" or "end" ? (TransactionCommand.Commit, "COMMIT") : (TransactionCommand.Rollback, "ROLLBACK");
-        return new(command, tag, default, start, tokens.TakenEnd - start);
+        return new(command, tag, default, start, tokens.TakenEnd - start) { Chains = chains };
     }
 
     /// <summary>Takes the rest of the statement, which may be empty.</summary>

@@ -269,6 +269,11 @@ internal sealed class Script
             return;
         }
 
+        if (statement.Chains)
+        {
+            throw SqlException.Unsupported("AND CHAIN in a request", statement.Offset);
+        }
+
         // PostgreSQL only warns. But here the earlier requests of such a caller have committed, and it must learn that.
         if (_begin is null)
         {

@@ -181,7 +181,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     {
         if (_ending is { } isCommitted)
         {
-            return EndBlock(isCommitted);
+            return EndBlock(isCommitted, nowUnixMs);
         }
 
         if (_failure is { } error)
@@ -293,6 +293,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
 
     private SessionAction? Control(TransactionStatement control)
     {
+        ChainedBlocks.Check(control, State, IsInLastTransaction);
         var commits = control.Command == TransactionCommand.Commit && !Block.HasFailed;
         var mayStream = _at.IsLast && control.Command != TransactionCommand.Begin;
         if (commits ? HasWorkToCommit() : _queued.Count > 0)
@@ -406,7 +407,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         return new SessionAction.ReleaseTables(locks);
     }
 
-    private SessionAction? EndBlock(bool isCommitted)
+    private SessionAction? EndBlock(bool isCommitted, long nowUnixMs)
     {
         if (Release() is { } release)
         {
@@ -414,7 +415,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         }
 
         var result = State.ResultOfEnd(isCommitted);
-        State.End(isCommitted);
+        ChainedBlocks.End(HasStatement ? _at.Statement : null, State, isCommitted, nowUnixMs);
         _ending = null;
         return _results.HasEnded ? null : Complete(result);
     }

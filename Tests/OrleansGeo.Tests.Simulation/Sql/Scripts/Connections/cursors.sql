@@ -48,3 +48,32 @@ DISCARD ALL;
 > DISCARD ALL
 FETCH held;
 > ERROR 34000
+
+-- AND CHAIN ends a transaction with its cursors and local settings, and keeps its modes.
+CREATE TABLE chained (n int PRIMARY KEY);
+> CREATE TABLE
+START TRANSACTION ISOLATION LEVEL REPEATABLE READ; INSERT INTO chained VALUES (1); SET LOCAL application_name = 'first'; COMMIT AND CHAIN;
+> START TRANSACTION
+> INSERT 0 1
+> SET
+> COMMIT
+INSERT INTO chained VALUES (2); ROLLBACK AND CHAIN; SELECT n, current_setting('application_name') = 'first' AS is_kept FROM chained;
+> INSERT 0 1
+> ROLLBACK
+> n: integer | is_kept: boolean
+> 1 | f
+SHOW transaction_isolation; DECLARE linked CURSOR FOR TABLE chained; END AND CHAIN;
+> transaction_isolation: text
+> repeatable read
+> SHOW
+> DECLARE CURSOR
+> COMMIT
+FETCH linked;
+> ERROR 34000
+START TRANSACTION READ ONLY; COMMIT AND CHAIN; INSERT INTO chained VALUES (3);
+> ERROR 25006
+INSERT INTO chained VALUES (4); COMMIT AND CHAIN;
+> ERROR 25P01
+TABLE chained;
+> n: integer
+> 1
