@@ -114,7 +114,7 @@ internal sealed class Resolver(EvaluationContext context)
     /// </summary>
     public Expression Function(string name, params ImmutableArray<Expression> arguments)
     {
-        if (arguments is [var operand] && TypeNames.FindByShortName(name) is { } type
+        if (arguments is [{ Type.Kind: not TypeKind.Record } operand] && TypeNames.FindByShortName(name) is { } type
             && Conversions.Exists(operand.Type, type, CastContext.Explicit))
         {
             return Convert(operand, type, CastContext.Explicit);

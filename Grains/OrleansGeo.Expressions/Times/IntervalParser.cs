@@ -129,6 +129,11 @@ internal sealed class IntervalParser
 
         if (last == "ago")
         {
+            if (_years == int.MinValue || _months == int.MinValue || _days == int.MinValue || _microseconds == long.MinValue)
+            {
+                throw _scanner.OutOfRange(SqlStates.IntervalFieldOverflow, "interval field value");
+            }
+
             (_years, _months, _days, _microseconds) = (-_years, -_months, -_days, -_microseconds);
         }
     }

@@ -7,6 +7,8 @@ internal static class NameResolution
 {
     public static Expression BindColumn(ColumnSyntax column, Scope scope)
     {
+        if (scope.Clause.ForbidsColumns)
+            throw SqlException.Unsupported($"the column \"{column.Name.Text}\" in {scope.Clause.Name}", column.Offset);
         var found = column.Qualifier.IsEmpty ? FindUnqualified(column, scope) : FindQualified(column, scope);
         scope.Statement.ResolvedNames[column.Offset] = found.Name;
         scope.Statement.NewView?.NoteColumns(found.Value);

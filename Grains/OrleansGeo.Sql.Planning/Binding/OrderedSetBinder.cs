@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
@@ -28,7 +29,7 @@ internal static class OrderedSetBinder
         if (isRank)
             return BindRank(call, function, value, arguments[0], scope);
         value = isContinuous ? AsDouble(value) : value;
-        var sorted = AggregateBinder.Bind(call with { Name = "array_agg" }, [value], scope);
+        var sorted = Collect(call, value, arguments, scope);
         return new Call(function, [sorted, .. arguments.Select(AsDouble)], value.Type.WithoutModifiers);
 
         SqlException Missing() => new(SqlStates.UndefinedFunction, $"function {call.Name} does not exist for these arguments");
@@ -38,10 +39,20 @@ internal static class OrderedSetBinder
             : throw Missing();
     }
 
+    private static Expression Collect(CallSyntax call, Expression value, ImmutableArray<Expression> arguments, Scope scope)
+    {
+        var sorted = AggregateBinder.Bind(call with { Name = "array_agg" }, [value], scope);
+        var owner = scope.Columns[sorted.FindColumns()[0].Column].Level;
+        var columns = arguments.SelectMany(static one => one.FindColumns());
+        return owner != scope.Level && columns.Any(column => scope.Columns[column.Column].Level.Depth > owner.Depth)
+            ? throw new SqlException(SqlStates.GroupingError, "an aggregate of an enclosing query cannot have an argument of an inner one")
+            : sorted;
+    }
+
     private static Call BindRank(CallSyntax call, ScalarFunction function, Expression key, Expression sought, Scope scope)
     {
         var operands = scope.Resolver.Unify([key, sought], "WITHIN GROUP").Operands;
-        var sorted = AggregateBinder.Bind(call with { Name = "array_agg" }, [operands[0]], scope);
+        var sorted = Collect(call, operands[0], [sought], scope);
         return new(function, [sorted, operands[1], Flag(call.OrderBy[0].IsDescending), Flag(call.OrderBy[0].NullsFirst)], function.Result);
 
         static Constant Flag(bool isSet) => new(SqlValue.Boolean(isSet), SqlType.Boolean);

@@ -10,7 +10,7 @@ internal static class SchemaExpressions
     private static readonly Clause s_check = new("check constraints");
     private static readonly Clause s_predicate = new("index predicates");
     private static readonly Clause s_generation = new("column generation expressions");
-    private static readonly Clause s_default = new("DEFAULT expressions");
+    private static readonly Clause s_default = new("DEFAULT expressions") { ForbidsColumns = true };
     private static readonly Clause s_conversion = new("transform expressions");
 
     /// <summary>Reads a <see cref="SqlType.Declaration"/>.</summary>

@@ -25,6 +25,8 @@ internal sealed record Clause(string Name, bool AllowsAggregates = false, bool A
 
     /// <summary>Finds enums and domains where there is no catalog; null to find those of the visible columns.</summary>
     public TypeLookup? Types { get; init; }
+
+    public bool ForbidsColumns { get; init; }
 }
 
 /// <summary>The names that are visible at one place of a statement. Those of the parent are visible unless these hide them.</summary>

@@ -31,7 +31,7 @@ internal static class TypeResolution
         var catalog = scope.Statement.Catalog;
         var columns = scope.Relations.SelectMany(static relation => relation.Columns).Select(static column => column.Value.Type);
         var type = FindDefined(syntax, catalog is null ? scope.Clause.Types ?? Among(columns) : In(catalog))
-            ?? throw (catalog?.FindTable(syntax.Name) is null ? Missing(syntax, catalog, unknown)
+            ?? throw (TableResolution.TryFind(TableOf(syntax), catalog) is null ? Missing(syntax, catalog, unknown)
                 : SqlException.Unsupported("the row type of a table", syntax.Offset));
         if (scope.Statement.NewView is { } view && type.Definition!.Identity is var (schema, name, _))
         {
@@ -63,6 +63,11 @@ internal static class TypeResolution
 
         return syntax.IsArray ? ArrayOf(type) : type;
     }
+
+    /// <summary>Returns the table whose row type a name would mean.</summary>
+    public static TableSyntax TableOf(TypeSyntax syntax) => new(
+        syntax.Schema is { } schema ? new Identifier(schema, IsQuoted: true, syntax.Offset) : null,
+        new(syntax.LocalName, IsQuoted: true, syntax.Offset), syntax.Offset);
 
     private static SqlType? ArrayOf(SqlType? element) =>
         element?.Domain is null ? element?.ToArray() : throw SqlException.Unsupported("an array of a domain");

@@ -11,7 +11,7 @@ internal static class DefinitionParser
     {
         tokens.Refuse("a tablespace", "alter", "table", "all", "in");
         tokens.Refuse("a tablespace", "alter", "index", "all", "in");
-        var verb = tokens.Take();
+        var (verb, earlierCalls) = (tokens.Take(), tokens.RoutineCalls.Count);
         DefinitionStatement statement = verb.Text switch
         {
             _ when RoutineParser.TryParse(tokens, verb) is { } routine => routine,
@@ -47,7 +47,13 @@ internal static class DefinitionParser
             "do" => DoStatement.Parse(tokens),
             _ => throw RefuseOtherObject(tokens, verb),
         };
-        return statement with { Offset = verb.Offset, Length = tokens.TakenEnd - verb.Offset, Text = $"{tokens.TextFrom(verb.Offset)}" };
+        return statement with
+        {
+            Offset = verb.Offset,
+            Length = tokens.TakenEnd - verb.Offset,
+            Text = $"{tokens.TextFrom(verb.Offset)}",
+            RoutineCalls = [.. tokens.RoutineCalls.Skip(earlierCalls)],
+        };
     }
 
     /// <summary>Parses the name of a table or index, which may have a schema.</summary>

@@ -12,7 +12,8 @@ internal static class ColumnSpecs
     public static ColumnSpec Of(ColumnDefinition definition, TableDraft table)
     {
         var (name, offset) = (DefinitionNames.CheckedColumn(definition.Name), definition.Name.Offset);
-        if (table.HasRelation(definition.Type.Name) && IsUnknown(definition.Type, table.Catalog))
+        if ((table.HasRelation(definition.Type.Name) || table.Catalog.Resolve(TypeResolution.TableOf(definition.Type)) is not null)
+            && IsUnknown(definition.Type, table.Catalog))
         {
             throw SqlException.Unsupported("the row type of a table", definition.Type.Offset);
         }

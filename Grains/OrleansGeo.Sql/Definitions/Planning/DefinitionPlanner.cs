@@ -1,5 +1,6 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Schema.Drafts;
+using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -23,7 +24,15 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         else
         {
             var catalog = new DefinitionCatalog(database!.Spec, view) { Version = version, Connection = connection };
-            new DefinitionPlanner(catalog, context, plan).Add(statement);
+            try
+            {
+                new DefinitionPlanner(catalog, context, plan).Add(statement);
+            }
+            catch (SqlException error) when (error.State == SqlStates.UndefinedFunction && CallsRoutineAt(statement, error.Offset, catalog))
+            {
+                throw SqlException.Unsupported("a function that is not built in, in the definition of a table or domain,", error.Offset);
+            }
+
             new DependentDrops(catalog, context, plan).Add();
         }
 
@@ -41,6 +50,12 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         steps.FinishRewrite();
         return steps.Plan;
     }
+
+    // The expressions of these statements are bound without a catalog, so the binder does not know whether the function exists.
+    private static bool CallsRoutineAt(DefinitionStatement statement, int? offset, DefinitionCatalog catalog) =>
+        statement is CreateTableStatement or AlterTableStatement or TypeStatement
+        && statement.RoutineCalls.Any(call =>
+            call.Offset == offset && RoutineBinder.Find(call.RoutineName, catalog.ForQueries(), catalog.Path).Any());
 
     private void Add(DefinitionStatement statement)
     {

@@ -343,3 +343,14 @@ FETCH ALL FROM held;
 > a: integer
 > 3
 > FETCH 1
+
+-- The row type of a table on the search path is refused, and not unknown.
+CREATE TEMP TABLE pair (a int, b int);
+> CREATE TABLE
+-- refused: 0A000
+SELECT (ROW(1, 2)::pair).b;
+> b: integer
+> 2
+-- refused: 0A000
+CREATE TEMP TABLE pairs (list pair[]);
+> CREATE TABLE
