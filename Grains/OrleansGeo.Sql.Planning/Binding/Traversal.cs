@@ -57,7 +57,7 @@ internal sealed class Traversal(CommonTableSyntax syntax)
             throw new SqlException(SqlStates.SyntaxError, "with SEARCH or CYCLE, the recursive term must be a SELECT", union.Offset);
         if (step is not { IsDistinct: false, DistinctOn.IsEmpty: true, GroupBy.IsEmpty: true })
             throw SqlException.Unsupported("SEARCH or CYCLE with DISTINCT or GROUP BY in the recursive term", step.Offset);
-        if (FindAlias(step.From) is not { } alias)
+        if (step.With?.Tables.Any(table => table.Name.Text == syntax.Name.Text) == true || FindAlias(step.From) is not { } alias)
             throw SqlException.Unsupported("SEARCH or CYCLE with the query in a subquery, or in a named or natural join,", step.Offset);
         var items = Added.Select(name => new SelectItemSyntax(new ColumnSyntax([alias], name, name.Offset), null));
         return step with { Items = step.Items.AddRange(items) };
