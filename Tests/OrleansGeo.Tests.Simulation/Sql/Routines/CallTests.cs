@@ -277,7 +277,7 @@ public sealed class CallTests
         0A000 DO $$BEGIN COMMIT; END$$
         0A000 DO $$BEGIN SET LOCAL lock_timeout = 1; EXCEPTION WHEN others THEN NULL; END$$
         0A000 CREATE FUNCTION f() RETURNS int SET timezone = 'UTC' RETURN 1
-        42883 CREATE TABLE t (n int DEFAULT deep(1))
+        0A000 CREATE TABLE t (n int DEFAULT deep(1))
         """);
 
     private static SimSqlConnection Connect(LockStory story, int node)
