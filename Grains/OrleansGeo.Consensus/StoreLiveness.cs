@@ -45,8 +45,10 @@ internal sealed partial class StoreLiveness : ISupportView
     private readonly Incarnation _incarnation;
     private readonly LivenessSettings _settings;
     private readonly SortedDictionary<NodeId, Supported> _given = [];
-    private readonly SortedDictionary<NodeId, Supporter> _received = [];
     private readonly Queue<(long Token, HlcTimestamp Limit)> _pendingLimits = new();
+
+    // It is replaced and never changed, because the gateway's thread asks which peers are heard, and how far away they are.
+    private SortedDictionary<NodeId, Supporter> _received = [];
     private HlcTimestamp _issuedLimit;
     private HlcTimestamp _requestedBound;
     private long _latestWallMillis;
@@ -144,19 +146,22 @@ internal sealed partial class StoreLiveness : ISupportView
     /// </summary>
     public void SetPeers(IReadOnlyCollection<NodeId> peers)
     {
-        foreach (var gone in _received.Keys.Where(p => !peers.Contains(p)).ToList())
+        var received = new SortedDictionary<NodeId, Supporter>(_received);
+        foreach (var gone in _received.Keys.Where(p => !peers.Contains(p)))
         {
-            _received.Remove(gone);
+            received.Remove(gone);
             AddChanged(gone);
         }
 
         foreach (var peer in peers)
         {
-            if (peer != _self && _received.TryAdd(peer, new()))
+            if (peer != _self && received.TryAdd(peer, new()))
             {
                 _nextHeartbeat = MonoTime.Never;
             }
         }
+
+        _received = received;
     }
 
     /// <summary>

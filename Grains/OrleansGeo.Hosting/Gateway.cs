@@ -10,7 +10,7 @@ using OrleansGeo.Wire;
 namespace OrleansGeo.Hosting;
 
 /// <summary>
-/// Executes client requests by sending operations to ranges. It runs on the node's scheduler and holds no locks. The leaseholders and
+/// Executes client requests by sending operations to ranges. It runs on one scheduler and holds no locks. The leaseholders and
 /// descriptors that it caches are only hints. The guarantees are explained at <see cref="RangeRequestSender"/> (writes),
 /// <see cref="RowReads"/>, <see cref="FixedTimestampReads"/>, <see cref="TableScans"/>, <see cref="CatalogCommit"/> and
 /// <see cref="RangeAvailability"/>.
@@ -35,7 +35,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         var catalog = new CatalogServices(_core, _rows.Catalog, _handlers);
         var own = new OwnStore(this);
         _operations = new(_core, _rows, catalog, own, _handlers);
-        _cluster = new(_core, _rows, catalog, _handlers);
+        _cluster = new(_core, _rows, catalog, _operations, _handlers);
         _rowUse = new(_core);
         new SqlServices(_core, _rows, own, () => Log).AddTo(_handlers);
     }
@@ -69,6 +69,9 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     /// <inheritdoc cref="LookupRun.TryCreate"/>
     public LookupRun? TryCreateLookup(ExecuteSqlBatch request, RequestOptions options) => LookupRun.TryCreate(_host, request, options);
 
+    /// <summary>Returns the replicas that this node has found to differ, and that were not replaced or found equal since.</summary>
+    public IReadOnlyList<ReplicaPlace> DifferingReplicas() => _operations.Differences.All();
+
     public void RunJobs() => _operations.Runner.RunOnLeader();
 
     public void RunLocalJobs() => _operations.Runner.RunOnEveryNode();
@@ -82,21 +85,22 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     Task<byte[]> INodeGateway.AnswerPeerAsync(ImmutableArray<byte> request) =>
         StoreWire.ReadRequest(null, request.AsSpan(), CancellationToken.None, isFromNode: true).AnswerAsync(this);
 
-    Task<RangeOutcome> INodeGateway.AnswerSequenceAsync(RangeOperation operation) => _core.Sequences.AnswerAsync(operation);
-
-    Task<RangeOutcome> INodeGateway.AnswerAdvisoryAsync(RangeOperation operation) => _core.Advisory.AnswerAsync(operation);
-
-    RangeOutcome INodeGateway.FindTransactions(RangeOperation question) => question is RangeOperation.FindLockOwners owners
-        ? _core.Locks.Find(owners)
-        : _core.TableUsers.FindHere((RangeOperation.FindTableUsers)question);
+    Task<RangeOutcome> INodeGateway.AnswerAsync(RangeOperation operation) => operation switch
+    {
+        RangeOperation.FindLockOwners owners => Task.FromResult<RangeOutcome>(_core.Locks.Find(owners)),
+        RangeOperation.FindTableUsers users => Task.FromResult<RangeOutcome>(_core.TableUsers.FindHere(users)),
+        RangeOperation.TakeSequenceValues or RangeOperation.ReturnSequenceValues => _core.Sequences.AnswerAsync(operation),
+        _ => _core.Advisory.AnswerAsync(operation),
+    };
 
     Task<byte[]> INodeGateway.WorkOnBackupAsync(ImmutableArray<byte> task) => _operations.Backups.Worker.AnswerAsync(task);
 
-    BackupStatistics INodeGateway.MeasureBackups() => _operations.Backups.Measure();
-
-    Reports.SessionFigures INodeGateway.MeasureSessions() => new LockReports(_core).Measure();
-
-    IReadOnlyList<ReplicaPlace> INodeGateway.DifferingReplicas() => _operations.Differences.All();
+    void INodeGateway.AddStatistics(NodeStatistics ofNode, Action<NodeStatistics> publish) => publish(ofNode with
+    {
+        Backups = _operations.Backups.Measure(),
+        Sessions = new LockReports(_core).Measure(),
+        Differences = [.. DifferingReplicas().Select(place => (place.Range, _core.View.NameOf(place.Node)))],
+    });
 
     Task<GeoResult<T>> IForwardingStore.AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation) =>
         AskAsync(request, options, _rowUse, cancellation);

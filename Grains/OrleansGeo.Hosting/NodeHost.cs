@@ -42,7 +42,7 @@ internal sealed record NodeHostSettings
     /// <summary>Receives changes and slow requests, or null.</summary>
     internal IRequestLog? Log { get; init; }
 
-    /// <summary>Receives the pieces of work that hold the node's thread for long, or null. Called on that thread.</summary>
+    /// <summary>Receives the pieces of work that hold the thread of the node or its gateway for long, or null. Called there.</summary>
     public Action<LongTurn>? LongTurns { get; init; }
 
     /// <summary>Receives exceptions that node code does not catch. Each is a bug.</summary>
@@ -50,7 +50,7 @@ internal sealed record NodeHostSettings
 }
 
 /// <summary>
-/// Runs one node in a process of its own: its scheduler, engine, gateway and storage, from start to stop. Peers call
+/// Runs one node in a process of its own: its schedulers, engine, gateway and storage, from start to stop. Peers call
 /// <see cref="TakeAsync"/> and <see cref="AnswerAsync"/>, clients call <see cref="Store"/>. All can be called from any thread.
 /// </summary>
 internal sealed class NodeHost : IDisposable
@@ -64,18 +64,19 @@ internal sealed class NodeHost : IDisposable
     private readonly SerialTaskScheduler[] _decoders;
     private readonly CancellationTokenSource _stopping = new();
     private readonly SerialTaskScheduler _scheduler;
+    private readonly NodeGateway _gateway;
     private readonly NodeStoreDispatcher _dispatcher;
     private readonly PeerAnswers _answers;
     private readonly Node _node;
     private readonly Action<object?> _receive;
     private int _envelopes;
 
-    private NodeHost(Node node, SerialTaskScheduler scheduler, NodeStoreDispatcher dispatcher, Action<Exception> unhandled)
+    private NodeHost(Node node, SerialTaskScheduler scheduler, NodeGateway gateway, Action<Exception> unhandled)
     {
         _answers = new(node);
         _node = node;
         _scheduler = scheduler;
-        _dispatcher = dispatcher;
+        (_gateway, _dispatcher) = (gateway, gateway.Dispatcher);
         _receive = envelope => _node.Receive((Envelope)envelope!);
 
         // One for each lane, so that heartbeats do not wait until a snapshot is decoded. Each keeps its own order.
@@ -112,6 +113,12 @@ internal sealed class NodeHost : IDisposable
 
     /// <summary>Runs work on the node's scheduler.</summary>
     public void Post(Action work) => _scheduler.Post(static state => ((Action)state!)(), work);
+
+    /// <summary>Runs work on the gateway's scheduler.</summary>
+    public void PostToGateway(Action work) => _gateway.Scheduler.Post(static state => ((Action)state!)(), work);
+
+    /// <inheritdoc cref="NodeGateway.PostAlone"/>
+    public void PostAlone(Action work) => _gateway.PostAlone(work);
 
     /// <summary>
     /// Receives an envelope from a peer. Completes when the node has processed it, or has ignored it because it is unreadable or for
@@ -178,8 +185,8 @@ internal sealed class NodeHost : IDisposable
     }
 
     /// <summary>
-    /// Executes the request of a client, and calls back on the node's scheduler with the answer, or with null if it is not known whether
-    /// the request was executed. If the node stops before, there is no answer.
+    /// Executes the request of a client, and calls back on the gateway's scheduler with the answer, or with null if it is not known
+    /// whether the request was executed. If the node stops before, there is no answer.
     /// </summary>
     /// <exception cref="CodecException">The bytes are no request, or one of a newer build. Nothing was executed.</exception>
     public void AnswerClient(ReadOnlySpan<byte> request, StreamCaller caller, Action<byte[]?> answered, CancellationToken cancellation) =>
@@ -280,13 +287,15 @@ internal sealed class NodeHost : IDisposable
             var members = await NodeInitialisation.RunAsync(storage, settings, DrawNumber(), cancellation);
             Node? node = null;
             var transport = new PeerTransport(settings.Node.Region, Find, settings.Carrier, settings.Limits, settings.Metrics);
-            node = await Node.StartAsync(
-                settings.Node,
-                new(storage, transport, scheduler, settings.Time, DrawNumber(), settings.Events, Gateway.RecoveryOf, settings.Metrics));
+            var parts = new NodeParts(
+                storage, transport, scheduler, settings.Time, DrawNumber(), settings.Events, Gateway.RecoveryOf, settings.Metrics)
+            {
+                GatewayScheduler = scheduler.CreatePartner(),
+            };
+            node = await Node.StartAsync(settings.Node, parts);
             CheckLabels(node, settings.Node);
-            var gateway = new Gateway(node) { Log = settings.Log };
-            (node.Requests, node.Gateway) = (new PeerRequests(node, settings.Carrier, settings.Limits), gateway);
-            return new(node, scheduler, new(gateway, scheduler), settings.Unhandled);
+            node.Requests = new PeerRequests(node, settings.Carrier, settings.Limits);
+            return new(node, scheduler, new(node, parts) { Gateway = { Log = settings.Log } }, settings.Unhandled);
 
             // Until the node has a replica of the system range, it knows other nodes only from the answer to its request to join.
             NodeRecord? Find(NodeId id) =>

@@ -160,7 +160,7 @@ internal sealed class FaultInjector(DemoCluster cluster)
                 sleep.Cut = network.Partition(WanSide.Nodes(pause.Node.Record.Id), CutDirection.Both));
         }
 
-        node.Post(() => Block(sleep));
+        node.PostAlone(() => Block(sleep));
         await Task.WhenAny(sleep.Begun.Task, Task.Delay(TimeSpan.FromSeconds(1)));
     }
 

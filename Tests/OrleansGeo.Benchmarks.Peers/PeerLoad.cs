@@ -38,11 +38,11 @@ internal sealed class PeerLoad(ClientJob job, IPeerClient client)
             foreach (var clients in _options.Clients)
             {
                 var loop = new ClosedLoop(clients, _warmup, TimeSpan.FromSeconds(_options.Seconds), _servers.Total);
-                var (threads, all) = (await NodeThreads.SecondsAsync(job.Silos), _servers.Total());
+                var (threads, all) = (await NodeThreads.ReadAsync(job.Silos), _servers.Total());
                 var result = await loop.RunAsync(RequestOf(load, clients));
-                var share = (await NodeThreads.SecondsAsync(job.Silos) - threads) / Math.Max(0.01, (_servers.Total() - all).TotalSeconds);
+                var shares = (await NodeThreads.ReadAsync(job.Silos)).SharesSince(threads, _servers.Total() - all);
                 await VerifyAsync();
-                report(PeerResult.Of(load, clients, result) with { ThreadShare = share });
+                report(PeerResult.Of(load, clients, result) with { ThreadShare = shares.Node, GatewayShare = shares.Gateway });
             }
         }
     }

@@ -7,6 +7,9 @@ internal sealed record PeerResult(
     /// <summary>The share of the servers' processor time that the threads of the nodes have used; zero if it is not known.</summary>
     public double ThreadShare { get; init; }
 
+    /// <summary>The same for the threads of their gateways.</summary>
+    public double GatewayShare { get; init; }
+
     public static PeerResult Of(string load, int clients, LoadResult result) => new(
         load, clients, result.PerSecond, result.Micros(0.5) / 1000, result.Micros(0.99) / 1000,
         MicrosOfEach(result.ServerCpuSeconds, result), MicrosOfEach(result.CpuSeconds, result));

@@ -180,13 +180,16 @@ internal sealed class EmbeddedCluster(EmbeddedClusterOptions options, IClusterEn
             await InitialiseAsync(storage, node);
             var parts = new NodeParts(
                 storage, environment.Connect(id, relay, scheduler), scheduler, environment.TimeOf(id), environment.NextSeed(), this,
-                Gateway.RecoveryOf, options.MetricsOf(node.Record));
+                Gateway.RecoveryOf, options.MetricsOf(node.Record))
+            {
+                GatewayScheduler = environment.CreateGatewayScheduler(scheduler),
+            };
             var engine = await Node.StartAsync(options.OptionsOf(node.Record), parts);
             relay.Target = engine;
-            var gateway = new Gateway(engine);
-            options.Starting?.Invoke(node.Record, gateway);
-            (engine.Requests, engine.Gateway) = (environment.RequestsOf(engine, scheduler), gateway);
-            node.Begin(engine, new(gateway, scheduler), scheduler, storage);
+            var gateway = new NodeGateway(engine, parts);
+            options.Starting?.Invoke(node.Record, gateway.Gateway);
+            engine.Requests = environment.RequestsOf(engine, scheduler);
+            node.Begin(engine, gateway, scheduler, storage);
         }
         catch
         {
@@ -223,6 +226,7 @@ internal sealed class EmbeddedCluster(EmbeddedClusterOptions options, IClusterEn
 internal sealed class EmbeddedNode(NodeRecord record)
 {
     private IStorageEngine? _storage;
+    private NodeGateway? _gateway;
 
     public NodeRecord Record { get; } = record;
 
@@ -235,7 +239,10 @@ internal sealed class EmbeddedNode(NodeRecord record)
     /// <summary>The store, for callers on any thread; null while the node is not running.</summary>
     public IGeoStore? Store => Dispatcher;
 
-    internal NodeStoreDispatcher? Dispatcher { get; private set; }
+    internal NodeStoreDispatcher? Dispatcher => _gateway?.Dispatcher;
+
+    /// <summary>The gateway; null while the node is not running.</summary>
+    public Gateway? Gateway => _gateway?.Gateway;
 
     /// <summary>The scheduler; null while the node is not running.</summary>
     public NodeScheduler? Scheduler { get; private set; }
@@ -249,10 +256,10 @@ internal sealed class EmbeddedNode(NodeRecord record)
     /// <summary>The failure after which the node stopped itself, or null.</summary>
     public Exception? Failure { get; internal set; }
 
-    internal void Begin(Node node, NodeStoreDispatcher dispatcher, NodeScheduler scheduler, IStorageEngine storage)
+    internal void Begin(Node node, NodeGateway gateway, NodeScheduler scheduler, IStorageEngine storage)
     {
         Node = node;
-        Dispatcher = dispatcher;
+        _gateway = gateway;
         Scheduler = scheduler;
         _storage = storage;
         Failure = null;
@@ -262,7 +269,7 @@ internal sealed class EmbeddedNode(NodeRecord record)
     {
         Node?.Metrics?.Hide(Node);
         Node = null;
-        Dispatcher = null;
+        _gateway = null;
         Scheduler = null;
         _storage = null;
     }

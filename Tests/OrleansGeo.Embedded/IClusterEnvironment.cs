@@ -15,6 +15,9 @@ internal interface IClusterEnvironment
     /// <summary>Creates the scheduler for one start of a node.</summary>
     NodeScheduler CreateScheduler(NodeId node);
 
+    /// <summary>Creates the scheduler for the gateway of a node, which stops with that of the node; null if they share one.</summary>
+    NodeScheduler? CreateGatewayScheduler(NodeScheduler ofNode);
+
     /// <summary>Stops a scheduler. Completes when no work runs on it.</summary>
     Task HaltAsync(NodeScheduler scheduler);
 

@@ -37,6 +37,8 @@ internal sealed class InProcessEnvironment : IClusterEnvironment, IDisposable
 
     public NodeScheduler CreateScheduler(NodeId node) => new SerialTaskScheduler(_unhandled);
 
+    public NodeScheduler CreateGatewayScheduler(NodeScheduler ofNode) => ((SerialTaskScheduler)ofNode).CreatePartner();
+
     public Task HaltAsync(NodeScheduler scheduler)
     {
         var halted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

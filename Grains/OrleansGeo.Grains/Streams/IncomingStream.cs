@@ -37,7 +37,7 @@ internal abstract class IncomingStream : IFrameReceiver
     {
         using var stopped = Node.Stopped.UnsafeRegister(static connection => ((FrameConnection)connection!).Close(), _connection);
         using var leaving = draining.UnsafeRegister(
-            static stream => ((IncomingStream)stream!).Node.Post(() => ((IncomingStream)stream).Respond(FrameKind.Leaving, 0, [])), this);
+            static stream => ((IncomingStream)stream!).Post(() => ((IncomingStream)stream).Respond(FrameKind.Leaving, 0, [])), this);
         await _connection.RunAsync();
     }
 
@@ -49,7 +49,7 @@ internal abstract class IncomingStream : IFrameReceiver
                 Process(payload);
                 break;
             case FrameKind.Request when _left.Task.IsCompleted:
-                Node.Post(() => Respond(FrameKind.Refused, id, []));
+                Post(() => Respond(FrameKind.Refused, id, []));
                 break;
             case FrameKind.Request:
                 Execute(id, payload);
@@ -59,7 +59,7 @@ internal abstract class IncomingStream : IFrameReceiver
                 break;
             case FrameKind.Confirm:
                 // When the node runs this, it has processed everything before.
-                Node.Post(() => Respond(FrameKind.Confirmed, id, []));
+                Post(() => Respond(FrameKind.Confirmed, id, []));
                 break;
             case FrameKind.Cancel:
                 Find(id)?.Cancel();
@@ -84,12 +84,15 @@ internal abstract class IncomingStream : IFrameReceiver
         }
     }
 
+    /// <summary>Runs work on the scheduler that processes the frames of this stream.</summary>
+    protected abstract void Post(Action work);
+
     /// <summary>Processes content that needs no response.</summary>
     protected abstract void Process(ReadOnlySpan<byte> content);
 
     /// <summary>
-    /// Executes a request. Calls back on the node's scheduler with the response, or with null if it is not known whether the request was
-    /// executed.
+    /// Executes a request. Calls back on the scheduler of <see cref="Post"/> with the response, or with null if it is not known
+    /// whether the request was executed.
     /// </summary>
     /// <exception cref="CodecException">The request cannot be read.</exception>
     protected abstract void Execute(ReadOnlySpan<byte> request, Action<byte[]?> answered, CancellationToken cancellation);
@@ -101,7 +104,7 @@ internal abstract class IncomingStream : IFrameReceiver
         {
             if (_requests.Count >= RequestsMax)
             {
-                Node.Post(() => Respond(FrameKind.Busy, id, []));
+                Post(() => Respond(FrameKind.Busy, id, []));
                 return;
             }
 
@@ -118,7 +121,7 @@ internal abstract class IncomingStream : IFrameReceiver
         }
         catch (CodecException)
         {
-            Node.Post(() => End(FrameKind.Refused, []));
+            Post(() => End(FrameKind.Refused, []));
         }
 
         void End(FrameKind kind, ReadOnlySpan<byte> response)
@@ -140,14 +143,14 @@ internal abstract class IncomingStream : IFrameReceiver
         }
     }
 
-    // Called on the node's scheduler. The responses of one turn of the node leave together.
+    // Called on the scheduler of Post. The responses of one of its rounds leave together.
     private void Respond(FrameKind kind, long id, ReadOnlySpan<byte> payload)
     {
         _connection.Write(kind, id, payload);
         if (!_mustFlush)
         {
             _mustFlush = true;
-            Node.Post(_flush);
+            Post(_flush);
         }
     }
 
@@ -164,6 +167,8 @@ internal sealed class IncomingPeerStream(NodeHost node, StreamChannel channel, I
     // The other node limits the bytes of its requests.
     protected override int RequestsMax => int.MaxValue;
 
+    protected override void Post(Action work) => Node.Post(work);
+
     protected override void Process(ReadOnlySpan<byte> content) => Node.Receive((Lane)channel, content);
 
     protected override void Execute(ReadOnlySpan<byte> request, Action<byte[]?> answered, CancellationToken cancellation) =>
@@ -174,6 +179,8 @@ internal sealed class IncomingPeerStream(NodeHost node, StreamChannel channel, I
 internal sealed class IncomingClientStream(NodeHost node, IDuplexPipe transport, StreamCaller caller) : IncomingStream(node, transport)
 {
     protected override int RequestsMax => ClientRequestsMax;
+
+    protected override void Post(Action work) => Node.PostToGateway(work);
 
     protected override void Process(ReadOnlySpan<byte> content) => throw new InvalidDataException("a client sends only requests");
 

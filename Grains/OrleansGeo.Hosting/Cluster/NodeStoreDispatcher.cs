@@ -9,8 +9,8 @@ using OrleansGeo.Wire;
 namespace OrleansGeo.Hosting;
 
 /// <summary>
-/// The store of a node for callers on any thread. It posts each request to the node's scheduler and returns the answer. If the node stops
-/// before it answers, the caller gets an unknown outcome.
+/// The store of a node for callers on any thread. It posts each request to the gateway's scheduler and returns the answer. If the node
+/// stops before it answers, the caller gets an unknown outcome.
 /// </summary>
 internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler scheduler) : IForwardingStore, ILocalCatalog
 {
@@ -59,7 +59,7 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
         PostAsync(new PendingJoin(this, join, options, cancellation));
 
     /// <summary>
-    /// Executes a request that returns an encoded answer, and calls back on the node's scheduler. The answer is null if it is not known
+    /// Executes a request that returns an encoded answer, and calls back on the gateway's scheduler. The answer is null if it is not known
     /// whether the request was executed. If the node stops before, there is no answer.
     /// </summary>
     public void Answer(ReceivedRequest request, StreamCaller caller, Action<byte[]?> answered) =>

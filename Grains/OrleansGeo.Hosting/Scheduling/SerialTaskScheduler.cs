@@ -23,6 +23,9 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     // A client that sends without waiting would keep its thread, and the pool may have no other.
     private const int BorrowedInSuccessionMax = 32;
 
+    // So many times, two partners pass one thread to each other before they queue behind other work of the pool.
+    private const int HandoversMax = 16;
+
     private static readonly long s_ticksPerMicro = Math.Max(1, TimeProvider.System.TimestampFrequency / 1_000_000);
 
     private readonly TaskCompletionSource _halted = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -33,6 +36,19 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
 
     private readonly (TaskScheduler All, TaskScheduler Scans) _beside =
         (CreateBeside(besideThreads ?? Environment.ProcessorCount - 1), CreateBeside(besideThreads ?? Environment.ProcessorCount));
+
+    // A drain or a holder has this lock. Whoever waits for it has the entrance, so the other side cannot take it twice in a row.
+    private readonly Lock _turn = new();
+    private readonly Lock _entrance = new();
+
+    private SerialTaskScheduler? _partner;
+
+    // The running piece has given work to the partner, which was not woken yet.
+    private bool _partnerHasWork;
+    private volatile bool _isHoldWanted;
+
+    // The processor time of the thread at the beginning of a drain or hold that is sampled; else 0.
+    private long _sampleBegan;
 
     // 1 from when a drain is queued on the pool until it finds no more work.
     private int _active;
@@ -60,6 +76,8 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
 
     public override int ScanThreads => _beside.Scans.MaximumConcurrencyLevel;
 
+    private bool IsIdle => _arrived.IsEmpty && _queues.Count == 0;
+
     public override Task<T> RunBesideAsync<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _beside.All);
 
@@ -69,7 +87,7 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     public override void RunRequest(object caller, Action<object?> action, object? state, Task answer)
     {
         if (Running is not null || _stopped || _poolContext is not { } context || _borrowed >= BorrowedInSuccessionMax
-            || Interlocked.Exchange(ref _active, 1) == 1)
+            || !TryActivate())
         {
             base.RunRequest(caller, action, state, answer);
             return;
@@ -80,10 +98,53 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
         ExecutionContext.Run(context, static self => ((SerialTaskScheduler)self!).Run(), this);
     }
 
+    /// <summary>
+    /// Creates the scheduler for the gateway of this node. If one of the two becomes idle by giving work to the other, its thread does that
+    /// work. So they use two threads only while both are busy. They stop together.
+    /// </summary>
+    public SerialTaskScheduler CreatePartner() => _partner = new(Unhandled) { _partner = this, Profiler = Profiler?.Copy() };
+
+    public override bool TryHold()
+    {
+        if (Volatile.Read(ref _active) == 1 || !_turn.TryEnter())
+        {
+            return false;
+        }
+
+        if (_stopped || !IsIdle)
+        {
+            _turn.Exit();
+            return false;
+        }
+
+        BeginSample();
+        return true;
+    }
+
+    public override void Hold()
+    {
+        _isHoldWanted = true;
+        TakeTurn();
+        _isHoldWanted = false;
+    }
+
+    public override void Release()
+    {
+        EndTurn();
+        if (!_arrived.IsEmpty)
+        {
+            Announce();
+        }
+    }
+
     public override void Stop()
     {
         _stopped = true;
         _arrived.Clear();
+        if (_partner is { _stopped: false })
+        {
+            _partner.Stop();
+        }
     }
 
     /// <summary>
@@ -96,12 +157,13 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
         ThreadPool.SetMinThreads(Math.Max(workers, Environment.ProcessorCount + _beside.All.MaximumConcurrencyLevel + ScanThreads), ports);
     }
 
-    /// <summary>Stops the scheduler. Completes when the work that is running has ended.</summary>
+    /// <summary>Stops the scheduler and its partner. Completes when the work that is running has ended.</summary>
     public Task HaltAsync()
     {
         Stop();
         Wake();
-        return _halted.Task;
+        _partner?.Wake();
+        return Task.WhenAll(_halted.Task, _partner?._halted.Task ?? Task.CompletedTask);
     }
 
     void IThreadPoolWorkItem.Execute()
@@ -120,10 +182,10 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
 
         _arrived.Enqueue(work);
 
-        // A drain that is running checks the queue again before it ends.
+        // A drain or a hold checks the queue again before it ends.
         if (!IsCurrent)
         {
-            Wake();
+            Announce();
         }
     }
 
@@ -131,8 +193,13 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     {
         var began = TimeProvider.System.GetTimestamp();
         var until = began + (DrainMicrosMax * s_ticksPerMicro);
-        for (var i = 0; i < DrainMax && began < until && !_stopped && _answer is not { IsCompleted: true } && HasWork(); i++)
+        for (var i = 0; i < DrainMax && began < until && MayContinue() && HasWork(); i++)
         {
+            if (TakePartnerWithWork() is { } partner)
+            {
+                partner.Wake();
+            }
+
             var work = _queues.Take();
             Profiler?.Begin();
             Execute(work);
@@ -156,28 +223,55 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
 
     private void Run()
     {
-        if (_sampling.Below(DrainsPerSample) == 0)
+        var (answer, running) = (_answer, this);
+        for (var handovers = 0; ; handovers++)
         {
-            var began = BootTimeProvider.ThreadNanos();
-            Enter();
-            Volatile.Write(ref _busyNanos, _busyNanos + ((BootTimeProvider.ThreadNanos() - began) * DrainsPerSample));
-        }
-        else
-        {
-            Enter();
-        }
+            var partner = running.DrainOnce();
+            var keepsThread = running.Rest() && handovers < HandoversMax && answer is not { IsCompleted: true };
+            if (partner is null || !partner.TryActivate())
+            {
+                return;
+            }
 
-        _answer = null;
+            if (!keepsThread)
+            {
+                partner.Queue();
+                return;
+            }
+
+            (running, partner._answer) = (partner, answer);
+        }
+    }
+
+    // Returns the partner if it must be woken.
+    private SerialTaskScheduler? DrainOnce()
+    {
+        TakeTurn();
+        try
+        {
+            Enter();
+            _answer = null;
+            return TakePartnerWithWork();
+        }
+        finally
+        {
+            EndTurn();
+        }
+    }
+
+    // Returns false if the scheduler has more work, for which it has queued another drain.
+    private bool Rest()
+    {
         if (_stopped)
         {
             _halted.TrySetResult();
-            return;
+            return true;
         }
 
-        if (!_arrived.IsEmpty || _queues.Count > 0)
+        if (!IsIdle)
         {
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-            return;
+            Queue();
+            return false;
         }
 
         // The exchange is a full fence. If other work is enqueued now, either this thread sees it, or the other thread sees 0 and queues a
@@ -187,6 +281,39 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
         {
             Wake();
         }
+
+        return true;
+    }
+
+    private bool MayContinue() => !_stopped && !_isHoldWanted && _answer is not { IsCompleted: true };
+
+    private void TakeTurn()
+    {
+        lock (_entrance)
+        {
+            _turn.Enter();
+        }
+
+        BeginSample();
+    }
+
+    private void BeginSample() => _sampleBegan = _sampling.Below(DrainsPerSample) == 0 ? BootTimeProvider.ThreadNanos() : 0;
+
+    private void EndTurn()
+    {
+        if (_sampleBegan != 0)
+        {
+            Volatile.Write(ref _busyNanos, _busyNanos + ((BootTimeProvider.ThreadNanos() - _sampleBegan) * DrainsPerSample));
+        }
+
+        _turn.Exit();
+    }
+
+    private SerialTaskScheduler? TakePartnerWithWork()
+    {
+        var partner = _partnerHasWork && !_partner!._arrived.IsEmpty ? _partner : null;
+        _partnerHasWork = false;
+        return partner;
     }
 
     private bool HasWork()
@@ -199,11 +326,28 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
         return _queues.Count > 0;
     }
 
-    private void Wake()
+    // The partner decides after its piece whether the work needs another thread.
+    private void Announce()
     {
-        if (Interlocked.Exchange(ref _active, 1) == 0)
+        if (_partner is { IsCurrent: true } partner)
         {
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            partner._partnerHasWork = true;
+        }
+        else
+        {
+            Wake();
         }
     }
+
+    private void Wake()
+    {
+        if (TryActivate())
+        {
+            Queue();
+        }
+    }
+
+    private bool TryActivate() => Interlocked.Exchange(ref _active, 1) == 0;
+
+    private void Queue() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
 }

@@ -21,6 +21,9 @@ internal sealed class TurnProfiler(Action<LongTurn> report)
 
     private static TimeSpan Now => TimeProvider.System.GetElapsedTime(0);
 
+    /// <summary>Creates a profiler with the same receiver, for another scheduler.</summary>
+    public TurnProfiler Copy() => new(report);
+
     /// <summary>Called before a piece of work, on its thread.</summary>
     public void Begin() => _began = ReadTotals();
 

@@ -95,7 +95,7 @@ internal sealed class AdvisorySessions(GatewayServices core)
         EntryCount--;
     }
 
-    /// <inheritdoc cref="INodeGateway.AnswerAdvisoryAsync"/>
+    /// <summary>Answers the operations of advisory locks, such as <see cref="RangeOperation.TakeAdvisoryLock"/>.</summary>
     public async Task<RangeOutcome> AnswerAsync(RangeOperation operation)
     {
         if (operation is not RangeOperation.CallAdvisorySession(var claim, var call))

@@ -48,7 +48,7 @@ internal sealed class Sequences(GatewayServices core)
         return await WaitAsync(supply, new(scope, counter, count));
     }
 
-    /// <inheritdoc cref="INodeGateway.AnswerSequenceAsync"/>
+    /// <summary>Answers <see cref="RangeOperation.TakeSequenceValues"/> and <see cref="RangeOperation.ReturnSequenceValues"/>.</summary>
     public async Task<RangeOutcome> AnswerAsync(RangeOperation operation)
     {
         if (operation is RangeOperation.ReturnSequenceValues returned)

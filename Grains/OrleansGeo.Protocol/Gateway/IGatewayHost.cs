@@ -2,13 +2,13 @@ using OrleansGeo.Placement;
 
 namespace OrleansGeo.Protocol;
 
-/// <summary>The node, as its gateway uses it. All members are called on the node's scheduler, and all tasks continue there.</summary>
+/// <summary>The node, as its gateway uses it. All members are called on the gateway's scheduler, and all tasks continue there.</summary>
 internal interface IGatewayHost
 {
     /// <summary>This node.</summary>
     NodeRecord Self { get; }
 
-    /// <summary>The latest view of the system range that this node has applied.</summary>
+    /// <summary>The latest view of the system range that this node has applied. It does not change within a piece of work.</summary>
     SystemView System { get; }
 
     /// <summary>Waits until the view contains a log index of the system range.</summary>

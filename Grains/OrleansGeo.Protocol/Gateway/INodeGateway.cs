@@ -2,8 +2,8 @@ using System.Diagnostics;
 
 namespace OrleansGeo.Protocol;
 
-/// <summary>The gateway of a node as the node itself uses it.</summary>
-internal interface INodeGateway : IGeoStore
+/// <summary>The gateway of a node as the node itself uses it. Called on the node's scheduler.</summary>
+internal interface INodeGateway
 {
     /// <summary>Runs the background jobs of operations. The leader of the system range calls this regularly.</summary>
     void RunJobs();
@@ -23,24 +23,12 @@ internal interface INodeGateway : IGeoStore
     /// <exception cref="CodecException">The bytes are no request, or one of a newer build.</exception>
     Task<byte[]> AnswerPeerAsync(ImmutableArray<byte> request);
 
-    /// <summary>Answers <see cref="RangeOperation.TakeSequenceValues"/> and <see cref="RangeOperation.ReturnSequenceValues"/>.</summary>
-    Task<RangeOutcome> AnswerSequenceAsync(RangeOperation operation);
-
-    /// <summary>Answers the operations of advisory locks, such as <see cref="RangeOperation.TakeAdvisoryLock"/>.</summary>
-    Task<RangeOutcome> AnswerAdvisoryAsync(RangeOperation operation);
-
-    /// <summary>Answers <see cref="RangeOperation.FindLockOwners"/> and <see cref="RangeOperation.FindTableUsers"/>.</summary>
-    RangeOutcome FindTransactions(RangeOperation question);
+    /// <summary>Answers an operation on the gateway's own state: its sequences, advisory locks or open transactions.</summary>
+    Task<RangeOutcome> AnswerAsync(RangeOperation operation);
 
     /// <summary>Executes a task of a backup or restore, and returns the encoded result.</summary>
     Task<byte[]> WorkOnBackupAsync(ImmutableArray<byte> task);
 
-    /// <summary>Returns the state of the cluster's backups, for metrics.</summary>
-    BackupStatistics MeasureBackups();
-
-    /// <summary>Returns the worst delays of the sessions for which this node works.</summary>
-    Reports.SessionFigures MeasureSessions();
-
-    /// <summary>Returns the replicas that this node has found to differ, and that were not replaced or found equal since.</summary>
-    IReadOnlyList<ReplicaPlace> DifferingReplicas();
+    /// <summary>Adds backups, sessions and differing replicas to the statistics of the node. May publish them on another thread.</summary>
+    void AddStatistics(NodeStatistics ofNode, Action<NodeStatistics> publish);
 }

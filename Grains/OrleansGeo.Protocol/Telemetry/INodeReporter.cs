@@ -2,17 +2,17 @@ using OrleansGeo.Reports;
 
 namespace OrleansGeo.Protocol;
 
-/// <summary>Describes a node for the reports of its gateway. Called on the node's scheduler.</summary>
+/// <summary>Describes a node for the reports of its gateway. Called on the gateway's scheduler.</summary>
 internal interface INodeReporter
 {
     /// <summary>The process of the node; null if its host describes none.</summary>
     INodeProcess? Process { get; }
 
-    /// <summary>Returns the work and the data of the node.</summary>
+    /// <summary>Returns the work and the data of the node, without the figures of its gateway.</summary>
     NodeUsage MeasureUsage();
 
-    /// <summary>Returns the replicas of the node, by range.</summary>
-    IEnumerable<ReplicaReport> DescribeReplicas();
+    /// <summary>Returns the first replicas of the node, by range.</summary>
+    ImmutableArray<ReplicaReport> DescribeReplicas(int count);
 
     /// <summary>Returns the size of some indexes in each replica of their partitions that has data.</summary>
     Task<ImmutableArray<ReplicaSize>> MeasureReplicasAsync(ImmutableArray<StoredIndex> indexes);

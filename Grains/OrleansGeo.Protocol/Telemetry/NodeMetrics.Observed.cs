@@ -71,10 +71,14 @@ internal sealed partial class NodeMetrics
             static f => f.Disk is { } disk ? One(disk.LimitBytes) : []);
         _meter.CreateObservableGauge<double>(
             "orleansgeo.node.turn.longest", () => Volatile.Read(ref _node) is { } node ? [new(node.LongestTurn.TotalSeconds, _self)] : [],
-            "s", "Longest piece of work on the node's thread in the last 30 to 60 s. Heartbeats and all requests waited for it.");
+            "s", "Longest piece of work on the thread of the node or of its gateway in the last 30 to 60 s. All requests waited for it.");
         _meter.CreateObservableCounter<double>(
             "orleansgeo.node.thread.time", () => Volatile.Read(ref _node) is { } node ? [new(node.BusyTime.TotalSeconds, _self)] : [],
             "s", "Processor time of the node's thread, from samples. At a rate near 1, more cores do not make the node faster.");
+        _meter.CreateObservableCounter<double>(
+            "orleansgeo.gateway.thread.time",
+            () => Volatile.Read(ref _node) is { } node ? [new(node.GatewayBusyTime.TotalSeconds, _self)] : [],
+            "s", "Processor time of the gateway's thread, from samples. At a rate near 1, more cores do not make its requests faster.");
         ObservePeers();
         ObserveRanges();
         ObserveBackups();

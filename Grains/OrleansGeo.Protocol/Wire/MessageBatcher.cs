@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using OrleansGeo.Consensus;
 
 namespace OrleansGeo.Protocol;
@@ -6,7 +7,8 @@ namespace OrleansGeo.Protocol;
 internal sealed class MessageBatcher(NodeId self, Incarnation incarnation, ITransport transport)
 {
     private readonly SortedDictionary<NodeId, Parcel> _parcels = [];
-    private readonly Dictionary<NodeId, Incarnation> _peers = [];
+    // The gateway's thread reads it too.
+    private readonly ConcurrentDictionary<NodeId, Incarnation> _peers = [];
 
     /// <summary>Records the incarnation of a peer, which its heartbeats contain.</summary>
     public void NoteIncarnation(NodeId peer, Incarnation peerIncarnation)

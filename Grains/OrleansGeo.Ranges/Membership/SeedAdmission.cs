@@ -86,7 +86,7 @@ internal sealed class SeedAdmission(Node node, Action admitted)
     public void EndIfGranted()
     {
         var needed = PlantedBug.Is(BugCountsItself) ? (node.Peers.Count + 1) / 2 : (node.Peers.Count / 2) + 1;
-        if (IsPending && !_isGranted && !_isRefused && _granted.Count >= needed && node.Clock.Wall.IsMeasured)
+        if (IsPending && !_isGranted && !_isRefused && _granted.Count >= needed && node.Clock.IsWallClockMeasured)
         {
             // Durably: after a crash it must not ask a node that knows it only from its heartbeats.
             _isGranted = true;
@@ -126,7 +126,7 @@ internal sealed class SeedAdmission(Node node, Action admitted)
             Send(seed, SeedAdmissionKind.Request, _disk!.Value);
         }
 
-        if (!node.Clock.Wall.IsMeasured)
+        if (!node.Clock.IsWallClockMeasured)
         {
             node.ClockMeasurement.Run();
         }

@@ -124,10 +124,10 @@ internal sealed class Housekeeping(Node node)
     // Runs only while the node is watched, and less often the more ranges there are, so that it takes a fixed share of its time.
     private void CollectStatistics(MonoTime began)
     {
-        if (node.Metrics?.IsWatched == true && began >= _collectAt)
+        if (node.Metrics?.IsWatched == true && began >= _collectAt && node.Gateway is { } gateway)
         {
             _collector ??= new(node);
-            Volatile.Write(ref _statistics, _collector.Take());
+            gateway.AddStatistics(_collector.Take(), all => Volatile.Write(ref _statistics, all));
 
             // The first run also compiles its code, and any run may be interrupted. So the cost is the shorter of two runs in a row.
             var took = node.Clock.Mono().MicrosSince(began);

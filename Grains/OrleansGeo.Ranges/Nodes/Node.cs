@@ -16,6 +16,7 @@ namespace OrleansGeo.Ranges;
 internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVoterView, IDisposable
 {
     private readonly NodeScheduler _scheduler;
+    private readonly NodeScheduler? _gatewayScheduler;
     private readonly IncomingMessages _incoming;
 
     private Node(NodeOptions options, NodeIdentity identity, Incarnation incarnation, HlcTimestamp limit, NodeParts parts)
@@ -24,7 +25,7 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
         Identity = identity;
         Incarnation = incarnation;
         Storage = parts.Storage;
-        _scheduler = parts.Scheduler;
+        (_scheduler, _gatewayScheduler) = (parts.Scheduler, parts.GatewayScheduler);
         Prng = new(parts.Seed);
         Clock = new(parts.Time, limit);
         Rows = new(Storage, options, Clock.Mono);
@@ -112,6 +113,10 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
     public ReadOnlyMemory<byte> TokenSecret => Identity.TokenSecret;
 
     public NodeMetrics? Metrics { get; }
+
+    public TimeSpan BusyTime => _scheduler.BusyTime;
+
+    public TimeSpan GatewayBusyTime => _gatewayScheduler?.BusyTime ?? TimeSpan.Zero;
 
     /// <summary>The gateway of this node. Other nodes call it for transactions that were begun here.</summary>
     public INodeGateway? Gateway { get; set; }
@@ -213,9 +218,7 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
 
     NodeCounters IMeasuredNode.Counters => Counters;
 
-    TimeSpan IMeasuredNode.LongestTurn => _scheduler.LongestTurn;
-
-    TimeSpan IMeasuredNode.BusyTime => _scheduler.BusyTime;
+    TimeSpan IMeasuredNode.LongestTurn => new(Math.Max(_scheduler.LongestTurn.Ticks, _gatewayScheduler?.LongestTurn.Ticks ?? 0));
 
     NodeStatistics? IMeasuredNode.Figures => Housekeeping.Figures;
 

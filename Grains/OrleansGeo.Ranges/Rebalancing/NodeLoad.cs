@@ -1,7 +1,7 @@
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// The load of a node: the cost of its ranges, which heartbeats tell to all peers, and whether its thread is busy. It also has the limits
+/// The load of a node: the cost of its ranges, which heartbeats tell to all peers, and whether it is busy. It also has the limits
 /// by which ranges are split, moved and merged. They are in microseconds of processor time a second. See docs/adr/0074.
 /// </summary>
 internal sealed class NodeLoad(Node node)
@@ -42,7 +42,7 @@ internal sealed class NodeLoad(Node node)
     /// <summary>The same as an average of several seconds, so that a burst moves no replica.</summary>
     public double LastingOf(NodeId other) => _lasting.GetValueOrDefault(other);
 
-    /// <summary>A busy node also splits ranges that cost far less than a thread, because its gateway needs the same thread.</summary>
+    /// <summary>A busy node also splits ranges that cost far less than a thread, because its gateway needs the same cores.</summary>
     public LoadLimits LimitsOf(RangeReplica replica) => _isBusy && !PlantedBug.Is(BugCountsRequests)
         ? new(SplitLimit, SplitLimit / 8, node.Rebalancer.HasSpareNodes(replica))
         : new(SplitLimit);
@@ -56,7 +56,7 @@ internal sealed class NodeLoad(Node node)
         if (micros >= MeasureMicros)
         {
             var (before, seconds) = (_measured, micros / 1e6);
-            (_measured, _measuredAt) = ((_micros, node.Counters.Applied, ((IMeasuredNode)node).BusyTime), now);
+            (_measured, _measuredAt) = ((_micros, node.Counters.Applied, node.BusyTime + node.GatewayBusyTime), now);
             _isBusy = (_measured.Busy - before.Busy).TotalSeconds / seconds > BusyShare;
             EntryMicros = IsComparable ? (_measured.Applied - before.Applied) * RangeCosts.EntryMicros / seconds : 0;
             node.Liveness.ReadsPerSecond = (long)((((_micros - before.Micros) / seconds) + EntryMicros) / RangeCosts.ReadMicros);

@@ -10,11 +10,10 @@ internal sealed class NodeReporter(Node node) : INodeReporter
 {
     private const long PeriodMicros = 5_000_000;
     private const int BusiestMax = 10;
-    private const int DifferencesMax = 100;
 
     // The ranges with requests in this period, and their log position at the first one.
     private readonly List<(RangeReplica Replica, long Applied)> _used = [];
-    private (MonoTime At, TimeSpan Thread, TimeSpan? Processor)? _period;
+    private (MonoTime At, TimeSpan Thread, TimeSpan Gateway, TimeSpan? Processor)? _period;
     private MonoTime? _started;
     private RecentLoad? _load;
 
@@ -38,20 +37,20 @@ internal sealed class NodeReporter(Node node) : INodeReporter
             return;
         }
 
-        var (thread, processor) = (((IMeasuredNode)node).BusyTime, Process?.ProcessorTime);
+        var (thread, gateway, processor) = (node.BusyTime, node.GatewayBusyTime, Process?.ProcessorTime);
         if (_period is { } ended)
         {
-            // The time of the thread is extrapolated from samples, so it can exceed the period.
+            // The time of a thread is extrapolated from samples, so it can exceed the period.
             var seconds = now.MicrosSince(ended.At) / 1e6;
+            var busier = Math.Max((thread - ended.Thread).TotalSeconds, (gateway - ended.Gateway).TotalSeconds);
             _load = new(
                 _used.Sum(static one => one.Replica.Load.RequestsInPeriod) / seconds,
-                Math.Min(1, (thread - ended.Thread).TotalSeconds / seconds), (processor - ended.Processor)?.TotalSeconds / seconds,
-                Busiest(seconds));
+                Math.Min(1, busier / seconds), (processor - ended.Processor)?.TotalSeconds / seconds, Busiest(seconds));
         }
 
         _used.ForEach(static one => one.Replica.Load.RequestsInPeriod = 0);
         _used.Clear();
-        _period = (now, thread, processor);
+        _period = (now, thread, gateway, processor);
     }
 
     public NodeUsage MeasureUsage()
@@ -69,20 +68,10 @@ internal sealed class NodeReporter(Node node) : INodeReporter
             [.. node.Options.BackupLocations.Keys])
         {
             HasDamagedData = node.Metrics?.HasDamagedData == true,
-            Sessions = node.Gateway?.MeasureSessions(),
-            Differences =
-            [
-                .. (node.Gateway?.DifferingReplicas() ?? []).Take(DifferencesMax)
-                    .Select(place => new DifferingCopy(place.Range.Value, node.System.NameOf(place.Node))),
-            ],
         };
     }
 
-    public IEnumerable<ReplicaReport> DescribeReplicas() => node.Replicas.Values.Select(replica => new ReplicaReport(
-        replica.Id.Value, replica.Core.Role.ToString(), replica.Core.Term.Value,
-        replica.Core.Leader.IsSome ? node.System.NameOf(replica.Core.Leader) : null, !replica.Stopped && replica.MayServe(),
-        replica.Applied.Value, replica.Core.CommitIndex.Value, replica.Core.LastIndex.Value, replica.Descriptor?.Generation,
-        replica.Data.SizeBytes, replica.Data.Intents.Count, replica.Stopped));
+    public ImmutableArray<ReplicaReport> DescribeReplicas(int count) => [.. node.Replicas.Values.Take(count).Select(Describe)];
 
     public async Task<ImmutableArray<ReplicaSize>> MeasureReplicasAsync(ImmutableArray<StoredIndex> indexes)
     {
@@ -94,6 +83,12 @@ internal sealed class NodeReporter(Node node) : INodeReporter
 
         return sizes.DrainToImmutable();
     }
+
+    private ReplicaReport Describe(RangeReplica replica) => new(
+        replica.Id.Value, replica.Core.Role.ToString(), replica.Core.Term.Value,
+        replica.Core.Leader.IsSome ? node.System.NameOf(replica.Core.Leader) : null, !replica.Stopped && replica.MayServe(),
+        replica.Applied.Value, replica.Core.CommitIndex.Value, replica.Core.LastIndex.Value, replica.Descriptor?.Generation,
+        replica.Data.SizeBytes, replica.Data.Intents.Count, replica.Stopped);
 
     private async Task MeasureAsync(RangeReplica replica, IEnumerable<StoredIndex> indexes, ImmutableArray<ReplicaSize>.Builder sizes)
     {

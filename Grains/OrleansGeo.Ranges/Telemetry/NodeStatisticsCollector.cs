@@ -49,9 +49,6 @@ internal sealed class NodeStatisticsCollector(Node node)
             Disk = node.Space.Last is { } space ? (space.FreeBytes, node.Space.LimitBytes) : null,
             Oversized = oversized,
             ColumnBytes = node.Rows.Columns.Bytes,
-            Backups = node.Gateway?.MeasureBackups(),
-            Sessions = node.Gateway?.MeasureSessions(),
-            Differences = [.. (node.Gateway?.DifferingReplicas() ?? []).Select(place => (place.Range, node.System.NameOf(place.Node)))],
         };
     }
 

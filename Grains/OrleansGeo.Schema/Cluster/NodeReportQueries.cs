@@ -4,8 +4,10 @@ using OrleansGeo.Requests;
 namespace OrleansGeo.Schema.Cluster;
 
 /// <summary>Collects the reports of nodes. It works without any quorum.</summary>
-internal sealed class NodeReportQueries(GatewayServices core, ClusterQueries cluster, RecentSlowRequests slow)
+internal sealed class NodeReportQueries(
+    GatewayServices core, ClusterQueries cluster, RecentSlowRequests slow, Func<IReadOnlyList<ReplicaPlace>> differences)
 {
+    private const int DifferencesMax = 100;
     private const int ReplicasMax = 10_000;
     private const int MetricsCharsMax = 2 << 20;
 
@@ -22,7 +24,7 @@ internal sealed class NodeReportQueries(GatewayServices core, ClusterQueries clu
     }
 
     public async Task<NodeReport> ReportAsync(bool withSlowRequests) => new(
-        ClusterQueries.Version, Reporter.MeasureUsage(),
+        ClusterQueries.Version, MeasureUsage(),
         Reporter.Process is { } process ? await core.Host.RunBesideAsync(process.MeasureUsage) : null, slow.SlowMs,
         withSlowRequests ? slow.Latest() : []);
 
@@ -53,12 +55,19 @@ internal sealed class NodeReportQueries(GatewayServices core, ClusterQueries clu
                 GeoErrorKind.RegionUnavailable, "region-unavailable", $"{name} does not answer {core.Host.Self.Name}", RetryAfterMs: 1000));
     }
 
+    private NodeUsage MeasureUsage() => Reporter.MeasureUsage() with
+    {
+        Sessions = new LockReports(core).Measure(),
+        Differences =
+            [.. differences().Take(DifferencesMax).Select(place => new DifferingCopy(place.Range.Value, core.View.NameOf(place.Node)))],
+    };
+
     private async Task<NodeDiagnostics> DiagnoseSelfAsync()
     {
         var process = Reporter.Process;
         var metrics = process is null ? null : await RenderMetricsAsync(process);
         var warnings = process is null ? [] : await core.Host.RunBesideAsync(process.ListWarnings);
-        ImmutableArray<ReplicaReport> replicas = [.. Reporter.DescribeReplicas().Take(ReplicasMax + 1)];
+        var replicas = Reporter.DescribeReplicas(ReplicasMax + 1);
         return new(
             process?.Settings ?? [], warnings, replicas.Length > ReplicasMax ? replicas[..ReplicasMax] : replicas,
             metrics?.Length > MetricsCharsMax ? metrics[..(metrics.LastIndexOf('\n', MetricsCharsMax) + 1)] : metrics,

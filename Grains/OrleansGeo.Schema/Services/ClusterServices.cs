@@ -7,7 +7,8 @@ namespace OrleansGeo.Schema.Services;
 /// <summary>The parts of a gateway that describe and steer nodes and ranges, and the requests that they execute.</summary>
 internal sealed class ClusterServices
 {
-    public ClusterServices(GatewayServices core, RowServices rows, CatalogServices catalog, RequestHandlers handlers)
+    public ClusterServices(
+        GatewayServices core, RowServices rows, CatalogServices catalog, OperationServices operations, RequestHandlers handlers)
     {
         Joins = new(core, catalog.Reader);
         var cluster = new ClusterQueries(core, catalog.Changes);
@@ -35,7 +36,7 @@ internal sealed class ClusterServices
         handlers.Add("explain", (RequestState scope, Requests.Explain request) =>
             explanations.ExplainAsync(scope, request.Request, scope.IdempotencyKey is not null));
         SlowRequests = new(core.Host);
-        AddReports(handlers, new(core, cluster, SlowRequests), new(core));
+        AddReports(handlers, new(core, cluster, SlowRequests, operations.Differences.All), new(core));
     }
 
     public NodeJoins Joins { get; }

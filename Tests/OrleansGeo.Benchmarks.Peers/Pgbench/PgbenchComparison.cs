@@ -38,8 +38,8 @@ internal sealed class PgbenchComparison(BenchOptions bench, PgbenchOptions optio
                 var (before, first) = (cpu.Total(), await MeasureFirstAsync(servers));
                 var run = await RunAsync(script, clients, bench.Seconds);
                 var (cpuMicros, last) = ((cpu.Total() - before).TotalMicroseconds, await MeasureFirstAsync(servers));
-                var share = (last?.Thread - first?.Thread) / (last?.Process - first?.Process);
-                _results.Add(new(script, clients, system, run, cpuMicros / Math.Max(1, run.Transactions), share));
+                var shares = last?.Threads.SharesSince(first!.Value.Threads, last.Value.Process - first.Value.Process);
+                _results.Add(new(script, clients, system, run, cpuMicros / Math.Max(1, run.Transactions), shares));
             }
         }
 
@@ -73,19 +73,19 @@ internal sealed class PgbenchComparison(BenchOptions bench, PgbenchOptions optio
         output.WriteLine();
         output.WriteLine(
             $"| pgbench -s {options.Scale} -M {options.Mode} | clients | system | per second | average ms | server CPU us each "
-            + "| × PostgreSQL | on the node's thread |");
-        output.WriteLine("|---|---:|---|---:|---:|---:|---:|---:|");
+            + "| × PostgreSQL | on the node's thread | on the gateway's |");
+        output.WriteLine("|---|---:|---|---:|---:|---:|---:|---:|---:|");
         foreach (var load in _results.GroupBy(static one => (one.Script, one.Clients)))
         {
             var medians = load.GroupBy(static one => one.System)
                 .Select(static rounds => Rounds.Middle(rounds, static one => one.Run.PerSecond)).ToList();
             var postgres = medians.Find(static one => one.System == PeerInterface.PostgreSql);
-            foreach (var (script, clients, system, run, cpuMicros, share) in medians)
+            foreach (var (script, clients, system, run, cpuMicros, shares) in medians)
             {
                 output.WriteLine(string.Create(
                     CultureInfo.InvariantCulture,
                     $"| {script} | {clients} | {system} | {run.PerSecond:N0} | {run.AverageMs:F2} | {cpuMicros:N0} "
-                    + $"| {run.PerSecond / postgres?.Run.PerSecond:F2} | {share:0%} |"));
+                    + $"| {run.PerSecond / postgres?.Run.PerSecond:F2} | {shares?.Node:0%} | {shares?.Gateway:0%} |"));
             }
         }
 
@@ -99,10 +99,9 @@ internal sealed class PgbenchComparison(BenchOptions bench, PgbenchOptions optio
         }
     }
 
-    // The seconds of processor time of the silo to which the clients connect, and of the thread of its node; null for other servers.
-    private static async Task<(double Thread, double Process)?> MeasureFirstAsync(PeerServers servers) => servers.Silos is [var first, ..]
-        ? (await NodeThreads.SecondsAsync([first]), new ProcessTimes([servers.Processes[0]]).Total().TotalSeconds)
-        : null;
+    // The processor time of the silo to which the clients connect, and of its two threads; null for other servers.
+    private static async Task<(NodeThreads Threads, TimeSpan Process)?> MeasureFirstAsync(PeerServers servers) =>
+        servers.Silos is [var first, ..] ? (await NodeThreads.ReadAsync([first]), new ProcessTimes([servers.Processes[0]]).Total()) : null;
 
-    private sealed record Result(string Script, int Clients, string System, PgbenchRun Run, double CpuMicros, double? ThreadShare);
+    private sealed record Result(string Script, int Clients, string System, PgbenchRun Run, double CpuMicros, NodeThreads? Shares);
 }

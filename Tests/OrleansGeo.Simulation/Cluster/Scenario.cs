@@ -205,7 +205,8 @@ internal sealed class Scenario
     /// <summary>Runs a seed on the calling thread, optionally with a planted bug.</summary>
     public SimResult Play(ulong seed, string? bug = null)
     {
-        var world = new SimWorld(seed, EventsMax);
+        // The seeds of the planted bugs need the order of work that a node has with one scheduler.
+        var world = new SimWorld(seed, EventsMax) { HasGatewayThreads = bug is null };
         ISimulation? simulation = null;
         string? failure;
         Plant(bug);

@@ -154,6 +154,10 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
     public NodeScheduler CreateScheduler(NodeId node) => _machines[node].Boot().Scheduler;
 
     /// <inheritdoc />
+    public NodeScheduler? CreateGatewayScheduler(NodeScheduler ofNode) =>
+        World.HasGatewayThreads ? ((SimNodeScheduler)ofNode).CreateGateway() : null;
+
+    /// <inheritdoc />
     public Task HaltAsync(NodeScheduler scheduler)
     {
         _machines.Values.First(machine => machine.Process?.Scheduler == scheduler).Crash();

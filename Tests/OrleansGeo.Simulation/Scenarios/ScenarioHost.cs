@@ -113,6 +113,9 @@ internal sealed class ScenarioHost
     /// <summary>The engine of a node that runs.</summary>
     public Node NodeOf(NodeId node) => Cluster.Cluster.Nodes[node].Node ?? throw new InvalidOperationException($"{node} is down");
 
+    /// <summary>Its gateway.</summary>
+    public Gateway GatewayOf(NodeId node) => Cluster.Cluster.Nodes[node].Gateway ?? throw new InvalidOperationException($"{node} is down");
+
     /// <summary>Sends a request to a node and runs the world until it answers.</summary>
     public T Ask<T>(int node, Func<IGeoStore, Task<T>> ask, long timeoutMs = 70_000) =>
         World.RunTask(

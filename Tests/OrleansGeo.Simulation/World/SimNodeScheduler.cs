@@ -8,11 +8,15 @@ namespace OrleansGeo.Simulation;
 /// that nodes interleave differently with every seed. A paused scheduler keeps its work. A stopped one drops it.
 /// Work that reads much takes longer: a microsecond for each move of a cursor, during which the node does nothing else. A world
 /// with <see cref="WorkCosts"/> gives all work a duration, so that nodes have a limited throughput.
+/// A node whose gateway has a scheduler of its own is sometimes busy for it, and sometimes continues in the middle of the gateway's piece.
 /// </summary>
 internal sealed class SimNodeScheduler : NodeScheduler
 {
     // Less reading is part of the random duration of all work.
     private const long NotableMoves = 1_000;
+
+    private const double BusyChance = 0.25;
+    private const double ContinuesChance = 0.3;
 
     private static readonly Action<object?> s_step = static state => ((SimNodeScheduler)state!).Step();
 
@@ -23,6 +27,8 @@ internal sealed class SimNodeScheduler : NodeScheduler
     private readonly long _costMicrosMax;
     private NodeWork _current;
     private bool _isArmed;
+    private bool _isHeld;
+    private long _workEndsAtMicros;
     private long _costMicros;
     private long _movesBeside;
     private long _longestMicros;
@@ -40,6 +46,9 @@ internal sealed class SimNodeScheduler : NodeScheduler
         _prng = world.Prng.Fork(1);
         Name = name;
     }
+
+    /// <summary>The scheduler of this node's gateway, if it has one of its own.</summary>
+    public SimNodeScheduler? Gateway { get; private set; }
 
     /// <summary>The name in traces.</summary>
     public string Name { get; }
@@ -60,7 +69,35 @@ internal sealed class SimNodeScheduler : NodeScheduler
     public bool IsBeside { get; private set; }
 
     /// <summary>Pauses the process, like SIGSTOP. New work waits until the end of the pause.</summary>
-    public void Pause(long micros) => PausedUntilMicros = Math.Max(PausedUntilMicros, _world.NowMicros + micros);
+    public void Pause(long micros)
+    {
+        PausedUntilMicros = Math.Max(PausedUntilMicros, _world.NowMicros + micros);
+        Gateway?.Pause(micros);
+    }
+
+    /// <summary>Creates <see cref="Gateway"/>.</summary>
+    public SimNodeScheduler CreateGateway() => Gateway = new(_world, $"{Name}'s gateway", Unhandled, _costMicrosMax);
+
+    /// <inheritdoc />
+    public override bool TryHold()
+    {
+        MayContinue();
+        return _isHeld = !IsStopped && IsIdle && _world.NowMicros >= ReadyAtMicros && !_prng.Chance(BusyChance);
+    }
+
+    /// <inheritdoc />
+    public override void Hold()
+    {
+        MayContinue();
+        _isHeld = true;
+    }
+
+    /// <inheritdoc />
+    public override void Release()
+    {
+        Invariant.Holds(_isHeld);
+        _isHeld = false;
+    }
 
     /// <summary>Makes the running piece of work longer.</summary>
     public void Spend(long micros) => _spentMicros += micros;
@@ -92,6 +129,7 @@ internal sealed class SimNodeScheduler : NodeScheduler
         _world.AssertInside(_label);
         IsStopped = true;
         _queue.Clear();
+        Gateway?.Stop();
     }
 
     /// <inheritdoc />
@@ -113,6 +151,18 @@ internal sealed class SimNodeScheduler : NodeScheduler
         var work = _current;
         _current = default;
         Execute(work);
+    }
+
+    private bool IsIdle => _queue.Count == 0;
+
+    private long ReadyAtMicros => Math.Max(PausedUntilMicros, _workEndsAtMicros);
+
+    private void MayContinue()
+    {
+        Invariant.Holds(!_isHeld);
+        while (_prng.Chance(ContinuesChance) && TryRunNext())
+        {
+        }
     }
 
     private long MicrosOf(long moves) => _world.Costs?.OfMoves(moves) ?? (moves < NotableMoves ? 0 : moves);
@@ -152,7 +202,7 @@ internal sealed class SimNodeScheduler : NodeScheduler
         if (!_isArmed && _queue.Count > 0)
         {
             _isArmed = true;
-            var start = Math.Max(_world.NowMicros, PausedUntilMicros);
+            var start = Math.Max(_world.NowMicros, ReadyAtMicros);
             _costMicros = _prng.Between(1, _costMicrosMax);
             _world.At(start + _costMicros, _label, s_step, this);
         }
@@ -161,27 +211,25 @@ internal sealed class SimNodeScheduler : NodeScheduler
     private void Step()
     {
         _isArmed = false;
-        if (IsStopped)
-        {
-            return;
-        }
-
-        if (_world.NowMicros >= PausedUntilMicros)
-        {
-            _current = _queue.Take();
-            var (before, cost) = (MemoryCursor.MovesOfThread - _movesBeside, _costMicros);
-            _spentMicros = _current.Kind is WorkKind.Request or WorkKind.Bulk ? _world.Costs?.OfRequest ?? 0 : 0;
-            Enter();
-            var micros = _spentMicros + MicrosOf(MemoryCursor.MovesOfThread - _movesBeside - before);
-            _busyMicros += _world.Costs is null ? 0 : micros;
-            _queue.Charge(cost + micros);
-            if (micros > 0)
-            {
-                _longestMicros = Math.Max(_longestMicros, micros);
-                Pause(micros);
-            }
-        }
-
+        TryRunNext();
         Arm();
+    }
+
+    private bool TryRunNext()
+    {
+        if (IsStopped || IsIdle || _world.NowMicros < ReadyAtMicros)
+        {
+            return false;
+        }
+
+        _current = _queue.Take();
+        var (before, cost) = (MemoryCursor.MovesOfThread - _movesBeside, _costMicros);
+        _spentMicros = _current.Kind is WorkKind.Request or WorkKind.Bulk ? _world.Costs?.OfRequest ?? 0 : 0;
+        Enter();
+        var micros = _spentMicros + MicrosOf(MemoryCursor.MovesOfThread - _movesBeside - before);
+        _busyMicros += _world.Costs is null ? 0 : micros;
+        _queue.Charge(cost + micros);
+        (_longestMicros, _workEndsAtMicros) = (Math.Max(_longestMicros, micros), _world.NowMicros + micros);
+        return true;
     }
 }

@@ -66,7 +66,7 @@ internal sealed class SimTimeProvider : TimeProvider
     internal void AssertOwn()
     {
         World.AssertInside(Label);
-        if (!World.IsObserved && NodeScheduler.Running is { } running && !ReferenceEquals(running, _scheduler))
+        if (!World.IsObserved && NodeScheduler.Running is { } running && running != _scheduler && running != _scheduler.Gateway)
         {
             World.Fail(
                 $"{Label} was used by {((running as SimNodeScheduler)?.Name) ?? "another scheduler"}: nodes share nothing but messages",

@@ -58,6 +58,9 @@ internal sealed class SimWorld
     /// <summary>The longest random time that a piece of work beside the scheduler of a node takes; zero for none.</summary>
     public long BesideMicrosMax { get; set; }
 
+    /// <summary>Whether each gateway has a scheduler of its own, as on silos.</summary>
+    public bool HasGatewayThreads { get; init; } = true;
+
     /// <summary>The cost of the work of nodes; null if it takes only the short random time of all work.</summary>
     public WorkCosts? Costs { get; set; }
 

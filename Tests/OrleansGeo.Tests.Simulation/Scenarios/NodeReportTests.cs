@@ -36,7 +36,7 @@ public sealed class NodeReportTests
     [Fact]
     public void A_node_keeps_its_latest_slow_requests()
     {
-        ((Gateway)_host.NodeOf(new(7)).Gateway!).Log = new SlowFrom(50);
+        _host.GatewayOf(new(7)).Log = new SlowFrom(50);
         for (var i = 0; i < 40; i++)
         {
             Ok(_host.Write(7, ScenarioHost.Zonal, "k", "v"));

@@ -26,7 +26,7 @@ internal static class OlderBuild
     {
         host.Cluster.JumpClock(node, ms);
         var clock = host.NodeOf(node).Clock;
-        clock.Wall.NotePeerTime(clock.RawWallMillis(), clock.RawWallMillis(), clock.Mono());
+        clock.NotePeerTime(clock.RawWallMillis());
     }
 
     /// <summary>Makes a node neither ask for the wall clocks of others nor answer.</summary>

@@ -34,7 +34,7 @@ public sealed class ReplicaVerificationTests
         }
 
         Assert.Empty(Verify(host, s_table).Findings);
-        Assert.Empty(host.NodeOf(host.LeaseholderOf(s_table)).Gateway!.DifferingReplicas());
+        Assert.Empty(host.GatewayOf(host.LeaseholderOf(s_table)).DifferingReplicas());
 
         void AssertFound(byte[] key, byte[]? wrong, byte[]? right)
         {
@@ -55,13 +55,16 @@ public sealed class ReplicaVerificationTests
 
         host.RunUntil(() => host.Cluster.Differences.Count > 0, 30_000, "the difference is not found");
         Assert.Equal([planted], host.Cluster.Differences);
-        Assert.Equal([(planted.Range, $"{node}")], new NodeStatisticsCollector(leader).Take().Differences.ToArray());
+        NodeStatistics? statistics = null;
+        leader.Gateway!.AddStatistics(new NodeStatisticsCollector(leader).Take(), all => statistics = all);
+        host.RunUntil(() => statistics is not null, 100, "the statistics are not published");
+        Assert.Equal([(planted.Range, $"{node}")], statistics!.Differences.ToArray());
 
         var members = host.RangeOf(s_table).Configuration;
         var without = new RangeOperation.Reconfigure(
             members with { Voters = members.Voters.Remove(node) }, leader.LocalReplica(planted.Range)!.Descriptor.Generation);
         host.Ask(1, _ => host.Cluster.CallAsync(leader.Id, planted.Range, without, TimeSpan.FromSeconds(5)));
-        host.RunUntil(() => leader.Gateway!.DifferingReplicas().Count == 0, 30_000, "the difference is still reported");
+        host.RunUntil(() => host.GatewayOf(leader.Id).DifferingReplicas().Count == 0, 30_000, "the difference is still reported");
     }
 
     [Fact]
@@ -79,7 +82,7 @@ public sealed class ReplicaVerificationTests
         Ok(host.Ask(finder.Value, store => store.VerifyReplicasAsync(s_table, null, s_patient, default)));
         Assert.NotEqual(left, Assert.Single(Known()).Range);
 
-        IReadOnlyList<ReplicaPlace> Known() => host.NodeOf(finder).Gateway!.DifferingReplicas();
+        IReadOnlyList<ReplicaPlace> Known() => host.GatewayOf(finder).DifferingReplicas();
     }
 
     [Fact]

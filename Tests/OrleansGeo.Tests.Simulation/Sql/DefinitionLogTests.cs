@@ -24,7 +24,7 @@ public sealed class DefinitionLogTests : IRequestLog
     {
         var host = new ScenarioHost(880_013, syncMicros: 200);
         Ok(host.Define("CREATE TABLE items (a int PRIMARY KEY)"));
-        ((Gateway)host.NodeOf(new(1)).Gateway!).Log = this;
+        host.GatewayOf(new(1)).Log = this;
         var source = new RequestSource("admin", null, null, "request-1");
         Ok(host.Define("DROP TABLE items", options: SqlHost.Patient with { Source = source }));
         Assert.Equal([new("dropTable", $"{SqlHost.Database}/items", "ok", source)], _changes);
@@ -35,7 +35,7 @@ public sealed class DefinitionLogTests : IRequestLog
     {
         const string Code = "IF false THEN DROP TABLE regional; ELSE TRUNCATE regional; DROP TABLE zonal; END IF;";
         var host = new ScenarioHost(880_013, syncMicros: 200);
-        ((Gateway)host.NodeOf(new(1)).Gateway!).Log = this;
+        host.GatewayOf(new(1)).Log = this;
 
         Ok(host.Define($"DO $$ BEGIN {Code} END $$"));
 
@@ -47,7 +47,7 @@ public sealed class DefinitionLogTests : IRequestLog
     public void The_rollback_of_a_change_is_logged_after_it()
     {
         var host = new ScenarioHost(880_013, syncMicros: 200);
-        ((Gateway)host.NodeOf(new(7)).Gateway!).Log = this;
+        host.GatewayOf(new(7)).Log = this;
         new SqlClientSession(host, 7).Run("BEGIN; TABLE regional; DROP TABLE zonal; ROLLBACK");
         Assert.Equal(["dropTable geo/zonal", "rollbackTransaction geo"], _changes.Select(static one => $"{one.Operation} {one.Target}"));
     }
@@ -58,7 +58,7 @@ public sealed class DefinitionLogTests : IRequestLog
     {
         var host = new ScenarioHost(880_013, syncMicros: 200);
         Ok(host.Define("CREATE TABLE big AS SELECT generate_series(1, 6000) AS c"));
-        ((Gateway)host.NodeOf(new(1)).Gateway!).Log = this;
+        host.GatewayOf(new(1)).Log = this;
 
         host.Define("TRUNCATE big; SELECT pg_sleep(1.5); SELECT pg_sleep(1.5)", options: new(TimeSpan.FromSeconds(2)));
         host.RunFor(10_000);
@@ -72,7 +72,7 @@ public sealed class DefinitionLogTests : IRequestLog
     {
         var host = new ScenarioHost(880_013, syncMicros: 200);
         Ok(host.Define("CREATE TABLE a (k int PRIMARY KEY); CREATE TABLE b (k int REFERENCES a)"));
-        ((Gateway)host.NodeOf(new(7)).Gateway!).Log = this;
+        host.GatewayOf(new(7)).Log = this;
         var options = SqlHost.Patient with { Source = new("writer", null, null, "request-1") };
         var connection = new SimSqlConnection(host.StoreOf(new(7))!, SqlHost.Database) { Options = options };
         var reader = new SqlRights(RightLevel.Read, null);

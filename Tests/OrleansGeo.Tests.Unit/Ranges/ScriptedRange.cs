@@ -16,7 +16,7 @@ internal sealed class ScriptedRange : IReplicaHost, ILease, IRangeView, IDisposa
     public ScriptedRange()
     {
         Clock = new(_time, HlcTimestamp.Zero);
-        Clock.Wall.NoteReading(NodeId, Clock.RawWallMillis(), voters: 1, Clock.Mono());
+        Clock.NoteReading(NodeId, Clock.RawWallMillis(), voters: 1);
         var options = new NodeOptions { Name = "n1", Region = "r", Zone = "z", NewestVersionsBytes = 1 };
         Data = new(new(new MemoryDisk().Open(_time), options, Clock.Mono));
         Start = Clock.Now();

@@ -92,10 +92,6 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
             AnnouncedCommits.Receive(node, commit);
             Reply(caller, new RangeOutcome.ConditionChecked(true));
         }
-        else if (operation is RangeOperation.FindLockOwners or RangeOperation.FindTableUsers)
-        {
-            Reply(caller, node.Gateway?.FindTransactions(operation) ?? new RangeOutcome.NoReplica());
-        }
         else if (operation is RangeOperation.AskGateway ask)
         {
             _ = AnswerAsync(caller, ask.Request, static (gateway, request) => gateway.AnswerPeerAsync(request));
@@ -104,13 +100,9 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         {
             _ = ExecuteAsync(range, caller, forward);
         }
-        else if (operation is RangeOperation.TakeSequenceValues or RangeOperation.ReturnSequenceValues)
+        else if (IsAboutGateway(operation))
         {
-            _ = AnswerSequenceAsync(caller, operation);
-        }
-        else if (operation is RangeOperation.TakeAdvisoryLock or RangeOperation.ReleaseAdvisoryLocks or RangeOperation.CallAdvisorySession)
-        {
-            _ = AnswerAdvisoryAsync(caller, operation);
+            _ = AskGatewayAsync(caller, operation);
         }
         else if (operation is RangeOperation.BackupWork work)
         {
@@ -177,6 +169,10 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         Path = path,
     };
 
+    private static bool IsAboutGateway(RangeOperation operation) => operation is RangeOperation.FindLockOwners
+        or RangeOperation.FindTableUsers or RangeOperation.TakeSequenceValues or RangeOperation.ReturnSequenceValues
+        or RangeOperation.TakeAdvisoryLock or RangeOperation.ReleaseAdvisoryLocks or RangeOperation.CallAdvisorySession;
+
     private static (Caller Caller, RangeOperation Operation) Unwrap(Caller caller, RangeOperation operation) => operation switch
     {
         RangeOperation.Versioned versioned => Unwrap(caller with { SchemaVersion = versioned.SchemaVersion }, versioned.Operation),
@@ -206,11 +202,7 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
     private Task ExecuteAsync(RangeId range, Caller caller, RangeOperation.Forward forward) =>
         ReplyAsync(caller, gateway => gateway.ExecuteAsync(range, forward, caller.Span));
 
-    private Task AnswerSequenceAsync(Caller caller, RangeOperation operation) =>
-        ReplyAsync(caller, gateway => gateway.AnswerSequenceAsync(operation));
-
-    private Task AnswerAdvisoryAsync(Caller caller, RangeOperation operation) =>
-        ReplyAsync(caller, gateway => gateway.AnswerAdvisoryAsync(operation));
+    private Task AskGatewayAsync(Caller caller, RangeOperation operation) => ReplyAsync(caller, gateway => gateway.AnswerAsync(operation));
 
     private async Task ReplyAsync(Caller caller, Func<INodeGateway, Task<RangeOutcome>> ask)
     {

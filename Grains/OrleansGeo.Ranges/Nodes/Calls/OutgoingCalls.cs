@@ -27,7 +27,10 @@ internal sealed class OutgoingCalls
     /// <summary>Sends a request to a replica. The span of its trace has the given parent.</summary>
     public Task<CallResult> CallAsync(
         NodeId to, RangeId range, RangeOperation operation, TimeSpan timeout, ActivityContext? parent, CancellationToken cancellation) =>
-        CallAsync(to, DirectSender(to, operation), range, operation, timeout, parent, cancellation);
+        CallAsync(to, IsDirect(to, operation) ? to : null, range, operation, timeout, parent, cancellation);
+
+    /// <summary>True if an operation enters a replica of this node without the transport. Any thread may call it.</summary>
+    public bool IsDirect(NodeId to, RangeOperation operation) => to == _node.Id && _node.Requests?.SendsOwn(operation) != true;
 
     /// <summary>Passes the request of a node to this node's replica, never through the transport.</summary>
     public Task<CallResult> CallDirectlyAsync(
@@ -120,9 +123,6 @@ internal sealed class OutgoingCalls
             call.SetResult(new(null, call.To, null, CallFailure.NoAnswer));
         }
     }
-
-    private NodeId? DirectSender(NodeId to, RangeOperation operation) =>
-        to == _node.Id && _node.Requests?.SendsOwn(operation) != true ? to : null;
 
     private void SendRequest(PendingCall call, RangeRequest request)
     {

@@ -59,7 +59,7 @@ internal sealed class ClockMeasurement(Node node)
     private void Measure()
     {
         _measurement++;
-        node.Clock.Wall.BeginMeasurement();
+        node.Clock.BeginMeasurement();
         foreach (var voter in _voters)
         {
             if (voter == node.Id)
@@ -76,14 +76,14 @@ internal sealed class ClockMeasurement(Node node)
     private void NoteReading(NodeId voter, long millis)
     {
         _answers++;
-        node.Clock.Wall.NoteReading(voter, millis, _voters.Length, node.Clock.Mono());
+        node.Clock.NoteReading(voter, millis, _voters.Length);
     }
 
     // Only after a complete measurement that the difference has outlasted: it is no fault while all clocks are being set.
     private void ReportWrongClock(MonoTime now)
     {
         if (_attempts > 1 && _answers > _voters.Length / 2 && now >= _reportAt && !node.Clock.IsWallClockTrusted
-            && node.Clock.Wall.AheadMs(node.Clock.RawWallMillis(), now) is { } aheadMs)
+            && node.Clock.WallClockAheadMs is { } aheadMs)
         {
             _reportAt = now.AddMicros(ReportMicros);
             node.Events.ClockIgnored(node, TimeSpan.FromMilliseconds(aheadMs));

@@ -15,7 +15,7 @@ internal sealed class PeerClocks(Node node)
     public void Observe(LivenessMessage message)
     {
         var (peer, timestamp) = (message.From, message.Clock);
-        node.Clock.Wall.NotePeerTime(message.LatestWallMillis, node.Clock.RawWallMillis(), node.Clock.Mono());
+        node.Clock.NotePeerTime(message.LatestWallMillis);
         node.IncomingRequests.Ages.Note(peer, timestamp, node.Clock.Peek());
         if (message.IsReply && message.AskerIncarnation == node.Incarnation)
         {

@@ -1,17 +1,18 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 
 namespace OrleansGeo.Ranges;
 
 /// <summary>
 /// The replicas of a node by range. Enumerations are in the order of range ids. A look-up takes the same time for any number of ranges;
-/// every message and request needs one.
+/// every message and request needs one. Only look-ups are possible from another thread.
 /// </summary>
 internal sealed class ReplicaTable
 {
-    private readonly Dictionary<RangeId, RangeReplica> _byRange = [];
+    private readonly ConcurrentDictionary<RangeId, RangeReplica> _byRange = [];
     private readonly SortedDictionary<RangeId, RangeReplica> _inOrder = [];
 
-    public int Count => _byRange.Count;
+    public int Count => _inOrder.Count;
 
     public SortedDictionary<RangeId, RangeReplica>.KeyCollection Keys => _inOrder.Keys;
 
@@ -31,7 +32,7 @@ internal sealed class ReplicaTable
 
     public void Remove(RangeId range)
     {
-        _byRange.Remove(range);
+        _byRange.TryRemove(range, out _);
         _inOrder.Remove(range);
     }
 }

@@ -1,9 +1,9 @@
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// Runs all work of one node, one piece at a time: tasks, posted actions, and the continuations of both. While work runs, the scheduler is
-/// <see cref="TaskScheduler.Current"/> and owns <see cref="SynchronizationContext.Current"/>. So every await continues on this scheduler,
-/// and as bulk work if it began as that. <see cref="WorkQueues"/> chooses the order.
+/// Runs all work of a node or of its gateway, one piece at a time: tasks, posted actions, and the continuations of both. While work runs,
+/// the scheduler is <see cref="TaskScheduler.Current"/> and owns <see cref="SynchronizationContext.Current"/>. So every await continues on
+/// this scheduler, and as bulk work if it began as that. <see cref="WorkQueues"/> chooses the order.
 /// </summary>
 internal abstract class NodeScheduler : TaskScheduler
 {
@@ -12,10 +12,13 @@ internal abstract class NodeScheduler : TaskScheduler
     [ThreadStatic]
     private static NodeScheduler? s_running;
 
-    private readonly Action<Exception> _unhandled;
     private readonly Context _context;
     private readonly Context _urgent;
     private readonly Context _background;
+    private Action? _atEndOfPiece;
+
+    // The piece of another scheduler that has made the last visit; 0 if own work has run since.
+    private long _visitorPiece;
 
     /// <summary>
     /// Creates a scheduler. The callback receives exceptions of posted actions and <c>async void</c> methods, on the scheduler itself.
@@ -23,7 +26,7 @@ internal abstract class NodeScheduler : TaskScheduler
     protected NodeScheduler(Action<Exception> unhandled)
     {
         ArgumentNullException.ThrowIfNull(unhandled);
-        _unhandled = unhandled;
+        Unhandled = unhandled;
         _context = new(this, WorkKind.Own);
         _urgent = new(this, WorkKind.Urgent);
         _background = new(this, WorkKind.BulkStep, this);
@@ -55,6 +58,8 @@ internal abstract class NodeScheduler : TaskScheduler
 
     public sealed override int MaximumConcurrencyLevel => 1;
 
+    protected Action<Exception> Unhandled { get; }
+
     /// <summary>
     /// Queues an action behind the node's own work, without creating a task. Never runs it at once. Can be called from any thread.
     /// </summary>
@@ -70,6 +75,10 @@ internal abstract class NodeScheduler : TaskScheduler
     /// <summary>Like <see cref="Post"/>, as one piece of a caller's bulk work. What it awaits continues as the node's own work.</summary>
     public void PostBulkStep(object caller, Action<object?> action, object? state) =>
         Enqueue(new(action, state, WorkKind.BulkStep, caller));
+
+    /// <summary>Queues an action for the running piece of another scheduler: as a bulk step, if that piece is bulk work.</summary>
+    public void PostFor(NodeScheduler sender, Action<object?> action, object? state) =>
+        Enqueue(new(action, state, sender.BulkCaller is null ? WorkKind.Own : WorkKind.BulkStep, sender.BulkCaller));
 
     /// <summary>Like <see cref="Post"/>, for the beginning of a request.</summary>
     /// <param name="caller">Equal for all requests of one caller.</param>
@@ -104,6 +113,32 @@ internal abstract class NodeScheduler : TaskScheduler
 
     /// <summary>The same for one of many pieces of a scan. These may use all cores. Other work waits for one such piece at most.</summary>
     public virtual Task<T> ScanBesideAsync<T>(Func<T> work) => RunBesideAsync(work);
+
+    /// <summary>
+    /// Gives the state of an idle scheduler to the running piece of another, until <see cref="Release"/>. No work runs meanwhile. Returns
+    /// false if the scheduler has work, or has stopped.
+    /// </summary>
+    public abstract bool TryHold();
+
+    /// <summary>Does the same for a scheduler that may have work. Blocks until the piece that is running has ended.</summary>
+    public abstract void Hold();
+
+    /// <summary>Ends a hold, in the piece that began it.</summary>
+    public abstract void Release();
+
+    /// <summary>
+    /// During a hold: until the result is disposed, the calling code is this scheduler's own work. The visits of one piece count as one
+    /// piece here, with its <see cref="BulkCaller"/>.
+    /// </summary>
+    public VisitScope BeginVisit()
+    {
+        var visitor = s_running!;
+        (Piece, _visitorPiece, BulkCaller) = (_visitorPiece == visitor.Piece ? Piece : Piece + 1, visitor.Piece, visitor.BulkCaller);
+        return new(this);
+    }
+
+    /// <summary>Runs an action at the end of the running piece. A piece has at most one; it replaces an earlier one.</summary>
+    public void AtEndOfPiece(Action action) => _atEndOfPiece = action;
 
     /// <summary>
     /// Drops all queued and later work. Work that is running ends normally. Dropped tasks never complete. Can be called from any thread.
@@ -143,7 +178,7 @@ internal abstract class NodeScheduler : TaskScheduler
     protected void Execute(NodeWork work)
     {
         using var scope = new WorkScope(work.Context ?? _context);
-        (Piece, BulkCaller) = (Piece + 1, work.Kind >= WorkKind.Bulk ? work.Caller : null);
+        (Piece, _visitorPiece, BulkCaller) = (Piece + 1, 0, work.Kind >= WorkKind.Bulk ? work.Caller : null);
         try
         {
             switch (work.Body)
@@ -161,7 +196,15 @@ internal abstract class NodeScheduler : TaskScheduler
         }
         catch (Exception e)
         {
-            _unhandled(e);
+            Unhandled(e);
+        }
+        finally
+        {
+            if (_atEndOfPiece is { } action)
+            {
+                _atEndOfPiece = null;
+                action();
+            }
         }
     }
 
@@ -179,6 +222,25 @@ internal abstract class NodeScheduler : TaskScheduler
         public WorkScope(SynchronizationContext context) => SynchronizationContext.SetSynchronizationContext(context);
 
         public void Dispose() => SynchronizationContext.SetSynchronizationContext(_outer);
+    }
+
+    /// <summary>Makes a scheduler the running one, and restores the previous one at its end.</summary>
+    internal readonly ref struct VisitScope
+    {
+        private readonly NodeScheduler? _visitor = s_running;
+        private readonly WorkScope _context;
+
+        public VisitScope(NodeScheduler visited)
+        {
+            _context = visited.EnterOwn();
+            s_running = visited;
+        }
+
+        public void Dispose()
+        {
+            s_running = _visitor;
+            _context.Dispose();
+        }
     }
 
     private sealed class Context(NodeScheduler scheduler, WorkKind kind, object? caller = null) : SynchronizationContext

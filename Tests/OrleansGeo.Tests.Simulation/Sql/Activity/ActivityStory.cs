@@ -21,7 +21,7 @@ internal sealed class ActivityStory : IRequestLog
     {
         foreach (var node in Host.Nodes)
         {
-            ((Gateway)Host.NodeOf(node).Gateway!).Log = this;
+            Host.GatewayOf(node).Log = this;
         }
     }
 

@@ -206,7 +206,7 @@ public sealed class StatementFigureTests
     [Long]
     public void A_slow_request_names_its_slowest_statement_and_its_application()
     {
-        ((Gateway)_host.NodeOf(new(Europe)).Gateway!).Log = new SlowLog();
+        _host.GatewayOf(new(Europe)).Log = new SlowLog();
         var session = new SqlClientSession(_host, Europe);
         session.Run("SET application_name = 'reports'");
         session.Run("TABLE items; SELECT pg_sleep(2), 'secret' AS monthly; SELECT 1");
