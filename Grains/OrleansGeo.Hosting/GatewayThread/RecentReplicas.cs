@@ -18,7 +18,7 @@ internal sealed class RecentReplicas(Node node, NodeVisits visits)
 
     /// <summary>Returns the state of a replica; null without one.</summary>
     /// <param name="range">The range.</param>
-    /// <param name="view">The view of the running piece. A caller concludes from the system range's state that this view is complete.</param>
+    /// <param name="view">The view of the running piece. Callers conclude from the system range's state that it is complete.</param>
     public LocalReplicaStatus? Of(RangeId range, SystemView view)
     {
         if (node.Clock.Mono() is var now && now >= _expires)

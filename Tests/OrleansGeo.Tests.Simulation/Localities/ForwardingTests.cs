@@ -139,6 +139,11 @@ public sealed class ForwardingTests
         var caller = ScenarioHost.NodesOf("us-west1").Concat(ScenarioHost.NodesOf("europe-west1"))
             .First(node => !range.Configuration.IsMember(node));
         var near = range.Configuration.Voters.First(node => ScenarioHost.RegionOf(node) == ScenarioHost.RegionOf(caller));
+
+        // The new leader returns the lease in its next pass of housekeeping, so the lease moves right after one.
+        var replica = Host.NodeOf(near).Replicas[range.Id];
+        Host.NodeOf(near).Housekeeping.Queue(replica);
+        Host.RunUntil(() => !replica.Housekeeping.IsQueued, 1_000, "no housekeeping");
         Ok(Host.Ask(1, store => store.TransferLeaderAsync(range.Id.Value, $"{near}", s_patient, default)));
         var read = new TransactionRequest(TransactionIsolation.Serializable, [new(Wide.Table, s_key)], [], []);
         Assert.Equal(2, Paid(_story.Transact(caller.Value, read)).RoundTrips);

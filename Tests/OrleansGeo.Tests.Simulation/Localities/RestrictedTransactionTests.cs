@@ -110,7 +110,8 @@ public sealed class RestrictedTransactionTests
         host.Cluster.Net.Loses = (envelope, message) => envelope.From == coordinator && message is RangeRequest request
             && request.Operation.Unwrapped switch
             {
-                RangeOperation.WriteIntents intents => request.Range == inEurope && losesPart(intents),
+                RangeOperation.WriteIntents intents => request.Range == inEurope
+                    && host.NodeOf(envelope.To).LeaderHint(inEurope) == envelope.To && losesPart(intents),
                 var other => other is RangeOperation.Finish or RangeOperation.UpdateTransactionRecord,
             };
         host.Begin(() => host.StoreOf(coordinator)!.ExecuteSqlAsync(

@@ -97,7 +97,7 @@ public sealed class PartnerSchedulerTests
         int Use()
         {
             Assert.Equal(1, Interlocked.Increment(ref users));
-            Thread.SpinWait(20);
+            Thread.Yield();
             uses++;
             return Interlocked.Decrement(ref users);
         }
