@@ -7,7 +7,7 @@ namespace OrleansGeo.Hosting;
 
 /// <summary>
 /// A node, for a gateway with a scheduler of its own. Each piece of the gateway sees one view of the system range. Settings, clocks,
-/// liveness and hints of leaders can be read on any thread. All else goes through <see cref="NodeVisits"/>. See docs/adr/0083.
+/// liveness and hints of leaders can be read on any thread. All else goes through <see cref="NodeVisits"/>. See docs/adr/0084.
 /// </summary>
 internal sealed class VisitedNode : IGatewayHost, INodeReporter
 {
