@@ -229,8 +229,11 @@ public static class GeoLimits
     /// <summary>The maximum size of an encoded key, in bytes.</summary>
     public const int KeyBytesMax = 4 * 1024;
 
-    /// <summary>The maximum size of an encoded row, in bytes.</summary>
+    /// <summary>The size of an encoded row that every cluster accepts, in bytes. See also <see cref="LargeRowBytesMax"/>.</summary>
     public const int RowBytesMax = 1024 * 1024;
+
+    /// <summary>The maximum size of an encoded row, in bytes, once the cluster version is 3.</summary>
+    public const int LargeRowBytesMax = 4 * 1024 * 1024;
 
     /// <summary>The maximum number of rows in a page.</summary>
     public const int PageRowsMax = 10_000;

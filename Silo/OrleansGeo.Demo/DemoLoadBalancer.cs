@@ -76,9 +76,9 @@ internal sealed class DemoLoadBalancer(BackendHealth health) : IAsyncDisposable
             // A file can have any length.
             http.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = null;
         }
-        else if (http.Request.ContentLength > JsonBody.BatchBytesMax)
+        else if (http.Request.ContentLength > JsonBody.RowBytesMax)
         {
-            await new GeoProblem(Refusal.BodyTooLarge(JsonBody.BatchBytesMax)).ExecuteAsync(http);
+            await new GeoProblem(Refusal.BodyTooLarge(JsonBody.RowBytesMax)).ExecuteAsync(http);
             return;
         }
 

@@ -8,7 +8,7 @@ namespace OrleansGeo.Demo;
 /// </summary>
 public sealed class ForwardedBody(HttpRequest request, byte[]? buffer, bool hasContent, bool mayRepeat)
 {
-    // Rows are at most 1 MiB. Larger bodies are streamed and sent only once.
+    // Larger bodies are rare. They are streamed, and sent only once.
     private const int BufferedBytesMax = 1024 * 1024;
 
     /// <summary>True if the request can be sent again even though it may have been executed.</summary>

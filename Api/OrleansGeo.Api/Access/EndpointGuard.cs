@@ -62,9 +62,9 @@ internal sealed class EndpointGuard(CallerUsage usage, HostNames names, IService
         }
 
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } body
-            && body.MaxRequestBodySize is null or > JsonBody.BatchBytesMax)
+            && body.MaxRequestBodySize is null or > JsonBody.RowBytesMax)
         {
-            body.MaxRequestBodySize = JsonBody.BatchBytesMax;
+            body.MaxRequestBodySize = JsonBody.RowBytesMax;
         }
 
         if (IsProbe(http))

@@ -13,8 +13,8 @@ namespace OrleansGeo.Api.Requests;
 /// <summary>The JSON body of a request, decompressed if necessary. Dispose it after its values have been read.</summary>
 internal sealed class JsonBody(JsonDocument? document, GeoProblem? problem = null) : IDisposable
 {
-    /// <summary>The limit for a row: 1 MiB, where each byte may be written as an escape of six bytes.</summary>
-    public const long RowBytesMax = (6 * GeoLimits.RowBytesMax) + 65_536;
+    /// <summary>The limit for a row, in which each byte may be an escape of six bytes. No body of JSON has a higher one.</summary>
+    public const long RowBytesMax = (6 * GeoLimits.LargeRowBytesMax) + 65_536;
 
     /// <summary>The limit for a request with many rows.</summary>
     public const long BatchBytesMax = 16 * 1024 * 1024;

@@ -9,7 +9,7 @@ namespace OrleansGeo.Files.Records;
 internal static class CsvRecords
 {
     /// <summary>The maximum length of a record. The largest row fits even if it has only quotes, which are doubled.</summary>
-    public const int CharsMax = 2_200_000;
+    public const int CharsMax = 8_500_000;
 
     /// <summary>Reads the records from a line on, up to the option <c>lastLine</c>. The log gets the lines that are left out.</summary>
     public static IEnumerable<FileRecord> Read(TextReader text, CsvDialect dialect, long firstLine, ReadLog log)

@@ -7,7 +7,7 @@ namespace OrleansGeo.Files.Records;
 internal sealed class JsonScanner(TextReader text)
 {
     /// <summary>The maximum length of a row: the largest row fits even if each byte is written as an escape of six characters.</summary>
-    public const int CharsMax = 6_400_000;
+    public const int CharsMax = 25_300_000;
 
     private char[] _buffer = new char[16 * 1024];
     private int _rowStart;

@@ -67,7 +67,7 @@ internal sealed class IncompleteIndexEntries
             var newEntry = one.NewEntry!.Value;
             var blocker = newEntry.IsSole ? one.ConflictingKeys.Select(found.GetValueOrDefault).FirstOrDefault(
                 other => other?.Value is not null && !released.Contains(other.Key) && !IsOwn(one, other.Key, found)) : null;
-            if (newEntry.CheckSize(one.Position, one.Index.State.Id) is { } tooLarge)
+            if (newEntry.CheckSize(one.Position, one.Index) is { } tooLarge)
             {
                 return (tooLarge, one.Row.Table);
             }

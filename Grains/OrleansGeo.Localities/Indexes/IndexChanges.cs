@@ -147,7 +147,7 @@ internal sealed class IndexChanges
     private void AddEntry(
         RowLayout layout, (TableInfo Table, ImmutableArray<Datum> Key) row, IndexEntry entry, UniquenessCheck check, bool isUnchanged)
     {
-        Refusal ??= entry.CheckSize(check.Position, check.Index.State.Id);
+        Refusal ??= entry.CheckSize(check.Position, check.Index);
         _addedBytes += entry.Value.Length - (_writes.GetValueOrDefault(entry.Key).Value?.Length ?? 0);
         _writes[entry.Key] = new(row.Table, row.Key, entry.Value);
         if (!entry.IsSole || isUnchanged)

@@ -196,7 +196,7 @@ internal sealed class RowWrites(
             RefusalReason.EntryTooLarge => TransactionRefusals.StoresTooMuch with { Field = null },
             RefusalReason.TooLarge when refused.Index != 0 => new(
                 GeoErrorKind.TooLarge, "key-too-large", $"an index entry of the row would take more than {GeoLimits.KeyBytesMax} bytes"),
-            RefusalReason.TooLarge => TransactionRefusals.RowTooLarge,
+            RefusalReason.TooLarge => TransactionRefusals.RowTooLarge(RowLimit.BytesMax(table)),
             _ => new(
                 GeoErrorKind.PreconditionFailed,
                 "precondition-failed",

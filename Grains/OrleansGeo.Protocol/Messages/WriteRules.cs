@@ -33,7 +33,10 @@ internal static class WriteRules
         && (check.Row is not { } comparison || (row is not null && comparison.Holds(row)));
 
     /// <summary>Returns the value of the key after the write, or why the write is impossible.</summary>
-    public static (byte[]? Value, RefusalReason? Refusal) Result(KeyWrite write, byte[]? existing)
+    /// <param name="write">The write.</param>
+    /// <param name="existing">The stored row; null when there is none.</param>
+    /// <param name="bytesMax">The <see cref="RowLimit"/>.</param>
+    public static (byte[]? Value, RefusalReason? Refusal) Result(KeyWrite write, byte[]? existing, int bytesMax)
     {
         switch (write.Kind)
         {
@@ -45,10 +48,10 @@ internal static class WriteRules
                     return (null, RefusalReason.OutOfRange);
                 }
 
-                return patched.Length > GeoLimits.RowBytesMax ? (null, RefusalReason.TooLarge) : (patched, null);
+                return patched.Length > bytesMax ? (null, RefusalReason.TooLarge) : (patched, null);
             default:
                 return write.Value.IsEmpty ? (null, null)
-                    : write.Value.Length > GeoLimits.RowBytesMax ? (null, RefusalReason.TooLarge) : (write.Value.ToArray(), null);
+                    : write.Value.Length > bytesMax ? (null, RefusalReason.TooLarge) : (write.Value.ToArray(), null);
         }
     }
 }

@@ -11,12 +11,12 @@ internal readonly record struct IndexEntry(Key Key, byte[] Value, bool IsSole)
 {
     /// <summary>Returns the refusal of a write that would create this entry if the entry is too large, else null.</summary>
     /// <param name="position">The position of the write.</param>
-    /// <param name="index">The id of the index.</param>
-    public RangeOutcome.Refused? CheckSize(int position, long index) =>
-        Key.Length > GeoLimits.KeyBytesMax ? new(position, RefusalReason.TooLarge, HlcTimestamp.Zero) { Index = index }
+    /// <param name="index">The index.</param>
+    public RangeOutcome.Refused? CheckSize(int position, RowIndex index) =>
+        Key.Length > GeoLimits.KeyBytesMax ? new(position, RefusalReason.TooLarge, HlcTimestamp.Zero) { Index = index.State.Id }
 
         // The entry holds columns of the row and its key. Clients treat it as a row that is too large.
-        : Value.Length > GeoLimits.RowBytesMax ? new(position, RefusalReason.TooLarge, HlcTimestamp.Zero)
+        : Value.Length > index.ValueBytesMax ? new(position, RefusalReason.TooLarge, HlcTimestamp.Zero)
         : null;
 }
 
@@ -84,6 +84,9 @@ internal sealed class RowIndex
 
     /// <summary>The state of the index.</summary>
     public IndexState State { get; }
+
+    /// <summary>The maximum size of the value of an entry.</summary>
+    public int ValueBytesMax => RowLimit.BytesMax(_layout.Table);
 
     /// <summary>The order of each part in the keys; empty if all have the default.</summary>
     public ImmutableArray<PartOrder> Orders { get; }

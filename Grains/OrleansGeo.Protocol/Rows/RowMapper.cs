@@ -63,7 +63,7 @@ internal static class RowMapper
         }
 
         mapped = new(write.Kind, rowKey, bytes, write.Precondition);
-        return error ?? CheckSize(bytes);
+        return error ?? RowLimit.Check(table, bytes.Length);
     }
 
     /// <summary>Does the same for a put or insert of a whole row. It has no use for names and defaults.</summary>
@@ -104,7 +104,7 @@ internal static class RowMapper
 
         var error = TryEncode(layout, spelled, row, out var bytes);
         mapped = new(kind, rowKey, bytes, Precondition.None);
-        return error ?? CheckSize(bytes);
+        return error ?? RowLimit.Check(layout.Table, bytes.Length);
     }
 
     /// <summary>Returns the error for a null in a column that accepts none.</summary>
@@ -205,10 +205,6 @@ internal static class RowMapper
         hash[8] = (byte)((hash[8] & 0x3F) | 0x80);
         return new(hash[..16], bigEndian: true);
     }
-
-    private static GeoError? CheckSize(byte[] row) => row.Length > GeoLimits.RowBytesMax
-        ? new(GeoErrorKind.TooLarge, "row-too-large", $"the row has {row.Length} bytes; the limit is {GeoLimits.RowBytesMax}")
-        : null;
 
     private static GeoError? CheckValue(RowLayout layout, int position, Datum value, string name)
     {

@@ -55,7 +55,7 @@ internal sealed class KeyWriteEvaluator(IRangeView view, ILease lease, RangeData
             if (reason is null)
             {
                 created[i] = row is null;
-                (values[i], reason) = WriteRules.Result(write, row);
+                (values[i], reason) = WriteRules.Result(write, row, RowLimit.BytesMax(view.Version));
             }
 
             if (reason is { } refused)

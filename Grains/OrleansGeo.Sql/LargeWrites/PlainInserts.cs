@@ -115,7 +115,7 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, LargeWrite
                 }
 
                 bytes += HeapSize.EntryBytes + HeapSize.Of(entry.Key) + HeapSize.Of(entry.Value);
-                if (entry.CheckSize(0, index.State.Id) is not null || bytes > TransactionLimits.OfStatements.BytesMax)
+                if (entry.CheckSize(0, index) is not null || bytes > TransactionLimits.OfStatements.BytesMax)
                 {
                     return null;
                 }

@@ -415,7 +415,8 @@ internal sealed class FakeCluster : IGatewayHost
         var value = write.Kind switch
         {
             WriteKind.Delete => null,
-            WriteKind.Merge => WriteRules.Result(write, before).Value ?? throw new InvalidOperationException("the patch was refused"),
+            WriteKind.Merge => WriteRules.Result(write, before, GeoLimits.LargeRowBytesMax).Value
+                ?? throw new InvalidOperationException("the patch was refused"),
             _ => write.Value.ToArray(),
         };
         Put(write.Key, value, version);

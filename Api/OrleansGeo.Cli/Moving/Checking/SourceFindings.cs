@@ -5,8 +5,6 @@ namespace OrleansGeo.Cli.Moving.Checking;
 /// <summary>Finds what matters for a move in the source's settings, rights and rows.</summary>
 internal static class SourceFindings
 {
-    private const int RowBytesMax = 1 << 20;
-
     // Each query returns a subject and a reason for each finding.
     private static readonly (FindingKind Kind, string Cure, string Query)[] s_rules =
     [
@@ -130,11 +128,13 @@ internal static class SourceFindings
                 FROM pg_class c JOIN pg_attribute ON attrelid = c.oid AND attlen = -1 AND NOT attisdropped
                 WHERE c.oid = {table.Oid} AND pg_relation_size(reltoastrelid) > 0
                 """);
-            if (size is not null && await source.ValueAsync($"SELECT count(*) FROM ONLY {table.Sql} WHERE {size} > {RowBytesMax}")
-                is not "0" and var count)
+            if (size is not null
+                && await source.ValueAsync($"SELECT count(*) FROM ONLY {table.Sql} WHERE {size} > {GeoLimits.LargeRowBytesMax}")
+                    is not "0" and var count)
             {
                 findings.Add(new(
-                    FindingKind.Prevents, $"table {table.Name}", $"a row of OrleansGeo has at most 1 MiB; larger rows: {count}",
+                    FindingKind.Prevents, $"table {table.Name}",
+                    $"a row of OrleansGeo has at most {GeoLimits.LargeRowBytesMax >> 20} MiB; larger rows: {count}",
                     "split their values into several rows, or store them as files"));
             }
         }

@@ -10,7 +10,7 @@ internal sealed class CompiledCheck
     /// The work of all checks, or of one default, for one row. A single row is tested on the node's thread, so it must take only
     /// milliseconds.
     /// </summary>
-    public const long WorkBytesMax = 16L * GeoLimits.RowBytesMax;
+    public const long WorkBytesMax = 16L << 20;
 
     private readonly RowExpression _condition;
     private readonly TimeUse _uses;

@@ -88,9 +88,10 @@ internal sealed class GeneratedColumns
         var isApplied = RowPatch.TryApply(stored, RowPatch.Encode(patches), out var refreshed);
         Invariant.Holds(isApplied);
         stored = refreshed;
-        return refreshed.Length <= GeoLimits.RowBytesMax ? null : RowViolation.OfGenerated(
+        var bytesMax = RowLimit.BytesMax(_layout.Table);
+        return refreshed.Length <= bytesMax ? null : RowViolation.OfGenerated(
             _layout.Column(_all[^1].Position).Name,
-            new(SqlStates.LimitExceeded, $"the row would have more than {GeoLimits.RowBytesMax} bytes"));
+            new(SqlStates.LimitExceeded, $"the row would have more than {RowLimit.Show(bytesMax)}"));
     }
 
     private RowViolation? Compute(ReadOnlySpan<Datum> from, Span<Datum> row)

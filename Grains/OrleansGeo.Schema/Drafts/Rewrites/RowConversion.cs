@@ -91,7 +91,7 @@ internal sealed class RowConversion
                 continue;
             }
 
-            if (entry.CheckSize(0, index.State.Id) is not null)
+            if (entry.CheckSize(0, index) is not null)
             {
                 return Fault(key, SqlStates.LimitExceeded, $"its entry in the index {index.Spec.Name} would be too large");
             }

@@ -143,9 +143,9 @@ internal sealed class EntryTransactions(
                 return new($"the row {Show(key)} {(failure with { Message = null }).Description}") { Failure = failure };
             }
 
-            if (entry.CheckSize(0, index.State.Id) is { } tooLarge)
+            if (entry.CheckSize(0, index) is { } tooLarge)
             {
-                var limit = tooLarge.Index == 0 ? GeoLimits.RowBytesMax : GeoLimits.KeyBytesMax;
+                var limit = tooLarge.Index == 0 ? index.ValueBytesMax : GeoLimits.KeyBytesMax;
                 return new($"the entry of the row {Show(key)} would take more than {limit} bytes");
             }
 
