@@ -13,10 +13,10 @@ namespace OrleansGeo.Api.Requests;
 /// <summary>The JSON body of a request, decompressed if necessary. Dispose it after its values have been read.</summary>
 internal sealed class JsonBody(JsonDocument? document, GeoProblem? problem = null) : IDisposable
 {
-    /// <summary>The limit for a row, in which each byte may be an escape of six bytes. No body of JSON has a higher one.</summary>
+    /// <summary>The highest limit: for a row, in which each byte may be an escape of six bytes, and so for a batch of writes.</summary>
     public const long RowBytesMax = (6 * GeoLimits.LargeRowBytesMax) + 65_536;
 
-    /// <summary>The limit for a request with many rows.</summary>
+    /// <summary>The limit for other requests with many rows.</summary>
     public const long BatchBytesMax = 16 * 1024 * 1024;
 
     /// <summary>The limit for all other bodies.</summary>

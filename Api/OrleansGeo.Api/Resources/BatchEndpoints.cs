@@ -39,7 +39,7 @@ internal static class BatchEndpoints
             return new GeoProblem(found.Error, found.Meta);
         }
 
-        using var body = await JsonBody.ReadAsync(http, JsonBody.BatchBytesMax);
+        using var body = await JsonBody.ReadAsync(http, JsonBody.RowBytesMax);
         if (!body.IsOk)
         {
             return body.Problem;

@@ -18,6 +18,9 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
     private const int WritesMax = 1_000;
     private const int CharactersMax = 2 * 1024 * 1024;
 
+    // A longer write may need the whole body of a request.
+    private const int AloneCharacters = 4 * CharactersMax;
+
     /// <summary>True for puts and inserts, which the cluster can write as sorted runs.</summary>
     public bool ReplacesRows { get; private init; }
 
@@ -37,6 +40,12 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
         {
             ColumnValue[] values = [.. row.Values.Select(one => new ColumnValue(schema.Columns[one.Position], one.Value))];
             var keyValues = row.ValuesAt(schema.ForFiles.Key);
+            var write = ToWrite(values, keyValues, schema, operation);
+            if (write.Length > AloneCharacters && lines.Count > 0)
+            {
+                yield return End();
+            }
+
             if (FileRow.EncodeKey(keyValues) is { } key && !keys.Add(key) && operation != "increment")
             {
                 // In one batch, the repetition of a write that had failed could replace a later row with the same key.
@@ -44,7 +53,7 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
                 keys.Add(key);
             }
 
-            writes.Append(lines.Count == 0 ? "" : ",").Append(ToWrite(values, keyValues, schema, operation));
+            writes.Append(lines.Count == 0 ? "" : ",").Append(write);
             lines.Add(checked((int)row.Line));
             incompleteIds.Add(row.IncompleteId);
             if (lines.Count == WritesMax || writes.Length > CharactersMax)
