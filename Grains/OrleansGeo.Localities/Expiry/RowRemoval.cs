@@ -78,20 +78,30 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
         RequestState scope, TableInfo table, IEnumerable<Key> places, Func<FoundValue, HlcTimestamp, bool> isWanted, int placesPerRow = 1,
         Func<RequestState, Task<GeoError?>>? confirm = null)
     {
-        var removed = 0;
-        foreach (var batch in places.Distinct().Chunk(BatchRows * placesPerRow))
+        var (all, removed, rowsMax) = (places.Distinct().ToArray(), 0, BatchRows);
+        for (var first = 0; first < all.Length;)
         {
+            var batch = all[first..Math.Min(all.Length, first + (rowsMax * placesPerRow))];
             var part = scope.ForkWrite();
+            var shorter = part.ShorterRead = rowsMax > 1 ? new() : null;
             part.ReliesOnSchema = true;
             part.AddTable(table);
             var (count, error) = await part.FinishAsync(RemoveBatchAsync(part, table, [.. batch.Order()], isWanted, confirm));
             scope.Join([part]);
             removed += count;
+            if (shorter?.Keys is { } fitting)
+            {
+                rowsMax = Math.Min(fitting, rowsMax / 2);
+                continue;
+            }
+
             if (error is not null)
             {
                 var isUnknown = error.Kind == GeoErrorKind.OutcomeUnknown;
                 return (removed, isUnknown ? GatewayServices.Deadline("rows were not removed in time") : error);
             }
+
+            first += batch.Length;
         }
 
         return (removed, null);
@@ -105,6 +115,7 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
         for (var round = 0; !scope.IsOver; round++)
         {
             var (found, at, unread) = await reads.ReadAsync(scope, places, HlcTimestamp.Later(core.Host.Clock, scope.Session), false);
+            scope.ShorterRead = null;
             if (found is null)
             {
                 return (removed, unread);

@@ -157,7 +157,7 @@ internal sealed class FixedTimestampReads(GatewayServices core)
                 var result = await CallNearbyAsync(node, node == nearby[^1], range, LocalOnly(operation), scope);
                 switch (result.Outcome)
                 {
-                    case RangeOutcome.Found or RangeOutcome.Scanned or RangeOutcome.TooOld:
+                    case RangeOutcome.Found or RangeOutcome.Scanned or RangeOutcome.TooOld or RangeOutcome.TooHeavy:
                         scope.AddHops(result.Path);
                         scope.AddRowsRead(range.Id, result.Outcome);
                         scope.SetServer(result.ServedBy, core.Host.LeaderHint(range.Id));

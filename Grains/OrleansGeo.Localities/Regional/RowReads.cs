@@ -139,13 +139,13 @@ internal sealed class RowReads(
                 return scope.Fail<Listing<VersionedRow?>>(missing);
             }
 
-            var failed = await AskAllAsync(scope, groups, (part, group) => core.AskAsync(part, group.Route, group.GetAt(null)));
+            var failed = await AskAllAsync(scope, groups, null, AskLeaseholderAsync);
             if (failed is null)
             {
                 var readAt = new HlcTimestamp(groups.Max(group => group.Found!.ReadAt.Value));
                 core.Host.TryObserve(readAt);
                 var behind = groups.FindAll(group => group.Found!.ReadAt < readAt);
-                failed = await AskAllAsync(scope, behind, (part, group) => core.AskAsync(part, group.Route, group.GetAt(readAt)));
+                failed = await AskAllAsync(scope, behind, readAt, AskLeaseholderAsync);
                 if (failed is null)
                 {
                     return scope.Ok(ToListing(scope, table, groups, keys), "strong", readAt);
@@ -245,24 +245,31 @@ internal sealed class RowReads(
     }
 
     private Task<CallEnd?> AskAllAsync(RequestState scope, List<KeyGroup> groups, FixedReadTimestamp pin) =>
-        AskAllAsync(scope, groups, (part, group) => fixedReads.AskAsync(part, group.Route, false, pin, group.GetAt(pin.At)));
+        AskAllAsync(scope, groups, pin.At, (part, get) => fixedReads.AskAsync(part, get.Keys[0], false, pin, get));
+
+    private Task<CallEnd> AskLeaseholderAsync(RequestState scope, RangeOperation.Get get) => core.AskAsync(scope, get.Keys[0], get);
 
     // Asks all groups at once. Null when all have answered, else the first failure.
     private static async Task<CallEnd?> AskAllAsync(
-        RequestState scope, List<KeyGroup> groups, Func<RequestState, KeyGroup, Task<CallEnd>> ask)
+        RequestState scope, List<KeyGroup> groups, HlcTimestamp? at, Func<RequestState, RangeOperation.Get, Task<CallEnd>> ask)
     {
         var parts = new RequestState[groups.Count];
         var calls = new Task<CallEnd>[groups.Count];
         for (var i = 0; i < calls.Length; i++)
         {
             parts[i] = scope.Fork();
-            calls[i] = parts[i].FinishAsync(ask(parts[i], groups[i]));
+            calls[i] = parts[i].FinishAsync(ask(parts[i], new(groups[i].Keys, at)));
         }
 
         CallEnd? failed = null;
         for (var i = 0; i < calls.Length; i++)
         {
             var end = await calls[i];
+            if (end.Outcome is RangeOutcome.TooHeavy heavy && scope.ShorterRead?.Ends(end) != true)
+            {
+                end = await parts[i].FinishAsync(HeavyReads.ReadInPartsAsync(parts[i], new(groups[i].Keys, at), heavy.Keys, ask));
+            }
+
             if (end.Outcome is RangeOutcome.Found found)
             {
                 groups[i].Found = found;
@@ -307,10 +314,6 @@ internal sealed class RowReads(
     /// <summary>The keys of a read that one range holds.</summary>
     private sealed record KeyGroup(RangeDescriptor Range, ImmutableArray<Key> Keys, List<int> Positions)
     {
-        public Key Route => Keys[0];
-
         public RangeOutcome.Found? Found { get; set; }
-
-        public RangeOperation.Get GetAt(HlcTimestamp? at) => new(Keys, at);
     }
 }

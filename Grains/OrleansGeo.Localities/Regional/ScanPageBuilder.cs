@@ -8,9 +8,6 @@ internal sealed class ScanPageBuilder
     // If few rows meet the conditions, a page ends after so many examined rows, with a token to continue.
     private const int ExaminedRowsMax = 100_000;
 
-    // The maximum number of rows that are read at a time for index entries.
-    private const int LookedUpMax = 1_000;
-
     private readonly IGatewayHost _host;
     private readonly TableInfo _table;
     private readonly ScanRequest _scan;
@@ -111,6 +108,9 @@ internal sealed class ScanPageBuilder
 
     /// <summary>The number of rows to ask for if replicas do not apply the conditions.</summary>
     public int RowsWanted => RowsWantedIf(areAllTaken: _scan.Where.IsEmpty);
+
+    /// <summary>The maximum number of rows that are read at a time for index entries.</summary>
+    public int LookedUpMax { get; set; } = 1_000;
 
     public int BytesWanted => GeoLimits.PageBytesMax;
 

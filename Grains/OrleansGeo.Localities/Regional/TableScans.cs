@@ -130,7 +130,16 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
                 }
             }
 
+            var shorter = scope.ShorterRead = page.NeedsRows && page.LookedUpMax > 1 ? new() : null;
             var rows = await indexRows.ReadAsync(scope, page.ToLookUp(scanned.Rows).Keys, pin, bound, settled);
+            scope.ShorterRead = null;
+            if (shorter?.Keys is { } fitting)
+            {
+                settled.Clear();
+                (page.LookedUpMax, scanned) = (Math.Min(fitting, page.LookedUpMax / 2), null);
+                continue;
+            }
+
             if (rows.Instead is { } other)
             {
                 page.Restart();

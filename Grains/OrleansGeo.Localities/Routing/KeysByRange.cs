@@ -67,12 +67,13 @@ internal static class KeysByRange
     /// <summary>
     /// Asks every range about its keys, and passes each answer on with its group. Returns null when all have answered, else the first
     /// error, after all calls have ended. Only the hops of the slowest call count. With <paramref name="large"/>, only its keys are sent,
-    /// a range may get several calls, and only some calls run at a time.
+    /// a range may get several calls, and only some calls run at a time. With <paramref name="readsRows"/>, keys whose rows are too large
+    /// for one answer are read in parts, one after the other.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public static async ValueTask<GeoError?> AskAsync(
         GatewayServices core, RequestState scope, IReadOnlyList<Key> keys, Func<KeyPart, RangeOperation> ask,
-        Action<KeyPart, CallEnd> answered, LargePlan? large = null)
+        Action<KeyPart, CallEnd> answered, LargePlan? large = null, bool readsRows = false)
     {
         var (first, count) = (large?.Positions ?? Range.All).GetOffsetAndLength(keys.Count);
         List<IEnumerable<int>> open = count == 0 ? [] : [Enumerable.Range(first, count)];
@@ -97,7 +98,8 @@ internal static class KeysByRange
 
             parts = isHeavy ? parts.ConvertAll(static part => part with { IsHeavy = true }) : parts;
             open.Clear();
-            var scopes = new RequestState[Math.Min(parts.Count, large?.CallsAtOnce(parts.Count) ?? int.MaxValue)];
+            var atOnce = isHeavy && readsRows ? 1 : large?.CallsAtOnce(parts.Count) ?? int.MaxValue;
+            var scopes = new RequestState[Math.Min(parts.Count, atOnce)];
             var calls = new Task<CallEnd>[parts.Count];
             for (var i = 0; i < calls.Length; i++)
             {
@@ -112,7 +114,7 @@ internal static class KeysByRange
                 // An open attempt stays open when its keys are sent again in other groups.
                 var end = await calls[i];
                 end = end with { IsOpen = end.IsOpen || mayBeWritten?.Contains(parts[i].Positions[0]) == true };
-                if (end.Outcome is RangeOutcome.Moved or RangeOutcome.TooHeavy && !scope.IsOver)
+                if (end.Outcome is RangeOutcome.Moved or RangeOutcome.TooHeavy && !scope.IsOver && scope.ShorterRead?.Ends(end) != true)
                 {
                     if (end.IsOpen && !PlantedBug.Is(BugForgetsOpenAttempt))
                     {
@@ -144,7 +146,8 @@ internal static class KeysByRange
         // A replica on this node may answer before the later calls exist.
         await calls[before];
         var hasFailed = Array.Exists(calls, static call => call is { IsCompletedSuccessfully: true }
-            && call.Result.Outcome is not (RangeOutcome.IntentsWritten or RangeOutcome.Moved or RangeOutcome.TooHeavy));
+            && call.Result.Outcome is not (RangeOutcome.IntentsWritten or RangeOutcome.Found or RangeOutcome.TransactionalRows
+                or RangeOutcome.Moved or RangeOutcome.TooHeavy));
         return hasFailed ? default : await core.AskAsync(scope, route, operation);
     }
 

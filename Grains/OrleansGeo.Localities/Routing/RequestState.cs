@@ -110,6 +110,9 @@ internal sealed class RequestState
         set => _whole.RowsToRemove = value;
     }
 
+    /// <summary>Set during a read of keys that must not be divided. Parts of the request do not share it.</summary>
+    public ShorterRead? ShorterRead { get; set; }
+
     /// <summary>The request does the work of <see cref="PastNames"/> itself. All parts share it.</summary>
     public bool HasCheckedNames
     {

@@ -73,7 +73,7 @@ internal sealed class TransactionReads(GatewayServices core)
         var ranges = new List<(KeySpan Held, HlcTimestamp Clock)>();
         CallEnd? unexpected = null;
         var missed = HlcTimestamp.Zero;
-        var error = await KeysByRange.AskAsync(core, scope, keys, Ask, Take) ?? ErrorOf(unexpected);
+        var error = await KeysByRange.AskAsync(core, scope, keys, Ask, Take, readsRows: true) ?? ErrorOf(unexpected);
         return error is null && missed > HlcTimestamp.Zero && !isRepeated
             ? await ReadRangesAsync(scope, keys, missed, upTo, isRepeated: true)
             : new(found, readAt, clocks, ranges, error);
@@ -194,7 +194,12 @@ internal sealed class TransactionReads(GatewayServices core)
         CallEnd? unexpected = null;
         var past = scope.Fork();
         past.Tables = null;
-        var error = await KeysByRange.AskAsync(core, past, keys, part => new RangeOperation.Get(part.Of(keys), at), (_, end) =>
+        var error = await KeysByRange.AskAsync(core, past, keys, part => new RangeOperation.Get(part.Of(keys), at), Take, readsRows: true);
+        past.Finish();
+        scope.Join([past]);
+        return (error ?? ErrorOf(unexpected)) is { } failed ? (null, failed) : (found, null);
+
+        void Take(KeyPart part, CallEnd end)
         {
             if (end.Outcome is not RangeOutcome.Found read)
             {
@@ -206,10 +211,7 @@ internal sealed class TransactionReads(GatewayServices core)
             {
                 found[value.Key] = value;
             }
-        });
-        past.Finish();
-        scope.Join([past]);
-        return (error ?? ErrorOf(unexpected)) is { } failed ? (null, failed) : (found, null);
+        }
     }
 
     private static GeoError? ErrorOf(CallEnd? end) => end is { } given ? given.Error ?? CatalogReader.Unexpected(given.Outcome) : null;

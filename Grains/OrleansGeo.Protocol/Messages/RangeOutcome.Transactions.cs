@@ -7,11 +7,15 @@ internal abstract partial record RangeOutcome
 {
     /// <summary>
     /// This copy of a write was not executed, because the stored rows of its keys are too large to evaluate at once. From
-    /// <see cref="ClusterVersion.TaggedFields"/>.
+    /// <see cref="ClusterVersion.TaggedFields"/>. From <see cref="ClusterVersion.Third"/>, a read of several keys can get it too.
     /// </summary>
     /// <param name="Keys">About so many keys fit into one part; at least one.</param>
     [Encoded(91)]
-    public sealed record TooHeavy(int Keys) : RangeOutcome;
+    public sealed record TooHeavy(int Keys) : RangeOutcome
+    {
+        /// <summary>Returns the answer of a range that has stopped after the rows of so many keys.</summary>
+        public static TooHeavy After(int keys) => new(Math.Max(1, keys / 2));
+    }
 
     /// <summary>The intents are written.</summary>
     /// <param name="Timestamp">The keys are locked from this timestamp on.</param>

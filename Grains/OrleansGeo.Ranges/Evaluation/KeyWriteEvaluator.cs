@@ -120,7 +120,7 @@ internal sealed class KeyWriteEvaluator(IRangeView view, ILease lease, RangeData
         // The highest timestamp among the versions that Read has found. Deletions count too.
         public HlcTimestamp Newest { get; private set; }
 
-        public readonly Evaluation TooHeavy => Evaluation.Nothing with { TooHeavy = new(Math.Max(1, _keys / 2)) };
+        public readonly Evaluation TooHeavy => Evaluation.Nothing with { TooHeavy = RangeOutcome.TooHeavy.After(_keys) };
 
         // Returns null if earlier calls have read more than bytesMax.
         public FoundValue? Read(Key key)

@@ -34,14 +34,15 @@ internal sealed class LongScan(RangeId range, RowScan scan, KeySpan asked, bool 
 /// <param name="batches">The batches of columns that it may use.</param>
 internal sealed class LongLookup(
     RangeDescriptor range, ImmutableArray<Key> keys, ImmutableArray<FoundValue>.Builder values, RangeOutcome.Found answer,
-    ColumnBatches batches) : LongRead(range.Id)
+    ColumnBatches batches, long bytesMax) : LongRead(range.Id)
 {
     private readonly CodecWriter _row = new(0);
+    private long _bytes = values.Sum(static found => (long)(found.Value?.Length ?? 0));
     private long _storageWork;
 
     public override KeySpan Span => range.Span;
 
-    public override bool IsDone => values.Count == keys.Length;
+    public override bool IsDone => values.Count == keys.Length || _bytes > bytesMax;
 
     public override (KeySpan Span, long Work)? Missed => _storageWork == 0 ? null : (KeyOrder.SpanOf(keys.AsSpan()), _storageWork);
 
@@ -55,10 +56,12 @@ internal sealed class LongLookup(
             var key = keys[values.Count];
             var found = batches.Find(key) is { } batch ? Find(batch, key) : Seek(reader, cursor, key);
             values.Add(found ?? new(key, HlcTimestamp.Zero, null));
+            _bytes += found?.Value?.Length ?? 0;
         }
     }
 
-    public override RangeOutcome Answer() => answer with { Values = values.MoveToImmutable() };
+    public override RangeOutcome Answer() =>
+        values.Count < keys.Length ? RangeOutcome.TooHeavy.After(values.Count) : answer with { Values = values.MoveToImmutable() };
 
     private FoundValue? Find(ColumnBatch batch, Key key) =>
         batch.Find(key) is >= 0 and var row ? new(key, batch.VersionAt(row), batch.ValueAt(row, _row).ToArray()) : null;

@@ -40,11 +40,20 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
     /// <summary>Test builds only: a batch of columns moves a transaction up to a row that it does not read.</summary>
     public const string BugBatchMoves = "columns.moves-transaction";
 
+    /// <summary>Test builds only: a read of keys has an answer of any size.</summary>
+    public const string BugReadsAllKeys = "reads.answers-of-any-size";
+
     /// <summary>A read of so many keys is recorded like a scan from the first to the last.</summary>
     public const int ManyKeys = 128;
 
     // The check of a key that has a few versions.
     private const int KeyWork = MvccReader.SeekWork + 4;
+
+    // Older gateways cannot divide a read, and none divides a read of the system data.
+    private long ReadBytesMax =>
+        view.Version >= ClusterVersion.Third && view.Descriptor.Id != SystemKeys.RangeId && !PlantedBug.Is(BugReadsAllKeys)
+            ? data.Rows.Limits.ReadBytes
+            : long.MaxValue;
 
     /// <summary>Evaluates a strong read of one key without a latch, below the undecided write of that key if there is one.</summary>
     public NextStep EvaluateOne(in Caller caller, RangeOperation.Get get, HlcTimestamp? undecided)
@@ -96,9 +105,10 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
             return new NextStep.AwaitIntent(intent);
         }
 
+        RangeOutcome.TooHeavy? heavy = null;
         var at = operation switch
         {
-            RangeOperation.TransactionalGet get => TimeOf(get, HlcTimestamp.Earlier(get.UpTo, latest)),
+            RangeOperation.TransactionalGet get => TimeOf(get, HlcTimestamp.Earlier(get.UpTo, latest), out heavy),
             RangeOperation.TransactionalScan { Fragment: null } scan => TimeOf(scan, HlcTimestamp.Earlier(scan.UpTo, latest)),
             _ => highest,
         };
@@ -110,7 +120,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         var isRead = operation is not RangeOperation.Refresh && !operation.IsSearchForIntents;
         var isStrong = operation is RangeOperation.Get { At: null } or RangeOperation.Scan { At: null } or RangeOperation.LatestTimestamp;
         var outcome = isRead && data.IsTooOld(at) ? new RangeOutcome.TooOld(data.Threshold)
-            : schema.OutdatedReader(pending.Caller, operation) ?? Read(operation, at, isStrong, true);
+            : schema.OutdatedReader(pending.Caller, operation) ?? heavy ?? Read(operation, at, isStrong, true);
 
         // The read need not see what was written while it waited, neither now nor when its transaction reads here again.
         var isOfTransaction = outcome is RangeOutcome.TransactionalRows or { Rest: LongTransactionalScan };
@@ -195,13 +205,21 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
     }
 
     // A deleted row is read just above its deletion. A transaction that writes the row elsewhere because of that does so later.
-    public HlcTimestamp TimeOf(RangeOperation.TransactionalGet get, HlcTimestamp upTo)
+    // If the rows are too large, the timestamp is not that of all keys, and the read must get the answer "heavy".
+    public HlcTimestamp TimeOf(RangeOperation.TransactionalGet get, HlcTimestamp upTo, out RangeOutcome.TooHeavy? heavy)
     {
-        var at = get.AtLeast;
-        foreach (var key in get.Keys)
+        (var at, var bytes, heavy) = (get.AtLeast, 0L, null);
+        for (var i = 0; i < get.Keys.Length && heavy is null; i++)
         {
-            at = !data.TryGet(key, upTo, out var newest) ? at
-                : HlcTimestamp.Later(at, newest.IsTombstone ? newest.Timestamp.Next : newest.Timestamp);
+            if (i > 0 && bytes > ReadBytesMax)
+            {
+                heavy = RangeOutcome.TooHeavy.After(i);
+            }
+            else if (data.TryGet(get.Keys[i], upTo, out var newest))
+            {
+                at = HlcTimestamp.Later(at, newest.IsTombstone ? newest.Timestamp.Next : newest.Timestamp);
+                bytes += newest.IsTombstone ? 0 : newest.Bytes.Length;
+            }
         }
 
         return at;
@@ -238,7 +256,8 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
 
         return values.Count == get.Keys.Length
             ? new RangeOutcome.Found(values.MoveToImmutable(), at, strong, lease.Leader)
-            : new LongLookup(view.Descriptor, get.Keys, values, new([], at, strong, lease.Leader), data.Rows.Columns.At(at)).Later();
+            : new LongLookup(
+                view.Descriptor, get.Keys, values, new([], at, strong, lease.Leader), data.Rows.Columns.At(at), ReadBytesMax).Later();
     }
 
     private void Record(ImmutableArray<Key> keys, HlcTimestamp at)

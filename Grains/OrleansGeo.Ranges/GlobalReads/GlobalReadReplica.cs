@@ -257,12 +257,13 @@ internal sealed class GlobalReadReplica(Node node, RangeReplica replica)
         }
 
         var now = HlcTimestamp.Earlier(HlcTimestamp.Earlier(node.Clock.Now(), grant.Ceiling), undecided.Previous);
+        RangeOutcome.TooHeavy? heavy = null;
         var at = operation switch
         {
             RangeOperation.Get get => get.At ?? HlcTimestamp.Later(now, NewestOf(get.Keys)),
             RangeOperation.Scan scan => scan.At ?? HlcTimestamp.Later(now, _newestVersion!.Value),
             RangeOperation.LatestTimestamp => HlcTimestamp.Later(now, _newestVersion!.Value),
-            RangeOperation.TransactionalGet get => replica.Evaluators.Reads.TimeOf(get, get.UpTo),
+            RangeOperation.TransactionalGet get => replica.Evaluators.Reads.TimeOf(get, get.UpTo, out heavy),
             RangeOperation.TransactionalScan scan =>
                 HlcTimestamp.Later(scan.AtLeast, HlcTimestamp.Earlier(_newestVersion!.Value, scan.UpTo)),
             RangeOperation.Refresh refresh => refresh.To,
@@ -278,7 +279,7 @@ internal sealed class GlobalReadReplica(Node node, RangeReplica replica)
             Remember(key, at);
         }
 
-        return replica.Evaluators.Reads.Read(operation, at, true, false);
+        return heavy ?? replica.Evaluators.Reads.Read(operation, at, true, false);
     }
 
     private HlcTimestamp NewestOf(ImmutableArray<Key> keys)

@@ -46,10 +46,11 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
     public async ValueTask<LockResult> LockAsync(RequestState scope, IEnumerable<Key> keys)
     {
         var (left, result, passes, started) = (keys.ToList(), new LockResult(new(1), null, null), 0, core.Host.Time.GetTimestamp());
+        var keysMax = KeysPerCall;
         left.Sort();
         while (left.Count > 0)
         {
-            var (range, asked, missing) = await NextPartAsync(scope, left);
+            var (range, asked, missing) = await NextPartAsync(scope, left, keysMax);
             if (missing is not null)
             {
                 return result with { Error = missing };
@@ -59,6 +60,9 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
             switch (end.Outcome)
             {
                 case RangeOutcome.Moved when !scope.IsOver:
+                    break;
+                case RangeOutcome.TooHeavy heavy:
+                    keysMax = heavy.Keys;
                     break;
                 case RangeOutcome.RowsLocked locked when request.Waiting == LockWaiting.Skip:
                     result = result with { Skipped = Skip(locked, result.Skipped ?? []) };
@@ -107,7 +111,7 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
                 case RangeOutcome.TransactionalRows or RangeOutcome.ConditionChecked:
                     NoteGranted(part.Of(keys), end.Outcome, first);
                     break;
-                case RangeOutcome.Moved or RangeOutcome.RowsLocked or RangeOutcome.LockPassed:
+                case RangeOutcome.Moved or RangeOutcome.TooHeavy or RangeOutcome.RowsLocked or RangeOutcome.LockPassed:
                     left.AddRange(part.Of(keys));
                     break;
                 default:
@@ -167,14 +171,15 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
     }
 
     // Returns the range of the first key, and its keys for one call.
-    private async ValueTask<(RangeId Range, ImmutableArray<Key> Keys, GeoError? Error)> NextPartAsync(RequestState scope, List<Key> keys)
+    private async ValueTask<(RangeId Range, ImmutableArray<Key> Keys, GeoError? Error)> NextPartAsync(
+        RequestState scope, List<Key> keys, int keysMax)
     {
         if (keys is [var only] && core.Router.Find(core.View, only) is { } range)
         {
             return (range.Id, [only], null);
         }
 
-        var (parts, error) = await KeysByRange.ByRangeAsync(core, scope, keys, Enumerable.Range(0, Math.Min(keys.Count, KeysPerCall)));
+        var (parts, error) = await KeysByRange.ByRangeAsync(core, scope, keys, Enumerable.Range(0, Math.Min(keys.Count, keysMax)));
         return parts is null ? (default, [], error) : (parts[0].Range.Id, parts[0].Of(keys), null);
     }
 

@@ -35,4 +35,7 @@ internal sealed record WorkLimits(int FirstWork = 256, int PieceWork = 8_192, in
 
     /// <summary>A write that has read so many bytes of stored rows, and has further keys, is sent back to be divided.</summary>
     public long StoredBytes { get; init; } = 2 << 20;
+
+    /// <summary>The same for a read of keys. It bounds the answer, and what a transaction reads on the node's thread.</summary>
+    public long ReadBytes { get; init; } = 16 << 20;
 }
