@@ -76,9 +76,9 @@ public sealed class BadInputTests : IAsyncLifetime
     public async Task Oversized_row_and_oversized_body_get_413()
     {
         (await _api.SendAsync("PUT", $"{ApiFixture.Rows}/Oslo", $$"""{"state":"{{new string('x', 1000 * 1000)}}"}""")).Is(201);
-        (await _api.SendAsync("PUT", $"{ApiFixture.Rows}/Oslo", $$"""{"state":"{{new string('x', (1024 * 1024) + 1)}}"}"""))
+        (await _api.SendAsync("PUT", $"{ApiFixture.Rows}/Oslo", $$"""{"state":"{{new string('x', (4 * 1024 * 1024) + 1)}}"}"""))
             .IsProblem(413, "row-too-large", "body");
-        (await _api.SendAsync("PUT", $"{ApiFixture.Rows}/Oslo", new byte[(6 * 1024 * 1024) + 65_537]))
+        (await _api.SendAsync("PUT", $"{ApiFixture.Rows}/Oslo", new byte[(24 * 1024 * 1024) + 65_537]))
             .IsProblem(413, "body-too-large", "body");
         (await _api.SendAsync("POST", Databases, new byte[(1024 * 1024) + 1])).IsProblem(413, "body-too-large", "body");
     }

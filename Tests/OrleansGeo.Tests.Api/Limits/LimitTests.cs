@@ -25,11 +25,19 @@ public sealed class LimitTests(EngineApi engine) : IClassFixture<EngineApi>
     {
         await SendAsync(201, null, "PUT", $"{Rows}/{new string('k', 4_000)}", "{}");
         await SendAsync(413, "key-too-large", "PUT", $"{Rows}/{new string('k', 4_100)}", "{}");
-        await SendAsync(201, null, "PUT", $"{Rows}/row", Row("s", MiB - 100));
-        await SendAsync(413, "row-too-large", "PUT", $"{Rows}/row", Row("s", MiB));
-        await SendAsync(413, "body-too-large", "PUT", $"{Rows}/row", Row("s", 7 * MiB));
+        await SendAsync(201, null, "PUT", $"{Rows}/row", Row("s", (4 * MiB) - 100));
+        await SendAsync(413, "row-too-large", "PUT", $"{Rows}/row", Row("s", 4 * MiB));
+        await SendAsync(413, "body-too-large", "PUT", $"{Rows}/row", Row("s", 25 * MiB));
         await SendAsync(413, "body-too-large", "POST", "/v1/databases", Row("name", MiB));
-        await SendAsync(413, "body-too-large", "POST", $"{Rows}:batch", Row("writes", 16 * MiB));
+        await SendAsync(413, "body-too-large", "POST", $"{Rows}:batch", Row("writes", 25 * MiB));
+    }
+
+    [Fact]
+    public async Task The_largest_row_fits_into_a_body_if_each_byte_is_escaped()
+    {
+        var text = string.Concat(Enumerable.Repeat(@"\u0001", (4 * MiB) - 100));
+        await SendAsync(201, null, "PUT", $"{Rows}/escaped", $$"""{"s":"{{text}}"}""");
+        await SendAsync(200, null, "POST", $"{Rows}:batch", $$"""{"writes":[{"row":{"k":"escaped","s":"{{text}}"} }]}""");
     }
 
     [Fact]

@@ -18,6 +18,7 @@ public sealed class LimitsPageTests
     {
         [nameof(GeoLimits.KeyBytesMax)] = "key, as it is stored",
         [nameof(GeoLimits.RowBytesMax)] = "row, as it is stored",
+        [nameof(GeoLimits.LargeRowBytesMax)] = "row, as it is stored",
         [nameof(GeoLimits.PageRowsMax)] = "rows of a page",
         [nameof(GeoLimits.PageBytesMax)] = "bytes of a page",
         [nameof(GeoLimits.NameCharsMax)] = "length of a name",
@@ -60,8 +61,8 @@ public sealed class LimitsPageTests
     [Fact]
     public void Page_lists_the_limits_of_the_interface_and_of_nodes()
     {
-        IsInPage("body with one row", Bytes(JsonBody.RowBytesMax));
-        IsInPage("body of a batch, of a transaction or its steps, or for `/v1/explain` or `/sql`", Bytes(JsonBody.BatchBytesMax));
+        IsInPage("body with one row, or of a batch", Bytes(JsonBody.RowBytesMax));
+        IsInPage("body of a transaction or its steps, or for `/v1/explain` or `/sql`", Bytes(JsonBody.BatchBytesMax));
         IsInPage("body from the .NET client", Bytes(StoreEndpoints.BodyBytesMax));
         IsInPage("failed rows in the JSON report of an import", Show(OrleansGeo.Api.Files.ImportReport.FailuresMax));
         IsInPage("any other body", Bytes(JsonBody.SpecBytesMax));

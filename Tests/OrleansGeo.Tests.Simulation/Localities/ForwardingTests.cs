@@ -109,7 +109,7 @@ public sealed class ForwardingTests
     [Fact]
     public void A_write_that_the_called_node_has_refused_is_not_executed_when_it_arrives()
     {
-        var (table, half) = (new TableRef("geo", "large"), Datum.FromString(new('x', 600_000)));
+        var (table, half) = (new TableRef("geo", "large"), Datum.FromString(new('x', 2_200_000)));
         var spec = new TableSpec(
             table.Table, [new("k", DatumType.String), new("v", DatumType.String), new("w", DatumType.String), new("n", DatumType.Int64)],
             ["k"], new TableLocality.Regional(), SurvivalGoal.Zone)

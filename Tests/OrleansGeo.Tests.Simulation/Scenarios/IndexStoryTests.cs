@@ -87,7 +87,8 @@ public sealed class IndexStoryTests
         _host.RunFor(2_000);
         var row = new RowWrite(
             WriteKind.Put, ScenarioHost.Key(new('k', 1_000)),
-            [new("code", Datum.FromString("a")), new("body", Datum.FromString(new('b', GeoLimits.RowBytesMax - 500)))], Precondition.None);
+            [new("code", Datum.FromString("a")), new("body", Datum.FromString(new('b', GeoLimits.LargeRowBytesMax - 500)))],
+            Precondition.None);
         Ok(Write(row));
         Ok(_host.Ask(1, store => store.TransferLeaderAsync(_host.RangeOf(table).Id.Value, $"{worker}", s_patient, default)));
         Assert.Equal(OperationState.Failed, Add().State);

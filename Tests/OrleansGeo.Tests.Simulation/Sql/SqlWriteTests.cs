@@ -142,7 +142,7 @@ public sealed class SqlWriteTests
         Assert.True(_host.Query(1, "SELECT id FROM t WHERE u = 2").Text() == "1", "the index has missed an update");
         Assert.Equal("23514", Set("low = 6 WHERE id = 1"));
 
-        Ok(_host.Query(1, "UPDATE t SET b = 'c'; INSERT INTO t (id, a) VALUES (2, repeat('a', 1048000))"));
+        Ok(_host.Query(1, "UPDATE t SET b = 'c'; INSERT INTO t (id, a) VALUES (2, repeat('a', 4193728))"));
         Assert.Equal(["1", "0"], [Set("b = NULL WHERE id = 1", "k1"), Set("a = 'y' WHERE id = 2", "k2")]);
         Assert.All([null, "k3", "k3"], key => Assert.Equal("54000", Set($"b = '{new string('b', 1_000)}' WHERE id = 2", key)));
         Assert.Equal("1 x c 2 1 5", _host.Query(1, "SELECT * FROM t WHERE id = 1").Text());

@@ -85,7 +85,7 @@ public sealed class RowTests
     [Fact]
     public void Keys_and_rows_above_their_limits_are_rejected()
     {
-        var big = Map(Write(WriteKind.Put, ("must", Datum.FromString(new('x', GeoLimits.RowBytesMax)))), out _);
+        var big = Map(Write(WriteKind.Put, ("must", Datum.FromString(new('x', GeoLimits.LargeRowBytesMax)))), out _);
         Assert.Equal((GeoErrorKind.TooLarge, "row-too-large"), (big!.Kind, big.Code));
         var table = GatewaySetup.Spec;
         var info = new TableInfo(3, "app", table, [1, 2, 3], 1, "east", SurvivalGoal.Zone);

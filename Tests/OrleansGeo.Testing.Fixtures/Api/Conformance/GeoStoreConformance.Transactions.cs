@@ -175,7 +175,7 @@ public abstract partial class GeoStoreConformance
     public async Task Write_that_fails_alone_rejects_the_whole_transaction()
     {
         var put = Ok(await WriteAsync(WriteKind.Put, "Oslo", values: ("pop", Number(long.MaxValue))));
-        var large = Text(new string('x', GeoLimits.RowBytesMax - 8_192));
+        var large = Text(new string('x', GeoLimits.LargeRowBytesMax - 8_192));
         Ok(await WriteAsync(WriteKind.Put, "Big", values: ("state", large)));
         var ifAbsent = new TransactionWrite("city", Write(WriteKind.Put, [Text("Oslo")], Precondition.None with { IfAbsent = true }));
         foreach (var (write, kind) in new (TransactionWrite, GeoErrorKind)[]

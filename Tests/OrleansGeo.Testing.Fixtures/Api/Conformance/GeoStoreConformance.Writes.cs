@@ -124,8 +124,8 @@ public abstract partial class GeoStoreConformance
         Refused(GeoErrorKind.TooLarge, await WriteAsync(WriteKind.Put, new string('k', GeoLimits.KeyBytesMax + 1)));
         Refused(
             GeoErrorKind.TooLarge,
-            await WriteAsync(WriteKind.Put, "Oslo", values: ("state", Text(new string('x', GeoLimits.RowBytesMax + 1)))));
-        Ok(await WriteAsync(WriteKind.Put, "Oslo", values: ("state", Text(new string('x', GeoLimits.RowBytesMax - 8_192)))));
+            await WriteAsync(WriteKind.Put, "Oslo", values: ("state", Text(new string('x', GeoLimits.LargeRowBytesMax + 1)))));
+        Ok(await WriteAsync(WriteKind.Put, "Oslo", values: ("state", Text(new string('x', GeoLimits.LargeRowBytesMax - 8_192)))));
     }
 
     [Fact]

@@ -189,8 +189,8 @@ public sealed partial class ModelGeoStore
             return misplaced;
         }
 
-        return values.Sum(pair => (long)DatumText.Format(pair.Value).Length) > GeoLimits.RowBytesMax
-            ? new(GeoErrorKind.TooLarge, "row-too-large", "A row has at most 1 MiB.", "body")
+        return values.Sum(pair => (long)DatumText.Format(pair.Value).Length) > GeoLimits.LargeRowBytesMax
+            ? new(GeoErrorKind.TooLarge, "row-too-large", "A row has at most 4 MiB.", "body")
             : null;
     }
 

@@ -120,7 +120,7 @@ public sealed class MoveTests(MoveServers servers) : IClassFixture<MoveServers>
             CREATE FUNCTION tell() RETURNS void LANGUAGE plpgsql AS 'BEGIN NOTIFY readers; END';
             CREATE TABLE events (what text);
             CREATE TABLE bare ();
-            INSERT INTO files VALUES (1, repeat('a', 2000000) || (SELECT string_agg(md5(n::text), '') FROM generate_series(1, 400) n));
+            INSERT INTO files VALUES (1, repeat('a', 5000000) || (SELECT string_agg(md5(n::text), '') FROM generate_series(1, 400) n));
             SELECT lo_create(0);
             """);
         await move.SuperuserAsync($"ALTER DATABASE {move.Name} SET TimeZone = 'Europe/Rome'");
@@ -129,7 +129,7 @@ public sealed class MoveTests(MoveServers servers) : IClassFixture<MoveServers>
         var said = await move.Start("--check").EndsWithAsync(ExitCodes.Failed);
 
         Assert.Matches(
-            "(?s)prevent the move:\n  table public.files: .*1 MiB.*would not arrive:.*large objects.*rows of public.bare"
+            "(?s)prevent the move:\n  table public.files: .*4 MiB.*would not arrive:.*large objects.*rows of public.bare"
             + ".*table public.pages: .*tsvector.*materialized view public.sizes: .*cure: .*index public.by_tags: "
             + ".*cannot be followed.*table public.events.*REPLICA IDENTITY FULL"
             + ".*differently:.*time zone Europe/Rome.*function public.tell\\(\\): a call can fail: NOTIFY", said);
