@@ -8,6 +8,9 @@ internal sealed record CompiledPlan(Operator Root, StatementRun Run)
 {
     /// <summary>The <see cref="EvaluationContext.SetupBytes"/> of all its executions. Its functions may still hold so much.</summary>
     public long SetupBytes { get; set; }
+
+    /// <summary>True if its buffers may hold large values of any earlier execution.</summary>
+    public bool IsHeavy { get; set; }
 }
 
 /// <summary>
@@ -16,12 +19,13 @@ internal sealed record CompiledPlan(Operator Root, StatementRun Run)
 /// </summary>
 internal sealed class CompiledPlans(PlanNode plan, IReadOnlyDictionary<PlanNode, PushedWork>? pushed, QueryLimits limits)
 {
-    // The buffers of operators may still hold values. After more work than this, compiling again hardly adds to the time.
+    // The buffers of operators may still hold values. After more work than this, they are kept only until the next garbage collection.
     private const long KeptWorkBytesMax = 64 << 10;
     private const int IdlePartsMax = 1_024;
 
     private readonly Lock _lock = new();
     private readonly Stack<CompiledPlan> _idle = new();
+    private WeakReference<CompiledPlan?>? _heavy;
     private int? _idleMax;
 
     /// <summary>Returns operators for one execution.</summary>
@@ -33,6 +37,12 @@ internal sealed class CompiledPlans(PlanNode plan, IReadOnlyDictionary<PlanNode,
             if (meters is null && _idle.TryPop(out var idle))
             {
                 return idle;
+            }
+
+            if (meters is null && _heavy is not null && _heavy.TryGetTarget(out var heavy))
+            {
+                _heavy.SetTarget(null);
+                return heavy;
             }
         }
 
@@ -51,7 +61,13 @@ internal sealed class CompiledPlans(PlanNode plan, IReadOnlyDictionary<PlanNode,
 
         lock (_lock)
         {
-            if (bytes <= KeptWorkBytesMax && (_idle.Count == 0 || _idle.Count < (_idleMax ??= IdlePartsMax / CountParts())))
+            if (compiled.IsHeavy || bytes > KeptWorkBytesMax)
+            {
+                // A pattern that is already built saves work, and the work of a query must not depend on the garbage collector.
+                compiled.IsHeavy = true;
+                (_heavy ??= new(null)).SetTarget(compiled.SetupBytes == 0 ? compiled : null);
+            }
+            else if (_idle.Count == 0 || _idle.Count < (_idleMax ??= IdlePartsMax / CountParts()))
             {
                 _idle.Push(compiled);
             }
