@@ -31,12 +31,11 @@ internal sealed class LongScan(RangeId range, RowScan scan, KeySpan asked, bool 
 /// <param name="keys">All keys of the request.</param>
 /// <param name="values">The values of the first ones.</param>
 /// <param name="answer">The answer, without its values.</param>
-/// <param name="batches">The batches of columns that it may use.</param>
+/// <param name="batches">The batches of columns that it may use, or null.</param>
 internal sealed class LongLookup(
     RangeDescriptor range, ImmutableArray<Key> keys, ImmutableArray<FoundValue>.Builder values, RangeOutcome.Found answer,
-    ColumnBatches batches, long bytesMax) : LongRead(range.Id)
+    BatchLookup? batches, long bytesMax) : LongRead(range.Id)
 {
-    private readonly CodecWriter _row = new(0);
     private long _bytes = values.Sum(static found => (long)(found.Value?.Length ?? 0));
     private long _storageWork;
 
@@ -46,32 +45,31 @@ internal sealed class LongLookup(
 
     public override (KeySpan Span, long Work)? Missed => _storageWork == 0 ? null : (KeyOrder.SpanOf(keys.AsSpan()), _storageWork);
 
-    /// <summary>Returns the work of reading one key.</summary>
+    /// <summary>Returns the work of reading one key from storage.</summary>
     public static int WorkOf(FoundValue found) => MvccReader.SeekWork + ((found.Value?.Length ?? 0) / MvccReader.BytesPerWork);
 
     public override void Continue(MvccReader reader, IOrderedCursor cursor, int workMax)
     {
-        for (var work = 0; work < workMax && !IsDone; work += WorkOf(values[^1]))
+        for (var work = 0; work < workMax && !IsDone;)
         {
             var key = keys[values.Count];
-            var found = batches.Find(key) is { } batch ? Find(batch, key) : Seek(reader, cursor, key);
-            values.Add(found ?? new(key, HlcTimestamp.Zero, null));
-            _bytes += found?.Value?.Length ?? 0;
+            var inBatch = batches?.Find(key);
+            var found = inBatch ?? Seek(reader, cursor, key);
+            values.Add(found);
+            _bytes += found.Value?.Length ?? 0;
+            work += inBatch is null ? WorkOf(found) : BatchLookup.WorkOf(found);
         }
     }
 
     public override RangeOutcome Answer() =>
         values.Count < keys.Length ? RangeOutcome.TooHeavy.After(values.Count) : answer with { Values = values.MoveToImmutable() };
 
-    private FoundValue? Find(ColumnBatch batch, Key key) =>
-        batch.Find(key) is >= 0 and var row ? new(key, batch.VersionAt(row), batch.ValueAt(row, _row).ToArray()) : null;
-
-    private FoundValue? Seek(MvccReader reader, IOrderedCursor cursor, Key key)
+    private FoundValue Seek(MvccReader reader, IOrderedCursor cursor, Key key)
     {
         _storageWork += MvccReader.SeekWork;
         return reader.TrySeek(cursor, key, answer.ReadAt, out var value) && !value.IsTombstone
             ? new(key, value.Timestamp, value.Bytes)
-            : null;
+            : new(key, HlcTimestamp.Zero, null);
     }
 }
 

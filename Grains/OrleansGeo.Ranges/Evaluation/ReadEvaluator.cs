@@ -240,13 +240,30 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
     {
         var values = ImmutableArray.CreateBuilder<FoundValue>(get.Keys.Length);
 
-        // A read that cannot end here does not begin here: one cursor for all keys is cheaper than one for each.
-        var workLeft = get.At is null ? data.Rows.Limits.KeysWork : data.Rows.Limits.PinnedKeysWork;
-        workLeft = (get.Keys.Length - 1L) * MvccReader.SeekWork < workLeft ? workLeft : 0;
+        // Only a read of one key passes an announced commit, which no batch shows.
+        var batches = get.Keys.Length > 1 && data.Rows.Columns.FollowsWrites ? new BatchLookup(data.Rows.Columns.At(at)) : null;
+
+        // A read that cannot end here does not use storage here: one cursor for all keys is cheaper than one for each.
+        var workLeft = data.Rows.Limits.KeysWork;
+        var storageWorkLeft = get.At is null ? workLeft : data.Rows.Limits.PinnedKeysWork;
+        storageWorkLeft = (get.Keys.Length - 1L) * MvccReader.SeekWork < storageWorkLeft ? storageWorkLeft : 0;
         while (workLeft > 0 && values.Count < get.Keys.Length)
         {
-            values.Add(data.Find(get.Keys[values.Count], at));
-            workLeft -= LongLookup.WorkOf(values[^1]);
+            if (batches?.Find(get.Keys[values.Count]) is { } inBatch)
+            {
+                values.Add(inBatch);
+                workLeft -= BatchLookup.WorkOf(inBatch);
+            }
+            else if (storageWorkLeft > 0)
+            {
+                values.Add(data.Find(get.Keys[values.Count], at));
+                var work = LongLookup.WorkOf(values[^1]);
+                (workLeft, storageWorkLeft) = (workLeft - work, storageWorkLeft - work);
+            }
+            else
+            {
+                break;
+            }
         }
 
         if (record)
@@ -256,8 +273,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
 
         return values.Count == get.Keys.Length
             ? new RangeOutcome.Found(values.MoveToImmutable(), at, strong, lease.Leader)
-            : new LongLookup(
-                view.Descriptor, get.Keys, values, new([], at, strong, lease.Leader), data.Rows.Columns.At(at), ReadBytesMax).Later();
+            : new LongLookup(view.Descriptor, get.Keys, values, new([], at, strong, lease.Leader), batches, ReadBytesMax).Later();
     }
 
     private void Record(ImmutableArray<Key> keys, HlcTimestamp at)

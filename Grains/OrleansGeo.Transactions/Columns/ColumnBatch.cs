@@ -101,7 +101,10 @@ internal sealed class ColumnBatch
         return low;
     }
 
-    /// <summary>Returns the position of the row with a key, or -1.</summary>
-    public int Find(Key key) => CountBelow(key) is var row && row < Count && key.Span.StartsWith(KeyPrefix)
-        && Keys[row].SequenceEqual(key.Span[KeyPrefix.Length..]) ? row : -1;
+    /// <summary>Returns the position of the row with a key, or -1. It tries one position before it searches.</summary>
+    public int Find(Key key, int likelyRow = 0) =>
+        HasAt(likelyRow, key) ? likelyRow : CountBelow(key) is var row && HasAt(row, key) ? row : -1;
+
+    private bool HasAt(int row, Key key) =>
+        row < Count && key.Span.StartsWith(KeyPrefix) && Keys[row].SequenceEqual(key.Span[KeyPrefix.Length..]);
 }
