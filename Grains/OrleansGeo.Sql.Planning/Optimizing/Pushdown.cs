@@ -56,6 +56,11 @@ internal sealed class Pushdown
         Query,
     }
 
+    // Conditions that only repeat the spans would drop no row.
+    private bool FiltersSpans => _scan.Access is var access && Conjuncts.Of(_filtered.Fragment.Filter).Exists(condition =>
+        !access.Prefix.All(static one => one.IsSingleValue)
+        || !access.Prefix.Concat(access.Bounds).Any(one => one.Form == KeyForm.Values && one.ToExpression() == condition));
+
     /// <summary>Returns the work for each scan that has some.</summary>
     /// <param name="plan">An optimised plan.</param>
     /// <param name="times">The settings of the plan. A replica computes with the defaults.</param>
@@ -74,7 +79,7 @@ internal sealed class Pushdown
                     (rows, rows.Top(limit, sort)),
                 LimitNode { Count: not null } limit when Below(limit.Input) is { _filtered.HasWholeFilter: true } rows =>
                     (rows, rows._filtered with { Limit = limit }),
-                FilterNode when Below(node) is { _filtered.Fragment.Filter: not null } rows => (rows, rows._filtered),
+                FilterNode when Below(node) is { FiltersSpans: true } rows => (rows, rows._filtered),
                 _ => default((Pushdown?, PushedWork?)),
             };
             if (work is not null)

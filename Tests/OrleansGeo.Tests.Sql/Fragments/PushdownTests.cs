@@ -59,6 +59,16 @@ public sealed class PushdownTests
     }
 
     [Theory]
+    [InlineData("id >= $1 AND id < $1 + 9", false)]
+    [InlineData("author = $1 AND day > 5", false)]
+    [InlineData("id >= $1 AND id < $1 + 9 AND topic = 1", true)]
+    public async Task Replicas_get_no_filter_that_only_repeats_the_spans(string condition, bool isSent)
+    {
+        var plan = await Blog.Create().QueryAsync($"EXPLAIN SELECT id FROM posts WHERE {condition}", (SqlType.Integer, SqlValue.Int64(1)));
+        Assert.Equal(isSent, plan.Contains("At replicas", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("SELECT count(*) FROM (SELECT * FROM users ORDER BY age) u", "300")]
     [InlineData("SELECT id FROM (SELECT * FROM users ORDER BY age) u ORDER BY id % 1 LIMIT 2", "1 2")]
     public async Task Nulls_that_a_scan_reads_twice_count_once(string sql, string expected)
