@@ -39,6 +39,9 @@ internal sealed class FragmentScan(TableInfo table, List<PartitionScan> partitio
     /// <summary>The size of the rows and groups that the reader can take next.</summary>
     public long HeldBytes => partitions.Sum(static partition => partition.Current?.HeldBytes ?? 0);
 
+    /// <summary>The number of these rows.</summary>
+    public int HeldRows => partitions.Sum(static partition => partition.Current?.HeldRows ?? 0);
+
     /// <summary>Returns the calls to make next. Each round asks for more rows than the one before.</summary>
     /// <param name="at">The timestamp.</param>
     /// <param name="isEarly">The reader has yet to take the last answers.</param>

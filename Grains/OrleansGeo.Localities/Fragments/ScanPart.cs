@@ -25,6 +25,9 @@ internal sealed class ScanPart(PartitionScan partition, KeySpan span)
     /// <summary>The size of its groups, and of the batches that have rows left.</summary>
     public long HeldBytes => _batchBytes + _size.GroupBytes;
 
+    /// <summary>The number of its rows that were not taken yet.</summary>
+    public int HeldRows => _size.Rows;
+
     /// <summary>True if it is time for the next call. Parts that run low ask together, which saves round trips.</summary>
     public bool WantsMore => Rest is not null && 2 * _size.Rows <= _lastAnswer.Rows && _size.GroupBytes <= HeldGroupBytesMax;
 

@@ -24,8 +24,8 @@ internal static class PlanWeight
         && PartsOf(nodes) <= LightPartsMax;
 
     /// <summary>
-    /// True if queries find their rows by equalities, and only join, sort and aggregate them. Such a query is mostly short, and would
-    /// change threads twice for each read. So it begins on the node's thread, and leaves that when it has got more than a few rows.
+    /// True if queries find their rows by equalities or between two bounds, and only join, sort and aggregate them. Such a query is mostly
+    /// short, and would change threads twice for each read. So it begins on the node's thread, and leaves that after a few rows.
     /// </summary>
     public static bool AreProbablyShort(IEnumerable<PreparedQuery> queries) => NodesOf(queries) is var nodes
         && nodes.All(static node => IsProbablyShort(node) && node.Expressions().SelectMany(PlanTraversal.Descendants).All(IsLight))
@@ -33,8 +33,8 @@ internal static class PlanWeight
 
     private static bool IsProbablyShort(PlanNode node) => node switch
     {
-        ScanNode { Access.Prefix: [_, ..] prefix } scan =>
-            prefix.All(static one => one.IsSingleValue) && scan.Output.All(static column => IsPlain(column.Type)),
+        ScanNode { Access: { Prefix: [_, ..] } or { Bounds: [_, _] } } scan =>
+            scan.Access.Prefix.All(static one => one.IsSingleValue) && scan.Output.All(static column => IsPlain(column.Type)),
         AggregateNode { Aggregates: var aggregates } => aggregates.All(static one => one.Call.CanMerge),
         _ => node is FilterNode or ProjectNode or LimitNode or SortNode or JoinNode or LookupJoinNode,
     };

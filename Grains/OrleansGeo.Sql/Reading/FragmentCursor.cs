@@ -9,6 +9,9 @@ internal sealed class FragmentCursor
     private const int BatchRows = 1_024;
     private const int FirstLookups = 64;
 
+    // The node's thread may turn so many bytes of index entries into keys.
+    private const int FewEntryBytesMax = 64 << 10;
+
     private readonly TableRead _read;
     private readonly StoreFragments _plan;
     private readonly FragmentScan _scan;
@@ -16,6 +19,7 @@ internal sealed class FragmentCursor
     private readonly IFragmentReads _reads;
     private readonly EvaluationContext _context;
     private readonly (StoredColumns Columns, Evaluator?[] Readers)?[] _decoders;
+    private readonly Queue<(List<int> Partitions, FoundValue[] Rows, long Bytes)> _found = new();
     private int _lookups = FirstLookups;
 
     private FragmentCursor(
@@ -40,9 +44,8 @@ internal sealed class FragmentCursor
         }
 
         var scan = new FragmentScan(plan.Layout.Table, partitions, read.Order == ReadOrder.Backward, read.LimitHint);
-        return await thread.OnNodeAsync(() => reads.TryBeginAsync(scan, scans[0], isOnlyCall))
-            ? new(read, plan, scan, thread, reads, context)
-            : null;
+        var cursor = new FragmentCursor(read, plan, scan, thread, reads, context);
+        return await thread.OnNodeAsync(() => cursor.TryBeginAsync(scans[0], isOnlyCall)) ? cursor : null;
     }
 
     /// <inheritdoc cref="IRowCursor.NextAsync"/>
@@ -61,12 +64,19 @@ internal sealed class FragmentCursor
             return [];
         }
 
-        if ((_plan.NeedsRows ? await LookUpAsync() : DecodeRows()) is { } rows)
+        if ((_plan.NeedsRows ? await DecodeFoundAsync() : DecodeRows()) is { } rows)
         {
             return rows;
         }
 
-        return _scan.IsDone ? null : await _thread.OnNodeAsync(async () =>
+        if (_scan.IsDone)
+        {
+            return null;
+        }
+
+        // The scan is long, even if it finds few rows. Only beside the node's thread does its progress prolong the deadline.
+        await _thread.LeaveNodeAsync();
+        return await _thread.OnNodeAsync(async () =>
         {
             await _reads.ContinueAsync(_scan);
             return Array.Empty<SqlValue[]>();
@@ -88,45 +98,88 @@ internal sealed class FragmentCursor
         return rows;
     }
 
-    // Returns the rows in the order of their entries; null if the next entry is not known.
-    private async ValueTask<List<SqlValue[]>?> LookUpAsync()
+    // Runs on the node's thread. It also reads the rows of the first entries, because each further call would change threads twice.
+    private async Task<bool> TryBeginAsync(ScanRequest first, bool isOnlyCall)
     {
-        var (partitions, keys) = TakeEntries();
-        if (keys.Count == 0)
+        if (!await _reads.TryBeginAsync(_scan, first, isOnlyCall))
+        {
+            return false;
+        }
+
+        if (_plan.NeedsRows && await LookUpAsync(TakeEntries())
+            && _scan is { ReadsAll: true, HeldBytes: <= FewEntryBytesMax } && _lookups == BatchRows)
+        {
+            await LookUpAsync(TakeEntries());
+        }
+
+        return true;
+    }
+
+    // Runs on the node's thread. Returns false if there are no entries.
+    private async Task<bool> LookUpAsync((List<int> Partitions, Key[] Rows) entries)
+    {
+        if (entries.Rows.Length == 0)
+        {
+            return false;
+        }
+
+        var (rows, bytes) = (await ((IIndexedRowReads)_reads).LookUpAsync(_scan, entries.Rows), 0L);
+        foreach (var row in rows)
+        {
+            bytes += row.Value?.Length ?? 0;
+        }
+
+        _lookups = StoreCursor.NextCallSize(rows.Length, bytes, _scan.ReadsAll ? BatchRows : Math.Min(4 * _lookups, BatchRows));
+        _found.Enqueue((entries.Partitions, rows, bytes));
+        return true;
+    }
+
+    // Returns the rows in the order of their entries; null if the next entry is not known.
+    private async ValueTask<List<SqlValue[]>?> DecodeFoundAsync()
+    {
+        if (_found.Count == 0 && TakeEntries() is { Rows.Length: > 0 } entries)
+        {
+            await _thread.OnNodeAsync(() => LookUpAsync(entries));
+        }
+
+        if (!_found.TryDequeue(out var found))
         {
             return null;
         }
 
-        var found = await _thread.OnNodeAsync(() => ((IIndexedRowReads)_reads).LookUpAsync(_scan, [.. keys]));
-        var bytes = found.Sum(static row => (long)(row.Value?.Length ?? 0));
-        _lookups = StoreCursor.NextCallSize(keys.Count, bytes, _scan.ReadsAll ? BatchRows : Math.Min(4 * _lookups, BatchRows));
-        if (_context.WorkBytes + bytes > StoreCursor.LightBytesMax)
+        if (_context.WorkBytes + found.Bytes > StoreCursor.LightBytesMax)
         {
             await _thread.LeaveNodeAsync();
         }
 
-        var rows = new List<SqlValue[]>(found.Length);
-        for (var i = 0; i < found.Length; i++)
-        {
-            if (found[i].Value is { } value && _plan.Layout.Expiry?.IsExpired(found[i], _scan.Pin.At) != true)
-            {
-                rows.Add(Decode(partitions[i], index: null, keys[i].Span, value));
-            }
-        }
-
-        return rows;
+        return Decode(found.Partitions, found.Rows);
     }
 
-    private (List<int> Partitions, List<Key> Rows) TakeEntries()
+    private (List<int> Partitions, Key[] Rows) TakeEntries()
     {
-        var (index, partitions, rows) = (_plan.Index!, new List<int>(), new List<Key>());
+        var expected = Math.Min(_lookups, _scan.HeldRows);
+        var (index, partitions, rows) = (_plan.Index!, new List<int>(expected), new List<Key>(expected));
         while (rows.Count < _lookups && _scan.TakeRow(out var key, out var value) is >= 0 and var partition)
         {
             partitions.Add(partition);
             rows.Add(index.RowOf(key, value));
         }
 
-        return (partitions, rows);
+        return (partitions, [.. rows]);
+    }
+
+    private List<SqlValue[]> Decode(List<int> partitions, FoundValue[] found)
+    {
+        var rows = new List<SqlValue[]>(found.Length);
+        for (var i = 0; i < found.Length; i++)
+        {
+            if (found[i].Value is { } value && _plan.Layout.Expiry?.IsExpired(found[i], _scan.Pin.At) != true)
+            {
+                rows.Add(Decode(partitions[i], index: null, found[i].Key.Span, value));
+            }
+        }
+
+        return rows;
     }
 
     private SqlValue[] Decode(int partition, RowIndex? index, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)

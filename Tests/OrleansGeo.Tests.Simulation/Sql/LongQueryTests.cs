@@ -1,5 +1,7 @@
 using OrleansGeo.Simulation.Cluster;
+using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
+using OrleansGeo.Tests.Simulation.Scenarios;
 using static OrleansGeo.Tests.Simulation.Sql.LockStory;
 
 namespace OrleansGeo.Tests.Simulation.Sql;
@@ -33,6 +35,24 @@ public sealed class LongQueryTests
 
         Assert.Equal("480000", SendLong(connection, Slow).Text);
         Assert.Null(Send(connection, "UPDATE items SET n = 2 WHERE id = 2; COMMIT").Error);
+    }
+
+    [Fact]
+    public void A_scan_between_bounds_that_finds_no_row_outlasts_its_request()
+    {
+        var host = new ScenarioHost(880_043, static options => options with { WorkLimits = new(FirstWork: 1, PieceWork: 2) });
+        host.CreateItems("regional");
+        Answers.Ok(host.Query(1, "INSERT INTO items (id, u, n) SELECT i, i, 0 FROM generate_series(1, 300) i"));
+        var connection = new SimSqlConnection(host.StoreOf(new(1))!, SqlHost.Database)
+        {
+            Options = new(TimeSpan.FromSeconds(TimeoutSeconds)),
+        };
+        host.World.BesideMicrosMax = 200_000;
+
+        var batch = BatchOf(connection, "SELECT id FROM items WHERE id > 0 AND id < 999 AND n + id < 0");
+        var (answer, ms) = host.Measure(() => host.Ask(1, _ => connection.SendAsync(batch), 600_000));
+        Assert.Null(answer.Error);
+        Assert.True(ms > 2_000 * TimeoutSeconds, $"The statement took only {ms} ms.");
     }
 
     [Fact]
