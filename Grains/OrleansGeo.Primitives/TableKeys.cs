@@ -147,14 +147,14 @@ public static class TableKeys
     {
         Invariant.Holds(entry is [UserSpace, ..]);
         var rest = entry[1..];
-        KeyEncoding.DecodeUnsigned(ref rest, out var table);
+        KeyEncoding.DecodeUnsigned(ref rest, out _);
+        var table = entry[..^rest.Length];
         KeyEncoding.DecodeUnsigned(ref rest, out var index);
         var key = Skip(rest, indexedValues);
         Invariant.Holds(index == indexId && Skip(key, keyValues).IsEmpty);
-        var output = Begin(table);
-        KeyEncoding.EncodeUnsigned(output, PrimaryIndex);
-        output.WriteRaw(key);
-        return End(output);
+
+        // A small id is encoded as one byte.
+        return new([.. table, (byte)PrimaryIndex, .. key]);
     }
 
     /// <summary>Splits a key into its parts; false if it is not a key of a table.</summary>

@@ -166,7 +166,7 @@ internal static class KeysByRange
             var part = byRange is null ? Among(parts, range.Id) : byRange.GetValueOrDefault(range.Id);
             if (part is null)
             {
-                parts.Add(part = new(range, []));
+                parts.Add(part = new(range, new(parts.Count == 0 ? positions.Length : 0)));
                 byRange?.Add(range.Id, part);
                 if (parts.Count == FewParts)
                 {

@@ -1,10 +1,12 @@
-using System.Buffers.Binary;
+using System.Numerics;
 
 namespace OrleansGeo.Protocol;
 
 /// <summary>The order of the many keys of a read.</summary>
 internal static class KeyOrder
 {
+    private const int FewNumbers = 64;
+
     /// <summary>Returns the least span that contains the keys. There must be one.</summary>
     public static KeySpan SpanOf(ReadOnlySpan<Key> keys)
     {
@@ -42,7 +44,7 @@ internal static class KeyOrder
             (numbers[i], positions[i]) = (NumberOf(keys[i].Span[shared.Length..]), i);
         }
 
-        Array.Sort(numbers, positions);
+        (numbers, positions) = Sort(numbers, positions);
         for (int start = 0, count; start < keys.Length; start += count)
         {
             count = numbers.AsSpan(start).IndexOfAnyExcept(numbers[start]) is >= 0 and var next ? next : keys.Length - start;
@@ -55,11 +57,55 @@ internal static class KeyOrder
         return positions;
     }
 
+    // A radix sort by the bytes that differ. The keys of a join come in no order, so half of all comparisons would be mispredicted.
+    private static (ulong[] Numbers, int[] Positions) Sort(ulong[] numbers, int[] positions)
+    {
+        if (numbers.Length <= FewNumbers)
+        {
+            Array.Sort(numbers, positions);
+            return (numbers, positions);
+        }
+
+        var (differing, sorted, moved) = (0UL, new ulong[numbers.Length], new int[numbers.Length]);
+        foreach (var number in numbers)
+        {
+            differing |= number ^ numbers[0];
+        }
+
+        Span<int> places = stackalloc int[byte.MaxValue + 1];
+        for (; differing != 0; (numbers, sorted, positions, moved) = (sorted, numbers, moved, positions))
+        {
+            var shift = BitOperations.TrailingZeroCount(differing);
+            differing &= ~((ulong)byte.MaxValue << shift);
+            places.Clear();
+            foreach (var number in numbers)
+            {
+                places[(byte)(number >> shift)]++;
+            }
+
+            for (var (digit, next) = (0, 0); digit < places.Length; digit++)
+            {
+                (places[digit], next) = (next, next + places[digit]);
+            }
+
+            for (var i = 0; i < numbers.Length; i++)
+            {
+                var place = places[(byte)(numbers[i] >> shift)]++;
+                (sorted[place], moved[place]) = (numbers[i], positions[i]);
+            }
+        }
+
+        return (numbers, positions);
+    }
+
     private static ulong NumberOf(ReadOnlySpan<byte> bytes)
     {
-        Span<byte> first = stackalloc byte[sizeof(ulong)];
-        first.Clear();
-        bytes[..Math.Min(bytes.Length, first.Length)].CopyTo(first);
-        return BinaryPrimitives.ReadUInt64BigEndian(first);
+        var number = 0UL;
+        for (var i = 0; i < Math.Min(bytes.Length, sizeof(ulong)); i++)
+        {
+            number |= (ulong)bytes[i] << (8 * (sizeof(ulong) - 1 - i));
+        }
+
+        return number;
     }
 }

@@ -18,18 +18,10 @@ internal sealed class JoinShape(JoinKind kind, int leftWidth, int rightWidth, Ca
             return MatchesSlowlyAsync(frame, Combine(left, right));
         }
 
-        left.CopyTo(_pair, 0);
-        right.CopyTo(_pair, leftWidth);
-        return new(condition?.Test(frame, _pair) ?? true);
+        return new(condition?.Test(frame, Fill(_pair, left, right)) ?? true);
     }
 
-    public SqlValue[] Combine(SqlValue[]? left, SqlValue[]? right)
-    {
-        var row = new SqlValue[_pair.Length];
-        left?.CopyTo(row, 0);
-        right?.CopyTo(row, leftWidth);
-        return row;
-    }
+    public SqlValue[] Combine(SqlValue[]? left, SqlValue[]? right) => Fill(new SqlValue[_pair.Length], left, right);
 
     /// <summary>Returns the row that a left row gives after all its pairs, if any.</summary>
     public SqlValue[]? FinishLeft(SqlValue[] row, bool isMatched) => (kind, isMatched) switch
@@ -41,6 +33,22 @@ internal sealed class JoinShape(JoinKind kind, int leftWidth, int rightWidth, Ca
 
     public SqlValue[]? FinishRight(SqlValue[] row, bool isMatched) =>
         !isMatched && kind is JoinKind.Right or JoinKind.Full ? Combine(null, row) : null;
+
+    // Most rows have so few values that a loop is faster than a call of the runtime.
+    private SqlValue[] Fill(SqlValue[] pair, ReadOnlySpan<SqlValue> left, ReadOnlySpan<SqlValue> right)
+    {
+        for (var i = 0; i < left.Length; i++)
+        {
+            pair[i] = left[i];
+        }
+
+        for (var i = 0; i < right.Length; i++)
+        {
+            pair[leftWidth + i] = right[i];
+        }
+
+        return pair;
+    }
 
     private async ValueTask<bool> MatchesSlowlyAsync(Frame frame, SqlValue[] pair)
     {

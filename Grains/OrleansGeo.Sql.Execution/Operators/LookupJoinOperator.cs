@@ -34,17 +34,27 @@ internal sealed class LookupJoinOperator(Operator left, ReadBuilder reads, JoinS
     private async IAsyncEnumerable<Batch> JoinAsync(Frame frame, Batch rows)
     {
         var (output, matched, finished) = (new BatchBuilder { CountsBytes = keepsOrder }, new bool[rows.Count], 0);
-        var matches = MatchAsync(frame, rows, matched);
-        await foreach (var (index, right) in keepsOrder ? SortAsync(frame, matches) : matches)
+        using var memory = keepsOrder ? new OperatorMemory(frame) : null;
+        using var sorter = memory is null ? null : new RowSorter(RowOrder.ByNumber, memory);
+        await foreach (var batch in MatchAsync(frame, rows, matched, output, sorter))
         {
-            for (; keepsOrder && finished < index; finished++)
-            {
-                output.Add(shape.FinishLeft(rows[finished], matched[finished]));
-            }
+            yield return batch;
+        }
 
-            if (output.Add(shape.Combine(rows[index], right)))
+        await foreach (var batch in sorter?.DrainAsync() ?? AsyncEnumerable.Empty<Batch>())
+        {
+            foreach (var match in batch)
             {
-                yield return output.Take();
+                var index = (int)match[0].AsInt64;
+                for (; finished < index; finished++)
+                {
+                    output.Add(shape.FinishLeft(rows[finished], matched[finished]));
+                }
+
+                if (output.Add(shape.Combine(rows[index], match[1..])))
+                {
+                    yield return output.Take();
+                }
             }
         }
 
@@ -57,29 +67,11 @@ internal sealed class LookupJoinOperator(Operator left, ReadBuilder reads, JoinS
         }
     }
 
-    private static async IAsyncEnumerable<(int Left, SqlValue[] Right)> SortAsync(
-        Frame frame, IAsyncEnumerable<(int Left, SqlValue[] Right)> matches)
-    {
-        using var memory = new OperatorMemory(frame);
-        using var sorter = new RowSorter(RowOrder.ByNumber, memory);
-        await foreach (var (index, right) in matches)
-        {
-            sorter.Add([SqlValue.Int64(index), .. right]);
-        }
-
-        await foreach (var batch in sorter.DrainAsync())
-        {
-            foreach (var row in batch)
-            {
-                yield return ((int)row[0].AsInt64, row[1..]);
-            }
-        }
-    }
-
-    private async IAsyncEnumerable<(int Left, SqlValue[] Right)> MatchAsync(Frame frame, Batch rows, bool[] matched)
+    // Adds the pairs to the output, and returns its full batches. A sorter gets the right rows instead, after the numbers of the left ones.
+    private async IAsyncEnumerable<Batch> MatchAsync(Frame frame, Batch rows, bool[] matched, BatchBuilder output, RowSorter? sorter)
     {
         using var memory = frame.Run.Memory.Reserve();
-        var requests = new List<TableRead?>();
+        var requests = new List<TableRead?>(rows.Count);
         foreach (var row in rows)
         {
             requests.Add(await reads.BuildAsync(frame, row, shape.ReturnsPairs ? AllRows : 1, memory));
@@ -99,17 +91,23 @@ internal sealed class LookupJoinOperator(Operator left, ReadBuilder reads, JoinS
                 for (var i = 0; i < found.Count; i++)
                 {
                     var index = found[i];
-                    if ((shape.ReturnsPairs || !matched[index]) && await shape.MatchesAsync(frame, rows[index], right))
+                    if ((!shape.ReturnsPairs && matched[index]) || !await shape.MatchesAsync(frame, rows[index], right))
                     {
-                        matched[index] = true;
-                        if (shape.ReturnsPairs)
-                        {
-                            yield return (index, right);
-                        }
-                        else
-                        {
-                            read.Finish(index);
-                        }
+                        continue;
+                    }
+
+                    matched[index] = true;
+                    if (!shape.ReturnsPairs)
+                    {
+                        read.Finish(index);
+                    }
+                    else if (sorter is not null)
+                    {
+                        sorter.Add([SqlValue.Int64(index), .. right]);
+                    }
+                    else if (output.Add(shape.Combine(rows[index], right)))
+                    {
+                        yield return output.Take();
                     }
                 }
             }

@@ -9,10 +9,12 @@ internal sealed class MergedRead : IAsyncDisposable
     private readonly IRowCursor _cursor;
     private readonly Evaluator[] _keyParts;
     private readonly Evaluator? _boundedPart;
-    private readonly SqlValue[] _key;
     private readonly Dictionary<SqlValue[], SharedSpan[]> _byPrefix;
     private readonly List<SharedSpan>?[] _spansOfRequests;
     private readonly List<int> _found = [];
+    private SqlValue[] _key;
+    private SqlValue[] _lastKey;
+    private SharedSpan[]? _lastPieces;
     private int _neededSpans;
 
     /// <summary>Opens the cursor. Requests whose spans overlap share one that covers them all.</summary>
@@ -25,6 +27,7 @@ internal sealed class MergedRead : IAsyncDisposable
         var (first, length) = (reads[0], spans[0].Span.Prefix.Length);
         var columns = first.Table.KeyOf(first.Index);
         (_frame, _key, _spansOfRequests) = (frame, new SqlValue[length], new List<SharedSpan>?[requests.Count]);
+        _lastKey = new SqlValue[length];
         _keyParts = [.. columns.Take(length).Select(column => CompileKeyPart(first, column))];
         _boundedPart = spans.Exists(static shared => shared.HasBounds) ? CompileKeyPart(first, columns[length]) : null;
         spans.ForEach(Register);
@@ -48,16 +51,22 @@ internal sealed class MergedRead : IAsyncDisposable
     }
 
     /// <summary>Returns the requests whose spans have the row. Some may be finished. The next call changes the list.</summary>
-    public IReadOnlyList<int> FindRequests(SqlValue[] row)
+    public List<int> FindRequests(SqlValue[] row)
     {
         for (var i = 0; i < _key.Length; i++)
         {
             _key[i] = _frame.Evaluate(_keyParts[i], row);
         }
 
+        // The rows of a span follow each other.
+        if (_lastPieces is null || !_byPrefix.Comparer.Equals(_key, _lastKey))
+        {
+            (_lastPieces, _lastKey, _key) = (_byPrefix.GetValueOrDefault(_key), _key, _lastKey);
+        }
+
         _found.Clear();
         var tested = 0;
-        if (_byPrefix.TryGetValue(_key, out var pieces))
+        if (_lastPieces is { } pieces)
         {
             var value = _boundedPart is null ? default(SqlValue?) : _frame.Evaluate(_boundedPart, row);
             var shared = value is { } given ? FindPiece(pieces, given) : pieces[0];

@@ -5,7 +5,7 @@ namespace OrleansGeo.Sql.Execution;
 /// <param name="order">The order of the column after the prefix; null if there is none.</param>
 internal sealed class SharedSpan(IndexSpan span, BoundOrder? order)
 {
-    private readonly List<(int Request, IndexSpan Span)> _members = [];
+    private readonly List<(int Request, IndexSpan Span)> _members = new(1);
 
     public IndexSpan Span { get; private set; } = span;
 
@@ -29,7 +29,7 @@ internal sealed class SharedSpan(IndexSpan span, BoundOrder? order)
         var (first, length) = (reads[0], reads.Min(static read => read.Spans[0].Prefix.Length));
         var columns = first.Table.KeyOf(first.Index);
         var order = length < columns.Length ? new BoundOrder(first.Table, columns[length]) : null;
-        var merged = new Dictionary<SqlValue[], SharedSpan>(first.PrefixComparer(length));
+        var merged = new Dictionary<SqlValue[], SharedSpan>(reads.Count, first.PrefixComparer(length));
         for (var request = 0; request < requests.Count; request++)
         {
             foreach (var span in requests[request]?.Spans ?? [])

@@ -62,7 +62,7 @@ internal sealed class StoreScans
     /// <summary>Returns the scans, each with the position of the only span that it serves, or null.</summary>
     public List<(int? Span, ScanRequest Scan)> All()
     {
-        var exact = new List<(int? Span, ScanRequest Scan)>();
+        var exact = new List<(int? Span, ScanRequest Scan)>(_read.Spans.Count);
         var isWidened = false;
         foreach (var (position, span) in _read.Spans.Index())
         {

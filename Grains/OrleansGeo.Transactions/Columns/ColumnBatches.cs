@@ -43,11 +43,15 @@ internal sealed class ColumnBatches(ImmutableList<ColumnSpan> spans, HlcTimestam
         : ColumnSpan.FirstEndingAfter(spans, key) is var i && i < spans.Count && spans[i] is var next && next.Span.Start <= key ? Use(next)
         : null;
 
-    /// <summary>Divides a span into parts, each with its batch or without one, in the order of a scan.</summary>
-    public IEnumerable<(KeySpan Part, ColumnBatch? Batch)> Divide(KeySpan span, bool reverse) =>
-        _last is { } last && last.Span.Contains(span) ? [(span, Use(last))] : Walk(span, reverse);
+    /// <summary>True if it is known without a search that <see cref="Divide"/> returns a whole span. Gives the batch, or null.</summary>
+    public bool IsUndivided(KeySpan span, out ColumnBatch? batch)
+    {
+        batch = _last is { } last && last.Span.Contains(span) ? Use(last) : null;
+        return batch is not null || spans.IsEmpty;
+    }
 
-    private IEnumerable<(KeySpan Part, ColumnBatch? Batch)> Walk(KeySpan span, bool reverse)
+    /// <summary>Divides a span into parts, each with its batch or without one, in the order of a scan.</summary>
+    public IEnumerable<(KeySpan Part, ColumnBatch? Batch)> Divide(KeySpan span, bool reverse)
     {
         var i = ColumnSpan.FirstEndingAfter(spans, reverse ? span.End : span.Start);
         i -= reverse && (i == spans.Count || spans[i].Span.Start >= span.End) ? 1 : 0;

@@ -109,11 +109,30 @@ internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, Mvc
     internal void NoteVersion(HlcTimestamp version) => UnchangedSince = HlcTimestamp.Later(UnchangedSince, version);
 
     // The parts of the rest that may have rows, in the order of the scan.
-    internal IEnumerable<(KeySpan Part, ColumnBatch? Batch)> Parts() => (Within.IsEmpty
-        ? Deleted.Outside(Rest, at, isReverse, NoteVersion)
-        : (isReverse ? Within.Reverse() : Within).Select(Rest.Intersect)
-            .SelectMany(part => Deleted.Outside(part, at, isReverse, NoteVersion)))
-        .SelectMany(part => Batches.Divide(part, isReverse));
+    internal IEnumerable<(KeySpan Part, ColumnBatch? Batch)> Parts()
+    {
+        var (rest, noteVersion) = (Rest, (Action<HlcTimestamp>)NoteVersion);
+        for (var i = 0; i < Math.Max(1, Within.Length); i++)
+        {
+            var span = Within.IsEmpty ? rest : rest.Intersect(Within[isReverse ? ^(i + 1) : i]);
+            if (span.IsEmpty)
+            {
+                continue;
+            }
+
+            // Most spans of a join need not be divided, which would cost as much as their rows.
+            if (!Deleted.Touches(span) && Batches.IsUndivided(span, out var batch))
+            {
+                yield return (span, batch);
+                continue;
+            }
+
+            foreach (var part in Deleted.Outside(span, at, isReverse, noteVersion).SelectMany(part => Batches.Divide(part, isReverse)))
+            {
+                yield return part;
+            }
+        }
+    }
 
     internal void BeginPiece(int workMax)
     {

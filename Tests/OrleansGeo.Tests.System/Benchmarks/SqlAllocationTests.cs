@@ -11,6 +11,7 @@ public sealed class SqlAllocationTests
     private const int PointSelectBytesMax = 8_000;
     private const int PooledSelectBytesMax = 12_000;
     private const int TransferBytesMax = 120_000;
+    private const int JoinBytesMax = 700_000;
     private const int Rows = 1_000;
     private const int RoundsMax = 20;
 
@@ -86,6 +87,33 @@ public sealed class SqlAllocationTests
             await using var command = source.CreateCommand(text);
             await command.ExecuteNonQueryAsync(Cancellation);
         }
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_join_of_1000_rows_by_an_index_allocates_at_most_700_kB()
+    {
+        using var folder = new BenchFolder(null);
+        using var node = await PeerServers.StartAsync(new GeoDevServer(), Directory.CreateDirectory(folder.Path).FullName, Cancellation);
+        await using var source = NpgsqlDataSource.Create($"{node.SqlConnection};Command Timeout=0;Max Auto Prepare=10");
+        await using var fill = source.CreateCommand($"""
+            CREATE TABLE customers (id bigint PRIMARY KEY, name text);
+            CREATE TABLE payments (id bigint PRIMARY KEY, customer bigint, amount numeric);
+            CREATE INDEX ON payments (customer);
+            INSERT INTO customers SELECT i, 'Customer ' || i FROM generate_series(0, {2 * Rows} - 1) i;
+            INSERT INTO payments SELECT i, i % {2 * Rows}, i * 0.01 FROM generate_series(0, {20 * Rows} - 1) i
+            """);
+        await fill.ExecuteNonQueryAsync(Cancellation);
+
+        await AssertAllocatesAsync(node, JoinBytesMax, timesInRound: 200, clients: 1, async (_, i) =>
+        {
+            await using var join = source.CreateCommand("""
+                SELECT count(*), sum(p.amount), max(c.name) FROM customers c JOIN payments p ON p.customer = c.id
+                WHERE c.id >= $1 AND c.id < $1 + 100
+                """);
+            join.Parameters.Add(new() { Value = (long)i });
+            Assert.Equal(1_000L, await join.ExecuteScalarAsync(Cancellation));
+        });
     }
 
     private static async Task AssertTransfersAllocateAsync(int clients, int timesInRound)

@@ -9,12 +9,12 @@ public sealed class KeyOrderTests
     {
         var prng = new Prng(7);
         Assert.Empty(KeyOrder.PositionsOf([]));
-        for (var i = 0; i < 2_000; i++)
+        for (var i = 0; i < 500; i++)
         {
             // Zeros, and long equal parts after the common start, give different keys the same number.
             var (start, middle) = (Bytes(4), Bytes(12));
             Key[] keys =
-                [.. Enumerable.Range(0, 1 + prng.Below(40)).Select(_ => new Key([.. start, .. Bytes(2), .. middle, .. Bytes(4)]))];
+                [.. Enumerable.Range(0, 1 + prng.Below(200)).Select(_ => new Key([.. start, .. Bytes(2), .. middle, .. Bytes(4)]))];
             var positions = KeyOrder.PositionsOf(keys);
             Assert.Equal(Enumerable.Range(0, keys.Length), positions.Order());
             Assert.Equal(keys.Order(), positions.Select(position => keys[position]));
