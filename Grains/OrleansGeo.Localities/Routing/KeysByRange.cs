@@ -154,11 +154,11 @@ internal static class KeysByRange
     /// <summary>Groups keys by range, in the order of their first positions. Returns null if a range is not known.</summary>
     public static List<KeyPart>? TryPart(GatewayServices core, IReadOnlyList<Key> keys, int[] positions)
     {
-        var parts = new List<KeyPart>();
+        var (parts, view) = (new List<KeyPart>(), core.View);
         Dictionary<RangeId, KeyPart>? byRange = null;
         foreach (var position in positions)
         {
-            if (core.Router.Find(core.View, keys[position]) is not { } range)
+            if (core.Router.Find(view, keys[position]) is not { } range)
             {
                 return null;
             }

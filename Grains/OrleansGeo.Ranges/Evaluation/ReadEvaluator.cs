@@ -46,6 +46,8 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
     /// <summary>A read of so many keys is recorded like a scan from the first to the last.</summary>
     public const int ManyKeys = 128;
 
+    private const int FirstPiecesOfJoin = 4;
+
     // The check of a key that has a few versions.
     private const int KeyWork = MvccReader.SeekWork + 4;
 
@@ -310,11 +312,23 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         var isWhole = view.Version < ClusterVersion.TaggedFields && view.Descriptor.Id == SystemKeys.RangeId;
         var rows = Plan(scan, at, batchesAt);
         var isCostly = scan.Fragment is { IsCostly: true };
-        view.NoteScanned(isCostly ? span : data.Rows.Begin(rows, isWhole ? int.MaxValue : data.Rows.Limits.FirstWork).Read);
+        view.NoteScanned(isCostly ? span : Begin(rows, isWhole ? int.MaxValue : data.Rows.Limits.FirstWork).Read);
         Record(record, rows.IsDone ? rows.Read : span, at);
         return rows.IsDone
             ? ScanAnswers.Of(rows, scan.Span, strong, lease.Leader)
             : new LongScan(view.Descriptor.Id, rows, scan.Span, strong, lease.Leader).Later();
+    }
+
+    // The spans of a join are mostly short. While batches have them, a few more pieces cost less than a change of threads.
+    private RowScan Begin(RowScan rows, int work)
+    {
+        var piecesLeft = rows.Within.IsEmpty ? 1 : FirstPiecesOfJoin;
+        do
+        {
+            data.Rows.Begin(rows, work);
+        }
+        while (--piecesLeft > 0 && rows is { IsDone: false, StorageWork: 0 });
+        return rows;
     }
 
     // The answer depends on all rows of its batches. So one with a later row would move the timestamp of a transaction.

@@ -52,11 +52,7 @@ internal sealed class FragmentCursor
     public async ValueTask<IReadOnlyList<SqlValue[]>?> NextAsync()
     {
         Groups = [];
-        if (_context.WorkBytes + _scan.HeldBytes > StoreCursor.LightBytesMax)
-        {
-            await _thread.LeaveNodeAsync();
-        }
-
+        await LeaveNodeIfHeavyAsync(_scan.HeldRows, _scan.HeldBytes);
         if (_scan.TakeGroups() is { } groups)
         {
             Groups = _read.Fragment!.Grouping!.Decode(groups);
@@ -85,6 +81,11 @@ internal sealed class FragmentCursor
 
     private static SqlValue HandleOf(RowIndex? index, Key key, ReadOnlySpan<byte> value) =>
         RowHandles.Of(index?.KeyOf(key, value) ?? RowMapper.KeyOf(key));
+
+    private Task LeaveNodeIfHeavyAsync(long rows, long bytes) =>
+        _context.WorkBytes + (rows * StatementRun.RowWorkBytes) + bytes > StoreCursor.LightBytesMax
+            ? _thread.LeaveNodeAsync()
+            : Task.CompletedTask;
 
     // Returns null if the next row is not known.
     private List<SqlValue[]>? DecodeRows()
@@ -147,11 +148,7 @@ internal sealed class FragmentCursor
             return null;
         }
 
-        if (_context.WorkBytes + found.Bytes > StoreCursor.LightBytesMax)
-        {
-            await _thread.LeaveNodeAsync();
-        }
-
+        await LeaveNodeIfHeavyAsync(found.Rows.Length, found.Bytes);
         return Decode(found.Partitions, found.Rows);
     }
 

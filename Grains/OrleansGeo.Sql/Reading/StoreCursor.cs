@@ -9,7 +9,7 @@ namespace OrleansGeo.Sql;
 internal sealed class StoreCursor : IRowCursor
 {
     /// <summary>A query that has more work than this, with the rows that it is about to decode, leaves the node's thread.</summary>
-    public const long LightBytesMax = 16 << 10;
+    public const long LightBytesMax = 64 << 10;
 
     /// <summary>The keys of the first call of a read. Their rows may be large.</summary>
     public const int FirstKeys = 32;

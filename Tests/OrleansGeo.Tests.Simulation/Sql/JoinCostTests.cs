@@ -28,7 +28,7 @@ public sealed class JoinCostTests
 
     [Fact]
     [Long]
-    public void A_join_of_rows_in_batches_leaves_the_thread_twice_at_most()
+    public void A_join_of_rows_in_batches_leaves_the_thread_once()
     {
         for (var i = 0; i < 20; i++)
         {
@@ -36,8 +36,8 @@ public sealed class JoinCostTests
             CountWorkBeside(0, 10, "1000 1000");
         }
 
-        Assert.InRange(CountWorkBeside(0, 10, "1000 1000"), 1, 2);
-        Assert.Equal(0, CountWorkBeside(Parents, Parents + 10, "0 null"));
+        Assert.Equal(1, CountWorkBeside(0, 10, "1000 1000"));
+        Assert.Equal(0, CountWorkBeside(1, 2, "100 100"));
 
         // Some keys are now in batches, and some only in storage.
         Answers.Ok(_host.Define($"UPDATE children SET n = 8 WHERE id = {50 * Parents}; DELETE FROM children WHERE id = 1"));
