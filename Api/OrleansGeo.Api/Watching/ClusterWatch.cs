@@ -51,7 +51,7 @@ internal sealed class ClusterWatch(ClusterSource source, TimeProvider time) : ID
                 (_state, _error) = await ReadAsync(cancellation);
                 _readAt = time.GetTimestamp();
 
-                // Reading a cluster with many ranges takes time on the node's scheduler, so it happens less often.
+                // Reading a cluster with many ranges takes time on the gateway's scheduler, so it happens less often.
                 _freshFor = TimeSpan.FromTicks(
                     Math.Clamp(CostFactor * time.GetElapsedTime(begun, _readAt).Ticks, s_freshForMin.Ticks, s_freshForMax.Ticks));
                 if (before is not null && _state is not null)

@@ -11,7 +11,7 @@ namespace OrleansGeo.Localities;
 /// </summary>
 internal sealed class GeneratedDefaults(GatewayServices core)
 {
-    // The defaults of more rows are computed beside the node's thread.
+    // The defaults of more rows are computed beside the gateway's thread.
     private const int FewRows = 32;
 
     // No single write of a batch has this position, and neither have its runs.

@@ -3,7 +3,7 @@ namespace OrleansGeo.Localities;
 /// <summary>The reads and writes of which the enforcement of foreign keys consists, in whichever order.</summary>
 internal sealed class KeySteps(GatewayServices core, TransactionReads transactionReads, RowReads rowReads)
 {
-    /// <summary>More rows are compared beside the node's thread. A transaction runs one step at a time, so it stays as it is.</summary>
+    /// <summary>More rows are compared beside the gateway's thread. A transaction runs one step at a time, so it stays as it is.</summary>
     public const int RowsOnThreadMax = 128;
 
     public OpenWriter Writer { get; } = new(core, new(core, transactionReads), rowReads);

@@ -2,7 +2,7 @@ namespace OrleansGeo.Localities;
 
 /// <summary>
 /// The state of a scan of many spans with a fragment, at one timestamp. <see cref="FragmentReads"/> or <see cref="OpenFragments"/> fills
-/// it on the node's thread, and its reader empties it on any thread; they take turns. The rows come in the order of their keys, whatever
+/// it on the gateway's thread, and its reader empties it on any thread; they take turns. The rows come in the order of their keys, whatever
 /// the ranges and partitions and however the answers were cut. So a sum of floats does not depend on them. Pure.
 /// </summary>
 /// <param name="table">The table.</param>

@@ -42,7 +42,7 @@ internal sealed class IndexChanges
 
     /// <summary>
     /// True if the new entries alone exceed a log entry. The request must be refused, and the other results are incomplete: indexes that
-    /// store large columns would cost the node's thread seconds and gigabytes.
+    /// store large columns would cost the gateway's thread seconds and gigabytes.
     /// </summary>
     public bool IsTooLarge => LogEntryLimit.IsExceeded(_addedBytes);
 

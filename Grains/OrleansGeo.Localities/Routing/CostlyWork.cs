@@ -1,9 +1,9 @@
 namespace OrleansGeo.Localities;
 
-/// <summary>Keeps the checks and the index expressions of several rows off the node's thread.</summary>
+/// <summary>Keeps the checks and the index expressions of several rows off the gateway's thread.</summary>
 internal static class CostlyWork
 {
-    /// <summary>Runs work beside the node's thread if it is costly, else at once. It must use no state that others change.</summary>
+    /// <summary>Runs work beside the gateway's thread if it is costly, else at once. It must use no state that others change.</summary>
     public static async ValueTask<T> RunAsync<T>(this GatewayServices core, bool isCostly, Func<T> work) =>
         isCostly ? await core.Host.RunBesideAsync(work) : work();
 
@@ -26,7 +26,7 @@ internal static class CostlyWork
         return true;
     });
 
-    /// <summary>Does <see cref="WritePlanner.RemoveRows"/>, beside the node's thread if the entries are costly.</summary>
+    /// <summary>Does <see cref="WritePlanner.RemoveRows"/>, beside the gateway's thread if the entries are costly.</summary>
     public static ValueTask RemoveRowsAsync(
         this WritePlanner planner, GatewayServices core, (TableInfo Table, FoundValue Stored)[] rows, bool isHidden) =>
         core.RunAsync(Array.Exists(rows, static row => RowLayout.Of(row.Table).HasCostlyIndexes), () => planner.RemoveRows(rows, isHidden));

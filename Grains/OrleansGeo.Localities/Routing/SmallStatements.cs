@@ -18,7 +18,7 @@ internal sealed class SmallStatements
     /// <summary>Can be called from any thread.</summary>
     public bool Contains(ExecuteSql request) => StatementOf(request) is { } statement && _known.Contains(statement);
 
-    /// <summary>Records the size of the plan of a whole request. Call it on the node's thread.</summary>
+    /// <summary>Records the size of the plan of a whole request. Call it on the gateway's thread.</summary>
     public void Note(ExecuteSql request, bool isSmall)
     {
         if (StatementOf(request) is { } statement && _known.Contains(statement) != isSmall)

@@ -17,7 +17,7 @@ internal sealed class AwaitedTable(WorkOrigin origin, long since)
 
 /// <summary>
 /// The requests that this node executes, for its own clients and for other nodes, and their waits for tables. Adding and removing a request
-/// allocates nothing. Used on the node's thread.
+/// allocates nothing. Used on the gateway's thread.
 /// </summary>
 internal sealed class ActiveRequests
 {

@@ -114,7 +114,7 @@ internal sealed class PlannedRequest
     /// <summary>The tables of the request.</summary>
     public IEnumerable<TableInfo> Tables => _tables.Values;
 
-    /// <summary>It has so many rows, or such costly checks, that it is planned beside the node's thread.</summary>
+    /// <summary>It has so many rows, or such costly checks, that it is planned beside the gateway's thread.</summary>
     public bool IsLarge => Rows.Length > 32 || (Rows.Length > 1 && Array.Exists(_writes, static write => write.IsCostly));
 
     /// <inheritdoc cref="CostlyWork.HasCostlyEntries"/>

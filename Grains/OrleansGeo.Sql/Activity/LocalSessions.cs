@@ -47,7 +47,7 @@ internal sealed class LocalSessions(GatewayServices core, OpenConnections connec
         Capture(connections.Find(only.Pid) is { } connection ? [connection] : [])
             .FindAll(one => one.Report.Origin == only || new WorkOrigin(one.Report.Pid, HlcTimestamp.Zero) == only);
 
-    // Describes some connections, and all other sessions. The texts are made beside the node's thread.
+    // Describes some connections, and all other sessions. The texts are made beside the gateway's thread.
     private List<(SessionReport Report, Func<string> Text)> Capture(IEnumerable<OpenConnection> listed)
     {
         var running = core.Requests.All.Where(one => IsOwn(one.Origin)).OrderBy(static one => one.Started)

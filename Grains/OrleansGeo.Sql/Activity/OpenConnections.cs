@@ -2,7 +2,7 @@ using OrleansGeo.Requests;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>The connections of the SQL port of this node, by their process ids. Used on the node's thread.</summary>
+/// <summary>The connections of the SQL port of this node, by their process ids. Used on the gateway's thread.</summary>
 internal sealed class OpenConnections(GatewayServices core, ProcessIds pids)
 {
     private const int SweptMin = 16;

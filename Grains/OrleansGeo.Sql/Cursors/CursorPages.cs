@@ -4,7 +4,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Keeps the <see cref="DeclaredRows"/> of a cursor in pages: the first ones in memory, and the others in a file. Its methods may wait for
-/// the disk, so they run beside the node's thread, one at a time.
+/// the disk, so they run beside the gateway's thread, one at a time.
 /// </summary>
 /// <param name="port">Creates the file; null if there can be none.</param>
 internal sealed class CursorPages(ISqlCursorPort? port) : IDisposable

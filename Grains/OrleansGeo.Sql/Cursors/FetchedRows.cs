@@ -45,6 +45,8 @@ internal sealed class FetchedRows : IStoredResult
 
     public SqlResult TakePiece() => _empty with { Encoded = _rows.TakePiece().Encoded };
 
-    /// <summary>Records that the connection gets the last piece, so that the cursor can continue. Call it on the node's thread.</summary>
+    /// <summary>
+    /// Records that the connection gets the last piece, so that the cursor can continue. Call it on the gateway's thread.
+    /// </summary>
     public void Complete() => _cursor.HasFailed = false;
 }

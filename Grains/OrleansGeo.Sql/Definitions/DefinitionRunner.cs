@@ -58,7 +58,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
         return (request.Store as GuardedStore)?.RefusalOf(needed, new("executeSql", database));
     }
 
-    /// <summary>Executes a statement, and waits for its operations. Call it on the node's thread.</summary>
+    /// <summary>Executes a statement, and waits for its operations. Call it on the gateway's thread.</summary>
     /// <exception cref="SqlException">The statement is wrong, or existing rows violate it.</exception>
     /// <exception cref="StoreFailedException">The store has refused or failed. After a change, the outcome is unknown.</exception>
     public async Task<SqlResult> RunAsync(DefinitionRequest request, DefinitionStatement statement)

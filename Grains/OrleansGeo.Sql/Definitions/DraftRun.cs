@@ -45,7 +45,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
 
     /// <summary>Executes one statement, and returns its notices.</summary>
     /// <param name="scope">The state of the request.</param>
-    /// <param name="makePlan">Plans it on a snapshot, beside the node's thread. It is called again if a table changes before it is
+    /// <param name="makePlan">Plans it on a snapshot, beside the gateway's thread. It is called again if a table changes before it is
     /// held.</param>
     /// <exception cref="SqlException">The statement is wrong, or rows violate it.</exception>
     /// <exception cref="StoreFailedException">The store has failed, or the statement may not wait any longer.</exception>

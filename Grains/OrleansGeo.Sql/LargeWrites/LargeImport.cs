@@ -13,7 +13,7 @@ internal sealed class LargeImport(LargeWrite write, PartRun run, TableInfo table
 {
     private readonly QueryThread _thread = new(run.Core.Host, isLight: false);
 
-    /// <summary>Call it on the node's thread.</summary>
+    /// <summary>Call it on the gateway's thread.</summary>
     public ValueTask<SqlResult> RunAsync(ImmutableArray<RowWrite> rows) => _thread.RunAsync(rows, StoreAsync);
 
     private async ValueTask<SqlResult> StoreAsync(ImmutableArray<RowWrite> rows)
@@ -35,7 +35,7 @@ internal sealed class LargeImport(LargeWrite write, PartRun run, TableInfo table
     private async Task<IEnumerable<ImportedRow>> CompleteAsync((int Index, RowWrite Item)[] batch)
     {
         ImmutableArray<RowWrite> given = [.. batch.Select(static row => row.Item)];
-        var (writes, seed) = await OnNodeAsync(async () =>
+        var (writes, seed) = await OnGatewayAsync(async () =>
         {
             // The counters of the sequences have moved to the successor.
             var (completed, error) = await run.Core.Defaults.CompleteBatchAsync(run.Scope, write.CurrentOf(table), given);
@@ -62,12 +62,12 @@ internal sealed class LargeImport(LargeWrite write, PartRun run, TableInfo table
     {
         foreach (var step in Map(rows).Chunk(StoreSink.FarStepRows))
         {
-            await OnNodeAsync(() => chunk.WriteAsync(step).AsTask());
+            await OnGatewayAsync(() => chunk.WriteAsync(step).AsTask());
         }
     }
 
-    private Task<T> OnNodeAsync<T>(Func<Task<T>> work) =>
-        _thread.OnNodeAsync(() => run.Scope.IsOver ? throw new StoreFailedException(SqlErrors.OutOfTime) : work());
+    private Task<T> OnGatewayAsync<T>(Func<Task<T>> work) =>
+        _thread.OnGatewayAsync(() => run.Scope.IsOver ? throw new StoreFailedException(SqlErrors.OutOfTime) : work());
 
     /// <summary>An insert with its defaults.</summary>
     /// <param name="Position">Its position in the piece of the COPY.</param>

@@ -124,9 +124,9 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
             T[] some = [.. changes.Skip(first).Take(count)];
             try
             {
-                var chunk = await thread.OnNodeAsync(() => BeginChunkAsync(Array.TrueForAll(some, isInsert)));
+                var chunk = await thread.OnGatewayAsync(() => BeginChunkAsync(Array.TrueForAll(some, isInsert)));
                 await apply(chunk.Transaction, some);
-                first += await thread.OnNodeAsync(() => TryStoreAsync(chunk)) ? some.Length : 0;
+                first += await thread.OnGatewayAsync(() => TryStoreAsync(chunk)) ? some.Length : 0;
             }
             catch (StoreFailedException failure) when (LargeWriteRules.AskedBy(failure.Error) is not null && some.Length > 1)
             {

@@ -46,7 +46,7 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, LargeWrite
             return false;
         }
 
-        return await thread.OnNodeAsync(async () =>
+        return await thread.OnGatewayAsync(async () =>
         {
             run.Scope.AddTable(table);
             var taken = await tables.StoreAsync(inserts, [table]);
@@ -61,7 +61,9 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, LargeWrite
         });
     }
 
-    /// <summary>Stores the index entries that are still in memory. Call it on the node's thread, before anything reads the table.</summary>
+    /// <summary>
+    /// Stores the index entries that are still in memory. Call it on the gateway's thread, before anything reads the table.
+    /// </summary>
     public async Task StoreEntriesAsync()
     {
         if (_entries.Count == 0)

@@ -3,8 +3,8 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// The lookups of one connection, which hold until any system record changes. It is immutable, because the node's thread replaces it while
-/// the connection's thread may be reading it.
+/// The lookups of one connection, which hold until any system record changes. It is immutable, because the gateway's thread replaces it
+/// while the connection's thread may be reading it.
 /// </summary>
 /// <param name="Applied">The position in the log of the catalog at which they were executed.</param>
 /// <param name="Items">One for each template.</param>

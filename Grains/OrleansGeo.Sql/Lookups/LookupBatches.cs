@@ -4,7 +4,7 @@ using OrleansGeo.Requests;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Executes the batches of <see cref="LookupRun"/>s, on the node's thread: reads the row, and counts the statement. The batch has no
+/// Executes the batches of <see cref="LookupRun"/>s, on the gateway's thread: reads the row, and counts the statement. The batch has no
 /// decisions to make, because the same one has succeeded with this catalog and these settings. Whatever else happens, it is left to a
 /// <see cref="BatchRun"/>.
 /// </summary>

@@ -74,7 +74,7 @@ internal sealed class LookupRun
         return null;
     }
 
-    /// <summary>Returns the run that has sent a batch, at most once; else null. Call it on the node's thread.</summary>
+    /// <summary>Returns the run that has sent a batch, at most once; else null. Call it on the gateway's thread.</summary>
     public static LookupRun? Take(RequestState scope, ExecuteSqlBatch request)
     {
         if (scope.Options.Link is not { Lookup: LookupRun run } link || !ReferenceEquals(run._request, request))

@@ -23,7 +23,7 @@ internal readonly record struct PlanKey(
 
 /// <summary>
 /// The recent plans of a node. A plan holds while the tables that it names, and the samples by which it was chosen, are unchanged. Used on
-/// the node's thread.
+/// the gateway's thread.
 /// </summary>
 internal sealed class KeptPlans(KeptSamples samples)
 {

@@ -3,8 +3,8 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Parses texts beside the node's thread, and keeps the recent results. Statements that differ only in their literals share one, as a
-/// <see cref="LiteralTemplate"/>. Used on the node's thread.
+/// Parses texts beside the gateway's thread, and keeps the recent results. Statements that differ only in their literals share one, as a
+/// <see cref="LiteralTemplate"/>. Used on the gateway's thread.
 /// </summary>
 internal sealed class KeptScripts(IGatewayHost host)
 {
@@ -14,7 +14,7 @@ internal sealed class KeptScripts(IGatewayHost host)
     /// <summary>The weight of a generation of scripts or plans, in characters of their texts.</summary>
     public const int GenerationChars = 1 << 20;
 
-    // The node's thread splits these texts into tokens.
+    // The gateway's thread splits these texts into tokens.
     private const int TemplateCharsMax = 4 << 10;
     private const int WeightMin = 1 << 10;
 

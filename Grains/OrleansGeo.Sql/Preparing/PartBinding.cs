@@ -9,7 +9,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>The state of the node that a request uses. It is captured on the node's thread, and read on another thread.</summary>
+/// <summary>The state of the node that a request uses. It is captured on the gateway's thread, and read on another thread.</summary>
 /// <param name="View">The catalog.</param>
 /// <param name="Now">The result of now().</param>
 /// <param name="Random">The source of random().</param>

@@ -6,7 +6,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>The statements of a transaction, bound and planned. It is created beside the node's thread, and never changes.</summary>
+/// <summary>The statements of a transaction, bound and planned. It is created beside the gateway's thread, and never changes.</summary>
 internal sealed class PartPlan
 {
     /// <summary>Binds and plans.</summary>

@@ -16,7 +16,7 @@ internal static class PlanWeight
     public static int PartsOf(IEnumerable<PreparedQuery> queries) => (int)Math.Min(PartsOf(NodesOf(queries)), int.MaxValue);
 
     /// <summary>
-    /// True if the statements access a few rows by unique values, and use only comparisons and arithmetic. The node's thread runs
+    /// True if the statements access a few rows by unique values, and use only comparisons and arithmetic. The gateway's thread runs
     /// such statements, because switching threads would cost more than executing them.
     /// </summary>
     public static bool AreLight(IEnumerable<PreparedQuery> queries) => NodesOf(queries) is var nodes
@@ -25,7 +25,7 @@ internal static class PlanWeight
 
     /// <summary>
     /// True if queries find their rows by equalities or between two bounds, and only join, sort and aggregate them. Such a query is mostly
-    /// short, and would change threads twice for each read. So it begins on the node's thread, and leaves that after a few rows.
+    /// short, and would change threads twice for each read. So it begins on the gateway's thread, and leaves that after a few rows.
     /// </summary>
     public static bool AreProbablyShort(IEnumerable<PreparedQuery> queries) => NodesOf(queries) is var nodes
         && nodes.All(static node => IsProbablyShort(node) && node.Expressions().SelectMany(PlanTraversal.Descendants).All(IsLight))

@@ -3,13 +3,13 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>Reads the spans of one read of a plan with a fragment, and decodes their stored rows beside the node's thread.</summary>
+/// <summary>Reads the spans of one read of a plan with a fragment, and decodes their stored rows beside the gateway's thread.</summary>
 internal sealed class FragmentCursor
 {
     private const int BatchRows = 1_024;
     private const int FirstLookups = 64;
 
-    // The node's thread may turn so many bytes of index entries into keys.
+    // The gateway's thread may turn so many bytes of index entries into keys.
     private const int FewEntryBytesMax = 64 << 10;
 
     private readonly TableRead _read;
@@ -45,14 +45,14 @@ internal sealed class FragmentCursor
 
         var scan = new FragmentScan(plan.Layout.Table, partitions, read.Order == ReadOrder.Backward, read.LimitHint);
         var cursor = new FragmentCursor(read, plan, scan, thread, reads, context);
-        return await thread.OnNodeAsync(() => cursor.TryBeginAsync(scans[0], isOnlyCall)) ? cursor : null;
+        return await thread.OnGatewayAsync(() => cursor.TryBeginAsync(scans[0], isOnlyCall)) ? cursor : null;
     }
 
     /// <inheritdoc cref="IRowCursor.NextAsync"/>
     public async ValueTask<IReadOnlyList<SqlValue[]>?> NextAsync()
     {
         Groups = [];
-        await LeaveNodeIfHeavyAsync(_scan.HeldRows, _scan.HeldBytes);
+        await LeaveGatewayIfHeavyAsync(_scan.HeldRows, _scan.HeldBytes);
         if (_scan.TakeGroups() is { } groups)
         {
             Groups = _read.Fragment!.Grouping!.Decode(groups);
@@ -70,9 +70,9 @@ internal sealed class FragmentCursor
             return null;
         }
 
-        // The scan is long, even if it finds few rows. Only beside the node's thread does its progress prolong the deadline.
-        await _thread.LeaveNodeAsync();
-        return await _thread.OnNodeAsync(async () =>
+        // The scan is long, even if it finds few rows. Only beside the gateway's thread does its progress prolong the deadline.
+        await _thread.LeaveGatewayAsync();
+        return await _thread.OnGatewayAsync(async () =>
         {
             await _reads.ContinueAsync(_scan);
             return Array.Empty<SqlValue[]>();
@@ -82,9 +82,9 @@ internal sealed class FragmentCursor
     private static SqlValue HandleOf(RowIndex? index, Key key, ReadOnlySpan<byte> value) =>
         RowHandles.Of(index?.KeyOf(key, value) ?? RowMapper.KeyOf(key));
 
-    private Task LeaveNodeIfHeavyAsync(long rows, long bytes) =>
+    private Task LeaveGatewayIfHeavyAsync(long rows, long bytes) =>
         _context.WorkBytes + (rows * StatementRun.RowWorkBytes) + bytes > StoreCursor.LightBytesMax
-            ? _thread.LeaveNodeAsync()
+            ? _thread.LeaveGatewayAsync()
             : Task.CompletedTask;
 
     // Returns null if the next row is not known.
@@ -99,7 +99,7 @@ internal sealed class FragmentCursor
         return rows;
     }
 
-    // Runs on the node's thread. It also reads the rows of the first entries, because each further call would change threads twice.
+    // Runs on the gateway's thread. It also reads the rows of the first entries, because each further call would change threads twice.
     private async Task<bool> TryBeginAsync(ScanRequest first, bool isOnlyCall)
     {
         if (!await _reads.TryBeginAsync(_scan, first, isOnlyCall))
@@ -116,7 +116,7 @@ internal sealed class FragmentCursor
         return true;
     }
 
-    // Runs on the node's thread. Returns false if there are no entries.
+    // Runs on the gateway's thread. Returns false if there are no entries.
     private async Task<bool> LookUpAsync((List<int> Partitions, Key[] Rows) entries)
     {
         if (entries.Rows.Length == 0)
@@ -140,7 +140,7 @@ internal sealed class FragmentCursor
     {
         if (_found.Count == 0 && TakeEntries() is { Rows.Length: > 0 } entries)
         {
-            await _thread.OnNodeAsync(() => LookUpAsync(entries));
+            await _thread.OnGatewayAsync(() => LookUpAsync(entries));
         }
 
         if (!_found.TryDequeue(out var found))
@@ -148,7 +148,7 @@ internal sealed class FragmentCursor
             return null;
         }
 
-        await LeaveNodeIfHeavyAsync(found.Rows.Length, found.Bytes);
+        await LeaveGatewayIfHeavyAsync(found.Rows.Length, found.Bytes);
         return Decode(found.Partitions, found.Rows);
     }
 

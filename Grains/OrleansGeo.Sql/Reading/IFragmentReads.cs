@@ -1,8 +1,8 @@
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// The optional part of an <see cref="IStoreReads"/> that sends fragments and returns rows in their stored form. Runs on the node's thread.
-/// Each method throws <see cref="StoreFailedException"/> if the rows could not be read.
+/// The optional part of an <see cref="IStoreReads"/> that sends fragments and returns rows in their stored form. Runs on the gateway's
+/// thread. Each method throws <see cref="StoreFailedException"/> if the rows could not be read.
 /// </summary>
 internal interface IFragmentReads
 {

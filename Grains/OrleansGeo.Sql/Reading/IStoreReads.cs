@@ -9,7 +9,7 @@ namespace OrleansGeo.Sql;
 /// <param name="Name">Their key, without a partition.</param>
 internal readonly record struct RowSearch(TableInfo Table, RowIndex? Index, ImmutableArray<Datum> Values, Key Name);
 
-/// <summary>Reads the rows of one request, so that all of them are valid at one timestamp. Runs on the node's thread.</summary>
+/// <summary>Reads the rows of one request, so that all of them are valid at one timestamp. Runs on the gateway's thread.</summary>
 internal interface IStoreReads
 {
     /// <summary>True if <see cref="FindAsync"/> can read from a table.</summary>

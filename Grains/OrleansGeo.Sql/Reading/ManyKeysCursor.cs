@@ -31,13 +31,13 @@ internal sealed class ManyKeysCursor(TableRead read, QueryThread thread, IFragme
             return null;
         }
 
-        var found = await thread.OnNodeAsync(() => reads.FindAllAsync(_layout.Table, searches));
+        var found = await thread.OnGatewayAsync(() => reads.FindAllAsync(_layout.Table, searches));
         var bytes = found.Sum(static row => (long)(row?.Value?.Length ?? 0));
         context.WorkBytes += bytes + ((long)searches.Count * StatementRun.RowWorkBytes);
         _atOnce = StoreCursor.NextCallSize(searches.Count, bytes, StoreCursor.KeysMax);
         if (context.WorkBytes > StoreCursor.LightBytesMax)
         {
-            await thread.LeaveNodeAsync();
+            await thread.LeaveGatewayAsync();
         }
 
         var rows = new List<SqlValue[]>(found.Length);

@@ -94,7 +94,7 @@ internal sealed class PastDefinitions(ReadBound bound, HlcTimestamp oldest)
     }
 }
 
-/// <summary>The binder needs the definition that a table had at a timestamp, which only the node's thread can read.</summary>
+/// <summary>The binder needs the definition that a table had at a timestamp, which only the gateway's thread can read.</summary>
 internal sealed class PastDefinitionNeededException(ReadBound bound, string name, TableRecord table)
     : Exception("the statements need an earlier definition of a table")
 {

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Reads the tables of one request at one timestamp. Runs on the node's thread.
+/// Reads the tables of one request at one timestamp. Runs on the gateway's thread.
 /// <para>
 /// A request that makes only one call lets that call choose the timestamp, so it costs what a read of rows costs. Any other request fixes
 /// the timestamp first, over all ranges of its tables: a strong one is at or above every write that they have acknowledged.
@@ -30,7 +30,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     public bool FindsStoredRows(TableInfo table, bool isOnlyCall) =>
         isOnlyCall && bound is ReadBound.StrongRead && table.Spec.Locality is not TableLocality.RegionalByRow;
 
-    /// <summary>True if this region can serve all rows of a table. Call it on the node's thread.</summary>
+    /// <summary>True if this region can serve all rows of a table. Call it on the gateway's thread.</summary>
     public bool IsNear(TableInfo table) => table.Spec.Locality is not TableLocality.RegionalByRow && core.Homes.OfTables([table]) is null;
 
     public async ValueTask<FoundValue?> FindAsync(RowSearch search)

@@ -3,7 +3,7 @@ using OrleansGeo.Sql.Planning.Catalog;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>The tables of a database as SQL sees them. The view is immutable, so this runs beside the node's thread.</summary>
+/// <summary>The tables of a database as SQL sees them. The view is immutable, so this runs beside the gateway's thread.</summary>
 /// <param name="view">The node's catalog.</param>
 /// <param name="database">The database.</param>
 /// <param name="oldest">The statements read at this timestamp or a later one. Younger indexes lack entries then.</param>

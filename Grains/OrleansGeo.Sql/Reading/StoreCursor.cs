@@ -3,12 +3,12 @@ using OrleansGeo.Sql.Execution;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Reads the spans of one read of a plan, beside the node's thread: through a <see cref="FragmentCursor"/> if it can, else by keys or in
+/// Reads the spans of one read of a plan, beside the gateway's thread: through a <see cref="FragmentCursor"/> if it can, else by keys or in
 /// pages. Then it begins with few spans at once, and takes more if their rows are small.
 /// </summary>
 internal sealed class StoreCursor : IRowCursor
 {
-    /// <summary>A query that has more work than this, with the rows that it is about to decode, leaves the node's thread.</summary>
+    /// <summary>A query that has more work than this, with the rows that it is about to decode, leaves the gateway's thread.</summary>
     public const long LightBytesMax = 64 << 10;
 
     /// <summary>The keys of the first call of a read. Their rows may be large.</summary>
@@ -109,7 +109,7 @@ internal sealed class StoreCursor : IRowCursor
             _atOnce = NextCallSize(asked.Count, bytes, _areKeys ? KeysMax : ScansMax);
             if (_context.WorkBytes > LightBytesMax)
             {
-                await _thread.LeaveNodeAsync();
+                await _thread.LeaveGatewayAsync();
             }
         }
 
@@ -136,7 +136,7 @@ internal sealed class StoreCursor : IRowCursor
     private async Task<Queue<SqlValue[][]>?> TryReadShortSpansAsync(TableRead read, List<ScanRequest> scans, IFragmentReads reads)
     {
         if (!read.NeedsEverySpan || scans.Count is <= FirstScans or > BatchRows || reads is not Snapshot snapshot
-            || new StoreFragments(read).NeedsRows || !await _thread.OnNodeAsync(() => Task.FromResult(snapshot.IsNear(_table))))
+            || new StoreFragments(read).NeedsRows || !await _thread.OnGatewayAsync(() => Task.FromResult(snapshot.IsNear(_table))))
         {
             return null;
         }
@@ -160,13 +160,13 @@ internal sealed class StoreCursor : IRowCursor
     private async Task ReadKeysAsync(List<(int? Span, ScanRequest Scan)> asked)
     {
         ImmutableArray<ImmutableArray<Datum>> keys = [.. asked.Select(static one => one.Scan.Prefix)];
-        _pages.Enqueue(await _thread.OnNodeAsync(() => _reads.ReadAsync(_table, keys, _isOnlyCall)));
+        _pages.Enqueue(await _thread.OnGatewayAsync(() => _reads.ReadAsync(_table, keys, _isOnlyCall)));
     }
 
     private async Task ScanAsync(List<(int? Span, ScanRequest Scan)> asked)
     {
         var scans = asked.ConvertAll(static one => one.Scan);
-        var pages = await _thread.OnNodeAsync(() => _reads.ScanAsync(_table, scans, _isOnlyCall));
+        var pages = await _thread.OnGatewayAsync(() => _reads.ScanAsync(_table, scans, _isOnlyCall));
         var limitMax = Math.Min(BatchRows, 4 * BatchRows / asked.Count);
         foreach (var ((span, scan), page) in asked.Zip(pages))
         {

@@ -119,7 +119,7 @@ internal sealed class CodeHost : ICodeHost
             SqlStates.LimitExceeded, $"a transaction can have {GeoLimits.SavepointsMax} savepoints and blocks with EXCEPTION at once");
     }
 
-    public async ValueTask RollBackAsync(string savepoint) => await _site.Thread.OnNodeAsync(() =>
+    public async ValueTask RollBackAsync(string savepoint) => await _site.Thread.OnGatewayAsync(() =>
     {
         if (_site.Block is { } block)
         {
@@ -139,7 +139,7 @@ internal sealed class CodeHost : ICodeHost
         _site.Transaction?.Savepoints.RemoveAll(one => one.Name == savepoint);
     }
 
-    public async ValueTask YieldAsync() => StepErrors.Require(await _site.Thread.OnNodeAsync(() => Task.FromResult(_site.Obstacle())));
+    public async ValueTask YieldAsync() => StepErrors.Require(await _site.Thread.OnGatewayAsync(() => Task.FromResult(_site.Obstacle())));
 
     private async ValueTask<CodeRows> ExecuteAsync(CodeStatement statement, InnerStatement inner)
     {
@@ -147,7 +147,7 @@ internal sealed class CodeHost : ICodeHost
         try
         {
             Check(part);
-            var result = await _site.Thread.OnNodeAsync(() => ExecuteOnNodeAsync(statement.Text, part));
+            var result = await _site.Thread.OnGatewayAsync(() => ExecuteOnGatewayAsync(statement.Text, part));
             _site.Stack.Note(ParserNotices.AddTo(result, part.Statements[0]));
             return inner.RowsOf(result);
         }
@@ -213,7 +213,7 @@ internal sealed class CodeHost : ICodeHost
         }
     }
 
-    private async Task<SqlResult> ExecuteOnNodeAsync(string text, ScriptPart part)
+    private async Task<SqlResult> ExecuteOnGatewayAsync(string text, ScriptPart part)
     {
         StepErrors.Require(_site.Obstacle());
         try

@@ -27,7 +27,7 @@ internal interface ICallSite
     /// <inheritdoc cref="EvaluationContext.IsInAction"/>
     bool IsInAction => false;
 
-    /// <summary>Executes a statement of the code. Call it on the node's thread.</summary>
+    /// <summary>Executes a statement of the code. Call it on the gateway's thread.</summary>
     Task<SqlResult> ExecuteAsync(SqlText text, ScriptPart part);
 
     /// <summary>Refuses a statement of volatile code that would need the unfinished changes of this one.</summary>

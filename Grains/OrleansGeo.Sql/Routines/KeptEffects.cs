@@ -5,7 +5,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Finds what the routines and triggers of a statement may do, so that its session can prepare a block, its advisory locks or a temporary
-/// schema. Used on the node's thread.
+/// schema. Used on the gateway's thread.
 /// </summary>
 internal sealed class KeptEffects(GatewayServices core)
 {

@@ -81,7 +81,7 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
         BoundRoutine routine, SqlValue[] arguments, PendingChanges? changes, bool mayWriteTable = false)
     {
         (_hasChanges, AllowsOwnTables) = (changes is { HasUnapplied: true }, false);
-        await Thread.LeaveNodeAsync();
+        await Thread.LeaveGatewayAsync();
         if (Transaction is not { Writes: var own } transaction || !routine.IsVolatile)
         {
             return await CodeHost.CallAsync(this, routine, arguments);

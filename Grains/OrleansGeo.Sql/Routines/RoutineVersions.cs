@@ -20,7 +20,7 @@ internal sealed record RoutineFences(TableInfo Record, ImmutableArray<TableInfo>
 
 /// <summary>
 /// Makes sure that a query has not run a routine which was replaced or dropped before. It asks the range of each routine, once for a
-/// statement of a client, unless the transaction has used a table that such a change closes too. Runs on the node's thread.
+/// statement of a client, unless the transaction has used a table that such a change closes too. Runs on the gateway's thread.
 /// </summary>
 internal sealed class RoutineVersions(PartRun run, PreparedQuery query, QueryCalls calls)
 {

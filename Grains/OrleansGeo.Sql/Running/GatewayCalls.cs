@@ -1,6 +1,6 @@
 namespace OrleansGeo.Sql;
 
-/// <summary>Computes each <see cref="GatewayFunction"/> for one execution of statements, on the node's thread.</summary>
+/// <summary>Computes each <see cref="GatewayFunction"/> for one execution of statements, on the gateway's thread.</summary>
 internal sealed class GatewayCalls(PartRun run)
 {
     // No request lasts so long.

@@ -8,7 +8,7 @@ internal interface IStoredResult
     /// <summary>True if <see cref="Advance"/> has further rows.</summary>
     bool HasMore { get; }
 
-    /// <summary>Adds rows to the next piece, and returns their memory. Call it beside the node's thread.</summary>
+    /// <summary>Adds rows to the next piece, and returns their memory. Call it beside the gateway's thread.</summary>
     /// <exception cref="SqlException">They could not be read or encoded.</exception>
     long Advance();
 
@@ -31,7 +31,7 @@ internal sealed class KeptResult(GatewayServices core) : IStoredResult, IDisposa
 
     public bool HasMore => _pages is { Count: > 0 };
 
-    /// <summary>Appends the rows of a piece. Call it beside the node's thread.</summary>
+    /// <summary>Appends the rows of a piece. Call it beside the gateway's thread.</summary>
     /// <exception cref="SqlException">The disk has no room for them.</exception>
     public void Add(SqlResult piece)
     {

@@ -11,7 +11,7 @@ internal sealed record PartRun(SqlServices Sql, PartRequest Request, PreparedPar
     public bool MayLeave { get; init; }
 
     /// <summary>
-    /// Takes a piece of a large result on the node's thread, and returns the error that ends the query. Null to keep all rows.
+    /// Takes a piece of a large result on the gateway's thread, and returns the error that ends the query. Null to keep all rows.
     /// </summary>
     public Func<SqlResult, Task<GeoError?>>? Emit { get; init; }
 

@@ -3,49 +3,51 @@ using System.Runtime.CompilerServices;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Runs a query beside the node's thread, in short pieces, so that no query can delay consensus. The query and the node take turns: a piece
-/// ends when the query asks the node for something, and the next begins with the answer. So the two share nothing at any moment, and the
-/// simulator runs the same code on its one thread.
+/// Runs a query beside the gateway's thread, in short pieces, so that no query can delay other requests. The query and the gateway take
+/// turns: a piece ends when the query asks the gateway for something, and the next begins with the answer. So the two share nothing at any
+/// moment, and the simulator runs the same code on its one thread.
 /// </summary>
 /// <param name="host">The node.</param>
-/// <param name="isLight">The query is so little work that the node's thread runs its pieces, until <see cref="LeaveNodeAsync"/>.</param>
+/// <param name="isLight">
+/// The query is so little work that the gateway's thread runs its pieces, until <see cref="LeaveGatewayAsync"/>.
+/// </param>
 internal sealed class QueryThread(IGatewayHost host, bool isLight) : SynchronizationContext
 {
     private Queue<(SendOrPostCallback Callback, object? State)>? _continuations;
     private SynchronizationContext? _outer;
-    private INodeCall? _call;
-    private bool _staysOnNode = isLight;
+    private IGatewayCall? _call;
+    private bool _staysOnGateway = isLight;
 
-    private interface INodeCall
+    private interface IGatewayCall
     {
         ValueTask RunAsync();
     }
 
-    /// <summary>The request whose deadline follows the progress of the query beside the node's thread; null for none.</summary>
+    /// <summary>The request whose deadline follows the progress of the query beside the gateway's thread; null for none.</summary>
     public RequestState? Prolonged { get; init; }
 
-    /// <summary>Runs a query to its end. Call it on the node's thread.</summary>
+    /// <summary>Runs a query to its end. Call it on the gateway's thread.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<T> RunAsync<TState, T>(TState state, Func<TState, ValueTask<T>> query)
     {
-        var running = _staysOnNode ? Begin(state, query) : await BeginBesideAsync(state, query);
-        for (var call = _call; call is not null; call = _staysOnNode ? RunPiece() : await host.ScanBesideAsync(RunPiece))
+        var running = _staysOnGateway ? Begin(state, query) : await BeginBesideAsync(state, query);
+        for (var call = _call; call is not null; call = _staysOnGateway ? RunPiece() : await host.ScanBesideAsync(RunPiece))
         {
             await call.RunAsync();
-            (_staysOnNode ? null : Prolonged)?.Prolong();
+            (_staysOnGateway ? null : Prolonged)?.Prolong();
         }
 
         Invariant.Holds(running.IsCompleted);
         return await running;
     }
 
-    /// <summary>Runs work on the node's thread. The query must await the result before it calls again.</summary>
-    public Task<T> OnNodeAsync<T>(Func<Task<T>> work) => CallAsync(work, static work => new ValueTask<T>(work()));
+    /// <summary>Runs work on the gateway's thread. The query must await the result before it calls again.</summary>
+    public Task<T> OnGatewayAsync<T>(Func<Task<T>> work) => CallAsync(work, static work => new ValueTask<T>(work()));
 
-    /// <summary>Does the same. While the node's thread runs the query, work that ends at once does not end the piece.</summary>
-    public ValueTask<T> OnNodeAsync<TState, T>(TState state, Func<TState, ValueTask<T>> work)
+    /// <summary>Does the same. While the gateway's thread runs the query, work that ends at once does not end the piece.</summary>
+    public ValueTask<T> OnGatewayAsync<TState, T>(TState state, Func<TState, ValueTask<T>> work)
     {
-        if (!_staysOnNode)
+        if (!_staysOnGateway)
         {
             return new(CallAsync(state, work));
         }
@@ -62,8 +64,9 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
         }
     }
 
-    /// <summary>Continues beside the node's thread, because the query is more work than its plan has shown.</summary>
-    public Task LeaveNodeAsync() => _staysOnNode ? OnNodeAsync(() => Task.FromResult(_staysOnNode = false)) : Task.CompletedTask;
+    /// <summary>Continues beside the gateway's thread, because the query is more work than its plan has shown.</summary>
+    public Task LeaveGatewayAsync() =>
+        _staysOnGateway ? OnGatewayAsync(() => Task.FromResult(_staysOnGateway = false)) : Task.CompletedTask;
 
     public override void Post(SendOrPostCallback d, object? state) => (_continuations ??= new()).Enqueue((d, state));
 
@@ -72,7 +75,7 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
     private Task<T> CallAsync<TState, T>(TState state, Func<TState, ValueTask<T>> work)
     {
         Invariant.Holds(_call is null);
-        var call = new NodeCall<TState, T>(this, state, work);
+        var call = new GatewayCall<TState, T>(this, state, work);
         _call = call;
         return call.Task;
     }
@@ -106,7 +109,7 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
     }
 
     // Returns what the query waits for; null if it has ended.
-    private INodeCall? RunPiece()
+    private IGatewayCall? RunPiece()
     {
         _outer = Current;
         SetSynchronizationContext(this);
@@ -124,8 +127,8 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
     }
 
     // Its task completes in the next piece of the query.
-    private sealed class NodeCall<TState, T>(QueryThread thread, TState state, Func<TState, ValueTask<T>> work)
-        : TaskCompletionSource<T>, INodeCall
+    private sealed class GatewayCall<TState, T>(QueryThread thread, TState state, Func<TState, ValueTask<T>> work)
+        : TaskCompletionSource<T>, IGatewayCall
     {
         private T? _result;
 
@@ -135,7 +138,7 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
             try
             {
                 _result = await work(state);
-                thread.Post(static call => ((NodeCall<TState, T>)call!).Complete(), this);
+                thread.Post(static call => ((GatewayCall<TState, T>)call!).Complete(), this);
             }
             catch (Exception failure)
             {

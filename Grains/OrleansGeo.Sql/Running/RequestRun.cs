@@ -53,7 +53,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     public static SqlException ResultTooLarge() =>
         new(SqlStates.LimitExceeded, $"the result is larger than {ResultBytesMax >> 20} MiB; read it in parts, with LIMIT");
 
-    /// <summary>Call it on the node's thread.</summary>
+    /// <summary>Call it on the gateway's thread.</summary>
     /// <exception cref="SqlException">A statement failed.</exception>
     /// <exception cref="StoreFailedException">Rows could not be read in time, or a write was refused.</exception>
     public ValueTask<SqlResults> RunAsync()
@@ -65,7 +65,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     /// <inheritdoc cref="QueryCalls.ShowWrites"/>
     public void ShowWritesOfCalls() => _routines?.ShowWrites();
 
-    /// <summary>Returns the reason why the statements must end, such as their deadline; or null. Call it on the node's thread.</summary>
+    /// <summary>Returns the reason why the statements must end, such as their deadline; or null. Call it on the gateway's thread.</summary>
     public GeoError? Obstacle() => run.Scope.IsOver ? SqlErrors.OutOfTime
         : run.Memory.Set(_heldBytes + ResultBytes + (run.Request.Part.IsWithinStatement ? 0 : SharedBytes));
 
@@ -83,23 +83,24 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     async ValueTask IQueryHost.YieldAsync(long heldBytes)
     {
         _heldBytes = heldBytes;
-        await _thread.LeaveNodeAsync();
-        StepErrors.Require(await _thread.OnNodeAsync(() => Task.FromResult(ReportMemory())));
+        await _thread.LeaveGatewayAsync();
+        StepErrors.Require(await _thread.OnGatewayAsync(() => Task.FromResult(ReportMemory())));
     }
 
     async ValueTask<ISpillFile> IQueryHost.CreateFileAsync()
     {
-        await _thread.LeaveNodeAsync();
+        await _thread.LeaveGatewayAsync();
         return new StatementFile(run.Core.SpillQuota, run.Core.Host.Metrics);
     }
 
-    async ValueTask<SqlValue> IQueryHost.CallAsync(GatewayFunction function, SqlValue[] arguments) => await _thread.OnNodeAsync(async () =>
-    {
-        var value = await (_calls ??= new(run)).CallAsync(function, arguments);
-        (function is AdvisoryFunction ? Stack : null)?.Cursors.ForEach(static cursor => cursor.Work.NoteLock());
-        Stack?.HasWaited |= function is AdvisoryFunction { Unlocks: false } or { Name: GatewayFunction.Sleep };
-        return Obstacle() is { } error ? throw new StoreFailedException(error) : value;
-    });
+    async ValueTask<SqlValue> IQueryHost.CallAsync(GatewayFunction function, SqlValue[] arguments) =>
+        await _thread.OnGatewayAsync(async () =>
+        {
+            var value = await (_calls ??= new(run)).CallAsync(function, arguments);
+            (function is AdvisoryFunction ? Stack : null)?.Cursors.ForEach(static cursor => cursor.Work.NoteLock());
+            Stack?.HasWaited |= function is AdvisoryFunction { Unlocks: false } or { Name: GatewayFunction.Sleep };
+            return Obstacle() is { } error ? throw new StoreFailedException(error) : value;
+        });
 
     ValueTask<SqlValue> IQueryHost.CallAsync(Planning.Plans.BoundRoutine routine, SqlValue[] arguments, PendingChanges? changes) =>
         _routines!.CallAsync(routine, arguments, changes);
@@ -109,7 +110,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         run.Core.Host.Time.GetElapsedTime(0).TotalMilliseconds, run.Scope.RowsRead, run.Scope.RoundTrips);
 
     Task<SystemTable> IQueryHost.LoadAsync(ILiveTable table) =>
-        _thread.OnNodeAsync(() => ((LiveTable)table).LoadAsync((_calls ??= new(run)).Live));
+        _thread.OnGatewayAsync(() => ((LiveTable)table).LoadAsync((_calls ??= new(run)).Live));
 
     private GeoError? ReportMemory()
     {
@@ -123,7 +124,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     {
         if (run.Request.Advisory is { HasCalled: true } advisory && !run.Request.Part.IsWithinStatement)
         {
-            await _thread.OnNodeAsync(() => advisory.CallAsync(run.Scope, new(AdvisoryAction.Restart)));
+            await _thread.OnGatewayAsync(() => advisory.CallAsync(run.Scope, new(AdvisoryAction.Restart)));
         }
 
         run.Taken.BeginAttempt();
@@ -159,7 +160,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         return new(ImmutableCollectionsMarshal.AsImmutableArray(results));
     }
 
-    private Task<QueryCalls> BeginCallsAsync(PreparedQuery query) => _thread.OnNodeAsync(async () =>
+    private Task<QueryCalls> BeginCallsAsync(PreparedQuery query) => _thread.OnGatewayAsync(async () =>
     {
         var calls = new QueryCalls(run, query, this, reads) { Thread = _thread };
         await (calls.Versions.AreConfirmed ? Task.CompletedTask : calls.Versions.ConfirmBeforeAsync());
@@ -175,11 +176,11 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         }
         catch (Exception failure) when (run.Request.ErrorOf(failure) is { Code: SqlErrors.Code, Kind: not GeoErrorKind.Conflict })
         {
-            await _thread.OnNodeAsync(() => _routines!.Versions.ConfirmAfterAsync(hasFailed: true));
+            await _thread.OnGatewayAsync(() => _routines!.Versions.ConfirmAfterAsync(hasFailed: true));
             throw;
         }
 
-        await _thread.OnNodeAsync(() => _routines!.Versions.ConfirmAfterAsync(hasFailed: false));
+        await _thread.OnGatewayAsync(() => _routines!.Versions.ConfirmAfterAsync(hasFailed: false));
         return result;
     }
 
@@ -194,7 +195,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     }
 
     private async ValueTask<SqlResult> SetConstraintsAsync(PreparedQuery query) =>
-        await _thread.OnNodeAsync(() => new ConstraintModes(run, query).SetAsync(_transaction));
+        await _thread.OnGatewayAsync(() => new ConstraintModes(run, query).SetAsync(_transaction));
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResult> CollectAsync(PreparedQuery query, ResultShape shape)
@@ -222,7 +223,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
                 }
                 else if (cursor is { IsPageFull: true })
                 {
-                    await _thread.LeaveNodeAsync();
+                    await _thread.LeaveGatewayAsync();
                     cursor.WritePage();
                 }
             }
@@ -240,12 +241,12 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         }
         else if (_transaction is { HasUncheckedWrites: true })
         {
-            await _thread.OnNodeAsync<bool>(query.Truncates ? _transaction.EndTruncationAsync : _transaction.EndStatementAsync);
+            await _thread.OnGatewayAsync<bool>(query.Truncates ? _transaction.EndTruncationAsync : _transaction.EndStatementAsync);
         }
 
         if (query.Command == "EXPLAIN")
         {
-            var cost = await _thread.OnNodeAsync(new StatementCost(run, new(query, _context)).PredictAsync);
+            var cost = await _thread.OnGatewayAsync(new StatementCost(run, new(query, _context)).PredictAsync);
             foreach (var line in query.StepsForJson is { } steps ? [PlanJson.Write(steps, cost, _context)] : cost.ToLines())
             {
                 rows!.Add([SqlValue.Text(line)]);
@@ -276,11 +277,11 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             throw ResultTooLarge();
         }
 
-        await _thread.LeaveNodeAsync();
+        await _thread.LeaveGatewayAsync();
         kept.Add(divisible.TakePiece());
         ResultBytes = 0;
     }
 
     private async Task EmitAsync(SqlResult piece) =>
-        ResultBytes = await _thread.OnNodeAsync(() => run.Emit!(piece)) is { } error ? throw new StoreFailedException(error) : 0;
+        ResultBytes = await _thread.OnGatewayAsync(() => run.Emit!(piece)) is { } error ? throw new StoreFailedException(error) : 0;
 }

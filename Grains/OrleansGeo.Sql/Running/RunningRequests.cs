@@ -1,6 +1,6 @@
 namespace OrleansGeo.Sql;
 
-/// <summary>Limits the number of requests of SQL that a node executes at once. Used on the node's thread.</summary>
+/// <summary>Limits the number of requests of SQL that a node executes at once. Used on the gateway's thread.</summary>
 internal sealed class RunningRequests
 {
     private readonly SharedLimit _limit = SharedLimit.OfRequests();

@@ -4,7 +4,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Limits what the running requests of a node hold together, and lets no caller take all of it. Requests that name no caller, such as
-/// those of other nodes, count as one. Used on the node's thread.
+/// those of other nodes, count as one. Used on the gateway's thread.
 /// </summary>
 /// <param name="max">The limit of the node.</param>
 /// <param name="callerMax">The limit of one caller.</param>

@@ -5,7 +5,7 @@ internal readonly record struct SampleUse(TableInfo Table, long Number);
 
 /// <summary>
 /// The samples of the tables for which this node has lately chosen plans. Nothing is stored. A table is checked for changes only while
-/// statements need its statistics. Runs on the node's thread.
+/// statements need its statistics. Runs on the gateway's thread.
 /// </summary>
 internal sealed class KeptSamples(GatewayServices core)
 {

@@ -4,7 +4,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Takes samples of tables from their replicas. Values come only from replicas in this region, so none reaches a region that does not store
-/// its row. Other ranges only tell their number of rows. Runs on the node's thread.
+/// its row. Other ranges only tell their number of rows. Runs on the gateway's thread.
 /// </summary>
 internal sealed class TableSampler(GatewayServices core)
 {

@@ -6,7 +6,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// The figures of the statements that this node was called with, in bounded memory. When it is full, the statements with the fewest recent
-/// calls and the least recent time are dropped. Used on the node's thread. See docs/adr/0061.
+/// calls and the least recent time are dropped. Used on the gateway's thread. See docs/adr/0061.
 /// </summary>
 internal sealed class StatementStatistics(string region)
 {

@@ -4,7 +4,7 @@ using OrleansGeo.Rights;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>Computes the <see cref="StatisticsFunctions"/> for one statement, on the node's thread.</summary>
+/// <summary>Computes the <see cref="StatisticsFunctions"/> for one statement, on the gateway's thread.</summary>
 internal sealed class StatisticsCalls(LiveReads reads)
 {
     private readonly ExecuteSql _request = reads.Run.Request.Whole;

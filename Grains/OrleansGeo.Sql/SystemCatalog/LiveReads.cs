@@ -4,12 +4,12 @@ using OrleansGeo.Sql.Planning.Catalog;
 namespace OrleansGeo.Sql;
 
 /// <summary>A system table whose rows come from running nodes.</summary>
-/// <param name="LoadAsync">Runs on the node's thread, and returns the table with its present rows.</param>
+/// <param name="LoadAsync">Runs on the gateway's thread, and returns the table with its present rows.</param>
 internal sealed record LiveTable(Func<LiveReads, Task<SystemTable>> LoadAsync) : ILiveTable;
 
 /// <summary>
 /// The answers of running nodes to one statement. Each source is read once, so all its scans and functions see the same state. Used on the
-/// node's thread.
+/// gateway's thread.
 /// </summary>
 internal sealed class LiveReads(PartRun run)
 {

@@ -64,7 +64,7 @@ internal sealed class SystemTableBuilder<T>(long oid, string name, string column
 
     /// <summary>Returns a table whose items running nodes have. Each statement loads them when it first scans the table.</summary>
     /// <param name="source">See <see cref="LiveReads.ReadAsync"/>. Several tables can share one.</param>
-    /// <param name="items">Finds the items in its result, beside the node's thread.</param>
+    /// <param name="items">Finds the items in its result, beside the gateway's thread.</param>
     public SystemTable OfLive<TState>(Func<LiveReads, Task<TState>> source, Func<TState, IEnumerable<T>> items) =>
         Build(_ => throw new InvalidOperationException($"{name} was not loaded"), showsDefinitions: false) with
         {

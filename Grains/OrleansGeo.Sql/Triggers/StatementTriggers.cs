@@ -56,7 +56,7 @@ internal sealed class StatementTriggers(PartRun run, PreparedQuery query, QueryC
     {
         if (transaction.HasUncheckedWrites)
         {
-            await calls.Thread.OnNodeAsync(() => query.Truncates ? transaction.EndTruncationAsync()
+            await calls.Thread.OnGatewayAsync(() => query.Truncates ? transaction.EndTruncationAsync()
                 : MayNoticeKeys ? transaction.EndWithTriggersAsync(new WriteTriggers(run, transaction, _queue))
                 : transaction.EndStatementAsync());
         }

@@ -8,7 +8,7 @@ namespace OrleansGeo.Sql;
 internal delegate ValueTask<SqlValue> TriggerCaller(BoundRoutine function);
 
 /// <summary>
-/// Decides which triggers one statement or request fires, and in which order. It runs beside the node's thread. A row has its columns by
+/// Decides which triggers one statement or request fires, and in which order. It runs beside the gateway's thread. A row has its columns by
 /// position, and is null if the change has none.
 /// </summary>
 /// <param name="stack">Has the catalog, and counts the memory of the waiting rows.</param>

@@ -5,7 +5,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Fires the triggers of writes that have no plan: the actions of foreign keys, and the requests of other interfaces. Its methods are
-/// called on the node's thread, and work beside it.
+/// called on the gateway's thread, and work beside it.
 /// </summary>
 internal sealed class WriteTriggers : ITriggerRun
 {

@@ -34,7 +34,7 @@ internal sealed class ConcurrentInserts(QueryThread thread, SqlTransaction newes
         foreach (var some in all.OfType<RowChange.Delete>().Chunk(RowsPerRead))
         {
             var keys = Array.ConvertAll(some, static deletion => RowHandles.KeyOf(deletion.Row));
-            var stored = await thread.OnNodeAsync(() => newest.FindToUpdateAsync(StoreCatalog.InfoOf(some[0].Table), keys).AsTask());
+            var stored = await thread.OnGatewayAsync(() => newest.FindToUpdateAsync(StoreCatalog.InfoOf(some[0].Table), keys).AsTask());
             possible.AddRange(some.Where((_, i) => stored[i] is not null));
         }
 

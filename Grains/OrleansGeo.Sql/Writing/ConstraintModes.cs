@@ -13,7 +13,7 @@ internal sealed class ConstraintModes(PartRun run, PreparedQuery query)
     private readonly string _database = run.Request.Whole.Database;
     private readonly SqlConnection? _connection = run.Request.Whole.Sql.Connection;
 
-    /// <summary>Call it on the node's thread.</summary>
+    /// <summary>Call it on the gateway's thread.</summary>
     /// <param name="transaction">Null for statements that write nothing, and are not in an open block.</param>
     /// <exception cref="SqlException">A name is wrong.</exception>
     /// <exception cref="StoreFailedException">A deferred check has failed.</exception>

@@ -9,7 +9,7 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
     /// <summary>Test builds only: a client can cancel a commit that other transactions follow.</summary>
     public const string BugCancelsMember = "pipelines.cancels-member";
 
-    // The plan of a larger commit is made beside the node's thread.
+    // The plan of a larger commit is made beside the gateway's thread.
     private const int KeysOnThreadMax = 256;
 
     /// <summary>The locks of the transaction; null if it takes none.</summary>

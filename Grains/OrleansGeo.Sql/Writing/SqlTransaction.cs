@@ -7,8 +7,8 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// The access of statements to an <see cref="OpenTransaction"/>, which sees its own writes and checks its reads when it commits. It is one
-/// attempt at the statements of a request, or one statement of an <see cref="OpenBlock"/>. Runs on the node's thread. Each method throws a
-/// <see cref="StoreFailedException"/> where it has no error to return.
+/// attempt at the statements of a request, or one statement of an <see cref="OpenBlock"/>. Runs on the gateway's thread. Each method throws
+/// a <see cref="StoreFailedException"/> where it has no error to return.
 /// </summary>
 internal sealed class SqlTransaction : IStoreReads, IFragmentReads
 {

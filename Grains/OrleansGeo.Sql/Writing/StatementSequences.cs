@@ -4,7 +4,7 @@ using OrleansGeo.Schema.Drafts;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// The sequences as statements use them, on the node's thread. nextval and setval take effect at once, as in PostgreSQL. A restart is a
+/// The sequences as statements use them, on the gateway's thread. nextval and setval take effect at once, as in PostgreSQL. A restart is a
 /// write of the transaction, which then counts on its own until it commits. Errors are thrown.
 /// </summary>
 /// <param name="run">The request.</param>

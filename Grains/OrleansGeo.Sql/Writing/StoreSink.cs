@@ -5,7 +5,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Passes the changes of a statement to its transaction. It encodes them beside the node's thread, and the node applies them in steps.
+/// Passes the changes of a statement to its transaction. It encodes them beside the gateway's thread, and the node applies them in steps.
 /// </summary>
 /// <param name="run">The request.</param>
 /// <param name="thread">The thread of the statement.</param>
@@ -35,7 +35,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     {
         if (statements.Large is null)
         {
-            StepErrors.Require(await OnNodeAsync(() => transaction!.CheckSizeAsync(run, changes.Count, bytes)));
+            StepErrors.Require(await OnGatewayAsync(() => transaction!.CheckSizeAsync(run, changes.Count, bytes)));
             return false;
         }
 
@@ -57,7 +57,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     public async ValueTask<bool[]> LockAsync(SqlTable table, IReadOnlyList<SqlValue> rows, RowLocking locking, LockStrength strength)
     {
         ImmutableArray<Datum>[] keys = [.. rows.Select(RowHandles.KeyOf)];
-        return await OnNodeAsync(() => transaction!.LockAsync(StoreCatalog.InfoOf(table), keys, locking, strength));
+        return await OnGatewayAsync(() => transaction!.LockAsync(StoreCatalog.InfoOf(table), keys, locking, strength));
     }
 
     public void Check(SqlTable table, SqlValue[] row) =>
@@ -65,20 +65,20 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
 
     public async ValueTask<long[]> NextValuesAsync(SqlTable table, int column, int count)
     {
-        var values = await OnNodeAsync(() => Sequences.NextAsync(InfoOf(table), column, count));
+        var values = await OnGatewayAsync(() => Sequences.NextAsync(InfoOf(table), column, count));
         Note(table, column, values is [.., var last] ? last : null, isNext: true);
         return values;
     }
 
     public async ValueTask SetSequenceAsync(SqlTable table, int column, long? value, bool isCalled)
     {
-        await OnNodeAsync(() => Sequences.SetAsync(InfoOf(table), column, value, isCalled));
+        await OnGatewayAsync(() => Sequences.SetAsync(InfoOf(table), column, value, isCalled));
         Note(table, column, isCalled ? value : null, isNext: false);
     }
 
     public async ValueTask<long> CurrentValueAsync(SqlTable? table, int column)
     {
-        var (view, info) = (await OnNodeAsync(() => Task.FromResult(run.Scope.View)), table is null ? null : StoreCatalog.InfoOf(table));
+        var (view, info) = (await OnGatewayAsync(() => Task.FromResult(run.Scope.View)), table is null ? null : StoreCatalog.InfoOf(table));
         var value = CurrentValues.Find(run.Request.Whole.Sql.Connection, view, run.Request.Whole.Database, info, column);
         (_shown ??= []).Add((info, column, value));
         return value;
@@ -95,7 +95,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     }
 
     public async ValueTask<(long Last, bool IsCalled)> ReadSequenceAsync(SqlTable table, int column) =>
-        await OnNodeAsync(() => Sequences.ReadAsync(InfoOf(table), column));
+        await OnGatewayAsync(() => Sequences.ReadAsync(InfoOf(table), column));
 
     private static ImmutableArray<Datum>[] UpdatedKeys(ReadOnlySpan<(int Index, RowChange Item)> changes)
     {
@@ -133,7 +133,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         }
         catch (StoreFailedException failure) when (SqlTransaction.IsConflict(failure.Error))
         {
-            var newest = await OnNodeAsync(() => Task.FromResult(transaction.Beside(run, before)));
+            var newest = await OnGatewayAsync(() => Task.FromResult(transaction.Beside(run, before)));
             await new ConcurrentInserts(thread, newest, new(run, thread, newest, statements)).CheckAsync(changes);
             throw;
         }
@@ -191,7 +191,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         {
             var some = changes.AsMemory(first, Math.Min(stepRows, changes.Length - first));
             var keys = UpdatedKeys(some.Span);
-            var stored = keys.Length == 0 && !writes.IsDivided ? [] : await thread.OnNodeAsync(
+            var stored = keys.Length == 0 && !writes.IsDivided ? [] : await thread.OnGatewayAsync(
                 (Sink: this, writes.Table, Keys: keys), static call => call.Sink.FindToUpdateAsync(call.Table, call.Keys));
             writes.Add(some.Span, keys, stored);
         }
@@ -200,7 +200,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         for (var first = 0; first < all.Length; first += stepRows)
         {
             var step = all.Length <= stepRows ? all : all[first..Math.Min(first + stepRows, all.Length)];
-            await thread.OnNodeAsync((Sink: this, Step: step), static call => call.Sink.Unobstructed().WriteAsync(call.Step));
+            await thread.OnGatewayAsync((Sink: this, Step: step), static call => call.Sink.Unobstructed().WriteAsync(call.Step));
         }
     }
 
@@ -212,6 +212,6 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
 
     private SqlTransaction Unobstructed() => statements.Obstacle() is { } error ? throw new StoreFailedException(error) : transaction!;
 
-    private Task<T> OnNodeAsync<T>(Func<Task<T>> work) =>
-        thread.OnNodeAsync(() => statements.Obstacle() is { } error ? throw new StoreFailedException(error) : work());
+    private Task<T> OnGatewayAsync<T>(Func<Task<T>> work) =>
+        thread.OnGatewayAsync(() => statements.Obstacle() is { } error ? throw new StoreFailedException(error) : work());
 }

@@ -63,7 +63,7 @@ internal sealed class NearbyReads(GatewayServices core, RowServices rows, KeptWr
         return new(new RangeOutcome.TransactionalRows(kept.Overlay(page.Rows, span, scan.Descending, at), page.Resume, at, default), null);
     }
 
-    /// <summary>Does <see cref="KeptWrites.Divide"/>, for many reads beside the node's thread.</summary>
+    /// <summary>Does <see cref="KeptWrites.Divide"/>, for many reads beside the gateway's thread.</summary>
     public async Task<List<(ReadSet Reads, HlcTimestamp From)>> DivideAsync(ReadSet reads, HlcTimestamp from) =>
         await core.RunAsync(reads.Keys.Length > KeysOnThreadMax, () => kept.Divide(reads, from));
 

@@ -31,7 +31,7 @@ internal sealed class CursorRows(GatewayServices core, CodeState state) : IDispo
         (Count, _lastBytes) = (Count + 1, _lastBytes + bytes);
     }
 
-    /// <summary>Moves the rows in memory to the file. Call it beside the node's thread.</summary>
+    /// <summary>Moves the rows in memory to the file. Call it beside the gateway's thread.</summary>
     public void WritePage()
     {
         var page = new CodecWriter();
@@ -44,7 +44,7 @@ internal sealed class CursorRows(GatewayServices core, CodeState state) : IDispo
         ClearLast();
     }
 
-    /// <summary>Returns a row by its index from 0. Call it beside the node's thread.</summary>
+    /// <summary>Returns a row by its index from 0. Call it beside the gateway's thread.</summary>
     public SqlValue[] Read(long index)
     {
         if (index >= FirstOfLast)
