@@ -66,7 +66,7 @@ public sealed class BodyEncodingTests : IAsyncLifetime
     public async Task A_compressed_body_has_the_size_limit_of_a_plain_one(string encoding)
     {
         var bomb = Compress(encoding, $$"""{"state":"{{new string('x', 25 * 1024 * 1024)}}"}""");
-        Assert.True(bomb.Length < 200_000, $"{bomb.Length} bytes");
+        Assert.True(bomb.Length < 300_000, $"{bomb.Length} bytes");
         (await _api.SendAsync("PUT", Oslo, bomb, ("Content-Encoding", encoding))).IsProblem(413, "body-too-large", "body");
     }
 

@@ -48,6 +48,23 @@ public sealed partial class ImportTests
         Assert.Equal(2, await PostAsync("large/tables/t/rows:import", $"{{\"id\":\"a\"}}\n{padding}{{\"id\":\"b\"}}\n"));
     }
 
+    [Theory]
+    [Long]
+    [InlineData("csv", '"')]
+    [InlineData("ndjson", '\u0001')]
+    public async Task The_largest_row_is_imported_again_from_its_export(string format, char escaped)
+    {
+        await CreateAsync(format, ["t", "id:string", "s:string"], ["u", "id:string", "s:string"]);
+        var (other, text) = (new string('a', 500_000), new string(escaped, GeoLimits.LargeRowBytesMax - 100));
+        var rows = $"{JsonSerializer.Serialize(new { id = "a", s = other })}\n{JsonSerializer.Serialize(new { id = "b", s = text })}\n";
+        Assert.Equal(2, await PostAsync($"{format}/tables/t/rows:import", rows));
+
+        var exported = await _geo.OkAsync("export", $"{format}.t", "--format", format);
+        await _geo.OkAsync("import", $"{format}.u", _geo.File($"t.{format}", exported));
+
+        Assert.True(exported.Length > 2 * text.Length && exported == await _geo.OkAsync("export", $"{format}.u", "--format", format));
+    }
+
     [Fact]
     public async Task Repeated_import_generates_each_key_once_in_the_region_of_its_row()
     {

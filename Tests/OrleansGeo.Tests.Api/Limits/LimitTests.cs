@@ -37,7 +37,7 @@ public sealed class LimitTests(EngineApi engine) : IClassFixture<EngineApi>
     {
         var text = string.Concat(Enumerable.Repeat(@"\u0001", (4 * MiB) - 100));
         await SendAsync(201, null, "PUT", $"{Rows}/escaped", $$"""{"s":"{{text}}"}""");
-        await SendAsync(200, null, "POST", $"{Rows}:batch", $$"""{"writes":[{"row":{"k":"escaped","s":"{{text}}"} }]}""");
+        await SendAsync(200, null, "POST", $"{Rows}:batch", $$"""{"writes":[{"op":"put","row":{"k":"escaped","s":"{{text}}"} }]}""");
     }
 
     [Fact]

@@ -19,32 +19,39 @@ public sealed class LargeRowTests
     private static readonly TableRef s_table = new("geo", "t");
 
     [Fact]
+    [Long]
     public void The_largest_row_reaches_a_snapshot_a_feed_and_a_backup()
     {
         var story = new BackupStory(31);
         var (host, text) = (story.Host, new string('a', LargestText));
-        var table = story.Create("t", new TableLocality.Regional());
-        var before = Ok(host.Write(1, table, "k", "small")).Version;
-        var behind = host.RangeOf(table).Configuration.Voters.First(node => node != host.LeaseholderOf(table));
+        host.Expect("ok CREATE TABLE t (k text PRIMARY KEY, v text)");
+        host.RunFor(2_000);
+        var before = Ok(host.Write(1, s_table, "k", "small")).Version;
+        var behind = host.RangeOf(s_table).Configuration.Voters.First(node => node != host.LeaseholderOf(s_table));
         host.Crash([behind]);
 
-        Assert.Equal(
-            "the row has 4194305 bytes; the limit is 4194304 bytes", host.Write(7, table, "k", text + "a", SqlHost.Patient).Error?.Detail);
-        Ok(host.Write(7, table, "k", text, SqlHost.Patient));
-        host.Expect("ok UPDATE t SET v = upper(v)");
+        var refused = host.Write(7, s_table, "k", text + "a", SqlHost.Patient);
+        Assert.Equal("the row has 4194305 bytes; the limit is 4194304 bytes", refused.Error?.Detail);
+        Ok(host.Write(7, s_table, "k", text, SqlHost.Patient));
+        Ok(host.Query(4, "UPDATE t SET v = upper(v)"));
         host.RunFor(30_000);
         host.Restart([behind]);
         host.AwaitReady();
         host.RunUntil(() => host.NodeOf(behind).Counters.SnapshotsApplied > 0, 60_000, "no snapshot has arrived");
         host.RunFor(5_000);
 
-        var stale = Ok(host.Read(behind.Value, table, "k", new ReadBound.Bounded(30_000, LocalOnly: true)));
+        var stale = Ok(host.Read(behind.Value, s_table, "k", new ReadBound.Bounded(30_000, LocalOnly: true)));
         Assert.True(stale.Row["v"].AsString() == text.ToUpperInvariant());
         var feed = new ChangeRequest("geo", "t", new ChangeStart.Since(before), WithBefore: true);
-        var first = story.Do((store, options) => store.ReadChangesAsync(feed, options, default)).Changes[0];
-        feed = feed with { Start = new ChangeStart.After(first.Cursor) };
-        var second = story.Do((store, options) => store.ReadChangesAsync(feed, options, default)).Changes[0];
-        Assert.True(second.Before!["v"].AsString() == text && second.Row!["v"] == stale.Row["v"]);
+        var changes = new List<CommittedChange>();
+        for (var pages = 0; pages < 20 && changes.Count < 2; pages++)
+        {
+            var page = story.Do((store, options) => store.ReadChangesAsync(feed, options, default));
+            changes.AddRange(page.Changes);
+            feed = feed with { Start = new ChangeStart.After(page.Cursor) };
+        }
+
+        Assert.True(changes is [_, var update] && update.Before!["v"].AsString() == text && update.Row!["v"] == stale.Row["v"]);
 
         story.BackUp(BackupStory.Spec("full"));
         story.End(story.BeginRestore("full", "copy"));
@@ -110,7 +117,7 @@ public sealed class LargeRowTests
     }
 
     [Fact]
-    public void A_page_of_an_index_reads_few_large_rows_ahead()
+    public void A_page_of_an_index_misses_no_row_when_it_reads_fewer()
     {
         var host = Filled("REGIONAL");
         var scan = new ScanRequest([], null, null, [], false, 1_000, null) { Index = "by_n" };
@@ -137,7 +144,7 @@ public sealed class LargeRowTests
     // The limits are as many times smaller as the rows.
     private static ScenarioHost Filled(string locality)
     {
-        var limits = new WorkLimits(PieceWork: 64) { ReadBytes = (AnswerRowsMax - 1) * RowBytes + 500 };
+        var limits = new WorkLimits(PieceWork: 64) { ReadBytes = ((AnswerRowsMax - 1) * RowBytes) + 500 };
         var host = new ScenarioHost(810_101, options => options with { WorkLimits = limits }, syncMicros: 200);
         host.Expect($"""
             ok CREATE TABLE t (id bigint PRIMARY KEY, n bigint, v text) LOCALITY {locality}
