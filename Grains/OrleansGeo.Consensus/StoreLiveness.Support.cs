@@ -28,7 +28,7 @@ internal sealed partial class StoreLiveness
     /// </summary>
     public bool MayHear(NodeId peer, MonoTime now) =>
         Hears(peer, now)
-        || (_received.TryGetValue(peer, out var supporter) && (now < supporter.AwaitedUntil || WasHeardUntilPause(supporter, now)));
+        || (_received.TryGetValue(peer, out var supporter) && (WasHeardUntilPause(supporter, now) || now < supporter.AwaitedUntil));
 
     public HlcTimestamp AcknowledgedBound(NodeId peer) =>
         peer == _self ? DurableLimit : _received.TryGetValue(peer, out var supporter) ? supporter.Bound : HlcTimestamp.Zero;

@@ -79,21 +79,16 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     async Task<bool> INodeGateway.RefreshSystemAsync() =>
         await _core.RefreshSystemAsync(new(_host, RequestOptions.Default, HlcTimestamp.Zero, CancellationToken.None)) is null;
 
-    Task<RangeOutcome> INodeGateway.ExecuteAsync(RangeId home, RangeOperation.Forward forward, Activity? span) =>
-        new ForwardedRequest(_core, _handlers, _rows.Removal, forward, span).RunAsync(home);
-
-    Task<byte[]> INodeGateway.AnswerPeerAsync(ImmutableArray<byte> request) =>
-        StoreWire.ReadRequest(null, request.AsSpan(), CancellationToken.None, isFromNode: true).AnswerAsync(this);
-
-    Task<RangeOutcome> INodeGateway.AnswerAsync(RangeOperation operation) => operation switch
+    Task<RangeOutcome> INodeGateway.AnswerAsync(RangeId home, RangeOperation operation, Activity? span) => operation switch
     {
+        RangeOperation.Forward forward => new ForwardedRequest(_core, _handlers, _rows.Removal, forward, span).RunAsync(home),
+        RangeOperation.AskGateway ask => AnswerEncodedAsync(ask.Request, AnswerPeerAsync),
+        RangeOperation.BackupWork work => AnswerEncodedAsync(work.Request, _operations.Backups.Worker.AnswerAsync),
         RangeOperation.FindLockOwners owners => Task.FromResult<RangeOutcome>(_core.Locks.Find(owners)),
         RangeOperation.FindTableUsers users => Task.FromResult<RangeOutcome>(_core.TableUsers.FindHere(users)),
         RangeOperation.TakeSequenceValues or RangeOperation.ReturnSequenceValues => _core.Sequences.AnswerAsync(operation),
         _ => _core.Advisory.AnswerAsync(operation),
     };
-
-    Task<byte[]> INodeGateway.WorkOnBackupAsync(ImmutableArray<byte> task) => _operations.Backups.Worker.AnswerAsync(task);
 
     void INodeGateway.AddStatistics(NodeStatistics ofNode, Action<NodeStatistics> publish) => publish(ofNode with
     {
@@ -104,6 +99,23 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
 
     Task<GeoResult<T>> IForwardingStore.AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation) =>
         AskAsync(request, options, _rowUse, cancellation);
+
+    // The encoded request has its own timeout.
+    private static async Task<RangeOutcome> AnswerEncodedAsync(
+        ImmutableArray<byte> request, Func<ImmutableArray<byte>, Task<byte[]>> answer)
+    {
+        try
+        {
+            return new RangeOutcome.GatewayAnswered([.. await answer(request)]);
+        }
+        catch (CodecException unreadable)
+        {
+            return new RangeOutcome.Unsuitable(unreadable.Message);
+        }
+    }
+
+    private Task<byte[]> AnswerPeerAsync(ImmutableArray<byte> request) =>
+        StoreWire.ReadRequest(null, request.AsSpan(), CancellationToken.None, isFromNode: true).AnswerAsync(this);
 
     private Task<GeoResult<T>> AskAsync<T>(
         StoreRequest<T> request, RequestOptions options, RowRequestUse? use, CancellationToken cancellation)

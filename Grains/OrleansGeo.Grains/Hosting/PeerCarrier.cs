@@ -9,7 +9,7 @@ namespace OrleansGeo.Grains;
 
 /// <summary>
 /// Sends the engine's messages over Orleans: envelopes to the peer service on the silo of the node, and requests to the grains of the
-/// node. Called only on the node's scheduler.
+/// node. Called on the node's scheduler; <see cref="ReachesOwnNode"/> also on that of the gateway.
 /// </summary>
 internal sealed class PeerCarrier(
     IGrainFactory grains, SiloDirectory silos, ILocalSiloDetails own, PeerServiceClient peers, BulkPeerServiceClient bulk) : IPeerCarrier

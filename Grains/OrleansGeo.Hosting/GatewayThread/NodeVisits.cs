@@ -87,7 +87,7 @@ internal sealed class NodeVisits
     }
 
     /// <summary>Reads the state of the node. A busy node is stopped until the end of this piece, so the piece waits only once.</summary>
-    public T Read<TState, T>(TState state, Func<TState, T> read)
+    public T StopAndRead<TState, T>(TState state, Func<TState, T> read)
     {
         if (TryRead(state, read, out var result))
         {

@@ -16,6 +16,9 @@ internal sealed class RecentReplicas(Node node, NodeVisits visits)
     private readonly Dictionary<RangeId, LocalReplicaStatus?> _states = [];
     private MonoTime _expires = MonoTime.Never;
 
+    // A timestamp up to which the gateway's views have all changes.
+    private HlcTimestamp _viewResolved;
+
     /// <summary>Returns the state of a replica; null without one.</summary>
     /// <param name="range">The range.</param>
     /// <param name="view">The view of the running piece. Callers conclude from the system range's state that it is complete.</param>
@@ -27,20 +30,30 @@ internal sealed class RecentReplicas(Node node, NodeVisits visits)
             _expires = now.AddMicros(AgeMicrosMax);
         }
 
-        if (!visits.TryRead((node, range, view), Read, out var read))
+        if (visits.TryRead((this, range, view), Read, out var state))
         {
-            if (_states.TryGetValue(range, out var recent))
-            {
-                return recent;
-            }
-
-            read = visits.Read((node, range, view), Read);
+            return _states[range] = state;
         }
 
-        return read.IsAhead ? _states.GetValueOrDefault(range) : _states[range] = read.State;
+        return _states.TryGetValue(range, out var recent) ? recent : _states[range] = visits.StopAndRead((this, range, view), Read);
     }
 
-    private static (LocalReplicaStatus? State, bool IsAhead) Read((Node Node, RangeId Range, SystemView View) of) => (
-        of.Node.LocalReplica(of.Range),
-        of.Range == SystemKeys.RangeId && !ReferenceEquals(of.Node.System, of.View) && !PlantedBug.Is(BugIgnoresView));
+    private static LocalReplicaStatus? Read((RecentReplicas Self, RangeId Range, SystemView View) of) => of.Self.Read(of.Range, of.View);
+
+    private LocalReplicaStatus? Read(RangeId range, SystemView view)
+    {
+        var state = node.LocalReplica(range);
+        if (state is null || range != SystemKeys.RangeId || PlantedBug.Is(BugIgnoresView))
+        {
+            return state;
+        }
+
+        if (!ReferenceEquals(node.System, view))
+        {
+            return state with { Applied = view.Applied, Resolved = _viewResolved };
+        }
+
+        _viewResolved = state.Resolved;
+        return state;
+    }
 }

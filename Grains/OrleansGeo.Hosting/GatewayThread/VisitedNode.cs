@@ -122,7 +122,8 @@ internal sealed class VisitedNode : IGatewayHost, INodeReporter
 
     public Task<CallResult> CallAsync(NodeId to, RangeId range, RangeOperation operation, TimeSpan timeout, CancellationToken cancellation)
     {
-        var call = new Call(_node.Calls, to, range, operation, timeout, NodeTraces.Ambient, cancellation);
+        var deadline = _node.Clock.Mono().AddMicros((long)timeout.TotalMicroseconds);
+        var call = new Call(_node, to, range, operation, deadline, NodeTraces.Ambient, cancellation);
         return _node.Calls.IsDirect(to, operation) ? _visits.AskAsync(call, Call.BeginAsync) : _visits.SendAsync(call, Call.BeginAsync);
     }
 
@@ -147,13 +148,13 @@ internal sealed class VisitedNode : IGatewayHost, INodeReporter
     public LocalReplicaStatus? LocalReplica(RangeId range) => _replicas.Of(range, System);
 
     public bool IsFit(RangeId range, NodeId member) =>
-        _visits.Read((_node, range, member), static of => of._node.IsFit(of.range, of.member));
+        _visits.StopAndRead((_node, range, member), static of => of._node.IsFit(of.range, of.member));
 
-    public NodeStatus StatusOf(NodeId node) => _visits.Read(node, _node.StatusOf);
+    public NodeStatus StatusOf(NodeId node) => _visits.StopAndRead(node, _node.StatusOf);
 
-    public ImmutableArray<string> OlderNodes() => _visits.Read(_node, static node => node.OlderNodes());
+    public ImmutableArray<string> OlderNodes() => _visits.StopAndRead(_node, static node => node.OlderNodes());
 
-    public bool IsUpgradeExpected() => _visits.Read(_node, static node => node.IsUpgradeExpected());
+    public bool IsUpgradeExpected() => _visits.StopAndRead(_node, static node => node.IsUpgradeExpected());
 
     public void NoteCompared(RangeDescriptor range, long bytes, IReadOnlyList<NodeId> differing) => _ = _visits.AskAsync(_host, host =>
     {
@@ -161,18 +162,24 @@ internal sealed class VisitedNode : IGatewayHost, INodeReporter
         return Task.FromResult(true);
     });
 
-    NodeUsage INodeReporter.MeasureUsage() => _visits.Read(_node, static node => node.Reporter.MeasureUsage());
+    NodeUsage INodeReporter.MeasureUsage() => _visits.StopAndRead(_node, static node => node.Reporter.MeasureUsage());
 
-    ImmutableArray<ReplicaReport> INodeReporter.DescribeReplicas(int count) => _visits.Read(count, _node.Reporter.DescribeReplicas);
+    ImmutableArray<ReplicaReport> INodeReporter.DescribeReplicas(int count) => _visits.StopAndRead(count, _node.Reporter.DescribeReplicas);
 
     Task<ImmutableArray<ReplicaSize>> INodeReporter.MeasureReplicasAsync(ImmutableArray<StoredIndex> indexes) =>
         _visits.AskAsync(indexes, _node.Reporter.MeasureReplicasAsync);
 
+    // The time that it waits for the node is part of its timeout. So a write is never sent long after its caller has given up.
     private readonly record struct Call(
-        OutgoingCalls Calls, NodeId To, RangeId Range, RangeOperation Operation, TimeSpan Timeout, ActivityContext? Parent,
+        Node Node, NodeId To, RangeId Range, RangeOperation Operation, MonoTime Deadline, ActivityContext? Parent,
         CancellationToken Cancellation)
     {
-        public static Task<CallResult> BeginAsync(Call call) =>
-            call.Calls.CallAsync(call.To, call.Range, call.Operation, call.Timeout, call.Parent, call.Cancellation);
+        public static Task<CallResult> BeginAsync(Call call)
+        {
+            var left = TimeSpan.FromMicroseconds(call.Deadline.MicrosSince(call.Node.Clock.Mono()));
+            return left > TimeSpan.Zero
+                ? call.Node.Calls.CallAsync(call.To, call.Range, call.Operation, left, call.Parent, call.Cancellation)
+                : Task.FromResult(new CallResult(null, call.To, null, CallFailure.NotSent));
+        }
     }
 }

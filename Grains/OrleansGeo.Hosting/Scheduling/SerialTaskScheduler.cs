@@ -23,6 +23,9 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     // A client that sends without waiting would keep its thread, and the pool may have no other.
     private const int BorrowedInSuccessionMax = 32;
 
+    // A drain gives way to a hold only after this time. Otherwise one hold after the other would let no work run.
+    private const long DrainMicrosMin = 100;
+
     // So many times, two partners pass one thread to each other before they queue behind other work of the pool.
     private const int HandoversMax = 16;
 
@@ -192,8 +195,8 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     protected override void Drain()
     {
         var began = TimeProvider.System.GetTimestamp();
-        var until = began + (DrainMicrosMax * s_ticksPerMicro);
-        for (var i = 0; i < DrainMax && began < until && MayContinue() && HasWork(); i++)
+        var (givesWay, until) = (began + (DrainMicrosMin * s_ticksPerMicro), began + (DrainMicrosMax * s_ticksPerMicro));
+        for (var i = 0; i < DrainMax && began < (_isHoldWanted ? givesWay : until) && MayContinue() && HasWork(); i++)
         {
             if (TakePartnerWithWork() is { } partner)
             {
@@ -285,7 +288,7 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
         return true;
     }
 
-    private bool MayContinue() => !_stopped && !_isHoldWanted && _answer is not { IsCompleted: true };
+    private bool MayContinue() => !_stopped && _answer is not { IsCompleted: true };
 
     private void TakeTurn()
     {

@@ -117,7 +117,7 @@ internal interface IGatewayHost
     /// <summary>The leader of a range according to this node's replica; none without a replica.</summary>
     NodeId LeaderHint(RangeId range);
 
-    /// <summary>The state of this node's replica of a range; null without a replica.</summary>
+    /// <summary>The state of this node's replica of a range, up to a few milliseconds ago; null without a replica.</summary>
     LocalReplicaStatus? LocalReplica(RangeId range);
 
     /// <summary>The number of log entries that this node has applied since its start.</summary>

@@ -16,18 +16,14 @@ internal interface INodeGateway
     /// </summary>
     Task<bool> RefreshSystemAsync();
 
-    /// <summary>Executes a client's request that another node has forwarded. Its calls become children of the span.</summary>
-    Task<RangeOutcome> ExecuteAsync(RangeId home, RangeOperation.Forward forward, Activity? span);
-
-    /// <summary>Executes the encoded request of another node's gateway, and returns the encoded answer.</summary>
-    /// <exception cref="CodecException">The bytes are no request, or one of a newer build.</exception>
-    Task<byte[]> AnswerPeerAsync(ImmutableArray<byte> request);
-
-    /// <summary>Answers an operation on the gateway's own state: its sequences, advisory locks or open transactions.</summary>
-    Task<RangeOutcome> AnswerAsync(RangeOperation operation);
-
-    /// <summary>Executes a task of a backup or restore, and returns the encoded result.</summary>
-    Task<byte[]> WorkOnBackupAsync(ImmutableArray<byte> task);
+    /// <summary>
+    /// Answers an operation that another node has sent to this gateway: a forwarded request, a task of a backup, or one about its
+    /// sequences, advisory locks or open transactions. This can take long.
+    /// </summary>
+    /// <param name="home">The range by which this node was chosen.</param>
+    /// <param name="operation">The operation.</param>
+    /// <param name="span">The parent of the spans of its calls.</param>
+    Task<RangeOutcome> AnswerAsync(RangeId home, RangeOperation operation, Activity? span);
 
     /// <summary>Adds backups, sessions and differing replicas to the statistics of the node. May publish them on another thread.</summary>
     void AddStatistics(NodeStatistics ofNode, Action<NodeStatistics> publish);

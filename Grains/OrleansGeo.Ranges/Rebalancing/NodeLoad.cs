@@ -56,6 +56,8 @@ internal sealed class NodeLoad(Node node)
         if (micros >= MeasureMicros)
         {
             var (before, seconds) = (_measured, micros / 1e6);
+
+            // Calls that the gateway executes on the idle node count twice, which only makes a node busy a little earlier.
             (_measured, _measuredAt) = ((_micros, node.Counters.Applied, node.BusyTime + node.GatewayBusyTime), now);
             _isBusy = (_measured.Busy - before.Busy).TotalSeconds / seconds > BusyShare;
             EntryMicros = IsComparable ? (_measured.Applied - before.Applied) * RangeCosts.EntryMicros / seconds : 0;

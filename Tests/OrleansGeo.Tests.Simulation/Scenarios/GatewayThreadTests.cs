@@ -17,6 +17,7 @@ public sealed class GatewayThreadTests
     private readonly Node _node;
     private readonly NodeVisits _visits;
     private readonly VisitedNode _visited;
+    private HlcTimestamp _resolvedAtStart;
 
     public GatewayThreadTests()
     {
@@ -82,7 +83,7 @@ public sealed class GatewayThreadTests
     {
         var replica = _visited.LocalReplica(SystemKeys.RangeId);
         Assert.Same(view, _visited.System);
-        Assert.True(replica is null || replica.Applied <= view.Applied, "the replica is ahead of the view");
+        Assert.True(replica!.Applied <= view.Applied && replica.Resolved <= _resolvedAtStart, "the replica is ahead of the view");
         return Task.CompletedTask;
     });
 
@@ -94,6 +95,39 @@ public sealed class GatewayThreadTests
         await _visited.AwaitSystemAsync(index, CancellationToken.None);
         Assert.True(_visited.System.Applied >= index, "the view lacks the awaited index");
     });
+
+    [Fact]
+    public void A_call_whose_timeout_ends_while_it_waits_for_the_node_is_not_sent()
+    {
+        var (other, status) = (_host.Nodes.First(node => node != _node.Id), new RangeOperation.Status());
+        var result = _host.World.RunTask(
+            _ofGateway,
+            () =>
+            {
+                _ofNode.Pause(2_000_000);
+                return _visited.CallAsync(other, SystemKeys.RangeId, status, TimeSpan.FromSeconds(1), CancellationToken.None);
+            },
+            5_000_000);
+
+        Assert.Equal((null, CallFailure.NotSent), (result.Outcome, result.Failure));
+    }
+
+    [Fact]
+    [ShowsPlantedBug(PostedGateway.BugNeverExpires, "an operation was executed after a long wait")]
+    public void Operations_wait_for_a_gateway_only_in_limited_number_and_time()
+    {
+        _ofGateway.Pause(15_000_000);
+        var answers = _host.World.RunTask(_ofNode, () => Task.FromResult(Ask(PostedGateway.WaitingMax + 1)), 1_000_000);
+        Assert.Equal(1, answers.Count(static answer => answer.IsCompleted));
+
+        var late = _host.World.RunTask(_host.Cluster.Driver, () => Task.WhenAll(answers), 30_000_000);
+
+        Assert.True(late.All(static answer => answer is RangeOutcome.Overloaded), "an operation was executed after a long wait");
+        Assert.IsType<RangeOutcome.TableUsersFound>(_host.World.RunTask(_ofNode, () => Ask(1)[0], 1_000_000));
+
+        Task<RangeOutcome>[] Ask(int count) =>
+            [.. Enumerable.Range(0, count).Select(_ => _node.Gateway!.AnswerAsync(default, new RangeOperation.FindTableUsers([]), null))];
+    }
 
     // Calls the check in each piece of the gateway during which the node gets a newer view.
     private void WhileCatalogChanges(Func<SystemView, Task> check)
@@ -109,6 +143,7 @@ public sealed class GatewayThreadTests
             while (!changes.IsCompleted)
             {
                 var view = _visited.System;
+                _resolvedAtStart = _node.LocalReplica(SystemKeys.RangeId)!.Resolved;
                 for (var i = 0; i < 5; i++)
                 {
                     _visits.TryRead(0, static one => one, out _);

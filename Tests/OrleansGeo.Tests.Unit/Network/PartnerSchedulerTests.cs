@@ -89,7 +89,7 @@ public sealed class PartnerSchedulerTests
                 var own = Task.Factory.StartNew(Use, Cancellation, default, _node);
                 await visits.AskAsync(0, _ => Task.FromResult(Use()));
                 var sent = visits.SendAsync(0, _ => Task.FromResult(Use()));
-                visits.Read(0, _ => Use());
+                visits.StopAndRead(0, _ => Use());
                 await Task.WhenAll(own, sent);
             }
         }
@@ -100,6 +100,34 @@ public sealed class PartnerSchedulerTests
             Thread.Yield();
             uses++;
             return Interlocked.Decrement(ref users);
+        }
+    }
+
+    [Fact]
+    public async Task The_node_works_between_holds_that_follow_each_other()
+    {
+        var pieces = 0;
+        _node.Post(Work, null);
+        _gateway.Post(
+            _ =>
+            {
+                while (pieces < 100 * SerialTaskScheduler.DrainMax && !Cancellation.IsCancellationRequested)
+                {
+                    _node.Hold();
+                    Thread.Yield();
+                    _node.Release();
+                }
+
+                _node.Stop();
+                _done.SetResult();
+            },
+            null);
+        await Done;
+
+        void Work(object? state)
+        {
+            pieces++;
+            _node.Post(Work, null);
         }
     }
 

@@ -92,21 +92,9 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
             AnnouncedCommits.Receive(node, commit);
             Reply(caller, new RangeOutcome.ConditionChecked(true));
         }
-        else if (operation is RangeOperation.AskGateway ask)
+        else if (IsForGateway(operation))
         {
-            _ = AnswerAsync(caller, ask.Request, static (gateway, request) => gateway.AnswerPeerAsync(request));
-        }
-        else if (operation is RangeOperation.Forward forward)
-        {
-            _ = ExecuteAsync(range, caller, forward);
-        }
-        else if (IsAboutGateway(operation))
-        {
-            _ = AskGatewayAsync(caller, operation);
-        }
-        else if (operation is RangeOperation.BackupWork work)
-        {
-            _ = AnswerAsync(caller, work.Request, static (gateway, request) => gateway.WorkOnBackupAsync(request));
+            _ = AskGatewayAsync(range, caller, operation);
         }
         else if (node.Replicas.TryGetValue(range, out var replica) && !replica.Stopped)
         {
@@ -169,9 +157,10 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         Path = path,
     };
 
-    private static bool IsAboutGateway(RangeOperation operation) => operation is RangeOperation.FindLockOwners
-        or RangeOperation.FindTableUsers or RangeOperation.TakeSequenceValues or RangeOperation.ReturnSequenceValues
-        or RangeOperation.TakeAdvisoryLock or RangeOperation.ReleaseAdvisoryLocks or RangeOperation.CallAdvisorySession;
+    private static bool IsForGateway(RangeOperation operation) => operation is RangeOperation.Forward or RangeOperation.AskGateway
+        or RangeOperation.BackupWork or RangeOperation.FindLockOwners or RangeOperation.FindTableUsers or RangeOperation.TakeSequenceValues
+        or RangeOperation.ReturnSequenceValues or RangeOperation.TakeAdvisoryLock or RangeOperation.ReleaseAdvisoryLocks
+        or RangeOperation.CallAdvisorySession;
 
     private static (Caller Caller, RangeOperation Operation) Unwrap(Caller caller, RangeOperation operation) => operation switch
     {
@@ -199,38 +188,17 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
     }
 
     // After an exception the request may have been executed, so it gets no answer. The scheduler reports the exception.
-    private Task ExecuteAsync(RangeId range, Caller caller, RangeOperation.Forward forward) =>
-        ReplyAsync(caller, gateway => gateway.ExecuteAsync(range, forward, caller.Span));
-
-    private Task AskGatewayAsync(Caller caller, RangeOperation operation) => ReplyAsync(caller, gateway => gateway.AnswerAsync(operation));
-
-    private async Task ReplyAsync(Caller caller, Func<INodeGateway, Task<RangeOutcome>> ask)
+    private async Task AskGatewayAsync(RangeId range, Caller caller, RangeOperation operation)
     {
         try
         {
-            Reply(caller, node.Gateway is { } gateway ? await ask(gateway) : new RangeOutcome.NoReplica());
+            var answer = node.Gateway?.AnswerAsync(range, operation, caller.Span);
+            Reply(caller, answer is null ? new RangeOutcome.NoReplica() : await answer);
         }
         catch (Exception bug)
         {
             scheduler.Post(static bug => ExceptionDispatchInfo.Throw((Exception)bug!), bug);
         }
-    }
-
-    // This can take long. The encoded request has its own timeout.
-    private async Task AnswerAsync(Caller caller, ImmutableArray<byte> request, Func<INodeGateway, ImmutableArray<byte>, Task<byte[]>> ask)
-    {
-        RangeOutcome outcome;
-        try
-        {
-            outcome = node.Gateway is null ? new RangeOutcome.NoReplica()
-                : new RangeOutcome.GatewayAnswered([.. await ask(node.Gateway, request)]);
-        }
-        catch (CodecException unreadable)
-        {
-            outcome = new RangeOutcome.Unsuitable(unreadable.Message);
-        }
-
-        Reply(caller, outcome);
     }
 
     // Tells the caller of a merge before the directory does. A region that is cut off cannot update the directory.

@@ -120,7 +120,7 @@ internal abstract class NodeScheduler : TaskScheduler
     /// </summary>
     public abstract bool TryHold();
 
-    /// <summary>Does the same for a scheduler that may have work. Blocks until the piece that is running has ended.</summary>
+    /// <summary>Does the same for a scheduler that may have work. Blocks until it has ended its next few pieces.</summary>
     public abstract void Hold();
 
     /// <summary>Ends a hold, in the piece that began it.</summary>
@@ -128,7 +128,7 @@ internal abstract class NodeScheduler : TaskScheduler
 
     /// <summary>
     /// During a hold: until the result is disposed, the calling code is this scheduler's own work. The visits of one piece count as one
-    /// piece here, with its <see cref="BulkCaller"/>.
+    /// piece here, with its <see cref="BulkCaller"/>. Only <see cref="TaskScheduler.Current"/> stays that of the visitor.
     /// </summary>
     public VisitScope BeginVisit()
     {

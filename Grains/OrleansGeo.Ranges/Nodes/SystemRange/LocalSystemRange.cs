@@ -12,6 +12,7 @@ internal sealed class LocalSystemRange(Node node, NodeScheduler scheduler)
     private readonly List<(LogIndex Applied, TaskCompletionSource Waiter)> _waiters = [];
     private bool _isCheckDue;
 
+    /// <summary>The gateway's thread reads it too, and so it does <see cref="Peers"/>.</summary>
     public SystemView View { get; private set; } = SystemView.Empty;
 
     public IReadOnlyList<NodeId> Peers { get; private set; } = [];
