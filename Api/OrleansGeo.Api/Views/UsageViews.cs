@@ -36,7 +36,7 @@ internal sealed record NodeUsageView(
     /// <summary>The number of processors that its process kept busy in the last five seconds.</summary>
     public double? Cores { get; init; }
 
-    /// <summary>The part of these seconds in which the node's one thread worked, from 0 to 1.</summary>
+    /// <summary>The part of these seconds in which the busier of the node's two threads worked, from 0 to 1.</summary>
     public double? ThreadShare { get; init; }
 
     /// <summary>The requests to the ranges that it leads, in the same time.</summary>

@@ -91,7 +91,7 @@ internal sealed record DiskUsage(long FreeBytes, long TotalBytes, long MinFreeBy
 
 /// <summary>The load of a node in the last five seconds.</summary>
 /// <param name="RequestsPerSecond">The requests to the ranges that it leads.</param>
-/// <param name="ThreadShare">The part of the time in which the node's one thread worked, from 0 to 1.</param>
+/// <param name="ThreadShare">The part of the time in which the busier of the node's two threads worked, from 0 to 1.</param>
 /// <param name="Cores">The number of processors that its process kept busy; null if that is not measured.</param>
 /// <param name="Ranges">The ranges with the most requests, busiest first.</param>
 [Encoded]
