@@ -114,20 +114,20 @@ internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, Mvc
         var (rest, noteVersion) = (Rest, (Action<HlcTimestamp>)NoteVersion);
         for (var i = 0; i < Math.Max(1, Within.Length); i++)
         {
-            var span = Within.IsEmpty ? rest : rest.Intersect(Within[isReverse ? ^(i + 1) : i]);
-            if (span.IsEmpty)
+            var whole = Within.IsEmpty ? rest : rest.Intersect(Within[isReverse ? ^(i + 1) : i]);
+            if (whole.IsEmpty)
             {
                 continue;
             }
 
             // Most spans of a join need not be divided, which would cost as much as their rows.
-            if (!Deleted.Touches(span) && Batches.IsUndivided(span, out var batch))
+            if (!Deleted.Touches(whole) && Batches.IsUndivided(whole, out var batch))
             {
-                yield return (span, batch);
+                yield return (whole, batch);
                 continue;
             }
 
-            foreach (var part in Deleted.Outside(span, at, isReverse, noteVersion).SelectMany(part => Batches.Divide(part, isReverse)))
+            foreach (var part in Deleted.Outside(whole, at, isReverse, noteVersion).SelectMany(part => Batches.Divide(part, isReverse)))
             {
                 yield return part;
             }
