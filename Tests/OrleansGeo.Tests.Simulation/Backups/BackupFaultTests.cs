@@ -48,7 +48,7 @@ public sealed class BackupFaultTests
     }
 
     [Fact]
-    [ShowsPlantedBug(FollowerScans.BugReadsNow, "Actual: k=k25 v=v")]
+    [ShowsPlantedBug(FollowerScans.BugReadsNow, "Collections differ")]
     public void A_backup_under_load_shows_one_moment()
     {
         var story = new BackupStory(3);

@@ -15,7 +15,7 @@ public sealed class StrongScanTests
     private static readonly RequestOptions s_patient = new(TimeSpan.FromSeconds(15));
     private static readonly ScanRequest s_all = new([], null, null, [], false, 100, null);
 
-    private readonly TransactionStory _story = new(75);
+    private readonly TransactionStory _story = new(3);
 
     private ScenarioHost Host => _story.Host;
 

@@ -241,12 +241,16 @@ public sealed class FollowerTests
         Assert.Equal(("ok ok ok", "3; 0; 0; 0"), (_story.Outcomes(others), Locks.Values()));
     }
 
-    [Fact]
-    [ShowsPlantedBug(RowLocks.BugForgetsPassing, "40001")]
-    public void The_locks_of_a_pipeline_move_with_their_lease()
+    // The locks of the transaction with fewer rows arrive first.
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [ShowsPlantedBug(RowLocks.BugForgetsPassing, "40001", false)]
+    public void The_locks_of_a_pipeline_move_with_their_lease(bool followerHasMore)
     {
-        var second = _story.Begin();
-        var one = _story.Follow(_story.Begin(Increment), second);
+        const string Other = "UPDATE items SET n = n + 0 WHERE id = 2";
+        var second = _story.Begin(followerHasMore ? Other : "");
+        var one = _story.Follow(_story.Begin(followerHasMore ? Increment : $"{Other}; {Increment}"), second);
         var two = Locks.Start(second, "COMMIT");
 
         Locks.MoveLease(Locks.Followers[1]);
