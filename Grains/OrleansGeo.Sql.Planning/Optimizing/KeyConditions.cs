@@ -56,9 +56,12 @@ internal sealed class KeyConditions(ScanNode scan)
         IsNull test => Create(test.Operand, KeyComparison.Equal, KeyForm.Null, []),
         Not { Operand: IsDistinct test } => [.. CreateWithNulls(test.Left, test.Right), .. CreateWithNulls(test.Right, test.Left)],
         Not not => Create(not.Operand, KeyComparison.Equal, KeyForm.Values, [Constant.False]),
-        Call { Function.Name: "~~", Arguments: [{ Type.Kind: TypeKind.Text } text, var pattern] }
+        Call { Function.Name: "~~" or "starts_with" or "^@", Arguments: [{ Type.Kind: TypeKind.Text } text, var pattern] }
             when pattern is not Constant { Value.Reference: string and ['%' or '_', ..] } =>
             Create(text, KeyComparison.GreaterOrEqual, KeyForm.Pattern, [pattern]),
+        Call { Function.Name: "~", Arguments: [{ Type.Kind: TypeKind.Text } text, Constant { Value.Reference: string regex } pattern] }
+            when RegexPrefix.Of(regex) is [not ('%' or '_'), ..] start =>
+            Create(text, KeyComparison.GreaterOrEqual, KeyForm.Pattern, [new Constant(SqlValue.Text(start), pattern.Type)]),
         _ => [],
     };
 

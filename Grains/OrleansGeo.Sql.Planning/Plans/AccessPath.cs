@@ -34,7 +34,7 @@ internal enum KeyForm
     /// <summary>The one expression gives a value. If that is null, the column is null.</summary>
     ValueOrNull,
 
-    /// <summary>The one expression gives a LIKE pattern. The column starts with its constant beginning.</summary>
+    /// <summary>The one expression gives a text. The column starts with it, up to the first character that is special in LIKE.</summary>
     Pattern,
 }
 

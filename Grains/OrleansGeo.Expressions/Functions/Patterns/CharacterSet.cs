@@ -30,6 +30,9 @@ internal sealed class CharacterSet
 
     public int Count => _ranges.Sum(range => range.Last - range.First + 1);
 
+    /// <summary>The code point of a set that has exactly one; else null.</summary>
+    public int? Only => _ranges is [var (first, last)] && first == last ? first : null;
+
     public static CharacterSet Of(int codePoint) => new([(codePoint, codePoint)]);
 
     /// <summary>Returns the matching characters of the basic plane.</summary>
