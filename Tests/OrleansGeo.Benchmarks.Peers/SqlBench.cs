@@ -29,6 +29,9 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
     // The silos compile code for a long time after their start.
     private const int WarmupFactor = 3;
 
+    // The measurement of a join is repeated if a lease has left its silo meanwhile.
+    private const int AttemptsMax = 4;
+
     private static readonly string[] s_tables = ["customers", "orders", "payments"];
     private static readonly string[] s_statuses = ["new", "paid", "sent", "returned"];
 
@@ -154,7 +157,10 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
 
             // The aggregate reads all rows, and should find about the same number each time.
             var values = load == s_queries[0].Load ? JoinedCustomers : _customers - JoinedCustomers + 1;
-            loads.Add(new(load, through, 1, (_, prng) => query(text, prng.Below(values))));
+            loads.Add(new(load, through, 1, (_, prng) => query(text, prng.Below(values)))
+            {
+                Tables = Array.FindAll(s_tables, table => text.Contains(table, StringComparison.Ordinal)),
+            });
         }
 
         return loads;
@@ -166,25 +172,41 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
         var cpu = new ProcessTimes(servers.Processes);
         foreach (var load in loads)
         {
-            await MoveLeasesAsync();
+            await MoveLeasesAsync(load.Tables);
             await RunAsync(load, bench.WarmupSeconds * WarmupFactor, seconds: 0, cpu, cancellation);
         }
 
         foreach (var load in loads)
         {
-            await MoveLeasesAsync();
             await cpu.WaitForRestAsync(cancellation);
-            var result = await RunAsync(load, bench.WarmupSeconds, bench.Seconds, cpu, cancellation);
+            LoadResult result;
+            var attempts = 0;
+            do
+            {
+                result = ++attempts <= AttemptsMax
+                    ? await MeasureOnFirstAsync(load)
+                    : throw new BenchFailedException($"the leases leave the first silo during the {load.Name}");
+            }
+            while (load.Tables.Length > 1 && await MoveLeasesAsync(load.Tables));
             _results.Add((load.Name, load.Through, load.Clients, result));
         }
 
-        // The cluster spreads the leases again under the load of many clients.
-        async Task MoveLeasesAsync()
+        async Task<LoadResult> MeasureOnFirstAsync(SqlLoad load)
         {
-            foreach (var table in s_tables)
+            await MoveLeasesAsync(load.Tables);
+            return await RunAsync(load, bench.WarmupSeconds, bench.Seconds, cpu, cancellation);
+        }
+
+        // The cluster spreads leases that are idle, or that many clients use. Returns true if one was elsewhere.
+        async Task<bool> MoveLeasesAsync(string[] tables)
+        {
+            var hasMoved = false;
+            foreach (var table in tables)
             {
-                await servers.LeadOnFirstAsync(table, cancellation);
+                hasMoved |= await servers.LeadOnFirstAsync(table, cancellation);
             }
+
+            return hasMoved;
         }
     }
 
@@ -250,5 +272,8 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
         }
     }
 
-    private sealed record SqlLoad(string Name, string Through, int Clients, Func<int, Prng, Task> Send);
+    private sealed record SqlLoad(string Name, string Through, int Clients, Func<int, Prng, Task> Send)
+    {
+        public string[] Tables { get; init; } = ["customers"];
+    }
 }

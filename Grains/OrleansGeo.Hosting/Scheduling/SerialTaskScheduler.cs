@@ -17,8 +17,10 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     // The same after so much time.
     private const long DrainMicrosMax = 2_000;
 
-    // To read the processor time takes over a microsecond, which is a tenth of a get. So it is estimated from random drains.
+    // To read the processor time takes over a microsecond, which is a tenth of a get. So it is estimated from random drains and
+    // holds. Long drains are too few for that, and are measured exactly after their first microseconds.
     private const int DrainsPerSample = 32;
+    private const long SampledMicrosMax = 100;
 
     // A client that sends without waiting would keep its thread, and the pool may have no other.
     private const int BorrowedInSuccessionMax = 32;
@@ -50,8 +52,8 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     private bool _partnerHasWork;
     private volatile bool _isHoldWanted;
 
-    // The processor time of the thread at the beginning of a drain or hold that is sampled; else 0.
-    private long _sampleBegan;
+    // The processor time of the thread at the beginning of a measurement, and how often that counts: 0 for none.
+    private (long Began, int Weight) _sample;
 
     // 1 from when a drain is queued on the pool until it finds no more work.
     private int _active;
@@ -196,11 +198,17 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     {
         var began = TimeProvider.System.GetTimestamp();
         var (givesWay, until) = (began + (DrainMicrosMin * s_ticksPerMicro), began + (DrainMicrosMax * s_ticksPerMicro));
+        var sampledUntil = began + (SampledMicrosMax * s_ticksPerMicro);
         for (var i = 0; i < DrainMax && began < (_isHoldWanted ? givesWay : until) && MayContinue() && HasWork(); i++)
         {
             if (TakePartnerWithWork() is { } partner)
             {
                 partner.Wake();
+            }
+
+            if (began > sampledUntil && _sample.Weight != 1)
+            {
+                Measure(weight: 1);
             }
 
             var work = _queues.Take();
@@ -300,15 +308,22 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
         BeginSample();
     }
 
-    private void BeginSample() => _sampleBegan = _sampling.Below(DrainsPerSample) == 0 ? BootTimeProvider.ThreadNanos() : 0;
+    private void BeginSample() => Measure(_sampling.Below(DrainsPerSample) == 0 ? DrainsPerSample : 0);
+
+    // Ends the running measurement, and begins the next.
+    private void Measure(int weight)
+    {
+        if (_sample.Weight > 0 || weight > 0)
+        {
+            var now = BootTimeProvider.ThreadNanos();
+            Volatile.Write(ref _busyNanos, _busyNanos + ((now - _sample.Began) * _sample.Weight));
+            _sample = (now, weight);
+        }
+    }
 
     private void EndTurn()
     {
-        if (_sampleBegan != 0)
-        {
-            Volatile.Write(ref _busyNanos, _busyNanos + ((BootTimeProvider.ThreadNanos() - _sampleBegan) * DrainsPerSample));
-        }
-
+        Measure(weight: 0);
         _turn.Exit();
     }
 

@@ -61,8 +61,9 @@ internal sealed class GeoServers(bool hasTls, string? programFolder = null) : Pe
         one.Word != "rest" ? [.. _nodes.Select(static node => $"127.0.0.1:{node.GatewayPort}"), _clusterId]
         : [.. _nodes.Select(static node => node.Url)];
 
-    public override async Task LeadOnFirstAsync(string table, CancellationToken cancellation)
+    public override async Task<bool> LeadOnFirstAsync(string table, CancellationToken cancellation)
     {
+        var hasMoved = false;
         using var client = GeoClient.Connect(_nodes[0].Url);
         while (Of(await client.Store.ListRangesAsync(new(BenchCluster.Database, table), s_patient, cancellation)).Items
             .FirstOrDefault(range => range.Leaseholder != _nodes[0].Name) is { } elsewhere)
@@ -70,7 +71,10 @@ internal sealed class GeoServers(bool hasTls, string? programFolder = null) : Pe
             // The range rejects this while its replicas are being created.
             await client.Store.TransferLeaderAsync(elsewhere.Id, _nodes[0].Name, s_patient, cancellation);
             await Task.Delay(50, cancellation);
+            hasMoved = true;
         }
+
+        return hasMoved;
     }
 
     public override void Dispose()

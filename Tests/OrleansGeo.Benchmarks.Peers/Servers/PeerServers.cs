@@ -52,7 +52,8 @@ internal abstract class PeerServers : IDisposable
     public abstract ImmutableArray<string> AddressesOf(PeerInterface one);
 
     /// <summary>Makes the first server the leader of a table, in a system whose tables have leaders of their own.</summary>
-    public virtual Task LeadOnFirstAsync(string table, CancellationToken cancellation) => Task.CompletedTask;
+    /// <returns>True if another server was the leader.</returns>
+    public virtual Task<bool> LeadOnFirstAsync(string table, CancellationToken cancellation) => Task.FromResult(false);
 
     public abstract void Dispose();
 
