@@ -4,7 +4,8 @@ using OrleansGeo.Ranges;
 namespace OrleansGeo.Hosting;
 
 /// <summary>
-/// Runs the work of a node on the thread pool, on one thread at a time. An idle node uses no thread, and may borrow that of a caller.
+/// Runs the work of a node or its gateway on the thread pool, on one thread at a time. While it is idle, it uses no thread, and may borrow
+/// that of a caller.
 /// </summary>
 /// <param name="unhandled">Receives the exceptions of posted actions.</param>
 /// <param name="besideThreads">The threads for scans, and for other work beside the scheduler; null for all cores, and all but one.</param>
@@ -17,16 +18,11 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     // The same after so much time.
     private const long DrainMicrosMax = 2_000;
 
-    // To read the processor time takes over a microsecond, which is a tenth of a get. So it is estimated from random drains and
-    // holds. Long drains are too few for that, and are measured exactly after their first microseconds.
-    private const int DrainsPerSample = 32;
-    private const long SampledMicrosMax = 100;
-
     // A client that sends without waiting would keep its thread, and the pool may have no other.
     private const int BorrowedInSuccessionMax = 32;
 
-    // A drain gives way to a hold only after this time. Otherwise one hold after the other would let no work run.
-    private const long DrainMicrosMin = 100;
+    // A longer drain has its processor time measured, and gives way to a hold. If all gave way, successive holds would stop all work.
+    private const long ShortDrainMicros = 100;
 
     // So many times, two partners pass one thread to each other before they queue behind other work of the pool.
     private const int HandoversMax = 16;
@@ -36,7 +32,7 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     private readonly TaskCompletionSource _halted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentQueue<NodeWork> _arrived = new();
     private readonly WorkQueues _queues = new();
-    private readonly Prng _sampling = new(1);
+    private readonly ThreadTime _busy = new();
     private readonly RecentMaximum _longestTurn = new(30 * TimeProvider.System.TimestampFrequency);
 
     private readonly (TaskScheduler All, TaskScheduler Scans) _beside =
@@ -52,12 +48,8 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     private bool _partnerHasWork;
     private volatile bool _isHoldWanted;
 
-    // The processor time of the thread at the beginning of a measurement, and how often that counts: 0 for none.
-    private (long Began, int Weight) _sample;
-
     // 1 from when a drain is queued on the pool until it finds no more work.
     private int _active;
-    private long _busyNanos;
     private int _borrowed;
     private volatile bool _stopped;
 
@@ -77,7 +69,7 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
 
     public override TimeSpan Now => TimeProvider.System.GetElapsedTime(0);
 
-    public override TimeSpan BusyTime => TimeSpan.FromTicks(Volatile.Read(ref _busyNanos) / TimeSpan.NanosecondsPerTick);
+    public override TimeSpan BusyTime => _busy.Total;
 
     public override int ScanThreads => _beside.Scans.MaximumConcurrencyLevel;
 
@@ -122,7 +114,7 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
             return false;
         }
 
-        BeginSample();
+        _busy.Begin();
         return true;
     }
 
@@ -197,18 +189,17 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     protected override void Drain()
     {
         var began = TimeProvider.System.GetTimestamp();
-        var (givesWay, until) = (began + (DrainMicrosMin * s_ticksPerMicro), began + (DrainMicrosMax * s_ticksPerMicro));
-        var sampledUntil = began + (SampledMicrosMax * s_ticksPerMicro);
-        for (var i = 0; i < DrainMax && began < (_isHoldWanted ? givesWay : until) && MayContinue() && HasWork(); i++)
+        var (shortUntil, until) = (began + (ShortDrainMicros * s_ticksPerMicro), began + (DrainMicrosMax * s_ticksPerMicro));
+        for (var i = 0; i < DrainMax && began < (_isHoldWanted ? shortUntil : until) && MayContinue() && HasWork(); i++)
         {
             if (TakePartnerWithWork() is { } partner)
             {
                 partner.Wake();
             }
 
-            if (began > sampledUntil && _sample.Weight != 1)
+            if (began > shortUntil)
             {
-                Measure(weight: 1);
+                _busy.MeasureRest();
             }
 
             var work = _queues.Take();
@@ -305,25 +296,12 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
             _turn.Enter();
         }
 
-        BeginSample();
-    }
-
-    private void BeginSample() => Measure(_sampling.Below(DrainsPerSample) == 0 ? DrainsPerSample : 0);
-
-    // Ends the running measurement, and begins the next.
-    private void Measure(int weight)
-    {
-        if (_sample.Weight > 0 || weight > 0)
-        {
-            var now = BootTimeProvider.ThreadNanos();
-            Volatile.Write(ref _busyNanos, _busyNanos + ((now - _sample.Began) * _sample.Weight));
-            _sample = (now, weight);
-        }
+        _busy.Begin();
     }
 
     private void EndTurn()
     {
-        Measure(weight: 0);
+        _busy.End();
         _turn.Exit();
     }
 
