@@ -184,7 +184,7 @@ internal sealed class SimNetwork
         }
 
         Delivered++;
-        var arrival = new Arrival(target.Receiver, target.Scheduler, envelope, _world.Costs?.Of(envelope) ?? 0);
+        var arrival = new Arrival(target.Receiver, target.Scheduler, envelope, _world.Costs?.OfArrival(envelope) ?? 0);
         target.Scheduler.PostEnvelope(envelope.Lane, static arrival => ((Arrival)arrival!).Deliver(), arrival);
     }
 

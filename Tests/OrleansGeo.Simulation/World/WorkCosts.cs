@@ -3,7 +3,7 @@ using OrleansGeo.Protocol;
 namespace OrleansGeo.Simulation;
 
 /// <summary>
-/// The virtual time that work takes on the thread of a node. The costs are rounded from profiles of silos, and are independent of the
+/// The virtual time that work takes on the threads of a node. The costs are rounded from profiles of silos, and are independent of the
 /// estimates by which nodes split their ranges.
 /// </summary>
 /// <param name="Slowdown">
@@ -13,6 +13,7 @@ namespace OrleansGeo.Simulation;
 internal sealed record WorkCosts(int Slowdown)
 {
     private const double RequestMicros = 20;
+    private const double ServedMicros = 5;
     private const double MoveMicros = 0.4;
     private const double WrittenPairMicros = 3;
     private const double EnvelopeMicros = 3;
@@ -25,7 +26,11 @@ internal sealed record WorkCosts(int Slowdown)
 
     public long OfMoves(long cursorMoves) => Slowed(cursorMoves * MoveMicros);
 
-    /// <summary>The work of the sender. The receiver has the same.</summary>
+    /// <summary>The work of the receiver: that of the sender, and that of executing the requests, without their reads and writes.</summary>
+    public long OfArrival(Envelope envelope) =>
+        Of(envelope) + Slowed(envelope.Messages.Count(static message => message is RangeRequest) * ServedMicros);
+
+    /// <summary>The work of the sender.</summary>
     public long Of(Envelope envelope)
     {
         var ofClients = envelope.Consensus.Count(static message => message.Range != SystemKeys.RangeId)
