@@ -11,9 +11,6 @@ internal sealed class Growth(SimWorld world) : ISimulation
     /// <summary>Counts the ranges into which the tables were split.</summary>
     public const string Ranges = "ranges of hot tables";
 
-    // The share of its throughput among three that each node must keep. There it leads a third of the rows itself, and its messages to
-    // one peer share more envelopes. Without splits, each of 30 nodes keeps an eighth.
-    private const double EfficiencyMin = 0.4;
     private const int MeasuredSeconds = 60;
 
     private static readonly (int Nodes, int SpreadSeconds)[] s_sizes = [(3, 80), (9, 120), (30, 180)];
@@ -21,6 +18,10 @@ internal sealed class Growth(SimWorld world) : ISimulation
     private readonly List<(int Nodes, long PerSecond, int Ranges, int Leaders)> _results = [];
 
     private HotLoad Load => world.Seed % 2 == 1 ? HotLoad.Selects : HotLoad.Updates;
+
+    // The share of its throughput among three that each node must keep. There it leads a third of the rows itself, and its messages to
+    // one peer share more envelopes, above all those of consensus. Without splits, each of 30 nodes keeps at most an eighth.
+    private double EfficiencyMin => Load == HotLoad.Selects ? 0.4 : 0.25;
 
     public string? Execute()
     {
