@@ -163,13 +163,13 @@ public sealed class LayoutTests
     [InlineData("[{\"id\":\"a\"},\n\n{\"id\":\"")]
     public void Huge_cell_is_refused_without_being_held_in_memory(string beginning)
     {
-        var content = new byte[64 << 20];
+        var content = new byte[256 << 20];
         content.AsSpan().Fill((byte)'x');
         Encoding.UTF8.GetBytes(beginning, content);
         var before = GC.GetAllocatedBytesForCurrentThread();
         var refusal = Assert.Throws<FileRefusedException>(() => Sample.Open(content));
         Assert.StartsWith("line 3: the row has more than", refusal.Message, StringComparison.Ordinal);
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 48 << 20);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 144 << 20);
     }
 
     [Theory]

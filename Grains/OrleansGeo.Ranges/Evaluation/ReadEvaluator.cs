@@ -240,34 +240,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
 
     private RangeOutcome Get(RangeOperation.Get get, HlcTimestamp at, bool strong, bool record)
     {
-        var values = ImmutableArray.CreateBuilder<FoundValue>(get.Keys.Length);
-
-        // Only a read of one key passes an announced commit, which no batch shows.
-        var batches = get.Keys.Length > 1 && data.Rows.Columns.FollowsWrites ? new BatchLookup(data.Rows.Columns.At(at)) : null;
-
-        // A read that cannot end here does not use storage here: one cursor for all keys is cheaper than one for each.
-        var workLeft = data.Rows.Limits.KeysWork;
-        var storageWorkLeft = get.At is null ? workLeft : data.Rows.Limits.PinnedKeysWork;
-        storageWorkLeft = (get.Keys.Length - 1L) * MvccReader.SeekWork < storageWorkLeft ? storageWorkLeft : 0;
-        while (workLeft > 0 && values.Count < get.Keys.Length)
-        {
-            if (batches?.Find(get.Keys[values.Count]) is { } inBatch)
-            {
-                values.Add(inBatch);
-                workLeft -= BatchLookup.WorkOf(inBatch);
-            }
-            else if (storageWorkLeft > 0)
-            {
-                values.Add(data.Find(get.Keys[values.Count], at));
-                var work = LongLookup.WorkOf(values[^1]);
-                (workLeft, storageWorkLeft) = (workLeft - work, storageWorkLeft - work);
-            }
-            else
-            {
-                break;
-            }
-        }
-
+        var (values, batches) = FirstRows.Read(data, get, at);
         if (record)
         {
             Record(get.Keys, at);
