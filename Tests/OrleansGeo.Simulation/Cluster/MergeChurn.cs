@@ -13,6 +13,9 @@ internal static class MergeChurn
     {
         MergeAfterMicros = 300_000,
         MergeRequestsPerSecond = long.MaxValue,
+
+        // The versions of a busy run can exceed the default, and all ranges must be merged at its end.
+        MergeBytes = 4L << 20,
         HousekeepingMicros = 100_000,
         SplitBytes = 64 << 20,
     };
