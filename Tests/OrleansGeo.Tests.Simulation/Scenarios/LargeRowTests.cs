@@ -41,7 +41,7 @@ public sealed class LargeRowTests
         host.RunFor(5_000);
 
         var stale = Ok(host.Read(behind.Value, s_table, "k", new ReadBound.Bounded(30_000, LocalOnly: true)));
-        Assert.True(stale.Row["v"].AsString() == text.ToUpperInvariant());
+        Assert.Equal(text.ToUpperInvariant(), stale.Row["v"].AsString());
         var feed = new ChangeRequest("geo", "t", new ChangeStart.Since(before), WithBefore: true);
         var changes = new List<CommittedChange>();
         for (var pages = 0; pages < 20 && changes.Count < 2; pages++)
