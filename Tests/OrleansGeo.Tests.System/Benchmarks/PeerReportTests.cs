@@ -14,11 +14,11 @@ public sealed class PeerReportTests
         PeerReport.Write(Results().Rows, output);
         Assert.Equal(
             [
-                "| OrleansGeo | Orleans | put | 64 | 2,000 | 1,000–6,000 | 1.00 | 2.00 | 30 | 40 | 0.50 | 4.00 |  |",
-                "| OrleansGeo | REST | put | 64 | 900 | 900–900 | 1.00 | 2.00 | 30 | 40 | 3.00 | 1.80 |  |",
-                "| etcd | gRPC | put | 64 | 4,000 | 4,000–4,000 | 1.00 | 2.00 | 30 | 40 |  |  |  |",
-                "| etcd | JSON | put | 64 | 300 | 300–300 | 1.00 | 2.00 | 30 | 40 |  |  |  |",
-                "| PostgreSQL | Npgsql | put | 64 | 500 | 400–600 | 1.00 | 2.00 | 30 | 40 |  |  |  |",
+                "| OrleansGeo | Orleans | put | 64 | 2,000 | 1,000–6,000 | 1.00 | 2.00 | 30 | 40 | 0.50 | 4.00 |  |  |",
+                "| OrleansGeo | REST | put | 64 | 900 | 900–900 | 1.00 | 2.00 | 30 | 40 | 3.00 | 1.80 |  |  |",
+                "| etcd | gRPC | put | 64 | 4,000 | 4,000–4,000 | 1.00 | 2.00 | 30 | 40 |  |  |  |  |",
+                "| etcd | JSON | put | 64 | 300 | 300–300 | 1.00 | 2.00 | 30 | 40 |  |  |  |  |",
+                "| PostgreSQL | Npgsql | put | 64 | 500 | 400–600 | 1.00 | 2.00 | 30 | 40 |  |  |  |  |",
             ],
             output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(2));
     }
