@@ -4,8 +4,8 @@ using OrleansGeo.Ranges;
 namespace OrleansGeo.Hosting;
 
 /// <summary>
-/// Runs the work of a node or its gateway on the thread pool, on one thread at a time. While it is idle, it uses no thread, and may borrow
-/// that of a caller.
+/// Runs the work of a node or its gateway on the thread pool, on one thread at a time. An idle scheduler uses no thread, and may borrow
+/// the caller's thread.
 /// </summary>
 /// <param name="unhandled">Receives the exceptions of posted actions.</param>
 /// <param name="besideThreads">The threads for scans, and for other work beside the scheduler; null for all cores, and all but one.</param>
@@ -38,7 +38,7 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     private readonly (TaskScheduler All, TaskScheduler Scans) _beside =
         (CreateBeside(besideThreads ?? Environment.ProcessorCount - 1), CreateBeside(besideThreads ?? Environment.ProcessorCount));
 
-    // A drain or a holder has this lock. Whoever waits for it has the entrance, so the other side cannot take it twice in a row.
+    // A drain or a hold locks _turn. A waiting thread locks _entrance first, so the other thread cannot lock _turn twice in a row.
     private readonly Lock _turn = new();
     private readonly Lock _entrance = new();
 

@@ -17,8 +17,8 @@ internal interface INodeGateway
     Task<bool> RefreshSystemAsync();
 
     /// <summary>
-    /// Answers an operation that another node has sent to this gateway: a forwarded request, a task of a backup, or one about its
-    /// sequences, advisory locks or open transactions. This can take long.
+    /// Executes an operation from another node: a forwarded request, a backup task, or a call for sequences, advisory locks or open
+    /// transactions. This can take long.
     /// </summary>
     /// <param name="home">The range by which this node was chosen.</param>
     /// <param name="operation">The operation.</param>

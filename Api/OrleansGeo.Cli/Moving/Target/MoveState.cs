@@ -9,8 +9,8 @@ internal sealed record MovePlan(
     SourceSchema Schema, ImmutableArray<SchemaStep> Steps, ImmutableArray<SourceTable> Tables, ImmutableArray<string> Sequences);
 
 /// <summary>
-/// The progress of a move. It is a table of the target, which each transaction of the move changes together with its work. So a command
-/// that continues does each piece of work exactly once.
+/// The progress of a move. It is a table of the target, which each transaction of the move changes together with its work. So a restarted
+/// command repeats no committed work.
 /// </summary>
 /// <remarks>
 /// Each attempt first writes its own name into one row, and then reads the table. Each transaction ends by locking that row, and fails if
