@@ -230,6 +230,7 @@ public static class GeoLimits
     public const int KeyBytesMax = 4 * 1024;
 
     /// <summary>The size of an encoded row that every cluster accepts, in bytes. See also <see cref="LargeRowBytesMax"/>.</summary>
+    /// <remarks>It never changes, because the providers for Orleans divide stored values by it.</remarks>
     public const int RowBytesMax = 1024 * 1024;
 
     /// <summary>The maximum size of an encoded row, in bytes, once the cluster version is 3.</summary>

@@ -33,7 +33,7 @@ public sealed class GeoGrainStorage : IGrainStorage
         GeoClient client, GeoGrainStorageOptions options, string serviceId, IActivatorProvider activators, Func<GrainId, string?>? regionOf)
     {
         (_options, _service, _activators, _writes) = (options, serviceId, activators, new(client));
-        _tables = new(client, options, regionOf, readsMax: StoredState.BytesMax / ProviderLimits.RowBytesMax);
+        _tables = new(client, options, regionOf, readsMax: StoredState.BytesMax / GeoLimits.RowBytesMax);
         Homes = new(client, _tables.Common, serviceId);
     }
 

@@ -87,7 +87,9 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         RangeOperation.FindLockOwners owners => Task.FromResult<RangeOutcome>(_core.Locks.Find(owners)),
         RangeOperation.FindTableUsers users => Task.FromResult<RangeOutcome>(_core.TableUsers.FindHere(users)),
         RangeOperation.TakeSequenceValues or RangeOperation.ReturnSequenceValues => _core.Sequences.AnswerAsync(operation),
-        _ => _core.Advisory.AnswerAsync(operation),
+        RangeOperation.TakeAdvisoryLock or RangeOperation.ReleaseAdvisoryLocks or RangeOperation.CallAdvisorySession =>
+            _core.Advisory.AnswerAsync(operation),
+        _ => throw new UnreachableException($"A gateway does not execute {operation.GetType().Name}."),
     };
 
     void INodeGateway.AddStatistics(NodeStatistics ofNode, Action<NodeStatistics> publish) => publish(ofNode with

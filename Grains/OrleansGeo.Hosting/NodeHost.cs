@@ -65,7 +65,6 @@ internal sealed class NodeHost : IDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly SerialTaskScheduler _scheduler;
     private readonly NodeGateway _gateway;
-    private readonly NodeStoreDispatcher _dispatcher;
     private readonly PeerAnswers _answers;
     private readonly Node _node;
     private readonly Action<object?> _receive;
@@ -76,7 +75,7 @@ internal sealed class NodeHost : IDisposable
         _answers = new(node);
         _node = node;
         _scheduler = scheduler;
-        (_gateway, _dispatcher) = (gateway, gateway.Dispatcher);
+        _gateway = gateway;
         _receive = envelope => _node.Receive((Envelope)envelope!);
 
         // One for each lane, so that heartbeats do not wait until a snapshot is decoded. Each keeps its own order.
@@ -86,10 +85,10 @@ internal sealed class NodeHost : IDisposable
     public Node Node => _node;
 
     /// <summary>The node's store, for callers on any thread.</summary>
-    public IGeoStore Store => _dispatcher;
+    public IGeoStore Store => _gateway.Dispatcher;
 
     /// <summary>Completes as soon as no client request is in progress.</summary>
-    public Task QuietAsync() => _dispatcher.QuietAsync();
+    public Task QuietAsync() => _gateway.Dispatcher.QuietAsync();
 
     public bool IsStopped => _stopping.IsCancellationRequested;
 
@@ -190,7 +189,7 @@ internal sealed class NodeHost : IDisposable
     /// </summary>
     /// <exception cref="CodecException">The bytes are no request, or one of a newer build. Nothing was executed.</exception>
     public void AnswerClient(ReadOnlySpan<byte> request, StreamCaller caller, Action<byte[]?> answered, CancellationToken cancellation) =>
-        _dispatcher.Answer(StoreWire.ReadRequest(null, request, cancellation), caller, answered);
+        _gateway.Dispatcher.Answer(StoreWire.ReadRequest(null, request, cancellation), caller, answered);
 
     /// <summary>
     /// Executes a peer's call on this node's replica of a range. <see cref="PeerEnvelopes"/> describes the encoding. Fails if it is not
@@ -218,7 +217,7 @@ internal sealed class NodeHost : IDisposable
                 null, new(GeoErrorKind.Invalid, "bad-join", unreadable.Message), ResponseMeta.Local()));
         }
 
-        return JoinCodec.Encode(await _dispatcher.JoinAsync(join, new(s_joinTimeout), cancellation));
+        return JoinCodec.Encode(await _gateway.Dispatcher.JoinAsync(join, new(s_joinTimeout), cancellation));
     }
 
     /// <summary>
@@ -251,7 +250,7 @@ internal sealed class NodeHost : IDisposable
             },
             CancellationToken.None);
         await _stopping.CancelAsync();
-        _dispatcher.Stop();
+        _gateway.Dispatcher.Stop();
         _scheduler.Stop();
         foreach (var decoder in _decoders)
         {
@@ -267,7 +266,7 @@ internal sealed class NodeHost : IDisposable
             _scheduler.Stop();
             _node.Metrics?.Hide(_node);
             _stopping.Cancel();
-            _dispatcher.Stop();
+            _gateway.Dispatcher.Stop();
         }
     }
 

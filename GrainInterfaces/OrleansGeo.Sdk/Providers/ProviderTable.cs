@@ -10,7 +10,7 @@ internal sealed class ProviderTable<TRow>
     public const int ReadsMax = 200;
 
     /// <summary>The most bytes of a state or an event in one row. The rest is for its key and its small columns.</summary>
-    public const int DataBytesMax = ProviderLimits.RowBytesMax - (2 * GeoLimits.KeyBytesMax);
+    public const int DataBytesMax = GeoLimits.RowBytesMax - (2 * GeoLimits.KeyBytesMax);
 
     private readonly IProviderTableOptions _options;
     private readonly LazyTable<TRow> _table;

@@ -46,7 +46,7 @@ internal sealed partial class FailedEvents
     private const int ResentBytesMax = 4 << 20;
 
     // The rest of a row is for its key and its texts.
-    private const int PartBytes = ProviderLimits.RowBytesMax / 2;
+    private const int PartBytes = GeoLimits.RowBytesMax / 2;
     private const int StreamCharsMax = 4_000;
 
     private static readonly TimeSpan s_openPause = TimeSpan.FromSeconds(10);
