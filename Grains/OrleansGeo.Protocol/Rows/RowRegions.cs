@@ -9,6 +9,9 @@ namespace OrleansGeo.Protocol;
 /// </summary>
 internal sealed class RowRegions
 {
+    private const string ClosedCode = "region-closed";
+    private const string RegionFact = "region";
+
     private readonly TableInfo _table;
     private readonly int[] _keyPositions;
     private readonly ImmutableArray<StoredType> _types;
@@ -159,20 +162,22 @@ internal sealed class RowRegions
     public (TablePartition? Partition, GeoError? Error) PartitionIn(string region) =>
         _table.PartitionIn(region) is { } partition ? (partition, null)
         : _table.GatherRegion is not null ? (null, Closed(region))
-        : (null, new(
-            GeoErrorKind.Unprocessable,
-            "region-not-in-database",
-            $"{DatumText.Quote(region)} is not a region of the database: "
-            + string.Join(", ", Partitions.Select(static one => one.Region).Where(static one => one.Length > 0).Distinct()),
-            Name));
+        : (null, NotAmong(Partitions.Select(static one => one.Region).Where(static one => one.Length > 0).Distinct(), region));
 
     /// <summary>The error for a write that would bring a row to a region that accepts none.</summary>
     public GeoError Closed(string region) => new(
         GeoErrorKind.Conflict,
-        "region-closed",
+        ClosedCode,
         $"{region} accepts no new rows now: the region is being added, or was dropped, or the table is changing its locality",
         Name,
-        RetryAfterMs: 1000);
+        RetryAfterMs: 1000,
+        Facts: ImmutableSortedDictionary<string, string>.Empty.Add(RegionFact, region));
+
+    /// <summary>Replaces <see cref="Closed"/> by a final error if the database has dropped the region. Other errors stay.</summary>
+    public GeoError AsFinalIfDropped(GeoError error, ImmutableArray<string> databaseRegions) =>
+        error is { Code: ClosedCode, Facts: { } facts } && !databaseRegions.Contains(facts[RegionFact])
+            ? NotAmong(databaseRegions, facts[RegionFact])
+            : error;
 
     /// <summary>The error for a write that contains another region than the computed one.</summary>
     public GeoError NotComputed(string? region) => new(
@@ -231,4 +236,10 @@ internal sealed class RowRegions
         Invariant.Holds(key.Span.StartsWith(from));
         return new([.. to, .. key.Span[from.Length..]]);
     }
+
+    private GeoError NotAmong(IEnumerable<string> regions, string region) => new(
+        GeoErrorKind.Unprocessable,
+        "region-not-in-database",
+        $"{DatumText.Quote(region)} is not a region of the database: {string.Join(", ", regions)}",
+        Name);
 }

@@ -26,7 +26,7 @@ internal sealed class PartPlan
                 && (!(isTransaction || writesOrLocks) || StoreFragments.AreSentInTransaction(scan, version)),
         };
         Queries = [.. part.Queries.Select(statement => new PreparedQuery(statement, catalog, parameterTypes, context, options))];
-        (Casts, CallerRegion) = (context.ParameterCasts, catalog.CallerRegion);
+        (Casts, CallerRegion, DatabaseRegions) = (context.ParameterCasts, catalog.CallerRegion, catalog.Regions);
         (var triggered, TriggersPrecedeRows, ActionsFireTriggers) = ReachedTriggers.FunctionsOf(Queries, catalog);
         var called = Queries.SelectMany(static query => query.Routines).Select(static call => call.Routine);
         (Routines, FiresTriggers) = (CalledRoutines.Of(called.Concat(triggered), catalog), triggered.Count > 0);
@@ -83,6 +83,8 @@ internal sealed class PartPlan
 
     /// <summary>The region of new rows that name none.</summary>
     public string CallerRegion { get; }
+
+    public ImmutableArray<string> DatabaseRegions { get; }
 
     public ImmutableArray<TableInfo> Tables { get; }
 

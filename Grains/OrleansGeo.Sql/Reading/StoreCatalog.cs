@@ -19,6 +19,8 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
 
     public string CallerRegion => caller;
 
+    public ImmutableArray<string> Regions => view.Databases.GetValueOrDefault(database)?.Spec.Regions ?? [];
+
     public SearchPath Path => path;
 
     public ImmutableArray<string> Schemas => DatabaseSchemas.In(view, database);

@@ -139,6 +139,13 @@ internal sealed class TableWrites(SqlTable described, TableInfo target, Prepared
             error = TransactionRefusals.TooLarge(_bytes, TransactionLimits.OfStatements.BytesMax);
         }
 
-        return error is null ? write with { Position = _position } : throw new StoreFailedException(SqlErrors.OfRefusal(error));
+        if (error is null)
+        {
+            return write with { Position = _position };
+        }
+
+        // SQL repeats a statement after a conflict, and so do its clients.
+        throw new StoreFailedException(
+            SqlErrors.OfRefusal(_layout.Regions?.AsFinalIfDropped(error, prepared.Plan.DatabaseRegions) ?? error));
     }
 }

@@ -166,7 +166,13 @@ public sealed class DefinedTypeTests
             """,
             "two");
         Ok(Host.Define("ALTER DATABASE two DROP REGION \"europe-west1\"", "two"));
-        Assert.False(Host.Define("INSERT INTO t VALUES (4, 'europe-west1')", "two").IsOk);
+        Host.Expect(
+            """
+            22023 INSERT INTO t VALUES (4, 'europe-west1')
+            22023 UPDATE t SET r = 'europe-west1' WHERE id = 3
+            22023 INSERT INTO t VALUES (3, 'us-west1') ON CONFLICT (id) DO UPDATE SET r = 'europe-west1'
+            """,
+            "two");
         Assert.Equal("0", Host.Define("SELECT count(*) FROM t WHERE r = 'europe-west1'", "two").Text());
         Ok(Host.Define("ALTER DATABASE two ADD REGION \"europe-west1\"", "two"));
         Assert.Equal("4 europe-west1", Host.Define("INSERT INTO t VALUES (4, 'europe-west1') RETURNING *", "two").Text());
