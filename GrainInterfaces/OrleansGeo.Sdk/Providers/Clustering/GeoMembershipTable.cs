@@ -11,11 +11,29 @@ namespace OrleansGeo.Sdk.Providers;
 /// </summary>
 internal sealed class GeoMembershipTable(GeoClient client, GeoProviderOptions options, string clusterId) : IMembershipTable
 {
+    private static readonly TimeSpan s_startTimeout = TimeSpan.FromMinutes(1);
+
     private readonly ProviderTable<SiloRow> _table = new(client.For(UrgentWork.Membership), options);
     private readonly OutdatedVotes _votes = new(client.Options.Time, GeoException.IsTransient);
 
-    public Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken = default) =>
-        _table.OpenAsync(cancellationToken);
+    // Orleans does not repeat this call: its failure ends the silo.
+    public async Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken = default)
+    {
+        var time = client.Options.Time;
+        var began = time.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                await _table.OpenAsync(cancellationToken);
+                return;
+            }
+            catch (GeoException failure) when (GeoException.IsTransient(failure) && time.GetElapsedTime(began) < s_startTimeout)
+            {
+                await Task.Delay(client.Options.PauseMax, time, cancellationToken);
+            }
+        }
+    }
 
     public async Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken = default)
     {

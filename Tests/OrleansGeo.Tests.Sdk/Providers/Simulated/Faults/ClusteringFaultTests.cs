@@ -14,10 +14,33 @@ public sealed class ClusteringFaultTests
     private static readonly DateTime s_start = new(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
     public static TheoryData<string, StoreFault> MembershipCalls =>
-        FaultyCalls.Cases("open", "read", "read row", "gateways", "insert", "update", "heartbeat", "cleanup", "delete");
+        FaultyCalls.Cases("read", "read row", "gateways", "insert", "update", "heartbeat", "cleanup", "delete");
 
     public static TheoryData<string, StoreFault> DirectoryCalls =>
         FaultyCalls.Cases("lookup", "register", "replace", "unregister", "cleanup");
+
+    [Theory]
+    [InlineData(StoreFault.Refused, true)]
+    [InlineData(StoreFault.Refused, false)]
+    [InlineData(StoreFault.Unanswered, true)]
+    [InlineData(StoreFault.Unanswered, false)]
+    [InlineData(StoreFault.Late, true)]
+    [InlineData(StoreFault.Slow, true)]
+    public void A_starting_silo_waits_for_the_end_of_an_outage(StoreFault fault, bool sparesReads) => FaultyCalls.Run(fault, async calls =>
+    {
+        var table = new GeoMembershipTable(calls.Client, new() { Database = "geo", Table = "silos" }, "cluster");
+
+        await Task.WhenAll(calls.OutageAsync(seconds: 40, sparesReads), table.InitializeMembershipTable(true));
+
+        Assert.True(await table.InsertRow(Entry(1, SiloStatus.Joining), (await table.ReadAll()).Version.Next()));
+    });
+
+    [Fact]
+    public void A_starting_silo_fails_if_the_outage_does_not_end() => FaultyCalls.Run(StoreFault.Refused, calls =>
+    {
+        var table = new GeoMembershipTable(calls.Client, new() { Database = "geo", Table = "silos" }, "cluster");
+        return calls.ReadAsync(() => table.InitializeMembershipTable(true));
+    });
 
     // After a failure, Orleans reads the table and repeats a change that is missing.
     [Theory]
@@ -25,7 +48,6 @@ public sealed class ClusteringFaultTests
     public void Change_of_the_membership_happens_once(string call, StoreFault fault) => FaultyCalls.Run(fault, async calls =>
     {
         var table = new GeoMembershipTable(calls.Client, new() { Database = "geo", Table = "silos" }, "cluster");
-        await (call == "open" ? calls.WriteAsync(() => table.InitializeMembershipTable(true)) : Task.CompletedTask);
         Assert.True(await table.InsertRow(Entry(1, SiloStatus.Dead), (await table.ReadAll()).Version.Next()));
         var next = (await table.ReadAll()).Version.Next();
         (Func<Task> Call, Func<MembershipEntry[], bool> IsDone, int Versions)? change = call switch
