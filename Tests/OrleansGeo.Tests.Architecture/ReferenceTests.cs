@@ -3,9 +3,9 @@ namespace OrleansGeo.Tests.Architecture;
 public sealed class ReferenceTests
 {
     /// <summary>Allowed uses of banned symbols, and the file in which the analyzer is disabled for each.</summary>
-    private static readonly Dictionary<string, string> s_allowedUses = new()
+    private static readonly Dictionary<string, string[]> s_allowedUses = new()
     {
-        ["OrleansGeo.Hosting uses System.Threading.Thread"] = "PreciseTimers.cs",
+        ["OrleansGeo.Hosting uses System.Threading.Thread"] = ["LowPriorityThreads.cs", "PreciseTimers.cs"],
     };
 
     private static IEnumerable<ProjectFile> Product => Repository.Current.Projects.Where(project => !project.IsTest);
@@ -32,7 +32,7 @@ public sealed class ReferenceTests
     [Fact]
     public void The_ban_analyzer_is_disabled_only_in_listed_files() =>
         Assert.Equal(
-            s_allowedUses.Values.Order(StringComparer.Ordinal),
+            s_allowedUses.Values.SelectMany(files => files).Order(StringComparer.Ordinal),
             Repository.Current.Sources
                 .Where(file => file.Path.StartsWith("Grains/", StringComparison.Ordinal))
                 .Where(file => file.Text.Contains("disable RS0030", StringComparison.Ordinal))

@@ -81,6 +81,8 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     public override Task<T> ScanBesideAsync<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _beside.Scans);
 
+    public override Task<T> ScanWithLowPriorityAsync<T>(Func<T> work) => LowPriorityThreads.RunAsync(work);
+
     public override void RunRequest(object caller, Action<object?> action, object? state, Task answer)
     {
         if (Running is not null || _stopped || _poolContext is not { } context || _borrowed >= BorrowedInSuccessionMax

@@ -59,7 +59,7 @@ internal sealed class ScanReaders : IDisposable
         var work = _node.Rows.Limits.PieceWork;
         try
         {
-            await (_read.Scan is not null || _read.IsBulk ? _scheduler.ScanBesideAsync(Read) : _scheduler.RunBesideAsync(Read));
+            await (_read.Scan is not null || _read.IsBulk ? _scheduler.ScanWithLowPriorityAsync(Read) : _scheduler.RunBesideAsync(Read));
         }
         finally
         {

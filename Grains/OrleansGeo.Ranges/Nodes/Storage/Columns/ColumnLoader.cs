@@ -61,7 +61,7 @@ internal sealed class ColumnLoader(Node node, NodeScheduler scheduler)
         try
         {
             using var cursor = node.Storage.OpenDetachedCursor(bounds.Start, bounds.End, isBulk: true);
-            return await scheduler.ScanBesideAsync(() => cursor.Use(Read));
+            return await scheduler.ScanWithLowPriorityAsync(() => cursor.Use(Read));
         }
         catch (Exception)
         {
