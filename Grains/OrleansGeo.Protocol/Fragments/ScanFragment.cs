@@ -107,8 +107,11 @@ internal sealed record FragmentResult(byte[]? Groups, int Skipped, HlcTimestamp 
     [Since(3)]
     internal ImmutableArray<ScanBatch> Batches { get; init; } = [];
 
+    /// <summary>The number of rows in <see cref="Batches"/>.</summary>
+    public int BatchRows => Batches.Sum(static batch => batch.Count);
+
     /// <summary>The number of rows that were read, besides those that the answer lists.</summary>
-    public int UnlistedRows => Skipped + Batches.Sum(static batch => batch.Count);
+    public int UnlistedRows => Skipped + BatchRows;
 }
 
 /// <summary>The stored key of a row, and the time at which it expires.</summary>

@@ -5,6 +5,9 @@ namespace OrleansGeo.Ranges;
 /// <summary>Charges the work of a leader to its range and its node, and tells <see cref="RangeLoad"/> the keys that it samples.</summary>
 internal static class LoadMeter
 {
+    /// <summary>Test builds only: a node gives a lease away to save the work for the keys and rows of its own reads.</summary>
+    public const string BugSendsRowsForFree = "placing.sends-rows-for-free";
+
     public static void CountRequest(Node node, RangeReplica leader, Caller caller, RangeOperation operation)
     {
         var micros = PlantedBug.Is(NodeLoad.BugCountsRequests) ? RangeCosts.ReadMicros : RangeCosts.OfRequest(operation);
@@ -16,8 +19,20 @@ internal static class LoadMeter
     }
 
     /// <summary>Call it directly after the evaluation of a read. Only then are the rows and the keys of a scan known.</summary>
-    public static void CountAnswer(Node node, RangeReplica replica, RangeOperation read, RangeOutcome answer) =>
+    public static void CountAnswer(Node node, RangeReplica replica, Caller caller, RangeOperation read, RangeOutcome answer)
+    {
         Add(node, replica, RangeCosts.OfScan(read, answer, node.Rows.Limits), replica.Load.LastScanned);
+        AddSendCost(node, replica, caller, RangeCosts.OfSending(read, answer));
+    }
+
+    /// <summary>Counts the answer of a long read, whose pieces were counted before.</summary>
+    public static void CountLongAnswer(Node node, RangeId range, Caller caller, RangeOutcome answer)
+    {
+        if (node.Replicas.TryGetValue(range, out var replica))
+        {
+            AddSendCost(node, replica, caller, RangeCosts.OfReceiving(answer));
+        }
+    }
 
     /// <summary>Counts a piece of a long scan, or of a part of one. A split divides its work, so the piece stands for itself.</summary>
     public static void CountPiece(Node node, RangeId range, RowScan scan, long work)
@@ -38,6 +53,14 @@ internal static class LoadMeter
             {
                 replica.Load.Sample(keys);
             }
+        }
+    }
+
+    private static void AddSendCost(Node node, RangeReplica replica, Caller caller, long micros)
+    {
+        if (caller.From == node.Id && replica.Leads && !PlantedBug.Is(BugSendsRowsForFree))
+        {
+            replica.Load.AddSendCost(micros);
         }
     }
 

@@ -41,6 +41,21 @@ internal static class RangeCosts
             _ => 0,
         });
 
+    /// <summary>
+    /// What it would cost to send a read to another node, besides <see cref="OwnCallMicros"/>. A key or a row costs as much to send as to
+    /// read. So only the rows that a scan filters out or aggregates make a read worth sending.
+    /// </summary>
+    public static long OfSending(RangeOperation read, RangeOutcome answer) =>
+        read is RangeOperation.Scan or RangeOperation.TransactionalScan ? ScanMicros + OfReceiving(answer) : OfRequest(read) - ReadMicros;
+
+    /// <summary>What it would cost to receive the rows of a scan from another node.</summary>
+    public static long OfReceiving(RangeOutcome answer) => RowMicros * answer switch
+    {
+        RangeOutcome.Scanned scanned => (long)scanned.Rows.Length + (scanned.Result?.BatchRows ?? 0),
+        RangeOutcome.TransactionalRows read => (long)read.Rows.Length + (read.Result?.BatchRows ?? 0),
+        _ => 0,
+    };
+
     /// <summary>The cost of a piece of a long scan, in which a step to the next row is a unit of work.</summary>
     public static long OfPiece(long work) => work * RowMicros / CoresBeside;
 }

@@ -10,16 +10,18 @@ internal readonly record struct LoadLimits(double Whole, double Shared = double.
 /// <param name="Requests">The number of requests.</param>
 /// <param name="OwnCalls">The number of those that came from the leader's own gateway.</param>
 /// <param name="Micros">The cost of the requests; see <see cref="RangeCosts"/>.</param>
+/// <param name="SendMicros">What the own calls would cost this node if another had the lease.</param>
 /// <param name="Entries">The number of log entries.</param>
-internal readonly record struct LoadSums(long Requests, long OwnCalls, long Micros, long Entries)
+internal readonly record struct LoadSums(long Requests, long OwnCalls, long Micros, long SendMicros, long Entries)
 {
     public long EntryMicros => Entries * RangeCosts.EntryMicros;
 
     /// <summary>The processor time that this node saves by moving the lease. It is negative if the move adds work here.</summary>
-    public long LeaseMicros => Micros - (OwnCalls * RangeCosts.OwnCallMicros);
+    public long LeaseMicros => Micros - SendMicros;
 
-    public LoadSums Since(LoadSums before) =>
-        new(Requests - before.Requests, OwnCalls - before.OwnCalls, Micros - before.Micros, Entries - before.Entries);
+    public LoadSums Since(LoadSums before) => new(
+        Requests - before.Requests, OwnCalls - before.OwnCalls, Micros - before.Micros, SendMicros - before.SendMicros,
+        Entries - before.Entries);
 }
 
 /// <summary>
@@ -42,6 +44,7 @@ internal sealed class RangeLoad(RangeId range, MonoTime createdAt)
     private long _requests;
     private long _ownCalls;
     private long _micros;
+    private long _sendMicros;
 
     // The cost by which requests are sampled. It includes their entries, which are applied only later.
     private long _weight;
@@ -61,13 +64,14 @@ internal sealed class RangeLoad(RangeId range, MonoTime createdAt)
 
     /// <summary>Returns the sums so far.</summary>
     /// <param name="entries">The number of log entries so far.</param>
-    public LoadSums SumsAt(long entries) => new(_requests, _ownCalls, _micros, entries);
+    public LoadSums SumsAt(long entries) => new(_requests, _ownCalls, _micros, _sendMicros, entries);
 
     /// <summary>Counts a request with its cost. True if its keys are to be sampled.</summary>
     public bool Count(long micros, bool isOwnCall, bool isWrite)
     {
         _requests++;
         _ownCalls += isOwnCall ? 1 : 0;
+        _sendMicros += isOwnCall ? RangeCosts.OwnCallMicros : 0;
         _weight += isWrite ? RangeCosts.EntryMicros : 0;
         return Add(micros);
     }
@@ -79,6 +83,9 @@ internal sealed class RangeLoad(RangeId range, MonoTime createdAt)
         _weight += micros;
         return _weight >= _nextSample;
     }
+
+    /// <summary>Adds to <see cref="LoadSums.SendMicros"/>.</summary>
+    public void AddSendCost(long micros) => _sendMicros += micros;
 
     /// <summary>Samples the keys of the last cost, several times if it was high. They are null if it has none.</summary>
     public void Sample(KeySpan? keys)

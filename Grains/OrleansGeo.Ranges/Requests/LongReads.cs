@@ -44,10 +44,12 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
                 await Task.Yield();
             }
 
-            node.Reply(caller, read.HasLargeAnswer ? await scheduler.ScanBesideAsync(read.Answer)
+            var answer = read.HasLargeAnswer ? await scheduler.ScanBesideAsync(read.Answer)
                 : isScan || read.IsDone ? read.Answer()
                 : hasRoom ? new RangeOutcome.Expired(false)
-                : new RangeOutcome.Overloaded("long reads of the node"));
+                : new RangeOutcome.Overloaded("long reads of the node");
+            LoadMeter.CountLongAnswer(node, read.Range, caller, answer);
+            node.Reply(caller, answer);
         }
         catch (Exception failure) when (!node.IsStopped && node.Replicas.TryGetValue(read.Range, out var replica) && !replica.Stopped)
         {

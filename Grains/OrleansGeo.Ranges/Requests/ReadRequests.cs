@@ -181,7 +181,7 @@ internal sealed class ReadRequests(Node node, RangeReplica replica)
             else
             {
                 var answer = refusal ?? replica.Evaluators.Reads.Read(operation, at, false, false);
-                LoadMeter.CountAnswer(node, replica, operation, answer);
+                LoadMeter.CountAnswer(node, replica, caller, operation, answer);
                 node.Reply(caller, answer);
             }
 

@@ -246,7 +246,7 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
             case NextStep.Answer answer:
                 if (request is PendingRead read)
                 {
-                    LoadMeter.CountAnswer(node, replica, read.Operation, answer.Outcome);
+                    LoadMeter.CountAnswer(node, replica, read.Caller, read.Operation, answer.Outcome);
                 }
 
                 sequencer.Finish(request, IfLeased(answer.Outcome));

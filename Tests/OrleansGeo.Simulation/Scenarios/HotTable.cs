@@ -21,6 +21,12 @@ public enum HotLoad
 
     /// <summary>Transactions that update two rows.</summary>
     Transfers,
+
+    /// <summary>Joins, which scan a twentieth of the rows and look up another row for each.</summary>
+    Joins,
+
+    /// <summary>Selects of half of the rows.</summary>
+    Lists,
 }
 
 /// <summary>
@@ -115,6 +121,10 @@ internal sealed class HotTable
             HotLoad.Selects => Command("SELECT balance FROM hot WHERE id = $1", one),
             HotLoad.Updates => Command("UPDATE hot SET balance = balance + 1 WHERE id = $1", one),
             HotLoad.Sums => Command("SELECT sum(balance) FROM hot WHERE id >= $1 AND id < $2", one, one + (Rows / 10)),
+            HotLoad.Joins => Command(
+                "SELECT count(*) FROM hot a JOIN hot b ON b.id = a.id + a.balance + 1 WHERE a.id >= $1 AND a.id < $2",
+                one, one + (Rows / 20)),
+            HotLoad.Lists => Command("SELECT balance FROM hot WHERE id >= $1 AND id < $2", one, one + (Rows / 2)),
             _ => Command("UPDATE hot SET balance = balance + 1 WHERE id IN ($1, $2)", one, other),
         };
 

@@ -42,6 +42,20 @@ public sealed class HotTableTests(ITestOutputHelper output)
         Assert.Equal(leaders, table.Leaders);
     }
 
+    // The node would have more work without the leases, and each statement would take several times as long.
+    [Theory]
+    [InlineData(HotLoad.Joins)]
+    [InlineData(HotLoad.Lists)]
+    [ShowsPlantedBug(LoadMeter.BugSendsRowsForFree, "a lease has left", HotLoad.Joins)]
+    public void Leases_stay_at_the_node_whose_clients_need_all_rows_that_they_read(HotLoad load)
+    {
+        var table = new HotTable(new(1), 3);
+        var leaders = table.Leaders;
+        table.Begin(load, leaders);
+        table.Measure(60);
+        Assert.True(table.Leaders.SequenceEqual(leaders), "a lease has left");
+    }
+
     // The numbers of replicas stay nearly even, so they move nothing.
     [Fact]
     [ShowsPlantedBug(LeaseRebalancer.BugKeepsReplicas, "the table has not spread")]
