@@ -49,12 +49,20 @@ internal sealed class FragmentScan(TableInfo table, List<PartitionScan> partitio
     {
         var (rows, ahead) = (_rowsPerCall, ReadsAll ? Math.Max(1, PartsAtOnce / partitions.Count) : 1);
         _rowsPerCall = Math.Min(4 * rows, RowsPerCallMax);
-        return
-        [
-            .. partitions.Where(static partition => partition.Current is not null)
-                .SelectMany(one => one.Parts.Take(ahead).Where((part, i) => part.WantsMore || (isEarly && i == 0 && part.HasRoom)))
-                .Select(part => (part, part.OperationOf(at, rows))),
-        ];
+        var calls = new List<(ScanPart, RangeOperation.Scan)>();
+        foreach (var partition in partitions)
+        {
+            var first = partition.Current;
+            foreach (var part in partition.Parts.Take(ahead))
+            {
+                if (part.WantsMore || (isEarly && part == first && part.HasRoom))
+                {
+                    calls.Add((part, part.OperationOf(at, rows)));
+                }
+            }
+        }
+
+        return [.. calls];
     }
 
     /// <summary>Returns a strong call for each part.</summary>

@@ -212,10 +212,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
             };
             if (bound is ReadBound.StrongRead or ReadBound.Bounded)
             {
-                // An index has no entries for a time before it was built.
-                var indexed = tables.SelectMany(static table => table.IndexStates).Select(static index => index.ReadableFrom);
-                var named = bound is ReadBound.Bounded ? tables.Select(table => RecordOf(table).NamedSince) : [];
-                pin = pin with { At = indexed.Concat(named).Append(pin.At).Max() };
+                pin = pin with { At = WhenReadable(pin.At) };
             }
 
             _fixed = error is null ? new ReadBound.At(pin.At, pin.LocalOnly) : throw new StoreFailedException(error);
@@ -224,6 +221,21 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
         }
 
         return _fixed;
+    }
+
+    // An index has no entries for a time before it was built.
+    private HlcTimestamp WhenReadable(HlcTimestamp at)
+    {
+        foreach (var table in tables)
+        {
+            at = bound is ReadBound.Bounded ? HlcTimestamp.Later(at, RecordOf(table).NamedSince) : at;
+            foreach (var index in table.IndexStates)
+            {
+                at = HlcTimestamp.Later(at, index.ReadableFrom);
+            }
+        }
+
+        return at;
     }
 
     private async Task<(FixedReadTimestamp Pin, GeoError? Error)> LatestAsync()

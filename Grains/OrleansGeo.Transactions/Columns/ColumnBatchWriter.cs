@@ -30,7 +30,7 @@ internal sealed class ColumnBatchWriter(int rowsMax) : IRowSelector
     {
         var writer = new ColumnBatchWriter(rowsMax);
         var scan = new RowScan(span, HlcTimestamp.Max, isReverse: false, new(1, 1)) { Selector = writer, Deleted = deleted };
-        new MvccScan().Continue(cursor, scan, workMax: 4 * rowsMax);
+        new MvccScan().Continue(() => cursor, scan, workMax: 4 * rowsMax);
         return (scan, writer._isRefused ? null : writer.Finish(scan));
     }
 

@@ -43,10 +43,10 @@ internal sealed class ColumnBatches(ImmutableList<ColumnSpan> spans, HlcTimestam
         : ColumnSpan.FirstEndingAfter(spans, key) is var i && i < spans.Count && spans[i] is var next && next.Span.Start <= key ? Use(next)
         : null;
 
-    /// <summary>True if it is known without a search that <see cref="Divide"/> returns a whole span. Gives the batch, or null.</summary>
+    /// <summary>True if one batch has a whole span, or if there are no batches. Gives the batch, or null.</summary>
     public bool IsUndivided(KeySpan span, out ColumnBatch? batch)
     {
-        batch = _last is { } last && last.Span.Contains(span) ? Use(last) : null;
+        batch = Find(span.Start) is { } first && span.End <= first.Span.End ? first : null;
         return batch is not null || spans.IsEmpty;
     }
 

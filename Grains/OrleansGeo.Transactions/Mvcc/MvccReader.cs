@@ -139,14 +139,23 @@ internal sealed class MvccReader
             return scan;
         }
 
-        using var cursor = OpenCursor(reader, scan.Rest);
-        return Continue(cursor, scan, workMax);
+        // A short scan of batches of columns would spend a third of its time on opening a cursor.
+        IOrderedCursor? cursor = null;
+        try
+        {
+            _scan.Continue(() => cursor ??= OpenCursor(reader, scan.Rest), scan, workMax);
+            return scan;
+        }
+        finally
+        {
+            cursor?.Dispose();
+        }
     }
 
     /// <summary>Does the same with a cursor whose bounds contain the rest of the scan.</summary>
     public RowScan Continue(IOrderedCursor cursor, RowScan scan, int workMax)
     {
-        _scan.Continue(cursor, scan, workMax);
+        _scan.Continue(() => cursor, scan, workMax);
         return scan;
     }
 

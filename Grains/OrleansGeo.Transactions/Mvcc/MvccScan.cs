@@ -14,14 +14,15 @@ internal sealed class MvccScan
     private readonly CodecWriter _value = new();
     private readonly CodecWriter _bound = new();
 
-    public void Continue(IOrderedCursor cursor, RowScan scan, int workMax)
+    /// <summary>Does the next piece. It asks for the cursor, which must always be the same, only if it reads storage.</summary>
+    public void Continue(Func<IOrderedCursor> cursor, RowScan scan, int workMax)
     {
         scan.BeginPiece(workMax);
         var isFirst = true;
         foreach (var (part, batch) in scan.Parts())
         {
             if (!scan.BeginPart(part) || !(batch is not null ? Visit(batch, part, scan)
-                : scan.IsReverse ? Backward(cursor, part, scan) : Forward(cursor, part, scan, isFirst)))
+                : scan.IsReverse ? Backward(cursor(), part, scan) : Forward(cursor(), part, scan, isFirst)))
             {
                 return;
             }

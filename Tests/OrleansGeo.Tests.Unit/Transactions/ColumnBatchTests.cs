@@ -52,6 +52,24 @@ public sealed class ColumnBatchTests
         }
     }
 
+    [Theory]
+    [InlineData(3, 0)]
+    [InlineData(2, 1)]
+    [InlineData(0, 1)]
+    public void A_scan_opens_one_cursor_if_a_batch_is_missing_and_else_none(int batches, int cursors)
+    {
+        Enumerable.Range(0, 30).Select(KeyOf).ToList().ForEach(key => Put(key, 1, RowOf("x")));
+        var kept = At(Load(rows: 10).Take(batches), HlcTimestamp.Max);
+        var (before, limits) = (_storage.Cursors, new MvccScanLimits(100, 10_000));
+        var scan = new RowScan(s_table, HlcTimestamp.Max, isReverse: false, limits)
+        {
+            Selector = new FragmentSelector(new([]), HlcTimestamp.Max, limits),
+            Within = [KeySpan.Of(KeyOf(0)), KeySpan.Of(KeyOf(15)), KeySpan.Of(KeyOf(29))],
+            Batches = kept,
+        };
+        Assert.Equal((3, cursors), (_reader.Continue(_storage, scan, 1_000).Rows.Count, _storage.Cursors - before));
+    }
+
     [Fact]
     public void A_batch_finds_exactly_the_keys_of_its_rows()
     {

@@ -5,6 +5,8 @@ internal sealed class SortedReader : IOrderedReader
 {
     private readonly SortedDictionary<Key, byte[]> _pairs = [];
 
+    public int Cursors { get; private set; }
+
     public int Seeks { get; private set; }
 
     public int Steps { get; private set; }
@@ -19,6 +21,7 @@ internal sealed class SortedReader : IOrderedReader
 
     public IOrderedCursor OpenCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
+        Cursors++;
         var span = new KeySpan(new(start.ToArray()), new(end.ToArray()));
         return new Cursor(this, _pairs.Where(pair => span.Contains(pair.Key)).Select(pair => (pair.Key, pair.Value)).ToArray());
     }
