@@ -50,7 +50,7 @@ internal sealed class MergedRead : IAsyncDisposable
         return await _cursor.NextAsync();
     }
 
-    /// <summary>Returns the requests whose spans have the row. Some may be finished. The next call changes the list.</summary>
+    /// <summary>Returns the unfinished requests whose spans have the row. The next call changes the list.</summary>
     public List<int> FindRequests(SqlValue[] row)
     {
         for (var i = 0; i < _key.Length; i++)
@@ -70,7 +70,7 @@ internal sealed class MergedRead : IAsyncDisposable
         {
             var value = _boundedPart is null ? default(SqlValue?) : _frame.Evaluate(_boundedPart, row);
             var shared = value is { } given ? FindPiece(pieces, given) : pieces[0];
-            tested = shared.OpenRequests > 0 ? shared.FindRequests(_found, value) : 0;
+            tested = shared.FindRequests(_found, value);
         }
 
         _frame.Run.Spend(StatementRun.RowWorkBytes + (8L * tested));
@@ -80,16 +80,13 @@ internal sealed class MergedRead : IAsyncDisposable
     /// <summary>Notes that a request needs no more rows.</summary>
     public void Finish(int request)
     {
-        foreach (var shared in _spansOfRequests[request] ?? [])
-        {
-            if (--shared.OpenRequests == 0 && --_neededSpans > 0)
-            {
-                _cursor.Abandon(shared.Index);
-            }
-        }
-
+        Remove(_spansOfRequests[request] ?? [], request, span: null);
         _spansOfRequests[request] = null;
     }
+
+    /// <summary>Notes that a request needs no more rows of one of its spans.</summary>
+    public void Abandon(int request, IndexSpan span) =>
+        Remove(span.Prefix.Length == _key.Length ? _byPrefix.GetValueOrDefault([.. span.Prefix]) ?? [] : [], request, span);
 
     public ValueTask DisposeAsync() => _cursor.DisposeAsync();
 
@@ -110,6 +107,17 @@ internal sealed class MergedRead : IAsyncDisposable
         }
 
         return pieces[low];
+    }
+
+    private void Remove(IEnumerable<SharedSpan> spans, int request, IndexSpan? span)
+    {
+        foreach (var shared in spans)
+        {
+            if (shared.Remove(request, span) && --_neededSpans > 0)
+            {
+                _cursor.Abandon(shared.Index);
+            }
+        }
     }
 
     private void Register(SharedSpan shared)

@@ -212,7 +212,10 @@ internal sealed class ReadBatcher : IAsyncDisposable
 
         public void Abandon(int span)
         {
-            // Other runs may share the span.
+            if (Feed is { HasEnded: false })
+            {
+                Feed.Read.Abandon(Request, Read.Spans[span]);
+            }
         }
 
         public ValueTask DisposeAsync()

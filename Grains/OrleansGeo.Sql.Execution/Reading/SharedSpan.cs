@@ -18,9 +18,6 @@ internal sealed class SharedSpan(IndexSpan span, BoundOrder? order)
     /// <summary>The position among the spans of the read.</summary>
     public int Index { get; set; }
 
-    /// <summary>The number of the spans whose requests still need rows.</summary>
-    public int OpenRequests { get; set; }
-
     /// <summary>Returns the spans of some reads of one scan by their prefixes. A longer prefix is cut, and loses its bounds.</summary>
     /// <param name="requests">At least one is not null.</param>
     public static Dictionary<SqlValue[], SharedSpan[]> Merge(IReadOnlyList<TableRead?> requests)
@@ -61,9 +58,13 @@ internal sealed class SharedSpan(IndexSpan span, BoundOrder? order)
         if (_members is not [.., var last] || (last.Request, last.Span.Lower, last.Span.Upper) != (request, own.Lower, own.Upper))
         {
             _members.Add((request, own));
-            OpenRequests++;
         }
     }
+
+    /// <summary>Removes one span of a request, or all for null. Returns true if these were the last that needed rows.</summary>
+    public bool Remove(int request, IndexSpan? own) =>
+        _members.RemoveAll(member => member.Request == request && (own is null || ReferenceEquals(member.Span, own))) > 0
+        && _members.Count == 0;
 
     /// <summary>Returns spans without the gaps between the requests. They do not overlap, and their values ascend.</summary>
     public SharedSpan[] Divide()

@@ -84,6 +84,13 @@ public sealed class ReadCountTests
     public Task Subqueries_share_their_reads(string sql, string expected, int reads, int rowsMax) =>
         CheckAsync(sql, expected, reads, rowsMax);
 
+    // No post has the author -1, so the read for each user lasts until the shared one ends.
+    [Theory]
+    [InlineData(", LATERAL (SELECT FROM posts WHERE author = a ORDER BY day DESC LIMIT 1) p")]
+    [InlineData("WHERE (SELECT max(day) FROM posts WHERE author = a) >= 0")]
+    public Task A_limit_ends_its_span_also_in_a_nested_subquery(string rest) => CheckAsync(
+        $"SELECT sum((SELECT count(*) FROM unnest(ARRAY[u.id, u.id + 1, -1]) a {rest})) FROM users u WHERE id < 20", "40", 2, 41);
+
     [Fact]
     public async Task Spans_follow_from_parameters_and_only_needed_columns_are_read()
     {
