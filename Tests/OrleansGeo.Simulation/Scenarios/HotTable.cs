@@ -25,7 +25,7 @@ public enum HotLoad
     /// <summary>Joins, which scan a twentieth of the rows and look up another row for each.</summary>
     Joins,
 
-    /// <summary>Selects of half of the rows.</summary>
+    /// <summary>Selects of a seventh of the rows, which are too many for the node's thread.</summary>
     Lists,
 }
 
@@ -124,7 +124,7 @@ internal sealed class HotTable
             HotLoad.Joins => Command(
                 "SELECT count(*) FROM hot a JOIN hot b ON b.id = a.id + a.balance + 1 WHERE a.id >= $1 AND a.id < $2",
                 one, one + (Rows / 20)),
-            HotLoad.Lists => Command("SELECT balance FROM hot WHERE id >= $1 AND id < $2", one, one + (Rows / 2)),
+            HotLoad.Lists => Command("SELECT balance FROM hot WHERE id >= $1 AND id < $2", one, one + (Rows / 7)),
             _ => Command("UPDATE hot SET balance = balance + 1 WHERE id IN ($1, $2)", one, other),
         };
 
