@@ -32,12 +32,11 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
         }
 
         // A scan that is the same for all outer rows is read whole, to be cached.
-        if (candidates.Exists(IsCorrelated))
-        {
-            candidates.RemoveAll(access => !IsCorrelated(access) && (goal.IsLimited || access.Path.IsFullScan));
-        }
+        var hasCorrelated = candidates.Exists(IsCorrelated);
+        var byLabels = planner.IsHurried ? null : new LabelOrder(planner, scan, conjuncts, IsAllowed).TryPlan(goal);
+        return planner.Cheapest(goal, [.. candidates.Where(IsAllowed).Select(access => PlanThrough(access, goal)), .. unions, byLabels]);
 
-        return planner.Cheapest(goal, [.. candidates.Select(access => PlanThrough(access, goal)), .. unions]);
+        bool IsAllowed(Access access) => !hasCorrelated || IsCorrelated(access) || !(goal.IsLimited || access.Path.IsFullScan);
     }
 
     /// <summary>Returns the plan for one way, with the conjuncts as its filter.</summary>

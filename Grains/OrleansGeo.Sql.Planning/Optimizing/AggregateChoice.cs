@@ -7,8 +7,6 @@ internal sealed class AggregateChoice(PhysicalPlanner planner, AggregateNode nod
 {
     private const int ExtremesMax = 8;
 
-    private static readonly Constant s_one = new(SqlValue.Int64(1), SqlType.BigInt);
-
     public Planned Plan(Goal goal)
     {
         if (PlanExtremes() is { } extremes)
@@ -79,26 +77,14 @@ internal sealed class AggregateChoice(PhysicalPlanner planner, AggregateNode nod
                 (Below(set.Left, set.ItemsOf(set.Left)), Below(set.Right, set.ItemsOf(set.Right))) is ({ } left, { } right)
                     ? set with { Left = left, Right = right }
                     : null,
-            _ => input.AsTable() is var (scan, conjuncts) ? PlanFirstRow(scan, WithoutNulls(value, conjuncts), goal) : null,
+            _ when input.AsTable() is var (scan, conjuncts)
+                && new AccessChoice(planner, scan, WithoutNulls(value, conjuncts)).Plan(goal) is { Sorted: > 0 } sorted =>
+                new LimitNode(sorted.Node, new Constant(SqlValue.Int64(1), SqlType.BigInt), null),
+            _ => null,
         };
 
         // A column of a union may have another collation than those of its branches.
         PlanNode? Below(PlanNode source, ImmutableArray<Projection> items) =>
             items.Any(static one => one.Column.Type.Collation != one.Value.Type.Collation) ? null : PlanFirstRows(source, goal.For(items));
-    }
-
-    private PlanNode? PlanFirstRow(ScanNode scan, List<Expression> conjuncts, Goal goal)
-    {
-        if (new AccessChoice(planner, scan, conjuncts).Plan(goal) is { Sorted: > 0 } sorted)
-        {
-            return new LimitNode(sorted.Node, s_one, null);
-        }
-
-        // No index has the order of an enum, but a ListSplit may find the first row of each label.
-        var first = new LimitNode(new SortNode(Conjuncts.Attach(scan, conjuncts), goal.Order), s_one, null);
-        return goal.Order[0].Value.Type.Enum is not null && planner.Plan(first, Goal.None).Node is var plan
-            && plan.Descendants().Any(static one => one is ApplyNode)
-                ? plan
-                : null;
     }
 }

@@ -11,15 +11,14 @@ internal static class EnumLabels
         : [];
 
     /// <summary>Returns the labels that pass a comparison with a bound. Where only the execution can tell, the others are null.</summary>
-    public static ImmutableArray<Expression> Passing(ComparisonOperator comparison, Expression bound)
-    {
-        var folding = new ConstantFolding(TimeSettings.Default);
-        return
-        [
-            .. (bound.IsRepeatable() ? Of(bound.Type) : []).Select(label => folding.Fold(new Case(
-                    Operand: null, [new(new Comparison(comparison, label, bound), label)], new Constant(SqlValue.Null, label.Type),
-                    label.Type)))
-                .Where(static value => value is not Constant { Value.IsNull: true }),
-        ];
-    }
+    public static ImmutableArray<Expression> Passing(ComparisonOperator comparison, Expression bound) =>
+    [
+        .. (bound.IsRepeatable() ? Of(bound.Type) : []).Select(label => IfTrue(new Comparison(comparison, label, bound), label))
+            .OfType<Expression>(),
+    ];
+
+    /// <summary>Returns an expression that is the label if a condition is true, and else null. Returns null if it is never true.</summary>
+    public static Expression? IfTrue(Expression condition, Expression label) => new ConstantFolding(TimeSettings.Default)
+        .Fold(new Case(Operand: null, [new(condition, label)], new Constant(SqlValue.Null, label.Type), label.Type))
+        is not Constant { Value.IsNull: true } and var value ? value : null;
 }

@@ -26,27 +26,13 @@ internal sealed class ListSplit(PhysicalPlanner planner, Expression rows, double
             : null;
 
     // The spans convert a value by its type, so all values must have the same.
-    private static ValueList? ListOf(Expression conjunct) => conjunct switch
+    private static (ColumnRef Operand, Expression Array)? ListOf(Expression conjunct) => conjunct switch
     {
         InList { Operand: ColumnRef operand, Items: [var first, _, ..] items } when items.All(item => item.Type == first.Type) =>
-            new(operand, ArrayConstructor.Of(items, first.Type), conjunct),
-        Quantified { Operator: ComparisonOperator.Equal, IsAll: false, Left: ColumnRef operand } any => new(operand, any.Array, any),
+            (operand, ArrayConstructor.Of(items, first.Type)),
+        Quantified { Operator: ComparisonOperator.Equal, IsAll: false, Left: ColumnRef operand } any => (operand, any.Array),
         _ => null,
     };
-
-    // An enum has one of its labels, or is null.
-    private static ValueList? LabelsOf(ScanNode scan, List<Expression> conjuncts, Expression value)
-    {
-        if (value is not ColumnRef column || EnumLabels.Of(value.Type) is not [{ Type: var type }, ..] labels
-            || new KeyConditions(scan).PartsOf(value) is not [var part, ..])
-        {
-            return null;
-        }
-
-        var mayBeNull = part.IsNullableIn(scan.Table) && !conjuncts.Exists(item => item.RejectsNulls([column.Column]));
-        var values = mayBeNull ? labels.Add(new Constant(SqlValue.Null, type)) : labels;
-        return new(column, ArrayConstructor.Of(values, type), Conjunct: null) { MatchesNull = mayBeNull };
-    }
 
     private ProjectNode? TrySplit(PlanNode node, ImmutableArray<SortKey> order)
     {
@@ -56,24 +42,20 @@ internal sealed class ListSplit(PhysicalPlanner planner, Expression rows, double
             return null;
         }
 
-        return conjuncts.Select(ListOf).Append(LabelsOf(scan, conjuncts, order[0].Value)).OfType<ValueList>()
-            .Select(list => Split(scan, conjuncts, list, order)).FirstOrDefault(static plan => plan is not null);
+        return conjuncts.Select(list => Split(scan, conjuncts, list, order)).FirstOrDefault(static plan => plan is not null);
     }
 
-    private ProjectNode? Split(ScanNode scan, List<Expression> conjuncts, ValueList list, ImmutableArray<SortKey> order)
+    private ProjectNode? Split(ScanNode scan, List<Expression> conjuncts, Expression list, ImmutableArray<SortKey> order)
     {
-        if (list is not ({ Type.Collation: null } operand, { Type.Element: { } type } array, _)
+        if (ListOf(list) is not ({ Type.Collation: null } operand, { Type.Element: { } type } array)
             || operand.Type is { Enum: null, Behavior.HasUnorderedKeys: true } || array.Reads(scan.ColumnIds()) || !array.IsMovable())
         {
             return null;
         }
 
         var value = planner.CreateColumn(type, "value");
-        Expression equality = list.MatchesNull
-            ? new Not(new IsDistinct(operand, value.Reference))
-            : new Comparison(ComparisonOperator.Equal, operand, value.Reference);
-        List<Expression> ofOneValue = list.Conjunct is null ? [.. conjuncts, equality]
-            : conjuncts.ConvertAll(item => ReferenceEquals(item, list.Conjunct) ? equality : item);
+        var equality = new Comparison(ComparisonOperator.Equal, operand, value.Reference);
+        var ofOneValue = conjuncts.ConvertAll(item => ReferenceEquals(item, list) ? equality : item);
         var hasIndex = new AccessPaths(scan, ofOneValue).Find(order).Any(access =>
             !access.IsOneRow && (access.Path.Order != ReadOrder.Any || access.Sorted == order.Length)
             && access.Path.Prefix.Any(condition => condition.Values.Contains(value.Reference)));
@@ -94,13 +76,5 @@ internal sealed class ListSplit(PhysicalPlanner planner, Expression rows, double
         var table = planner.Estimates.Of(scan.Table);
         return table.HasSample && table.RowsWhere(scan, ofOneValue) > estimatedRows + SkippedPerValueMin
             && planner.Costs.IsWorthACall(scan, table.RowsWhere(scan, conjuncts));
-    }
-
-    /// <summary>The values that a column can have.</summary>
-    /// <param name="Conjunct">The condition that lists them; null if they follow from the type.</param>
-    private sealed record ValueList(ColumnRef Operand, Expression Array, Expression? Conjunct)
-    {
-        /// <summary>True if a null among the values stands for the rows with a null.</summary>
-        public bool MatchesNull { get; init; }
     }
 }

@@ -79,13 +79,17 @@ public sealed class DefinedTypeTests
     public void An_index_serves_the_extremes_and_the_order_of_labels_with_nulls()
     {
         Ok(Host.Define($"{Types}; CREATE TABLE days (id int PRIMARY KEY, m mood); CREATE INDEX ON days (m, id)"));
-        Ok(Host.Query(1, "INSERT INTO days SELECT i, (CASE WHEN i = 7 THEN 'sad' WHEN i = 9 THEN 'happy' WHEN i % 2 = 0 THEN 'ok' END)::mood "
-            + "FROM generate_series(1, 1800) i"));
+        Ok(Host.Query(1, """
+            INSERT INTO days SELECT i, (CASE WHEN i = 7 THEN 'sad' WHEN i = 9 THEN 'happy' WHEN i % 2 = 0 THEN 'ok' END)::mood
+            FROM generate_series(1, 1800) i
+            """));
         (string Sql, string Rows)[] queries =
         [
             ("min(m), max(m) FROM days", "sad happy"), ("max(m) FROM days WHERE id <> 9", "ok"),
             ("id FROM days ORDER BY m, id LIMIT 3", "7; 2; 4"), ("id FROM days ORDER BY m DESC, id DESC LIMIT 2", "1799; 1797"),
-            ("id FROM days ORDER BY m DESC NULLS LAST, id LIMIT 2", "9; 2"),
+            ("id FROM days ORDER BY m DESC NULLS LAST, id LIMIT 2", "9; 2"), ("id FROM days ORDER BY m, -id LIMIT 1", "7"),
+            ("id FROM days WHERE m <> 'ok' OR m IS NULL ORDER BY m, id LIMIT 3", "7; 9; 1"),
+            ("id FROM days ORDER BY m, id LIMIT 2 FOR UPDATE SKIP LOCKED", "7; 2"),
         ];
         Host.RunFor(3_000);
         Assert.All(queries, query =>
