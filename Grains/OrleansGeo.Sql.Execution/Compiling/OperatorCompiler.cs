@@ -251,8 +251,12 @@ internal sealed class OperatorCompiler
             return new WindowSlots(function.Kind, slots, aggregate, frames[function.Frame]);
         })];
         var presorted = order.Take(node.InputOrder.Length);
-        var sorted = order.KeyCount == 0 ? input.Build() : new SortOperator(input.Build(), order, presorted, isBounded: false);
-        return new(sorted, node.Input.Columns.Length, order.Take(presorted.KeyCount + node.Partition.Length), order, functions);
+        var isSorted = order.KeyCount == 0 || node.FirstRows is not null;
+        var sorted = isSorted ? input.Build() : new SortOperator(input.Build(), order, presorted, isBounded: false);
+        return new(sorted, node.Input.Columns.Length, order.Take(presorted.KeyCount + node.Partition.Length), order, functions)
+        {
+            FirstRows = node.FirstRows is null ? null : Calculate([node.FirstRows], [], outer),
+        };
 
         CompiledFrame CompileFrame(BoundFrame bound) => (bound.Start ?? bound.End) is null ? new(bound.Frame, null, null) : new(
             bound.Frame,

@@ -44,6 +44,9 @@ internal sealed record CompiledFrame(WindowFrame Frame, Calculation? Offsets, Ra
 /// <param name="peers">Compares the partition and the order.</param>
 internal sealed class WindowOperator(Operator input, int width, RowOrder partitions, RowOrder peers, WindowSlots[] functions) : Operator
 {
+    /// <summary>Computes <see cref="WindowNode.FirstRows"/>, or null.</summary>
+    public Calculation? FirstRows { get; init; }
+
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
         var offsets = await EvaluateOffsetsAsync(frame);
@@ -94,11 +97,21 @@ internal sealed class WindowOperator(Operator input, int width, RowOrder partiti
     // Fills the partition, and returns its rows each time that it is complete.
     private async IAsyncEnumerable<RowBuffer> ReadPartitionsAsync(Frame frame, WindowPartition partition, int goal)
     {
-        // One more row shows that a partition has ended.
-        await foreach (var batch in input.RunAsync(frame, partitions.KeyCount == 0 || goal == AllRows ? AllRows : goal + 1))
+        var count = FirstRows is null ? SqlValue.Null : (await FirstRows.EvaluateAsync(frame, []))[0];
+        var first = count.IsNull ? long.MaxValue : count.AsInt64;
+
+        // One more row shows that a partition, or a group of peers, has ended.
+        var needed = Math.Clamp(partitions.KeyCount == 0 ? first : goal, 0, AllRows - 1);
+        await foreach (var batch in input.RunAsync(frame, (int)needed + 1))
         {
             foreach (var row in batch)
             {
+                if (partition.Rows.Count >= first && (partition.Last is not { } peer || peers.Compare(peer, row) != 0))
+                {
+                    yield return partition.Rows;
+                    yield break;
+                }
+
                 if (partition.Last is { } last && partitions.Compare(last, row) != 0)
                 {
                     yield return partition.Rows;

@@ -2,7 +2,7 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Planning.Binding;
 
-/// <summary>Plans <c>FETCH … WITH TIES</c> as a filter on the rank of the rows. So the query reads and computes all of them.</summary>
+/// <summary>Plans <c>FETCH … WITH TIES</c> as a filter on the rank of the rows.</summary>
 internal static class TiedRows
 {
     private static readonly ScalarFunction s_lastRank = new(

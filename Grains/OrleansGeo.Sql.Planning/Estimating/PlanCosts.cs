@@ -29,6 +29,7 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
     private const double ReadRow = 1;
     private const double SendRow = 2;
     private const double FindKey = 8;
+    private const double ReadPage = 100;
     private const double HashRow = 0.5;
     private const double CompareRows = 0.1;
     private const double SystemRow = 5;
@@ -75,12 +76,13 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
             LimitNode limit => Of(limit.Input, share * estimates.RowsTakenBy(limit)),
             SortNode sort => OfSort(sort, rows, share),
             AggregateNode { InputOrder.IsEmpty: true } => OfShare(node.Inputs[0], 1) + (RowsOfInput(node) * HashRow),
+            WindowNode { FirstRows: not null } window => Of(window.Input, rows + 1) + (rows * HashRow),
             WindowNode window when Math.Min(rows, wanted + estimates.RowsOfGroup(window.Input, window.InputOrder)) is var taken =>
                 OfShare(window.Input, taken / rows) + (taken * HashRow),
             UnaryNode unary => OfShare(unary.Input, share) + (share * RowsOfInput(node) * CompareRows),
             JoinNode join => OfHashJoin(join, share) + OutputWork(share * rows) + HashJoinRisk,
             LookupJoinNode join => OfShare(join.Left, share) + OutputWork(share * rows)
-                + Repeat(OfLookup(join.Right, Conjuncts.Of(join.Condition)), share * estimates.RowsOf(join.Left)),
+                + Repeat(OfLookup(join.Right, Conjuncts.Of(join.Condition), join.Kind), share * estimates.RowsOf(join.Left)),
             ApplyNode apply => OfShare(apply.Left, share) + OutputWork(share * rows)
                 + Repeat(OfRun(apply.Right, apply.Kind), share * estimates.RowsOf(apply.Left)),
             SetOperationNode { Operator: SetOperator.Union, All: true } union when share < 1 => OfFirstRows(union, wanted),
@@ -89,8 +91,14 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
     }
 
     /// <summary>Returns the cost of the spans of one outer row.</summary>
-    public Cost OfLookup(ScanNode scan, List<Expression> conjuncts) =>
-        OfTable(scan, conjuncts, estimates.Of(scan.Table).RowsWhere(scan, conjuncts), share: 1);
+    /// <param name="kind">A semi or anti join needs only the first row. It reads short spans whole, and a page of the others.</param>
+    public Cost OfLookup(ScanNode scan, List<Expression> conjuncts, JoinKind kind = JoinKind.Inner)
+    {
+        var rows = estimates.Of(scan.Table).RowsWhere(scan, conjuncts);
+        var whole = OfTable(scan, conjuncts, rows, share: 1);
+        return kind is JoinKind.Semi or JoinKind.Anti && rows > 1 && OfTable(scan, conjuncts, rows, share: 1 / rows) + ReadPage is var first
+            && first.Total < whole.Total ? first : whole;
+    }
 
     /// <summary>True if it is cheaper to make one more call than to read some more rows of a scan.</summary>
     public bool IsWorthACall(ScanNode scan, double rows) => rows * (facts.LooksUpRows(scan) ? ReadRow + FindKey : ReadRow) > CallOf(scan);

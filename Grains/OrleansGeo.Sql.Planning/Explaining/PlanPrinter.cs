@@ -106,6 +106,7 @@ internal sealed class PlanPrinter
             .. List("Partition by", window.Partition.Select(_text.Print)),
             .. List("Order by", window.Order.Select(_text.Print)),
             .. List("Already sorted by", window.InputOrder.Select(_text.Print)),
+            .. List("Count, with ties", window.FirstRows is { } first ? [_text.Print(first)] : []),
             .. List("Functions", window.Functions.Select(_text.Print))],
         SortNode sort => [
             .. List("Order by", sort.Keys.Select(_text.Print)),

@@ -78,7 +78,7 @@ internal sealed class JoinStep
         _planner.Estimates.PairsOf(left, _right, _planner.Estimates.RowsOf(_right), _conjuncts) / _planner.Estimates.RowsOf(left);
 
     private Cost CostOf(Lookup lookup) => lookup is { Plan: ScanNode scan, Condition: { } condition }
-        ? _planner.Costs.OfLookup(scan, Conjuncts.Of(condition))
+        ? _planner.Costs.OfLookup(scan, Conjuncts.Of(condition), _kind)
         : _planner.Costs.OfRun(lookup.Plan, _kind);
 
     // An equality such as that of a tenant has spans, but the branches of an OR may have much narrower ones.

@@ -14,9 +14,10 @@ internal static class LimitPushdown
     {
         LimitNode limit when RowsOf(limit) is { } rows =>
             limit with { Input = ReplaceSource(limit.Input, [], (source, order) => KeepFirst(source, rows, order))! },
-        FilterNode { Input: WindowNode window } filter when !filter.Condition.HasEffects()
-            && Conjuncts.Of(filter.Condition).Min(conjunct => LastRowOf(conjunct, window)) is { } last =>
-            filter with { Input = KeepFirst(window, NumberOf(Math.Max(last, 0)), []) },
+        FilterNode { Input: WindowNode window } filter when !filter.Condition.HasEffects() =>
+            LastOf(filter, window, WindowKind.RowNumber) is { } row ? filter with { Input = KeepFirst(window, row, []) }
+            : LastOf(filter, window, WindowKind.Rank) is { } rank ? filter with { Input = KeepFirst(window, rank, withPeers: true) }
+            : node,
         _ => node,
     };
 
@@ -60,14 +61,18 @@ internal static class LimitPushdown
 
     private static Constant NumberOf(long rows) => new(SqlValue.Int64(rows), SqlType.BigInt);
 
-    private static long? LastRowOf(Expression conjunct, WindowNode window) =>
+    // Returns the highest result of a function that passes a filter; null if it has no bound.
+    private static Constant? LastOf(FilterNode filter, WindowNode window, WindowKind kind) =>
+        Conjuncts.Of(filter.Condition).Min(conjunct => LastOf(conjunct, window, kind)) is { } last ? NumberOf(Math.Max(last, 0)) : null;
+
+    private static long? LastOf(Expression conjunct, WindowNode window, WindowKind kind) =>
         conjunct is Comparison
         {
             Operator: ComparisonOperator.Less or ComparisonOperator.LessOrEqual or ComparisonOperator.Equal,
             Left: ColumnRef column,
             Right: Constant { Type.IsInteger: true, Value.IsNull: false } last,
         }
-        && window.Functions.Any(function => function.Column.Id == column.Column && function.Kind == WindowKind.RowNumber)
+        && window.Functions.Any(function => function.Column.Id == column.Column && function.Kind == kind)
             ? last.Value.AsInt64
             : null;
 
@@ -76,12 +81,18 @@ internal static class LimitPushdown
     {
         SetOperationNode { Operator: SetOperator.Union, All: true } set when !order.IsEmpty && MaySkipRows(set) =>
             set with { Left = LimitBranch(set, set.Left, rows, order), Right = LimitBranch(set, set.Right, rows, order) },
-        WindowNode window when NeedsNoLaterRows(window) && Follows(window, order) && MaySkipRows(window) =>
-            window with { Input = Limit(window.Input, rows, window.Order) },
+        WindowNode window when Follows(window, order) => KeepFirst(window, rows, withPeers: window.Functions.Any(ReadsPeers)),
         JoinNode { Kind: JoinKind.Inner, Condition: null } join when order.IsEmpty && MaySkipRows(join) =>
             join with { Left = Limit(join.Left, rows, []), Right = Limit(join.Right, rows, []) },
         _ => node,
     };
+
+    // A limit is better than the window's own count, because replicas can then sort the rows.
+    private static WindowNode KeepFirst(WindowNode window, Expression rows, bool withPeers) =>
+        window.FirstRows is not null || !NeedsNoLaterRows(window) || !MaySkipRows(window) ? window
+        : !withPeers || HasNoPeers(window) ? window with { Input = Limit(window.Input, rows, window.Order) }
+        : window.Order.IsEmpty ? window
+        : window with { Input = new SortNode(window.Input, window.Order), FirstRows = rows };
 
     private static PlanNode LimitBranch(SetOperationNode set, PlanNode branch, Expression rows, ImmutableArray<SortKey> order) =>
         Rename(order, set.ItemsOf(branch)) is { } keys ? Limit(branch, rows, keys) : branch;
@@ -95,10 +106,13 @@ internal static class LimitPushdown
         && window.Functions.All(function => function.Kind switch
         {
             WindowKind.Lag => function.Arguments is [_] or [_, Constant { Value: { IsNull: false, AsInt64: >= 0 } }, ..],
-            WindowKind.Aggregate or WindowKind.FirstValue or WindowKind.LastValue or WindowKind.NthValue =>
-                function.Frame.Frame is { End: <= FrameBound.CurrentRow } frame && (frame.Unit == FrameUnit.Rows || HasNoPeers(window)),
-            _ => NumbersRows(function),
+            _ => HasFrame(function) ? function.Frame.Frame.End <= FrameBound.CurrentRow : NumbersRows(function),
         });
+
+    private static bool HasFrame(WindowColumn function) =>
+        function.Kind is WindowKind.Aggregate or WindowKind.FirstValue or WindowKind.LastValue or WindowKind.NthValue;
+
+    private static bool ReadsPeers(WindowColumn function) => HasFrame(function) && function.Frame.Frame.Unit != FrameUnit.Rows;
 
     private static bool NumbersRows(WindowColumn function) =>
         function.Kind is WindowKind.RowNumber or WindowKind.Rank or WindowKind.DenseRank;

@@ -98,6 +98,7 @@ internal sealed class PhysicalPlanner
                 Cheapest(Goal.None, PlanLimit(limit), ListSplit.TryRewrite(this, limit) is { } split ? PlanLimit(split) : null),
             SortNode sort => PlanSort(sort, goal),
             AggregateNode aggregate => new AggregateChoice(this, aggregate).Plan(goal),
+            WindowNode { FirstRows: not null } window => new(PlanInput(window, new([], Estimates.RowsOf(window) + 1)).Node),
             WindowNode window => Cheapest(goal, new Planned(PlanInput(window, Goal.None).Node), PlanStreaming(window, goal)),
             JoinNode join => JoinChoice.Plan(this, join, goal),
             ApplyNode apply => PlanApply(apply, goal),

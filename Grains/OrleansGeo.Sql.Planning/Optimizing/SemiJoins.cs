@@ -3,8 +3,8 @@ using OrleansGeo.Sql.Planning.Plans;
 namespace OrleansGeo.Sql.Planning.Optimizing;
 
 /// <summary>
-/// Turns EXISTS, NOT EXISTS and IN into joins, where they are conjuncts of a filter and an equality connects both sides. NOT IN stays a
-/// subquery, because a null on either side makes it unknown.
+/// Turns EXISTS, NOT EXISTS and IN into joins, where they are conjuncts of a filter and an equality connects both sides. It does the same
+/// for <c>(a, b) = (SELECT …)</c> with at most one row. NOT IN stays a subquery, because a null on either side makes it unknown.
 /// </summary>
 internal static class SemiJoins
 {
@@ -25,6 +25,8 @@ internal static class SemiJoins
             {
                 Subquery { Kind: SubqueryKind.Exists or SubqueryKind.Any } any => (JoinKind.Semi, any),
                 Not { Operand: Subquery { Kind: SubqueryKind.Exists } none } => (JoinKind.Anti, none),
+                Subquery { Kind: SubqueryKind.Scalar, Plan: ProjectNode { Items: [var test], Input: var rows } } when HasOneRow(rows) =>
+                    (JoinKind.Semi, new Subquery(SubqueryKind.Any, rows, SqlType.Boolean, test.Value)),
                 _ => default,
             };
             if (query is { IsVolatile: false } && joins < JoinsPerFilterMax && Separate(query, own) is var (right, condition))
@@ -57,6 +59,9 @@ internal static class SemiJoins
 
         return Decorrelation.Separate(plan, conjuncts, own);
     }
+
+    private static bool HasOneRow(PlanNode plan) => plan is LimitNode { Count: Constant { Value: { IsNull: false, AsInt64: 1 } } }
+        || (plan is ProjectNode project ? HasOneRow(project.Input) : JoinStep.HasOneRow(plan));
 
     private static PlanNode StripForExists(PlanNode plan) =>
         plan is ProjectNode or SortNode or DistinctNode or LimitNode { Offset: null, Count: Constant { Value.AsInt64: > 0 } }

@@ -62,6 +62,9 @@ internal sealed record WindowNode(
     /// <summary>Keys of the partition by which the input is sorted. The result has that order too, and comes as these change.</summary>
     public ImmutableArray<SortKey> InputOrder { get; init; } = [];
 
+    /// <summary>If not null, the input is one sorted partition. The node reads only so many rows, and the peers of the last.</summary>
+    public Expression? FirstRows { get; init; }
+
     public override ImmutableArray<PlanColumn> Columns => [.. Input.Columns, .. Functions.Select(call => call.Column)];
 
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
@@ -75,6 +78,7 @@ internal sealed record WindowNode(
         ])
         {
             InputOrder = MapKeys(InputOrder, expression),
+            FirstRows = MapOptional(FirstRows, expression),
         };
 }
 

@@ -59,6 +59,35 @@ public sealed class PlanChoiceTests
     public Task A_limit_reaches_below_unions_and_windows(string sql, string expected, int rowsMax) => CheckAsync(sql, expected, rowsMax);
 
     [Theory]
+    [InlineData("SELECT customer FROM orders ORDER BY customer DESC FETCH FIRST 2 ROWS WITH TIES", "3999 3999 3999 3999 3999")]
+    [InlineData("SELECT customer FROM orders ORDER BY customer OFFSET 4 FETCH FIRST 1 ROW WITH TIES", "0")]
+    [InlineData("SELECT customer FROM orders ORDER BY customer FETCH FIRST 0 ROWS WITH TIES", "")]
+    [InlineData("SELECT count(*) FROM (SELECT rank() OVER (ORDER BY customer) r FROM orders) x WHERE r <= 6", "10")]
+    [InlineData("SELECT count(*) OVER (ORDER BY customer) FROM orders ORDER BY customer LIMIT 2 OFFSET 4", "5 10")]
+    [InlineData("SELECT max(n) FROM (SELECT row_number() OVER w r, count(*) OVER w n FROM orders WINDOW w AS (ORDER BY customer)) x "
+        + "WHERE r <= 6", "10")]
+    public Task A_window_ends_after_the_peers_of_its_last_needed_row(string sql, string expected) => CheckAsync(sql, expected, rowsMax: 50);
+
+    [Theory]
+    [InlineData("(SELECT customer, placed FROM orders ORDER BY id DESC LIMIT 1)", "19999")]
+    [InlineData("(SELECT customer, placed FROM orders WHERE id = 7)", "7")]
+    [InlineData("(SELECT customer, placed FROM orders WHERE id = -1)", "")]
+    public Task A_row_that_is_compared_with_a_subquery_is_looked_up(string query, string expected) =>
+        CheckAsync($"SELECT id FROM orders WHERE (customer, placed) = {query}", expected, rowsMax: 10);
+
+    [Fact]
+    public async Task A_row_cannot_be_compared_with_two() => Assert.Equal(
+        SqlStates.CardinalityViolation,
+        (await Assert.ThrowsAsync<SqlException>(() =>
+            _engine.QueryAsync("SELECT id FROM orders WHERE (id, shop) = (SELECT id, shop FROM orders LIMIT 2)"))).State);
+
+    [Theory]
+    [InlineData("id IN (SELECT shop FROM orders)", "2")]
+    [InlineData("NOT EXISTS (SELECT FROM orders WHERE shop = c.id)", "98")]
+    public Task A_semi_join_reads_only_the_first_of_many_matches(string condition, string expected) =>
+        CheckAsync($"SELECT count(*) FROM customers c WHERE id < 100 AND {condition}", expected, rowsMax: 120);
+
+    [Theory]
     [InlineData("orders, customers LIMIT 5", "5", 10)]
     [InlineData("orders, customers a, customers b WHERE a.id < 2 LIMIT 7 OFFSET 1", "7", 18)]
     public Task A_limit_reaches_the_inputs_of_a_cross_join(string rest, string expected, int rowsMax) =>
