@@ -27,7 +27,11 @@ internal sealed class CachePlacement(Invariance invariance)
             },
             LookupJoinNode join => join with { Left = Apply(join.Left, isRepeated) },
             ApplyNode { Right: TableFunctionNode } apply => apply with { Left = Apply(apply.Left, isRepeated) },
-            ApplyNode apply => apply with { Left = Apply(apply.Left, isRepeated), Right = Apply(apply.Right, isRepeated: true) },
+            ApplyNode apply => apply with
+            {
+                Left = Apply(apply.Left, isRepeated),
+                Right = Apply(apply.Right, isRepeated || !JoinStep.HasOneRow(apply.Left)),
+            },
             RecursiveUnionNode union => union with { Anchor = Apply(union.Anchor, isRepeated), Step = Apply(union.Step, isRepeated: true) },
             WithNode with => with with
             {

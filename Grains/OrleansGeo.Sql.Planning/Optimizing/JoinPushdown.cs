@@ -3,7 +3,8 @@ using OrleansGeo.Sql.Planning.Plans;
 namespace OrleansGeo.Sql.Planning.Optimizing;
 
 /// <summary>
-/// Moves conditions through joins, carries equalities across them, and makes outer joins inner where nulls cannot survive.
+/// Moves conditions through joins, carries equalities across them, and makes outer joins inner where nulls cannot survive. A left join
+/// of which no pair can survive becomes an anti join.
 /// </summary>
 internal static class JoinPushdown
 {
@@ -35,6 +36,11 @@ internal static class JoinPushdown
         if (stricter is not null || join.Kind == JoinKind.Full)
         {
             return stricter is null ? SinkIntoFull(join, conjuncts) : FilterPushdown.Sink(PlaceCondition(stricter), conjuncts);
+        }
+
+        if (join.Kind == JoinKind.Left && conjuncts.Exists(item => RejectsPairs(item, join)))
+        {
+            return FilterPushdown.Sink(AsAnti(join), conjuncts);
         }
 
         var own = Conjuncts.Of(join.Condition);
@@ -89,6 +95,19 @@ internal static class JoinPushdown
                 ? keys.Where(key => (key.Left, key.Right) == (a, b) || (key.Left, key.Right) == (b, a)).Select(side).FirstOrDefault()
                 : null);
     }
+
+    // Tells if a condition asks for a null in a right column that has none in any pair.
+    private static bool RejectsPairs(Expression conjunct, JoinNode join) =>
+        conjunct is IsNull { Operand: ColumnRef column } && join.Right.ColumnIds().Contains(column.Column)
+        && (join.Condition?.RejectsNulls([column.Column]) == true || (join.Right.AsTable() is var (scan, _)
+            && new KeyConditions(scan).PartsOf(column) is [var part, ..] && !part.IsNullableIn(scan.Table)));
+
+    private static ProjectNode AsAnti(JoinNode left) => new(
+        left with { Kind = JoinKind.Anti },
+        [
+            .. left.Left.Columns.Select(Projection.Keep),
+            .. left.Right.Columns.Select(static column => new Projection(column, new Constant(SqlValue.Null, column.Type))),
+        ]);
 
     private static bool Rejects(List<Expression> conjuncts, HashSet<int> columns) => conjuncts.Exists(item => item.RejectsNulls(columns));
 

@@ -52,6 +52,7 @@ internal sealed class JoinStep
         PlanTraversal.CheckStack();
         return node.AsTable() is var (scan, conjuncts) ? new AccessPaths(scan, conjuncts).HasOneRow
             : node is ValuesNode { Rows.Length: <= 1 } or AggregateNode { Keys.IsEmpty: true }
+                    or LimitNode { Count: Constant { Value: { IsNull: false, AsInt64: 1 } } }
                 || (node is UnaryNode unary && HasOneRow(unary.Input));
     }
 

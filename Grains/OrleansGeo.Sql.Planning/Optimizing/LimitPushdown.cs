@@ -5,7 +5,7 @@ namespace OrleansGeo.Sql.Planning.Optimizing;
 
 /// <summary>
 /// Copies a limit below the nodes that would read all their rows although only the first are needed: the branches of a sorted UNION ALL,
-/// windows that need no later rows, and the inputs of a cross join. An index can then give these rows.
+/// windows that need few later rows, and the inputs of a cross join. An index can then give these rows.
 /// </summary>
 internal static class LimitPushdown
 {
@@ -89,10 +89,11 @@ internal static class LimitPushdown
 
     // A limit is better than the window's own count, because replicas can then sort the rows.
     private static WindowNode KeepFirst(WindowNode window, Expression rows, bool withPeers) =>
-        window.FirstRows is not null || !NeedsNoLaterRows(window) || !MaySkipRows(window) ? window
-        : !withPeers || HasNoPeers(window) ? window with { Input = Limit(window.Input, rows, window.Order) }
+        window is not { FirstRows: null, Partition: [] } || !AreColumns(window.Order) || !MaySkipRows(window)
+        || InputRowsOf(window, rows) is not { } needed ? window
+        : !withPeers || HasNoPeers(window) ? window with { Input = Limit(window.Input, needed, window.Order) }
         : window.Order.IsEmpty ? window
-        : window with { Input = new SortNode(window.Input, window.Order), FirstRows = rows };
+        : window with { Input = new SortNode(window.Input, window.Order), FirstRows = needed };
 
     private static PlanNode LimitBranch(SetOperationNode set, PlanNode branch, Expression rows, ImmutableArray<SortKey> order) =>
         Rename(order, set.ItemsOf(branch)) is { } keys ? Limit(branch, rows, keys) : branch;
@@ -102,12 +103,29 @@ internal static class LimitPushdown
 
     private static bool AreColumns(ImmutableArray<SortKey> order) => order.All(static key => key.Value is ColumnRef);
 
-    private static bool NeedsNoLaterRows(WindowNode window) => window.Partition.IsEmpty && AreColumns(window.Order)
-        && window.Functions.All(function => function.Kind switch
+    // Returns the rows that the first results of a window need, without their peers; null if there is no bound.
+    private static Expression? InputRowsOf(WindowNode window, Expression rows) =>
+        window.Functions.Select(RowsAheadOf).DefaultIfEmpty(0).Max() switch
         {
-            WindowKind.Lag => function.Arguments is [_] or [_, Constant { Value: { IsNull: false, AsInt64: >= 0 } }, ..],
-            _ => HasFrame(function) ? function.Frame.Frame.End <= FrameBound.CurrentRow : NumbersRows(function),
-        });
+            0 => rows,
+            < int.MaxValue and var ahead when rows is Constant { Value.AsInt64: >= 0 and < int.MaxValue and var count } =>
+                NumberOf(count + ahead),
+            _ => null,
+        };
+
+    // Returns how many later rows a function reads; the highest number if that is not known.
+    private static long RowsAheadOf(WindowColumn function) => function switch
+    {
+        { Kind: WindowKind.Lag or WindowKind.Lead, Arguments: var arguments } =>
+            (arguments is [_] ? 1 : CountOf(arguments[1])) is { } offset ? (function.Kind == WindowKind.Lead ? offset : 0) : long.MaxValue,
+        _ when !HasFrame(function) => NumbersRows(function) ? 0 : long.MaxValue,
+        { Frame.Frame.End: <= FrameBound.CurrentRow } => 0,
+        { Frame.Frame: { Unit: FrameUnit.Rows, End: FrameBound.Following } } => CountOf(function.Frame.End) ?? long.MaxValue,
+        _ => long.MaxValue,
+    };
+
+    private static long? CountOf(Expression? offset) =>
+        offset is Constant { Value: { IsNull: false, AsInt64: >= 0 and var count } } ? count : null;
 
     private static bool HasFrame(WindowColumn function) =>
         function.Kind is WindowKind.Aggregate or WindowKind.FirstValue or WindowKind.LastValue or WindowKind.NthValue;

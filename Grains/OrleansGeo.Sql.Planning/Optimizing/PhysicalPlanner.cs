@@ -94,8 +94,7 @@ internal sealed class PhysicalPlanner
             ProjectNode { Input: not SortNode } project when !goal.Order.IsEmpty && project.Expressions().Exists(Effects.HasEffects) =>
                 new(PlanInput(project, Goal.None).Node),
             ProjectNode project => PlanInput(project, goal.For(project.Items)),
-            LimitNode limit =>
-                Cheapest(Goal.None, PlanLimit(limit), ListSplit.TryRewrite(this, limit) is { } split ? PlanLimit(split) : null),
+            LimitNode limit => Cheapest(Goal.None, [.. FormsOf(limit).Select(PlanLimit)]),
             SortNode sort => PlanSort(sort, goal),
             AggregateNode aggregate => new AggregateChoice(this, aggregate).Plan(goal),
             WindowNode { FirstRows: not null } window => new(PlanInput(window, new([], Estimates.RowsOf(window) + 1)).Node),
@@ -112,6 +111,9 @@ internal sealed class PhysicalPlanner
         var input = Plan(node.Input, goal);
         return input with { Node = node with { Input = input.Node } };
     }
+
+    private LimitNode[] FormsOf(LimitNode limit) =>
+        !IsHurried && (ListSplit.TryRewrite(this, limit) ?? OneRowJoin.TryRewrite(limit)) is { } moved ? [limit, moved] : [limit];
 
     private Planned PlanLimit(LimitNode limit) => new(PlanInput(limit, new([], Math.Max(1, Estimates.RowsTakenBy(limit)))).Node);
 

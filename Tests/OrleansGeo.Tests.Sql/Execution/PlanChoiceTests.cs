@@ -22,6 +22,9 @@ public sealed class PlanChoiceTests
     [InlineData(
         "SELECT o.id FROM customers c, LATERAL (SELECT id FROM orders WHERE shop = c.id ORDER BY placed DESC LIMIT 1) o WHERE c.id = 3",
         "", 1)]
+    [InlineData("SELECT o.id FROM orders o JOIN customers c ON placed < code * 10 WHERE c.id = 500 ORDER BY placed DESC LIMIT 2",
+        "3499 3498", 3)]
+    [InlineData("SELECT o.open FROM customers c JOIN orders o ON shop = country WHERE c.id = 13 ORDER BY open DESC LIMIT 2", "1 1", 3)]
     [InlineData("SELECT customer, count(*) FROM orders GROUP BY 1 ORDER BY 1 DESC LIMIT 2", "3999,5 3998,5", 50)]
     public Task A_limit_counts_in_the_choice(string sql, string expected, int rowsMax) => CheckAsync(sql, expected, rowsMax);
 
@@ -51,6 +54,8 @@ public sealed class PlanChoiceTests
     [InlineData("SELECT rank() OVER (ORDER BY customer) r FROM orders ORDER BY r LIMIT 2 OFFSET 4", "1 6", 6)]
     [InlineData("SELECT id FROM (SELECT id, row_number() OVER (ORDER BY id) r FROM orders) x WHERE r > 3 AND r <= 5", "3 4", 5)]
     [InlineData("SELECT id - lag(id, 2, 9) OVER w, sum(id) OVER w FROM orders WINDOW w AS (ORDER BY id) LIMIT 3", "-9,0 -8,1 2,3", 3)]
+    [InlineData("SELECT lead(id) OVER w, lead(id, 3) OVER w FROM orders WINDOW w AS (ORDER BY id) LIMIT 2", "1,3 2,4", 5)]
+    [InlineData("SELECT sum(id) OVER (ORDER BY id ROWS BETWEEN 1 PRECEDING AND 2 FOLLOWING) FROM orders ORDER BY id LIMIT 1", "3", 3)]
     [InlineData("SELECT sum(placed) OVER (ORDER BY placed ROWS 1 PRECEDING) FROM orders ORDER BY placed LIMIT 3", "0 10 30", 3)]
     [InlineData(
         "SELECT id FROM (SELECT id, customer, row_number() OVER (PARTITION BY customer ORDER BY id DESC) r FROM orders) x "
@@ -69,11 +74,12 @@ public sealed class PlanChoiceTests
     public Task A_window_ends_after_the_peers_of_its_last_needed_row(string sql, string expected) => CheckAsync(sql, expected, rowsMax: 50);
 
     [Theory]
-    [InlineData("(SELECT customer, placed FROM orders ORDER BY id DESC LIMIT 1)", "19999")]
-    [InlineData("(SELECT customer, placed FROM orders WHERE id = 7)", "7")]
-    [InlineData("(SELECT customer, placed FROM orders WHERE id = -1)", "")]
-    public Task A_row_that_is_compared_with_a_subquery_is_looked_up(string query, string expected) =>
-        CheckAsync($"SELECT id FROM orders WHERE (customer, placed) = {query}", expected, rowsMax: 10);
+    [InlineData("(customer, placed) = (SELECT customer, placed FROM orders ORDER BY id DESC LIMIT 1)", "19999")]
+    [InlineData("(customer, placed) = (SELECT customer, placed FROM orders WHERE id = 7)", "7")]
+    [InlineData("(customer, placed) = (SELECT customer, placed FROM orders WHERE id = -1)", "")]
+    [InlineData("(placed, id) > (SELECT placed, id FROM orders WHERE id = 9000) ORDER BY placed, id LIMIT 2", "9001 9002")]
+    public Task A_row_that_is_compared_with_a_subquery_is_looked_up(string condition, string expected) =>
+        CheckAsync($"SELECT id FROM orders WHERE {condition}", expected, rowsMax: 50);
 
     [Fact]
     public async Task A_row_cannot_be_compared_with_two() => Assert.Equal(
@@ -86,6 +92,14 @@ public sealed class PlanChoiceTests
     [InlineData("NOT EXISTS (SELECT FROM orders WHERE shop = c.id)", "98")]
     public Task A_semi_join_reads_only_the_first_of_many_matches(string condition, string expected) =>
         CheckAsync($"SELECT count(*) FROM customers c WHERE id < 100 AND {condition}", expected, rowsMax: 120);
+
+    [Theory]
+    [InlineData("o.shop IS NULL", "98,0", 120)]
+    [InlineData("o.total IS NULL AND coalesce(o.id, c.id) > 10", "89,0", 120)]
+    [InlineData("nullif(o.total, 0) IS NULL", "119,21", 20_100)]
+    public Task A_left_join_that_keeps_only_unmatched_rows_needs_one_match(string condition, string expected, int rowsMax) => CheckAsync(
+        $"SELECT count(*), count(o.id) FROM customers c LEFT JOIN orders o ON o.shop = c.id WHERE c.id < 100 AND {condition}",
+        expected, rowsMax);
 
     [Theory]
     [InlineData("orders, customers LIMIT 5", "5", 10)]
@@ -104,7 +118,8 @@ public sealed class PlanChoiceTests
     [InlineData("SELECT -id FROM (SELECT id FROM orders UNION ALL SELECT id FROM customers) u ORDER BY 1 LIMIT 1", "-19999")]
     [InlineData("SELECT count(*) OVER (ORDER BY customer) FROM orders ORDER BY customer LIMIT 1", "5")]
     [InlineData("SELECT lag(id, -1) OVER (ORDER BY id) FROM orders ORDER BY id LIMIT 1", "1")]
-    [InlineData("SELECT sum(id) OVER (ORDER BY id ROWS BETWEEN 1 PRECEDING AND 2 FOLLOWING) FROM orders ORDER BY id LIMIT 1", "3")]
+    [InlineData("SELECT count(*) OVER (ORDER BY customer GROUPS BETWEEN CURRENT ROW AND 1 FOLLOWING) FROM orders LIMIT 1", "10")]
+    [InlineData("SELECT lead(id, id + 2) OVER (ORDER BY id) FROM orders ORDER BY id LIMIT 2", "2 4")]
     [InlineData("SELECT sum(-id) OVER (ORDER BY id) s FROM customers ORDER BY s LIMIT 1", "-7998000")]
     public async Task A_limit_stays_above_steps_that_need_later_rows(string sql, string expected) =>
         Assert.Equal(expected, await _engine.QueryAsync(sql));
