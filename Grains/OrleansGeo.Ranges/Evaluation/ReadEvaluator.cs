@@ -287,9 +287,13 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         var isCostly = scan.Fragment is { IsCostly: true };
         view.NoteScanned(isCostly ? span : Begin(rows, isWhole ? int.MaxValue : data.Rows.Limits.FirstWork).Read);
         Record(record, rows.IsDone ? rows.Read : span, at);
-        return rows.IsDone
-            ? ScanAnswers.Of(rows, scan.Span, strong, lease.Leader)
-            : new LongScan(view.Descriptor.Id, rows, scan.Span, strong, lease.Leader).Later();
+        if (!rows.IsDone)
+        {
+            return new LongScan(view.Descriptor.Id, rows, scan.Span, strong, lease.Leader).Later();
+        }
+
+        view.NoteShortScan(rows);
+        return ScanAnswers.Of(rows, scan.Span, strong, lease.Leader);
     }
 
     // The spans of a join are mostly short. While batches have them, a few more pieces cost less than a change of threads.

@@ -46,6 +46,9 @@ internal interface IRangeView
 
     /// <summary>Reports the keys that a scan has read.</summary>
     void NoteScanned(KeySpan span);
+
+    /// <summary>Reports a scan that has ended on the node's thread.</summary>
+    void NoteShortScan(RowScan scan);
 }
 
 internal sealed class ReplicaView(Node node, RangeReplica replica) : IRangeView
@@ -86,4 +89,6 @@ internal sealed class ReplicaView(Node node, RangeReplica replica) : IRangeView
     public RangeOutcome.Scanned ReadChanges(RangeOperation.Scan scan, HlcTimestamp upTo) => replica.Changes.Read(scan, upTo);
 
     public void NoteScanned(KeySpan span) => replica.Load.LastScanned = span;
+
+    public void NoteShortScan(RowScan scan) => node.IncomingRequests.ColumnLoader.NoteShort(replica.Id, scan);
 }

@@ -18,7 +18,6 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
     // A new piece waits for one piece of each running read. A scan whose caller has no time for that gets the first piece too.
     private const long PieceMicros = 4_000;
 
-    private readonly ColumnLoader _loader = new(node, scheduler);
     private int _running;
 
     // The threads that divided scans use besides their first. They give them up for other reads, so admission does not count them.
@@ -36,7 +35,7 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
             if (hasRoom)
             {
                 await ReadAsync(read, now.AddMicros(isScan ? micros / 2 : micros));
-                _loader.Note(read);
+                node.IncomingRequests.ColumnLoader.Note(read.Range, read.Missed);
             }
             else
             {

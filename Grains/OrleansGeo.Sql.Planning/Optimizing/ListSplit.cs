@@ -19,7 +19,7 @@ internal sealed class ListSplit(PhysicalPlanner planner, Expression rows, double
 
     /// <summary>Returns a logical plan with the same result, or null.</summary>
     public static LimitNode? TryRewrite(PhysicalPlanner planner, LimitNode limit) =>
-        LimitPushdown.RowsOf(limit) is { } rows
+        !planner.IsHurried && LimitPushdown.RowsOf(limit) is { } rows
         && new ListSplit(planner, rows, planner.Estimates.RowsTakenBy(limit)) is var split
         && LimitPushdown.ReplaceSource(limit.Input, [], split.TrySplit) is { } input
             ? limit with { Input = input }
@@ -34,6 +34,13 @@ internal sealed class ListSplit(PhysicalPlanner planner, Expression rows, double
         _ => null,
     };
 
+    // An enum without nulls has one of its labels.
+    private static InList? ImpliedList(ScanNode scan, Expression value) =>
+        value is ColumnRef && EnumLabels.Of(value.Type) is [_, ..] labels
+        && new KeyConditions(scan).PartsOf(value) is [var column, ..] && !column.IsNullableIn(scan.Table)
+            ? new InList(value, labels)
+            : null;
+
     private ProjectNode? TrySplit(PlanNode node, ImmutableArray<SortKey> order)
     {
         if (order.IsEmpty || node.AsTable() is not ({ Locking: RowLocking.None } scan, var conjuncts)
@@ -42,7 +49,8 @@ internal sealed class ListSplit(PhysicalPlanner planner, Expression rows, double
             return null;
         }
 
-        return conjuncts.Select(list => Split(scan, conjuncts, list, order)).FirstOrDefault(static plan => plan is not null);
+        return conjuncts.Select(list => Split(scan, conjuncts, list, order)).FirstOrDefault(static plan => plan is not null)
+            ?? (ImpliedList(scan, order[0].Value) is { } labels ? Split(scan, [.. conjuncts, labels], labels, order) : null);
     }
 
     private ProjectNode? Split(ScanNode scan, List<Expression> conjuncts, Expression list, ImmutableArray<SortKey> order)

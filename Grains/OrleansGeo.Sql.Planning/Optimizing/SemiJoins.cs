@@ -4,8 +4,7 @@ namespace OrleansGeo.Sql.Planning.Optimizing;
 
 /// <summary>
 /// Turns EXISTS, NOT EXISTS and IN into joins, where they are conjuncts of a filter and an equality connects both sides. NOT IN stays a
-/// subquery, because a null on either side makes it unknown. A comparison such as <c>(a, b) &gt; (SELECT …)</c> becomes a join too, if its
-/// query cannot have a second row.
+/// subquery, because a null on either side makes it unknown.
 /// </summary>
 internal static class SemiJoins
 {
@@ -22,14 +21,13 @@ internal static class SemiJoins
         var (result, own, pending, joins) = (filter.Input, filter.ColumnIds(), new List<Expression>(), 0);
         foreach (var conjunct in Conjuncts.Of(filter.Condition))
         {
-            var (kind, sides) = joins == JoinsPerFilterMax || conjunct.IsVolatile ? default : conjunct switch
+            var (kind, query) = conjunct switch
             {
-                Subquery { Kind: SubqueryKind.Exists or SubqueryKind.Any } any => (JoinKind.Semi, Separate(any, own)),
-                Not { Operand: Subquery { Kind: SubqueryKind.Exists } none } => (JoinKind.Anti, Separate(none, own)),
-                Subquery { Kind: SubqueryKind.Scalar } only => (JoinKind.Inner, SeparateRow(only, own)),
+                Subquery { Kind: SubqueryKind.Exists or SubqueryKind.Any } any => (JoinKind.Semi, any),
+                Not { Operand: Subquery { Kind: SubqueryKind.Exists } none } => (JoinKind.Anti, none),
                 _ => default,
             };
-            if (sides is var (right, condition))
+            if (query is { IsVolatile: false } && joins < JoinsPerFilterMax && Separate(query, own) is var (right, condition))
             {
                 result = new JoinNode(kind, Conjuncts.Attach(result, pending), right, condition);
                 (pending, joins) = ([], joins + 1);
@@ -59,12 +57,6 @@ internal static class SemiJoins
 
         return Decorrelation.Separate(plan, conjuncts, own);
     }
-
-    private static (PlanNode Right, Expression Condition)? SeparateRow(Subquery query, HashSet<int> own) =>
-        query.Plan is ProjectNode { Items: [{ Value: var test }], Input: var rows } && test.Reads(own) && test.IsRepeatable()
-        && JoinStep.HasOneRow(rows) && !Decorrelation.IsCorrelated(rows, own) && !rows.ColumnIds().Overlaps(own)
-            ? (rows, test)
-            : null;
 
     private static PlanNode StripForExists(PlanNode plan) =>
         plan is ProjectNode or SortNode or DistinctNode or LimitNode { Offset: null, Count: Constant { Value.AsInt64: > 0 } }

@@ -50,6 +50,20 @@ public sealed class ColumnCacheTests
     }
 
     [Fact]
+    public void A_short_scan_loads_its_rows_unless_they_are_very_few()
+    {
+        Start(firstWork: 100);
+        for (var i = 0; i < 5; i++)
+        {
+            _host.RunFor(QuietMs);
+            Assert.Equal("2", _host.Query(_node, $"{Sum} WHERE id BETWEEN 101 AND 102").Text());
+        }
+
+        Assert.Equal(0, Cache.Bytes);
+        Warm($"{Sum} WHERE id BETWEEN 101 AND 110");
+    }
+
+    [Fact]
     [ShowsPlantedBug(ColumnCache.BugKeepsWritten, Outdated)]
     public void A_scan_sees_each_kind_of_write_into_a_batch()
     {
@@ -180,7 +194,7 @@ public sealed class ColumnCacheTests
         Assert.InRange(Cache.Count, before, before + 1);
     }
 
-    private void Start(long bytesMax = 1 << 20)
+    private void Start(long bytesMax = 1 << 20, int firstWork = 4)
     {
         _host = new(760_001, Tune, syncMicros: 200);
         _host.Create(new("t", [new("id", DatumType.Int64), new("n", DatumType.Int64)], ["id"], new TableLocality.Regional()));
@@ -190,7 +204,7 @@ public sealed class ColumnCacheTests
 
         NodeOptions Tune(NodeOptions options) => options with
         {
-            WorkLimits = new(FirstWork: 4, PieceWork: 128) { QuietMs = QuietMs },
+            WorkLimits = new(firstWork, PieceWork: 128) { QuietMs = QuietMs },
             ColumnBatchBytes = bytesMax,
             LogKeepBytes = 1 << 10,
             VersionRetentionMs = 5_000,

@@ -142,6 +142,10 @@ internal sealed class ScriptedRange : IReplicaHost, ILease, IRangeView, IDisposa
     {
     }
 
+    public void NoteShortScan(RowScan scan)
+    {
+    }
+
     public void Dispose() => Data.Storage.Dispose();
 
     private sealed class StillTime : TimeProvider

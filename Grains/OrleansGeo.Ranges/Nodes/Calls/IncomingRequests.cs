@@ -11,6 +11,8 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
 
     private readonly LongReads _longReads = new(node, scheduler);
 
+    public ColumnLoader ColumnLoader { get; } = new(node, scheduler);
+
     public RequestAges Ages { get; } = new();
 
     public OperationAdmission Operations { get; } = new(node, scheduler);

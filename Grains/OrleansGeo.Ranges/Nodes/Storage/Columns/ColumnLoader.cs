@@ -3,12 +3,13 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// Fills the <see cref="ColumnCache"/> in the background, one piece at a time. A long read that has used storage in a span that was read
+/// Fills the <see cref="ColumnCache"/> in the background, one piece at a time. A read that has used storage in a span that was read
 /// before pays for as much work of loading them. So a single scan loads nothing, and loads that prove useless cost a bounded share.
 /// </summary>
 internal sealed class ColumnLoader(Node node, NodeScheduler scheduler)
 {
     private const int QueuedMax = 4_096;
+    private const double ShortShareMin = 0.25;
 
     private readonly RepeatedReads _reads = new();
     private readonly Queue<(KeySpan Span, Key Bound)> _wanted = new();
@@ -18,11 +19,13 @@ internal sealed class ColumnLoader(Node node, NodeScheduler scheduler)
     private WorkLimits Limits => node.Rows.Limits;
 
     /// <summary>Takes a read that has ended.</summary>
-    public void Note(LongRead read)
+    /// <param name="range">Its range.</param>
+    /// <param name="missed">See <see cref="LongRead.Missed"/>.</param>
+    public void Note(RangeId range, (KeySpan Span, long Work)? missed)
     {
-        if (node.Options.ColumnBatchBytes == 0 || read.Missed is not ({ IsEmpty: false } span, > 0 and var work)
+        if (node.Options.ColumnBatchBytes == 0 || missed is not ({ IsEmpty: false } span, > 0 and var work)
             || !TableKeys.All.Contains(span) || !_reads.Add(span, node.Clock.Mono()) || _wanted.Count == QueuedMax
-            || node.Replicas.GetValueOrDefault(read.Range)?.Descriptor is not { } descriptor)
+            || node.Replicas.GetValueOrDefault(range)?.Descriptor is not { } descriptor)
         {
             return;
         }
@@ -30,6 +33,15 @@ internal sealed class ColumnLoader(Node node, NodeScheduler scheduler)
         _wanted.Enqueue((span, descriptor.Span.End));
         _work += work;
         _ = _isRunning ? Task.CompletedTask : RunAsync();
+    }
+
+    /// <summary>Takes a scan that has ended on the node's thread. One of only a few rows is not worth a load.</summary>
+    public void NoteShort(RangeId range, RowScan scan)
+    {
+        if (scan.Selector is not null && scan.StorageWork >= Limits.FirstWork * ShortShareMin)
+        {
+            Note(range, (scan.Read, scan.StorageWork));
+        }
     }
 
     private async Task RunAsync()
