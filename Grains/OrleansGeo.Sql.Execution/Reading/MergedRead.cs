@@ -12,6 +12,7 @@ internal sealed class MergedRead : IAsyncDisposable
     private readonly Dictionary<SqlValue[], SharedSpan[]> _byPrefix;
     private readonly List<SharedSpan>?[] _spansOfRequests;
     private readonly List<int> _found = [];
+    private ILookup<(int Request, IndexSpan Span), SharedSpan>? _byMember;
     private SqlValue[] _key;
     private SqlValue[] _lastKey;
     private SharedSpan[]? _lastPieces;
@@ -80,13 +81,25 @@ internal sealed class MergedRead : IAsyncDisposable
     /// <summary>Notes that a request needs no more rows.</summary>
     public void Finish(int request)
     {
-        Remove(_spansOfRequests[request] ?? [], request, span: null);
+        foreach (var shared in _spansOfRequests[request] ?? [])
+        {
+            Remove(shared, request, span: null);
+        }
+
         _spansOfRequests[request] = null;
     }
 
     /// <summary>Notes that a request needs no more rows of one of its spans.</summary>
-    public void Abandon(int request, IndexSpan span) =>
-        Remove(span.Prefix.Length == _key.Length ? _byPrefix.GetValueOrDefault([.. span.Prefix]) ?? [] : [], request, span);
+    public void Abandon(int request, IndexSpan span)
+    {
+        _byMember ??= _byPrefix.Values.SelectMany(static pieces => pieces)
+            .SelectMany(static shared => shared.Members, static (shared, member) => (Member: member, Shared: shared))
+            .ToLookup(static one => one.Member, static one => one.Shared);
+        foreach (var shared in _byMember[(request, span)])
+        {
+            Remove(shared, request, span);
+        }
+    }
 
     public ValueTask DisposeAsync() => _cursor.DisposeAsync();
 
@@ -109,14 +122,11 @@ internal sealed class MergedRead : IAsyncDisposable
         return pieces[low];
     }
 
-    private void Remove(IEnumerable<SharedSpan> spans, int request, IndexSpan? span)
+    private void Remove(SharedSpan shared, int request, IndexSpan? span)
     {
-        foreach (var shared in spans)
+        if (shared.Remove(request, span) && --_neededSpans > 0)
         {
-            if (shared.Remove(request, span) && --_neededSpans > 0)
-            {
-                _cursor.Abandon(shared.Index);
-            }
+            _cursor.Abandon(shared.Index);
         }
     }
 

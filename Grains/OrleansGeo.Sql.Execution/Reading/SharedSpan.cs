@@ -15,6 +15,9 @@ internal sealed class SharedSpan(IndexSpan span, BoundOrder? order)
     /// <summary>True if a request needs only some values of the column after the prefix.</summary>
     public bool HasBounds => IsWidened || Span is not { Lower: null, Upper: null };
 
+    /// <summary>The spans of the requests that still need rows. One whose prefix was cut is <see cref="IndexSpan.All"/>.</summary>
+    public IReadOnlyList<(int Request, IndexSpan Span)> Members => _members;
+
     /// <summary>The position among the spans of the read.</summary>
     public int Index { get; set; }
 

@@ -103,6 +103,9 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
     /// <summary>True if it is cheaper to make one more call than to read some more rows of a scan.</summary>
     public bool IsWorthACall(ScanNode scan, double rows) => rows * (facts.LooksUpRows(scan) ? ReadRow + FindKey : ReadRow) > CallOf(scan);
 
+    /// <summary>True if each call of a scan is a round trip between regions.</summary>
+    public bool IsFar(ScanNode scan) => facts.IsFar(scan);
+
     private static double SpillWork(double heldRows) => heldRows > RowsInMemory ? SpillRow : 0;
 
     private double CallOf(ScanNode scan) => facts.IsFar(scan) ? FarCall : NearCall;

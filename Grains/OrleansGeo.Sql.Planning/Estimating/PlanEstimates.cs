@@ -109,7 +109,8 @@ internal sealed class PlanEstimates(PlanNode root, IPlanFacts facts, KnownValues
         AggregateNode aggregate => aggregate.Keys.IsEmpty ? 1 : GroupsOf(aggregate.Input, aggregate.Keys.Select(static key => key.Value)),
         DistinctNode distinct => GroupsOf(distinct.Input, distinct.Keys),
         LimitNode limit => Math.Min(RowsOf(limit.Input), RowsTakenBy(limit)) - (NumberOf(limit.Offset) ?? 0),
-        WindowNode { FirstRows: { } first } window => Math.Min(RowsOf(window.Input), NumberOf(first) ?? FewRows),
+        WindowNode { FirstRows: { } first } window =>
+            Math.Min(RowsOf(window.Input), (NumberOf(first) ?? FewRows) + RowsOfGroup(window.Input, window.Order) - 1),
         UnaryNode unary => RowsOf(unary.Input),
         WithNode with => RowsOf(with.Body),
         JoinNode join => Join(join.Kind, join.Left, join.Right, RowsOf(join.Right), Conjuncts.Of(join.Condition)),

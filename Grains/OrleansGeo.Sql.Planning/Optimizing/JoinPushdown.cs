@@ -40,7 +40,7 @@ internal static class JoinPushdown
 
         if (join.Kind == JoinKind.Left && conjuncts.Exists(item => RejectsPairs(item, join)))
         {
-            return FilterPushdown.Sink(AsAnti(join), conjuncts);
+            return FilterPushdown.Sink(AsAnti(join), conjuncts.FindAll(item => !RejectsPairs(item, join)));
         }
 
         var own = Conjuncts.Of(join.Condition);

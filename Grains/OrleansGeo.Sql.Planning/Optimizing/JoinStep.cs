@@ -46,7 +46,7 @@ internal sealed class JoinStep
 
     private PlanNode Whole => _planner.Plan(_right, Goal.None).Node;
 
-    /// <summary>True if a logical plan has at most one row, whatever the tables hold.</summary>
+    /// <summary>True if a plan has at most one row, whatever the tables hold.</summary>
     public static bool HasOneRow(PlanNode node)
     {
         PlanTraversal.CheckStack();

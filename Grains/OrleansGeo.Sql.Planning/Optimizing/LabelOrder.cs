@@ -5,19 +5,18 @@ namespace OrleansGeo.Sql.Planning.Optimizing;
 
 /// <summary>
 /// Plans the first rows in the order of an enum. An index does not have that order, so the plan reads one label after the other, until a
-/// limit ends it.
+/// limit ends it. Each label without rows costs a call, so the table must be near.
 /// </summary>
 /// <param name="isAllowed">Tells if a label may be read in a way.</param>
 internal sealed class LabelOrder(PhysicalPlanner planner, ScanNode scan, List<Expression> conjuncts, Predicate<Access> isAllowed)
 {
-    private readonly ILookup<bool, Expression> _isShared = conjuncts.ToLookup(Conjuncts.MayBeCopied);
-
     /// <summary>Returns null if the goal has another order, or if no index finds the rows of each label.</summary>
     public Planned? TryPlan(Goal goal)
     {
         if (goal is not { IsLimited: true, Order: [{ Value: ColumnRef { Type.Enum: not null } column } key, ..] }
             || new KeyConditions(scan).PartsOf(column) is not [var part, ..] || EnumLabels.Of(column.Type) is not [_, ..] labels
-            || new AccessPaths(scan, conjuncts).Conditions.Any(condition => condition.Column == part && condition.IsSingleValue))
+            || new AccessPaths(scan, conjuncts).Conditions.Any(condition => condition.Column == part && condition.IsSingleValue)
+            || !conjuncts.TrueForAll(Conjuncts.IsRepeatable) || planner.Costs.IsFar(scan) || !planner.Estimates.Of(scan.Table).HasSample)
         {
             return null;
         }
@@ -30,9 +29,8 @@ internal sealed class LabelOrder(PhysicalPlanner planner, ScanNode scan, List<Ex
 
         List<Planned> branches =
             [.. tests.Select(test => PlanBranch(test, part, goal)).TakeWhile(static plan => plan is not null).OfType<Planned>()];
-        return branches.Count == 0 || branches.Count < tests.Count || !planner.Estimates.Of(scan.Table).HasSample ? null : new(
-            Conjuncts.Attach(branches.Select(static branch => branch.Node).Aggregate(scan.Unite), [.. _isShared[false]]),
-            branches.Min(static branch => branch.Sorted));
+        return branches.Count == 0 || branches.Count < tests.Count ? null
+            : new(branches.Select(static branch => branch.Node).Aggregate(scan.Unite), branches.Min(static branch => branch.Sorted));
     }
 
     // The rows of a label that the conditions exclude are not read. Returns null if that is known before the execution.
@@ -40,7 +38,10 @@ internal sealed class LabelOrder(PhysicalPlanner planner, ScanNode scan, List<Ex
     {
         var others = scan.ColumnIds();
         others.Remove(column.Column);
-        var own = _isShared[true].Where(item => item.IsMovable() && !item.Reads(others) && item.Reads([column.Column]));
+
+        // A function or a cast of the label could fail, or depend on the settings.
+        var own = conjuncts.Where(item => !item.Reads(others) && item.Reads([column.Column])
+            && !item.Contains(node => node is Call or Cast or WaitingCall && node.Reads([column.Column])));
         var passes = Conjuncts.Combine(own.Select(item => item.ReplaceColumns(one => one.Column == column.Column ? label : null)));
         var value = passes is null ? label : EnumLabels.IfTrue(passes, label);
         return value is null ? null : new(ComparisonOperator.Equal, column, value);
@@ -48,7 +49,7 @@ internal sealed class LabelOrder(PhysicalPlanner planner, ScanNode scan, List<Ex
 
     private Planned? PlanBranch(Expression test, SqlIndexColumn part, Goal goal)
     {
-        List<Expression> all = [test, .. _isShared[true]];
+        List<Expression> all = [test, .. conjuncts];
         var choice = new AccessChoice(planner, scan, all);
         Planned?[] ways =
         [

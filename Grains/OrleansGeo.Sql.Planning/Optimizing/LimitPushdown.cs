@@ -15,8 +15,8 @@ internal static class LimitPushdown
         LimitNode limit when RowsOf(limit) is { } rows =>
             limit with { Input = ReplaceSource(limit.Input, [], (source, order) => KeepFirst(source, rows, order))! },
         FilterNode { Input: WindowNode window } filter when !filter.Condition.HasEffects() =>
-            LastOf(filter, window, WindowKind.RowNumber) is { } row ? filter with { Input = KeepFirst(window, row, []) }
-            : LastOf(filter, window, WindowKind.Rank) is { } rank ? filter with { Input = KeepFirst(window, rank, withPeers: true) }
+            LastOf(filter, window, WindowKind.RowNumber) is { } row ? filter with { Input = Shorten(window, row, keepsTies: false) }
+            : LastOf(filter, window, WindowKind.Rank) is { } rank ? filter with { Input = Shorten(window, rank, keepsTies: true) }
             : node,
         _ => node,
     };
@@ -63,9 +63,9 @@ internal static class LimitPushdown
 
     // Returns the highest result of a function that passes a filter; null if it has no bound.
     private static Constant? LastOf(FilterNode filter, WindowNode window, WindowKind kind) =>
-        Conjuncts.Of(filter.Condition).Min(conjunct => LastOf(conjunct, window, kind)) is { } last ? NumberOf(Math.Max(last, 0)) : null;
+        Conjuncts.Of(filter.Condition).Min(conjunct => BoundOf(conjunct, window, kind)) is { } last ? NumberOf(Math.Max(last, 0)) : null;
 
-    private static long? LastOf(Expression conjunct, WindowNode window, WindowKind kind) =>
+    private static long? BoundOf(Expression conjunct, WindowNode window, WindowKind kind) =>
         conjunct is Comparison
         {
             Operator: ComparisonOperator.Less or ComparisonOperator.LessOrEqual or ComparisonOperator.Equal,
@@ -81,19 +81,35 @@ internal static class LimitPushdown
     {
         SetOperationNode { Operator: SetOperator.Union, All: true } set when !order.IsEmpty && MaySkipRows(set) =>
             set with { Left = LimitBranch(set, set.Left, rows, order), Right = LimitBranch(set, set.Right, rows, order) },
-        WindowNode window when Follows(window, order) => KeepFirst(window, rows, withPeers: window.Functions.Any(ReadsPeers)),
+        WindowNode window when Follows(window, order) => Shorten(window, rows, keepsTies: false),
         JoinNode { Kind: JoinKind.Inner, Condition: null } join when order.IsEmpty && MaySkipRows(join) =>
             join with { Left = Limit(join.Left, rows, []), Right = Limit(join.Right, rows, []) },
         _ => node,
     };
 
-    // A limit is better than the window's own count, because replicas can then sort the rows.
-    private static WindowNode KeepFirst(WindowNode window, Expression rows, bool withPeers) =>
-        window is not { FirstRows: null, Partition: [] } || !AreColumns(window.Order) || !MaySkipRows(window)
-        || InputRowsOf(window, rows) is not { } needed ? window
-        : !withPeers || HasNoPeers(window) ? window with { Input = Limit(window.Input, needed, window.Order) }
-        : window.Order.IsEmpty ? window
-        : window with { Input = new SortNode(window.Input, window.Order), FirstRows = needed };
+    /// <summary>Returns a plan that has at least the first rows of a window, and no row with wrong results.</summary>
+    /// <param name="keepsTies">Whether it must also have the peers of the last of these.</param>
+    private static PlanNode Shorten(WindowNode window, Expression rows, bool keepsTies)
+    {
+        if (window is not { FirstRows: null, Partition: [] } || !AreColumns(window.Order) || !MaySkipRows(window)
+            || InputRowsOf(window, rows) is not { } needed)
+        {
+            return window;
+        }
+
+        var readsAhead = !ReferenceEquals(needed, rows);
+        var needsPeers = (keepsTies || window.Functions.Any(ReadsPeers)) && !HasNoPeers(window);
+        if (needsPeers && (window.Order.IsEmpty || (keepsTies && readsAhead)))
+        {
+            return window;
+        }
+
+        // A limit is better than the window's own count, because replicas can then sort the rows.
+        var shorter = needsPeers
+            ? window with { Input = new SortNode(window.Input, window.Order), FirstRows = needed }
+            : window with { Input = Limit(window.Input, needed, window.Order) };
+        return readsAhead ? new LimitNode(shorter, rows, Offset: null) : shorter;
+    }
 
     private static PlanNode LimitBranch(SetOperationNode set, PlanNode branch, Expression rows, ImmutableArray<SortKey> order) =>
         Rename(order, set.ItemsOf(branch)) is { } keys ? Limit(branch, rows, keys) : branch;

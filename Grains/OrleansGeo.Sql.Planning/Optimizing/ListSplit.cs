@@ -19,7 +19,7 @@ internal sealed class ListSplit(PhysicalPlanner planner, Expression rows, double
 
     /// <summary>Returns a logical plan with the same result, or null.</summary>
     public static LimitNode? TryRewrite(PhysicalPlanner planner, LimitNode limit) =>
-        !planner.IsHurried && LimitPushdown.RowsOf(limit) is { } rows
+        LimitPushdown.RowsOf(limit) is { } rows
         && new ListSplit(planner, rows, planner.Estimates.RowsTakenBy(limit)) is var split
         && LimitPushdown.ReplaceSource(limit.Input, [], split.TrySplit) is { } input
             ? limit with { Input = input }
@@ -34,7 +34,7 @@ internal sealed class ListSplit(PhysicalPlanner planner, Expression rows, double
         _ => null,
     };
 
-    // An enum without nulls has one of its labels.
+    // An enum without nulls has one of its labels. Unlike a LabelOrder, this reads them all in one round trip.
     private static InList? ImpliedList(ScanNode scan, Expression value) =>
         value is ColumnRef && EnumLabels.Of(value.Type) is [_, ..] labels
         && new KeyConditions(scan).PartsOf(value) is [var column, ..] && !column.IsNullableIn(scan.Table)

@@ -40,7 +40,7 @@ internal static class Optimizer
         plan = RewriteBottomUp(plan, node => LateProjection.Apply(SemiJoins.Apply(JoinForms.Apply(CompositeTypeJoins.Apply(node)))));
         plan = RewriteBottomUp(plan, OrFactors.Apply);
         plan = RewriteBottomUp(plan, FilterPushdown.Apply);
-        return RewriteBottomUp(new ColumnPruning().Apply(plan), LimitPushdown.Apply);
+        return RewriteBottomUp(new ColumnPruning().Apply(plan), node => OneRowJoin.Apply(LimitPushdown.Apply(node)));
     }
 
     private static PlanNode RewriteBottomUp(PlanNode node, Func<PlanNode, PlanNode> rule) =>

@@ -74,11 +74,12 @@ public sealed class PlanChoiceTests
     public Task A_window_ends_after_the_peers_of_its_last_needed_row(string sql, string expected) => CheckAsync(sql, expected, rowsMax: 50);
 
     [Theory]
-    [InlineData("(customer, placed) = (SELECT customer, placed FROM orders ORDER BY id DESC LIMIT 1)", "19999")]
-    [InlineData("(customer, placed) = (SELECT customer, placed FROM orders WHERE id = 7)", "7")]
-    [InlineData("(customer, placed) = (SELECT customer, placed FROM orders WHERE id = -1)", "")]
+    [InlineData("(id, shop) = (SELECT id, shop FROM orders ORDER BY placed DESC LIMIT 1)", "19999")]
+    [InlineData("(id, shop) = (SELECT customer, shop FROM orders WHERE id = 4007)", "7")]
+    [InlineData("(id, shop) = (SELECT customer, shop FROM orders WHERE id = -1)", "")]
+    [InlineData("(total, shop) > (SELECT total, shop FROM orders WHERE id = 7) ORDER BY id LIMIT 2", "8 9")]
     [InlineData("(placed, id) > (SELECT placed, id FROM orders WHERE id = 9000) ORDER BY placed, id LIMIT 2", "9001 9002")]
-    public Task A_row_that_is_compared_with_a_subquery_is_looked_up(string condition, string expected) =>
+    public Task A_comparison_with_the_row_of_a_subquery_reads_few_rows(string condition, string expected) =>
         CheckAsync($"SELECT id FROM orders WHERE {condition}", expected, rowsMax: 50);
 
     [Fact]
@@ -121,6 +122,9 @@ public sealed class PlanChoiceTests
     [InlineData("SELECT count(*) OVER (ORDER BY customer GROUPS BETWEEN CURRENT ROW AND 1 FOLLOWING) FROM orders LIMIT 1", "10")]
     [InlineData("SELECT lead(id, id + 2) OVER (ORDER BY id) FROM orders ORDER BY id LIMIT 2", "2 4")]
     [InlineData("SELECT sum(-id) OVER (ORDER BY id) s FROM customers ORDER BY s LIMIT 1", "-7998000")]
+    [InlineData("SELECT max(l) FROM (SELECT rank() OVER w r, lead(customer) OVER w l FROM orders WINDOW w AS (ORDER BY customer)) x "
+        + "WHERE r <= 1", "1")]
+    [InlineData("SELECT 6 / sum(1 - id) OVER (ORDER BY id ROWS BETWEEN CURRENT ROW AND 1 FOLLOWING) FROM orders ORDER BY id LIMIT 1", "6")]
     public async Task A_limit_stays_above_steps_that_need_later_rows(string sql, string expected) =>
         Assert.Equal(expected, await _engine.QueryAsync(sql));
 
