@@ -56,11 +56,11 @@ public sealed class ColumnCacheTests
         for (var i = 0; i < 5; i++)
         {
             _host.RunFor(QuietMs);
-            Assert.Equal("2", _host.Query(_node, $"{Sum} WHERE id BETWEEN 101 AND 102").Text());
+            Assert.Equal("1; 1", _host.Query(_node, "SELECT n FROM t WHERE id BETWEEN 101 AND 102").Text());
         }
 
         Assert.Equal(0, Cache.Bytes);
-        Warm($"{Sum} WHERE id BETWEEN 101 AND 110");
+        Warm("SELECT n FROM t WHERE id BETWEEN 101 AND 140");
     }
 
     [Fact]
