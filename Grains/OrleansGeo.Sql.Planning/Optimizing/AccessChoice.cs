@@ -66,8 +66,8 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
             .Aggregate(static (best, next) => 1.2 * next.Cost.Work < best.Cost.Work ? next : best).Access;
     }
 
-    private static bool IsCorrelated(Access access) =>
-        access.Path.Prefix.Any(static condition => condition.Values.Any(static value => value.FindColumns().Count > 0));
+    private bool IsCorrelated(Access access) => access.Path.Prefix.SelectMany(static condition => condition.Values)
+        .SelectMany(PlanTraversal.FindColumns).Any(planner.Varies);
 
     private static (int Fixed, bool HasBounds) NarrownessOf(AccessPath path) =>
         path.Branches is [var first, ..] ? NarrownessOf(first) : (path.Prefix.Length, !path.Bounds.IsEmpty);

@@ -38,7 +38,7 @@ internal static class JoinPushdown
             return stricter is null ? SinkIntoFull(join, conjuncts) : FilterPushdown.Sink(PlaceCondition(stricter), conjuncts);
         }
 
-        if (join.Kind == JoinKind.Left && conjuncts.Exists(item => RejectsPairs(item, join)))
+        if (join.Kind == JoinKind.Left && conjuncts.Exists(item => RejectsPairs(item, join)) && !join.HasEffects())
         {
             return FilterPushdown.Sink(AsAnti(join), conjuncts.FindAll(item => !RejectsPairs(item, join)));
         }

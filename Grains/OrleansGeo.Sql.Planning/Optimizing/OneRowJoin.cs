@@ -44,11 +44,17 @@ internal sealed class OneRowJoin(PlanNode row, ScanNode scan, List<Expression> c
             : null;
     }
 
-    // The conjuncts that can fail are tested last, as in a look-up.
-    private static OneRowJoin? TryCreate(PlanNode row, ScanNode scan, List<Expression> conjuncts) =>
-        conjuncts.TrueForAll(Conjuncts.IsRepeatable) && JoinStep.HasOneRow(row)
-            ? new(row, scan, [.. conjuncts.OrderBy(static item => !item.IsMovable())])
-            : null;
+    private static OneRowJoin? TryCreate(PlanNode row, ScanNode scan, List<Expression> conjuncts)
+    {
+        if (!conjuncts.TrueForAll(Conjuncts.IsRepeatable) || !JoinStep.HasOneRow(row))
+        {
+            return null;
+        }
+
+        // A conjunct that reads neither side decides whether the row is read. Those that can fail are tested last, as in a look-up.
+        var readsSide = conjuncts.ToLookup(item => item.Reads(row.ColumnIds()) || item.Reads(scan.ColumnIds()));
+        return new(Conjuncts.Attach(row, [.. readsSide[false]]), scan, [.. readsSide[true].OrderBy(static item => !item.IsMovable())]);
+    }
 
     private ApplyNode? TryFindByKey() =>
         FindWays([]).Any(static access => access.IsOneRow) ? Join(Conjuncts.Attach(scan, conjuncts)) : null;

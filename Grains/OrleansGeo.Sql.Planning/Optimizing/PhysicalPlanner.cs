@@ -14,6 +14,7 @@ internal sealed class PhysicalPlanner
     private readonly PlanNode _root;
     private readonly CachePlacement _caches;
     private readonly Dictionary<PlanNode, Dictionary<Goal, Planned>> _planned = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<int> _fixedColumns = [];
     private int _steps;
     private int _nextColumnId;
 
@@ -34,6 +35,9 @@ internal sealed class PhysicalPlanner
     public PlanNode PlanStatement() => _caches.Apply(PlanQuery(_root, Goal.None), isRepeated: false);
 
     public PlanColumn CreateColumn(SqlType type, string name) => new(_nextColumnId++, type, name);
+
+    /// <summary>False for an outer column that has only one value in the statement.</summary>
+    public bool Varies(ColumnRef outer) => !_fixedColumns.Contains(outer.Column);
 
     public Planned Plan(PlanNode node, Goal goal)
     {
@@ -140,6 +144,10 @@ internal sealed class PhysicalPlanner
     private Planned PlanApply(ApplyNode apply, Goal goal)
     {
         var left = Plan(apply.Left, goal.For(apply.Left.ColumnIds()));
-        return left with { Node = apply with { Left = left.Node, Right = Plan(apply.Right, Goal.None).Node } };
+        HashSet<int> ofOneRow = JoinStep.HasOneRow(apply.Left) && apply.Left.FindOuterColumns().IsEmpty ? apply.Left.ColumnIds() : [];
+        _fixedColumns.UnionWith(ofOneRow);
+        var right = Plan(apply.Right, Goal.None);
+        _fixedColumns.ExceptWith(ofOneRow);
+        return left with { Node = apply with { Left = left.Node, Right = right.Node } };
     }
 }
