@@ -79,10 +79,17 @@ public sealed class PlanChoiceTests
     [InlineData("(id, shop) = (SELECT customer, shop FROM orders WHERE id = -1)", "")]
     [InlineData("(total, shop) > (SELECT total, shop FROM orders WHERE id = 7) ORDER BY id LIMIT 2", "8 9")]
     [InlineData("(placed, id) > (SELECT placed, id FROM orders WHERE id = 9000) ORDER BY placed, id LIMIT 2", "9001 9002")]
-    [InlineData("customer = 42 AND (shop, 1) = (SELECT shop, 1 FROM orders WHERE id = 7) ORDER BY open, id LIMIT 9",
-        "42 4042 8042 12042 16042")]
     public Task A_comparison_with_the_row_of_a_subquery_reads_few_rows(string condition, string expected) =>
         CheckAsync($"SELECT id FROM orders WHERE {condition}", expected, rowsMax: 50);
+
+    [Fact]
+    public async Task The_row_of_a_subquery_does_not_rule_out_a_more_selective_index() => Assert.Contains(
+        "by index orders_customer",
+        await _engine.QueryAsync("""
+            EXPLAIN SELECT id FROM orders WHERE customer = 42 AND (shop, 1) = (SELECT shop, 1 FROM orders WHERE id = 7)
+            ORDER BY open LIMIT 9
+            """),
+        StringComparison.Ordinal);
 
     [Fact]
     public Task A_false_condition_without_columns_saves_the_subquery_of_a_row() => CheckAsync(
