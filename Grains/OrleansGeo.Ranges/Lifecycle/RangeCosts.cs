@@ -42,13 +42,13 @@ internal static class RangeCosts
         });
 
     /// <summary>
-    /// What it would cost to send a read to another node, besides <see cref="OwnCallMicros"/>. A key or a row costs as much to send as to
-    /// read. So only the rows that a scan filters out or aggregates make a read worth sending.
+    /// Returns the cost of sending a read to another node, without <see cref="OwnCallMicros"/>. Sending a key or a row costs as much as
+    /// reading it. So a node saves work only for the rows that a scan filters out or aggregates.
     /// </summary>
     public static long OfSending(RangeOperation read, RangeOutcome answer) =>
         read is RangeOperation.Scan or RangeOperation.TransactionalScan ? ScanMicros + OfReceiving(answer) : OfRequest(read) - ReadMicros;
 
-    /// <summary>What it would cost to receive the rows of a scan from another node.</summary>
+    /// <summary>Returns the cost of receiving the rows of a scan from another node.</summary>
     public static long OfReceiving(RangeOutcome answer) => RowMicros * answer switch
     {
         RangeOutcome.Scanned scanned => (long)scanned.Rows.Length + (scanned.Result?.BatchRows ?? 0),

@@ -10,7 +10,7 @@ internal readonly record struct LoadLimits(double Whole, double Shared = double.
 /// <param name="Requests">The number of requests.</param>
 /// <param name="OwnCalls">The number of those that came from the leader's own gateway.</param>
 /// <param name="Micros">The cost of the requests; see <see cref="RangeCosts"/>.</param>
-/// <param name="SendMicros">What the own calls would cost this node if another had the lease.</param>
+/// <param name="SendMicros">The cost of the own calls for this node if another node had the lease.</param>
 /// <param name="Entries">The number of log entries.</param>
 internal readonly record struct LoadSums(long Requests, long OwnCalls, long Micros, long SendMicros, long Entries)
 {

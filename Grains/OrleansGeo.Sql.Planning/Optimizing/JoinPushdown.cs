@@ -3,8 +3,8 @@ using OrleansGeo.Sql.Planning.Plans;
 namespace OrleansGeo.Sql.Planning.Optimizing;
 
 /// <summary>
-/// Moves conditions through joins, carries equalities across them, and makes outer joins inner where nulls cannot survive. A left join
-/// of which no pair can survive becomes an anti join.
+/// Moves conditions through joins, carries equalities across them, and makes outer joins inner where nulls cannot survive. It turns a left
+/// join into an anti join if the filter rejects all matched rows.
 /// </summary>
 internal static class JoinPushdown
 {
