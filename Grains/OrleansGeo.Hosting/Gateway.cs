@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using OrleansGeo.Localities;
 using OrleansGeo.Requests;
 using OrleansGeo.Schema;
@@ -56,9 +57,16 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     /// Adds a node to the cluster and returns its id. The joining node calls this through any member. A repeated request with the same
     /// token gets the same answer.
     /// </summary>
-    public Task<GeoResult<JoinAnswer>> JoinAsync(JoinRequest join, RequestOptions options, CancellationToken cancellation) =>
-        AuditAsync(
-            RunAsync("join", join, _cluster.Joins.JoinAsync, options, use: null, cancellation), new("joinNode", join.Name), options.Source);
+    public ValueTask<GeoResult<JoinAnswer>> JoinAsync(JoinRequest join, RequestOptions options, CancellationToken cancellation)
+    {
+        var answer = RunAsync<JoinRequest, JoinAnswer>(
+            "join", join, (scope, request) => new(_cluster.Joins.JoinAsync(scope, request)), options, use: null, cancellation);
+        return AuditAsync(answer, new("joinNode", join.Name), options.Source);
+    }
+
+    /// <summary>Executes the request of a client. The caller must await the result exactly once.</summary>
+    public ValueTask<GeoResult<T>> AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
+        where T : class => AskAsync(request, options, _rowUse, cancellation);
 
     /// <summary>Returns a table that this node knows, or null. Can be called from any thread, because the view is immutable.</summary>
     public TableInfo? FindTable(TableRef table) => _host.System.FindTable(table)?.Info;
@@ -100,7 +108,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     });
 
     Task<GeoResult<T>> IForwardingStore.AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation) =>
-        AskAsync(request, options, _rowUse, cancellation);
+        AskAsync(request, options, cancellation).AsTask();
 
     // The encoded request has its own timeout.
     private static async Task<RangeOutcome> AnswerEncodedAsync(
@@ -119,7 +127,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     private Task<byte[]> AnswerPeerAsync(ImmutableArray<byte> request) =>
         StoreWire.ReadRequest(null, request.AsSpan(), CancellationToken.None, isFromNode: true).AnswerAsync(this);
 
-    private Task<GeoResult<T>> AskAsync<T>(
+    private ValueTask<GeoResult<T>> AskAsync<T>(
         StoreRequest<T> request, RequestOptions options, RowRequestUse? use, CancellationToken cancellation)
         where T : class
     {
@@ -128,7 +136,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         return request.Audited is { } name ? AuditAsync(answer, name, options.Source) : answer;
     }
 
-    private async Task<GeoResult<T>> AuditAsync<T>(Task<GeoResult<T>> answer, AuditName name, RequestSource? source)
+    private async ValueTask<GeoResult<T>> AuditAsync<T>(ValueTask<GeoResult<T>> answer, AuditName name, RequestSource? source)
         where T : class
     {
         var result = await answer;
@@ -136,8 +144,9 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         return result;
     }
 
-    private async Task<GeoResult<T>> RunAsync<TRequest, T>(
-        string operation, TRequest request, Func<RequestState, TRequest, Task<GeoResult<T>>> execute, RequestOptions options,
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<GeoResult<T>> RunAsync<TRequest, T>(
+        string operation, TRequest request, Func<RequestState, TRequest, ValueTask<GeoResult<T>>> execute, RequestOptions options,
         RowRequestUse? use, CancellationToken cancellation)
         where T : class
     {
@@ -236,6 +245,6 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     private sealed class OwnStore(Gateway gateway) : IForwardingStore
     {
         public Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
-            where T : class => gateway.AskAsync(request, options, use: null, cancellation);
+            where T : class => gateway.AskAsync(request, options, use: null, cancellation).AsTask();
     }
 }

@@ -167,7 +167,7 @@ internal sealed class NodeHost : IDisposable
         var decoded = EnvelopeCodec.Standard.Read(request);
         _scheduler.Post(_ => _ = RunAsync(), null);
 
-        async Task RunAsync()
+        async Detached RunAsync()
         {
             byte[]? answer;
             try
@@ -331,7 +331,7 @@ internal sealed class NodeHost : IDisposable
         scheduler.Post(_ => _ = RunAsync(), null);
         return done.Task;
 
-        async Task RunAsync()
+        async Detached RunAsync()
         {
             try
             {

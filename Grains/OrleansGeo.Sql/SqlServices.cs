@@ -85,18 +85,19 @@ internal sealed class SqlServices
     {
         new StatisticsRequests(Core, Rows.Catalog, Statements).AddTo(handlers);
         var running = new RunningRequests();
-        handlers.Add("sql", running.Limit<ExecuteSql, SqlResults>(new SqlRequests(this).ExecuteAsync));
+        handlers.AddPooled("sql", running.Limit<ExecuteSql, SqlResults>(new SqlRequests(this).ExecuteAsync));
         handlers.Add<CancelSql, SqlCancelAnswer>("sql-cancel", Connections.CancelAsync);
         SessionQueries.AddTo(handlers, Core, Connections, _pids);
         var (resets, lookups) = (new PoolResets(this), new LookupBatches(this));
-        handlers.Add("sql-batch", running.Limit<ExecuteSqlBatch, SqlBatchAnswer>(
+        handlers.AddPooled("sql-batch", running.Limit<ExecuteSqlBatch, SqlBatchAnswer>(
             (scope, request) => request.Batch.IsReset ? resets.RunAsync(scope, request) : lookups.RunAsync(scope, request),
             isAdmitted: static request => MayHaveLocks(request.Batch.Session)));
         handlers.Add<FetchSqlRows, SqlResult>("sql-fetch", Streams.FetchAsync);
-        handlers.Add("sql-step", running.Limit<StepSqlBlock, SqlStepAnswer>(Blocks.AnswerAsync, static request => request.Step.Number > 0));
-        handlers.Add("sql-step", running.Limit<StepSqlBlockWithReads, SqlStepAnswer>(
+        handlers.AddPooled("sql-step", running.Limit<StepSqlBlock, SqlStepAnswer>(
+            Blocks.AnswerAsync, static request => request.Step.Number > 0));
+        handlers.AddPooled("sql-step", running.Limit<StepSqlBlockWithReads, SqlStepAnswer>(
             Blocks.AnswerWithReadsAsync, static request => request.Step.Number > 0));
-        handlers.Add("sql-describe", running.Limit<DescribeSql, SqlDescription>(
+        handlers.AddPooled("sql-describe", running.Limit<DescribeSql, SqlDescription>(
             Descriptions.DescribeAsync, isAdmitted: static request => MayHaveLocks(request.Session)));
     }
 

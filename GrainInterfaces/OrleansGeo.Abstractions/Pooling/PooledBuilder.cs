@@ -42,6 +42,9 @@ internal struct PooledBuilder<T>
 
     public void SetException(Exception failure) => (_call ??= new()).SetException(failure);
 
+    /// <summary>Ends a method without an outcome. Nobody may have its task.</summary>
+    public readonly void Discard() => _call?.Release();
+
     public void AwaitOnCompleted<TAwaiter, TMachine>(ref TAwaiter awaiter, ref TMachine machine)
         where TAwaiter : INotifyCompletion
         where TMachine : IAsyncStateMachine => awaiter.OnCompleted(Suspend(ref machine));

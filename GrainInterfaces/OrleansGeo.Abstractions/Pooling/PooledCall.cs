@@ -43,8 +43,8 @@ internal class PooledCall<T> : IValueTaskSource<T>, IValueTaskSource
         _outcome.OnCompleted(static call => ((PooledCall<T>)call!).ContinueInContext(), this, token, flags & ~UsesContext);
     }
 
-    /// <summary>Called when the caller has the outcome.</summary>
-    protected virtual void Release()
+    /// <summary>Frees the call for another use. Its method has ended, and nobody waits for it any more.</summary>
+    public virtual void Release()
     {
     }
 
@@ -98,7 +98,7 @@ internal sealed class PooledCall<T, TMachine> : PooledCall<T>
         return _resume;
     }
 
-    protected override void Release()
+    public override void Release()
     {
         (_machine, _ambient) = (default, null);
         lock (s_lock)

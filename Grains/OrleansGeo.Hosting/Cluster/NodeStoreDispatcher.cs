@@ -188,9 +188,9 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
 
         public override void Abandon() => _source.TrySetResult(new(null, s_stopped, ResponseMeta.Local()));
 
-        protected abstract Task<GeoResult<T>> AskAsync(Gateway gateway);
+        protected abstract ValueTask<GeoResult<T>> AskAsync(Gateway gateway);
 
-        private async Task RunAsync()
+        private async Detached RunAsync()
         {
             try
             {
@@ -223,7 +223,7 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
         {
         }
 
-        private async Task RunAsync()
+        private async Detached RunAsync()
         {
             try
             {
@@ -247,15 +247,14 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
         : Pending<T>(dispatcher)
         where T : class
     {
-        protected override Task<GeoResult<T>> AskAsync(Gateway gateway) =>
-            ((IForwardingStore)gateway).AskAsync(request, options, cancellation);
+        protected override ValueTask<GeoResult<T>> AskAsync(Gateway gateway) => gateway.AskAsync(request, options, cancellation);
     }
 
     private sealed class PendingJoin(
         NodeStoreDispatcher dispatcher, JoinRequest join, RequestOptions options, CancellationToken cancellation)
         : Pending<JoinAnswer>(dispatcher)
     {
-        protected override Task<GeoResult<JoinAnswer>> AskAsync(Gateway gateway) => gateway.JoinAsync(join, options, cancellation);
+        protected override ValueTask<GeoResult<JoinAnswer>> AskAsync(Gateway gateway) => gateway.JoinAsync(join, options, cancellation);
     }
 
     private Gateway Gateway => gateway;

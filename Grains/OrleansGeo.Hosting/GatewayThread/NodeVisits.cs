@@ -111,9 +111,9 @@ internal sealed class NodeVisits
 
     private static Task<T> AddAsync<TState, T>(List<IPostedCall> calls, TState state, Func<TState, Task<T>> ask)
     {
-        var call = new PostedCall<TState, T>(state, ask);
+        var call = new PostedCall<TState, T>(state, ask, SynchronizationContext.Current);
         calls.Add(call);
-        return ReturnAsync(call.Task);
+        return call.Task;
     }
 
     private Task<T> PostWithPieceAsync<TState, T>(TState state, Func<TState, Task<T>> ask)

@@ -8,19 +8,36 @@ internal interface IPostedCall
 }
 
 /// <inheritdoc cref="IPostedCall"/>
-internal sealed class PostedCall<TState, T>(TState state, Func<TState, Task<T>> ask) : TaskCompletionSource<T>, IPostedCall
+/// <param name="state">The argument of the call.</param>
+/// <param name="ask">Makes the call.</param>
+/// <param name="caller">The context in which its task completes; null for that of the call.</param>
+internal sealed class PostedCall<TState, T>(TState state, Func<TState, Task<T>> ask, SynchronizationContext? caller = null)
+    : TaskCompletionSource<T>, IPostedCall
 {
+    private Task<T>? _answer;
+
     public void Begin() => _ = RunAsync();
 
-    private async Task RunAsync()
+    private async Detached RunAsync()
     {
         try
         {
-            SetResult(await ask(state));
+            await (_answer = ask(state));
         }
         catch (Exception failure)
         {
-            SetException(failure);
+            _answer = System.Threading.Tasks.Task.FromException<T>(failure);
+        }
+
+        if (caller is null)
+        {
+            End();
+        }
+        else
+        {
+            caller.Post(static call => ((PostedCall<TState, T>)call!).End(), this);
         }
     }
+
+    private void End() => SetFromTask(_answer!);
 }

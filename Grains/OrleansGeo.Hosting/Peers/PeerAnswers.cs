@@ -45,7 +45,7 @@ internal sealed class PeerAnswers(Node node)
         isAnswered = true;
         return replies.Count > 0 ? Encode(call, replies) : throw TimedOut();
 
-        async Task ReplyAsync(RangeRequest request)
+        async Detached ReplyAsync(RangeRequest request)
         {
             var result = await ExecuteAsync(call, request, cancellation);
             if (result.Failure != CallFailure.NoAnswer)

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using OrleansGeo.Ranges;
 
 namespace OrleansGeo.Hosting;
@@ -63,7 +64,7 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
         }
     }
 
-    private async Task SendAfterTurnAsync()
+    private async Detached SendAfterTurnAsync()
     {
         await Task.Yield();
 
@@ -75,7 +76,7 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
         }
     }
 
-    private async Task SendAsync(SharedCall shared)
+    private async Detached SendAsync(SharedCall shared)
     {
         var to = shared.To.Id;
         if (!TryCall(shared.To, shared.Range, shared.Kind, shared.Requests, shared.WhenAbandonedAsync(), out var carried))
@@ -131,14 +132,14 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
         return true;
     }
 
-    private static async Task CancelAsync(Task abandoned, CancellationTokenSource ended)
+    private static async Detached CancelAsync(Task abandoned, CancellationTokenSource ended)
     {
         await abandoned;
         await ended.CancelAsync();
         ended.Dispose();
     }
 
-    private async Task ReadAsync(NodeId to, long call, Task<byte[]> carried) =>
+    private async Detached ReadAsync(NodeId to, long call, Task<byte[]> carried) =>
         node.Calls.Complete(call, await DecodeAsync(to, carried) switch
         {
             [] => NotSent(to),
@@ -146,6 +147,7 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
             _ => NoAnswer(to),
         });
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<IReadOnlyList<NodeMessage>?> DecodeAsync(NodeId to, Task<byte[]> carried)
     {
         try

@@ -5,7 +5,7 @@ namespace OrleansGeo.Localities;
 /// <summary>Executes the requests of one type.</summary>
 /// <param name="Name">The operation in metrics, spans and the log of slow requests.</param>
 /// <param name="ExecuteAsync">Makes one attempt. It is called again if the request has used an outdated schema.</param>
-internal sealed record RequestHandler<T>(string Name, Func<RequestState, StoreRequest<T>, Task<GeoResult<T>>> ExecuteAsync)
+internal sealed record RequestHandler<T>(string Name, Func<RequestState, StoreRequest<T>, ValueTask<GeoResult<T>>> ExecuteAsync)
     where T : class;
 
 /// <summary>The handler for each type of request to a gateway. Each part of the gateway adds its own.</summary>
@@ -15,6 +15,12 @@ internal sealed class RequestHandlers
 
     /// <summary>Adds the handler of a type of request.</summary>
     public void Add<TRequest, T>(string name, Func<RequestState, TRequest, Task<GeoResult<T>>> execute)
+        where TRequest : StoreRequest<T>
+        where T : class =>
+        _handlers.Add(typeof(TRequest), new RequestHandler<T>(name, (scope, request) => new(execute(scope, (TRequest)request))));
+
+    /// <summary>Does the same for a handler that allocates no task.</summary>
+    public void AddPooled<TRequest, T>(string name, Func<RequestState, TRequest, ValueTask<GeoResult<T>>> execute)
         where TRequest : StoreRequest<T>
         where T : class =>
         _handlers.Add(typeof(TRequest), new RequestHandler<T>(name, (scope, request) => execute(scope, (TRequest)request)));

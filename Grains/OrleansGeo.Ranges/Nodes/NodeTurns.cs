@@ -1,3 +1,4 @@
+using OrleansGeo.Pooling;
 using OrleansGeo.Storage;
 
 namespace OrleansGeo.Ranges;
@@ -137,7 +138,7 @@ internal sealed class NodeTurns(Node node, NodeScheduler scheduler)
 
     // Only one sync runs at a time. Work that arrives meanwhile shares the next one. A sync takes work only at the end of a turn, when all
     // of it is written.
-    private async Task SyncAsync(SyncWork work)
+    private async Detached SyncAsync(SyncWork work)
     {
         _syncing = true;
         var (began, written) = (node.Clock.Mono(), node.Counters.StorageBytesWritten);

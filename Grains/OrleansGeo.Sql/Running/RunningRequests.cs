@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>Limits the number of requests of SQL that a node executes at once. Used on the gateway's thread.</summary>
@@ -8,18 +10,24 @@ internal sealed class RunningRequests
     /// <summary>Returns a handler that executes a request, or refuses it.</summary>
     /// <param name="execute">Executes it.</param>
     /// <param name="isAdmitted">Tells if it continues an open transaction, for which the running requests may be waiting.</param>
-    public Func<RequestState, TRequest, Task<GeoResult<T>>> Limit<TRequest, T>(
+    public Func<RequestState, TRequest, ValueTask<GeoResult<T>>> Limit<TRequest, T>(
         Func<RequestState, TRequest, Task<GeoResult<T>>> execute, Func<TRequest, bool>? isAdmitted = null)
         where T : class => Limit<TRequest, T>((scope, request) => new ValueTask<GeoResult<T>>(execute(scope, request)), isAdmitted);
 
     /// <summary>Does the same for a handler that allocates no task.</summary>
-    public Func<RequestState, TRequest, Task<GeoResult<T>>> Limit<TRequest, T>(
+    public Func<RequestState, TRequest, ValueTask<GeoResult<T>>> Limit<TRequest, T>(
         Func<RequestState, TRequest, ValueTask<GeoResult<T>>> execute, Func<TRequest, bool>? isAdmitted = null)
-        where T : class => async (scope, request) =>
+        where T : class => (scope, request) => RunAsync(scope, request, execute, isAdmitted);
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<GeoResult<T>> RunAsync<TRequest, T>(
+        RequestState scope, TRequest request, Func<RequestState, TRequest, ValueTask<GeoResult<T>>> execute,
+        Func<TRequest, bool>? isAdmitted)
+        where T : class
     {
         using var share = _limit.Open(scope);
         return share.Set(1) is { } refusal && isAdmitted?.Invoke(request) != true
             ? scope.Fail<T>(SqlErrors.WithState(refusal))
             : await execute(scope, request);
-    };
+    }
 }

@@ -54,6 +54,50 @@ public sealed class PooledBuilderTests
         Assert.Equal((7, 0), (ResultOf(caller), ambient.Value));
     }
 
+    [Fact]
+    public void A_detached_method_frees_its_state_at_its_end_also_after_an_exception()
+    {
+        var (ended, bytes) = (new List<int>(10), new long[6]);
+        for (var i = 0; i < bytes.Length; i++)
+        {
+            var pause = new Pause();
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            _ = AddAsync(ended, i, pause);
+            bytes[i] = GC.GetAllocatedBytesForCurrentThread() - before;
+            pause.End!();
+        }
+
+        Assert.Equal([0, 1, 3, 4, 5], ended);
+        Assert.Equal([0, 0, 0, 0, 0], bytes[1..]);
+    }
+
+    [Fact]
+    public void Detached_methods_that_wait_at_the_same_time_keep_their_own_state()
+    {
+        var (ended, first, second) = (new List<int>(), new Pause(), new Pause());
+        _ = CopyAsync(1, first);
+        _ = CopyAsync(2, second);
+
+        second.End!();
+        _ = CopyAsync(3, second);
+        first.End!();
+        second.End();
+
+        Assert.Equal([2, 1, 3], ended);
+
+        async Detached CopyAsync(int value, Pause pause)
+        {
+            await pause;
+            ended.Add(value);
+        }
+    }
+
+    private static async Detached AddAsync(List<int> ended, int value, Pause pause)
+    {
+        await pause;
+        ended.Add(value == 2 ? throw new FormatException() : value);
+    }
+
     private static int? ResultOf(Task<int> task) => task.IsCompletedSuccessfully ? task.Result : null;
 
     private static async Task<int> CallAsync(Task<int> value) => await IncrementAsync(value);
@@ -69,6 +113,20 @@ public sealed class PooledBuilderTests
         ambient.Value = 7;
         await pause;
         return ambient.Value;
+    }
+
+    // Unlike a task, it allocates nothing for its continuation.
+    private sealed class Pause : INotifyCompletion
+    {
+        public Action? End { get; private set; }
+
+        public bool IsCompleted { get; }
+
+        public Pause GetAwaiter() => this;
+
+        public void OnCompleted(Action continuation) => End = continuation;
+
+        public void GetResult() => End = null;
     }
 
     private sealed class QueueContext : SynchronizationContext

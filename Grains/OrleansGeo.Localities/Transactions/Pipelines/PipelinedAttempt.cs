@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Localities;
@@ -15,7 +16,8 @@ internal sealed class PipelinedAttempt(GatewayServices core, IntentResolver reso
     public const string BugKeepsAge = "pipelines.keeps-age";
 
     /// <summary>Returns the timestamp of the commit, or an unknown outcome. With neither, the attempt will never commit.</summary>
-    public async Task<(HlcTimestamp? At, GeoError? Error)> RunAsync(WritePlan plan, LockHolder holder)
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<(HlcTimestamp? At, GeoError? Error)> RunAsync(WritePlan plan, LockHolder holder)
     {
         var key = version.Key;
         var others = new WritePlan(plan.Writes.RemoveAll(write => write.Key == key), plan.Checks.RemoveAll(check => check.Key == key));
