@@ -20,7 +20,7 @@ internal abstract class LongRead(RangeId range)
     public virtual RowScan? Scan => null;
 
     /// <summary>The keys that it has read, and the work that batches of columns would have spared it; null if it can use none.</summary>
-    public virtual (KeySpan Span, long Work)? Missed => Scan is { Selector: not null } ? (Scan.Read, Scan.StorageWork) : null;
+    public virtual (KeySpan Span, long Work)? Missed => Scan?.Missed;
 
     /// <summary>True if the read must not push other data out of a cache.</summary>
     public virtual bool IsBulk => false;

@@ -33,10 +33,11 @@ internal static class RangeCosts
 
     /// <summary>The cost of the part of a scan that has run on the node's thread; zero for the answers of other requests.</summary>
     public static long OfScan(RangeOperation operation, RangeOutcome answer, WorkLimits limits) =>
-        operation is not (RangeOperation.Scan or RangeOperation.TransactionalScan) ? 0 : ScanMicros + (RowMicros * answer switch
+        operation is not (RangeOperation.Scan or RangeOperation.TransactionalScan) ? 0
+        : ScanMicros + OfReceiving(answer) + (RowMicros * answer switch
         {
-            RangeOutcome.Scanned scanned => (long)scanned.Rows.Length + (scanned.Result?.UnlistedRows ?? 0),
-            RangeOutcome.TransactionalRows read => (long)read.Rows.Length + (read.Result?.UnlistedRows ?? 0),
+            RangeOutcome.Scanned scanned => (long)(scanned.Result?.Skipped ?? 0),
+            RangeOutcome.TransactionalRows read => read.Result?.Skipped ?? 0,
             { Rest: not null } => limits.FirstWork,
             _ => 0,
         });

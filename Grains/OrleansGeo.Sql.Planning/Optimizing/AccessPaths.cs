@@ -108,7 +108,8 @@ internal sealed class AccessPaths
         return access with { Path = path, Sorted = hasNoTies ? order.Length : sorted };
     }
 
-    private bool CanBeNull(Expression value, SqlIndexColumn part) => part.IsNullableIn(_table) && (value is ColumnRef column
+    /// <summary>False if a part of an index has no null in the rows that pass the conjuncts.</summary>
+    public bool CanBeNull(Expression value, SqlIndexColumn part) => part.IsNullableIn(_table) && (value is ColumnRef column
         ? !_conjuncts.Exists(conjunct => conjunct.RejectsNulls([column.Column]))
         : !Known.Proves(new Not(new IsNull(value))));
 }

@@ -15,14 +15,16 @@ internal sealed class LabelOrder(PhysicalPlanner planner, ScanNode scan, List<Ex
     {
         if (goal is not { IsLimited: true, Order: [{ Value: ColumnRef { Type.Enum: not null } column } key, ..] }
             || new KeyConditions(scan).PartsOf(column) is not [var part, ..] || EnumLabels.Of(column.Type) is not [_, ..] labels
-            || new AccessPaths(scan, conjuncts).Conditions.Any(condition => condition.Column == part && condition.IsSingleValue)
+            || (new AccessPaths(scan, conjuncts) is var paths && paths.Conditions.Any(one => one.Column == part && one.IsSingleValue))
             || !conjuncts.TrueForAll(Conjuncts.IsRepeatable) || planner.Costs.IsFar(scan) || !planner.Estimates.Of(scan.Table).HasSample)
         {
             return null;
         }
 
-        List<Expression> tests = [.. (key.Descending ? labels.Reverse() : labels).Select(one => TestOf(column, one)).OfType<Expression>()];
-        if (part.IsNullableIn(scan.Table) && !conjuncts.Exists(item => item.RejectsNulls([column.Column])))
+        var own = ConditionsOn(column);
+        List<Expression> tests =
+            [.. (key.Descending ? labels.Reverse() : labels).Select(label => TestOf(column, label, own)).OfType<Expression>()];
+        if (paths.CanBeNull(column, part))
         {
             tests.Insert(key.NullsFirst ? 0 : tests.Count, new IsNull(column));
         }
@@ -34,17 +36,20 @@ internal sealed class LabelOrder(PhysicalPlanner planner, ScanNode scan, List<Ex
     }
 
     // The rows of a label that the conditions exclude are not read. Returns null if that is known before the execution.
-    private Comparison? TestOf(ColumnRef column, Expression label)
+    private static Comparison? TestOf(ColumnRef column, Expression label, List<Expression> own)
     {
-        var others = scan.ColumnIds();
-        others.Remove(column.Column);
-
-        // A function or a cast of the label could fail, or depend on the settings.
-        var own = conjuncts.Where(item => !item.Reads(others) && item.Reads([column.Column])
-            && !item.Contains(node => node is Call or Cast or WaitingCall && node.Reads([column.Column])));
         var passes = Conjuncts.Combine(own.Select(item => item.ReplaceColumns(one => one.Column == column.Column ? label : null)));
         var value = passes is null ? label : EnumLabels.IfTrue(passes, label);
         return value is null ? null : new(ComparisonOperator.Equal, column, value);
+    }
+
+    // A function or a cast of a label could fail, or depend on the settings.
+    private List<Expression> ConditionsOn(ColumnRef column)
+    {
+        var others = scan.ColumnIds();
+        others.Remove(column.Column);
+        return conjuncts.FindAll(item => !item.Reads(others) && item.Reads([column.Column])
+            && !item.Contains(node => node is Call or Cast or WaitingCall && node.Reads([column.Column])));
     }
 
     private Planned? PlanBranch(Expression test, SqlIndexColumn part, Goal goal)

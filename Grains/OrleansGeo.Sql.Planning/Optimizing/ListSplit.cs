@@ -73,7 +73,7 @@ internal sealed class ListSplit(PhysicalPlanner planner, Expression rows, double
         }
 
         var values = new DistinctNode(new TableFunctionNode([new(value, new(s_unnest, [array], type))], null), [value.Reference]);
-        var first = new LimitNode(new SortNode(Conjuncts.Attach(scan, ofOneValue), order), rows, Offset: null);
+        var first = LimitNode.Of(Conjuncts.Attach(scan, ofOneValue), rows, order);
         return new(
             new ApplyNode(JoinKind.Inner, values, first, null),
             [.. scan.Output.Select(static column => new Projection(column, column.Reference))]);

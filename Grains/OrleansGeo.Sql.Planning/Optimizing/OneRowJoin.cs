@@ -62,7 +62,7 @@ internal sealed class OneRowJoin(PlanNode row, ScanNode scan, List<Expression> c
     private ApplyNode? TryReadPage(Expression rows, ImmutableArray<SortKey> order) =>
         scan.Locking == RowLocking.None && !order.Any(key => key.Value.Reads(row.ColumnIds()))
         && FindWays(order).Any(static access => access is { IsOneRow: false, Sorted: > 0 })
-            ? Join(new LimitNode(new SortNode(Conjuncts.Attach(scan, conjuncts), order), rows, Offset: null))
+            ? Join(LimitNode.Of(Conjuncts.Attach(scan, conjuncts), rows, order))
             : null;
 
     // Returns the ways whose spans depend on the row.

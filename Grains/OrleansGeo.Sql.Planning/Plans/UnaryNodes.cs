@@ -145,6 +145,10 @@ internal sealed record SortNode(PlanNode Input, ImmutableArray<SortKey> Keys) : 
 /// <summary>Both numbers are bigint, and do not depend on the input. Null, or a null value, means that the clause is absent.</summary>
 internal sealed record LimitNode(PlanNode Input, Expression? Count, Expression? Offset) : UnaryNode(Input)
 {
+    /// <summary>Returns the first rows of a plan in an order, which may be empty.</summary>
+    public static LimitNode Of(PlanNode input, Expression rows, ImmutableArray<SortKey> order) =>
+        new(order.IsEmpty ? input : new SortNode(input, order), rows, Offset: null);
+
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
         new LimitNode(input(Input), MapOptional(Count, expression), MapOptional(Offset, expression));
 }

@@ -38,9 +38,9 @@ internal sealed class ColumnLoader(Node node, NodeScheduler scheduler)
     /// <summary>Takes a scan that has ended on the node's thread. One of only a few rows is not worth a load.</summary>
     public void NoteShort(RangeId range, RowScan scan)
     {
-        if (scan.Selector is not null && scan.StorageWork >= Limits.FirstWork * ShortShareMin)
+        if (scan.StorageWork >= Limits.FirstWork * ShortShareMin)
         {
-            Note(range, (scan.Read, scan.StorageWork));
+            Note(range, scan.Missed);
         }
     }
 
