@@ -240,7 +240,8 @@ internal sealed class OperatorCompiler
     {
         var input = CompileInput(node, outer);
         var filters = BuildFilters(input, node.Functions.Select(function => function.Filter));
-        var keys = input.SlotsOf([.. node.InputOrder, .. node.Partition.Select(value => new SortKey(value, false, false)), .. node.Order]);
+        var others = node.Partition.Where(value => !node.InputOrder.Any(key => key.Value == value));
+        var keys = input.SlotsOf([.. node.InputOrder, .. others.Select(static value => new SortKey(value, false, false)), .. node.Order]);
         var order = new RowOrder(keys);
         var frames = node.Functions.Select(function => function.Frame).Distinct().ToDictionary(frame => frame, CompileFrame);
         WindowSlots[] functions = [.. node.Functions.Select((function, index) =>
@@ -248,14 +249,13 @@ internal sealed class OperatorCompiler
             var slots = input.SlotsOf(function.Arguments.Select(argument => input.Guard(argument, filters[index])));
             var call = function.Aggregate is null ? null : function.Aggregate with { Arguments = function.Arguments };
             var aggregate = call is null ? null : new AggregateSlots(call, slots, filters[index], null, null);
-            return new WindowSlots(function.Kind, slots, aggregate, frames[function.Frame]);
+            return new WindowSlots(function.Kind, slots, aggregate, frames[function.Frame], function.NeedsWholePartition);
         })];
-        var presorted = order.Take(node.InputOrder.Length);
-        var isSorted = order.KeyCount == 0 || node.FirstRows is not null;
-        var sorted = isSorted ? input.Build() : new SortOperator(input.Build(), order, presorted, isBounded: false);
-        return new(sorted, node.Input.Columns.Length, order.Take(presorted.KeyCount + node.Partition.Length), order, functions)
+        var presorted = order.Take(node.SortedBy.Length);
+        var sorted = presorted.KeyCount == order.KeyCount ? input.Build() : new SortOperator(input.Build(), order, presorted, isBounded: false);
+        return new(sorted, node.Input.Columns.Length, order.Take(order.KeyCount - node.Order.Length), order, functions)
         {
-            FirstRows = node.FirstRows is null ? null : Calculate([node.FirstRows], [], outer),
+            Last = node.Last is { } last ? (last.Kind, Calculate([last.Value], [], outer)) : null,
         };
 
         CompiledFrame CompileFrame(BoundFrame bound) => (bound.Start ?? bound.End) is null ? new(bound.Frame, null, null) : new(

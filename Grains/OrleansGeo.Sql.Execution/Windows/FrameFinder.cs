@@ -32,6 +32,13 @@ internal sealed class FrameFinder(CompiledFrame compiled, SqlValue[] offsets, Wi
     /// <summary>Begins a partition.</summary>
     public void Reset() => (_start, _end) = (0, 0);
 
+    /// <summary>Tells if later rows of the partition cannot be in the frame of a row. The frame must end at a counted distance.</summary>
+    public bool IsKnown(int row, int group)
+    {
+        var ahead = compiled.Frame.End == FrameBound.Following ? Math.Min(offsets[1].AsInt64, int.MaxValue) : 0;
+        return (compiled.Frame.Unit == FrameUnit.Rows ? row + ahead : partition.StartOf(group + ahead + 1)) < partition.Rows.Count;
+    }
+
     public async ValueTask<FrameRows> FindAsync(int row, int group)
     {
         var (frame, count) = (compiled.Frame, partition.Rows.Count);

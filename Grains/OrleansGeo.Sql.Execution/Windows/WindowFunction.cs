@@ -7,24 +7,29 @@ namespace OrleansGeo.Sql.Execution;
 internal sealed class WindowFunction(WindowSlots slots, WindowPartition partition, SqlValue[] offsets)
 {
     private readonly FrameFinder _frames = new(slots.Frame, offsets, partition);
-    private FrameAggregate? _aggregate;
+    private FrameAggregate? _aggregate = CreateAggregate(slots, partition);
     private (int FirstRow, long Count)? _buckets;
 
     private int RowCount => partition.Rows.Count;
 
-    /// <summary>Begins a partition.</summary>
+    /// <summary>Begins the next partition.</summary>
     public void Reset()
     {
-        (_aggregate, _buckets) = (slots.Aggregate is null ? null : new(slots.Aggregate, partition), null);
+        (_aggregate, _buckets) = (CreateAggregate(slots, partition), null);
         _frames.Reset();
     }
+
+    /// <summary>Tells if the result for a row is known although the partition may get more rows.</summary>
+    public bool IsKnown(int row, int group) => !slots.NeedsWholePartition && slots.Kind switch
+    {
+        WindowKind.Lag or WindowKind.Lead => !(TargetOf(row) >= RowCount),
+        _ => slots.Kind.NumbersRows() || _frames.IsKnown(row, group),
+    };
 
     public async ValueTask<SqlValue> ComputeAsync(int row, int group) => slots.Kind switch
     {
         WindowKind.Aggregate => await _aggregate!.ComputeAsync(await _frames.FindAsync(row, group)),
-        WindowKind.RowNumber => SqlValue.Int64(row + 1),
-        WindowKind.Rank => SqlValue.Int64(partition.StartOf(group) + 1),
-        WindowKind.DenseRank => SqlValue.Int64(group + 1),
+        WindowKind.RowNumber or WindowKind.Rank or WindowKind.DenseRank => SqlValue.Int64(partition.NumberOf(slots.Kind, row, group)),
         WindowKind.PercentRank => SqlValue.Double((double)partition.StartOf(group) / Math.Max(1, RowCount - 1)),
         WindowKind.CumeDist => SqlValue.Double((double)partition.StartOf(group + 1) / RowCount),
         WindowKind.Ntile => BucketOf(row),
@@ -32,16 +37,18 @@ internal sealed class WindowFunction(WindowSlots slots, WindowPartition partitio
         _ => Pick(await _frames.FindAsync(row, group), row),
     };
 
+    private static FrameAggregate? CreateAggregate(WindowSlots slots, WindowPartition partition) =>
+        slots.Aggregate is null ? null : new(slots.Aggregate, partition);
+
     private SqlValue Argument(int row, int index) => partition.Rows[row][slots.Arguments[index]];
 
-    private SqlValue Shift(int row)
-    {
-        var offset = slots.Arguments.Length > 1 ? Argument(row, 1) : SqlValue.Int64(1);
-        var target = slots.Kind == WindowKind.Lag ? row - offset.AsInt64 : row + offset.AsInt64;
-        return offset.IsNull ? default
-            : target >= 0 && target < RowCount ? Argument((int)target, 0)
-            : slots.Arguments.Length > 2 ? Argument(row, 2) : default;
-    }
+    private long? TargetOf(int row) => (slots.Arguments.Length > 1 ? Argument(row, 1) : SqlValue.Int64(1)) is { IsNull: false } offset
+        ? (slots.Kind == WindowKind.Lag ? row - offset.AsInt64 : row + offset.AsInt64)
+        : null;
+
+    private SqlValue Shift(int row) => TargetOf(row) is not { } target ? default
+        : target >= 0 && target < RowCount ? Argument((int)target, 0)
+        : slots.Arguments.Length > 2 ? Argument(row, 2) : default;
 
     private SqlValue Pick(FrameRows frame, int row)
     {

@@ -4,7 +4,8 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql.Execution;
 
 /// <summary>A window function whose arguments are slots of the input row.</summary>
-internal sealed record WindowSlots(WindowKind Kind, int[] Arguments, AggregateSlots? Aggregate, CompiledFrame Frame);
+internal sealed record WindowSlots(
+    WindowKind Kind, int[] Arguments, AggregateSlots? Aggregate, CompiledFrame Frame, bool NeedsWholePartition);
 
 /// <summary>A frame with the means to find its rows.</summary>
 /// <param name="Offsets">Computes the offsets of the start and the end; null if the frame has none.</param>
@@ -39,29 +40,41 @@ internal sealed record CompiledFrame(WindowFrame Frame, Calculation? Offsets, Ra
     }
 }
 
-/// <summary>Computes window functions over an input that is sorted by partition and order. It holds one partition at a time.</summary>
+/// <summary>
+/// Computes window functions over an input that is sorted by partition and order. It holds one partition at a time, and returns a row as
+/// soon as later rows cannot change its results.
+/// </summary>
 /// <param name="width">The number of the input's values that the result keeps.</param>
 /// <param name="peers">Compares the partition and the order.</param>
 internal sealed class WindowOperator(Operator input, int width, RowOrder partitions, RowOrder peers, WindowSlots[] functions) : Operator
 {
-    /// <summary>Computes <see cref="WindowNode.FirstRows"/>, or null.</summary>
-    public Calculation? FirstRows { get; init; }
+    /// <summary>Computes <see cref="WindowNode.Last"/>, or null.</summary>
+    public (WindowKind Kind, Calculation Value)? Last { get; init; }
 
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
         var offsets = await EvaluateOffsetsAsync(frame);
-        var (output, size) = (new Batch(), Math.Min(goal, BatchRowsMax));
+        var (kind, last) = Last is var (numbers, value) && await value.EvaluateAsync(frame, []) is [{ IsNull: false } bound]
+            ? (numbers, bound.AsInt64)
+            : (WindowKind.RowNumber, long.MaxValue);
+        var (output, size, index, group) = (new Batch(), Math.Min(goal, BatchRowsMax), 0, 0);
         using var memory = new OperatorMemory(frame);
         using var partition = new WindowPartition(peers, memory, readers: 4 * (functions.Length + 1));
         var running = Array.ConvertAll(functions, function => new WindowFunction(function, partition, offsets[function.Frame]));
-        await foreach (var rows in ReadPartitionsAsync(frame, partition, goal))
+        await foreach (var isComplete in ReadAsync(frame, partition, GoalOfInput(goal, last)))
         {
-            Array.ForEach(running, static function => function.Reset());
-            for (var (index, group) = (0, 0); index < rows.Count; index++)
+            var isBeyondLast = false;
+            for (; index < partition.Rows.Count; index++)
             {
                 group += index == partition.StartOf(group + 1) ? 1 : 0;
+                isBeyondLast = partition.NumberOf(kind, index, group) > last;
+                if (isBeyondLast || (!isComplete && !AreKnown(running, index, group)))
+                {
+                    break;
+                }
+
                 var row = new SqlValue[width + functions.Length];
-                Array.Copy(rows[index], row, width);
+                Array.Copy(partition.Rows[index], row, width);
                 for (var i = 0; i < running.Length; i++)
                 {
                     row[width + i] = await running[i].ComputeAsync(index, group);
@@ -75,6 +88,17 @@ internal sealed class WindowOperator(Operator input, int width, RowOrder partiti
                     (output, size) = ([], Math.Min(2 * size, BatchRowsMax));
                 }
             }
+
+            if (isBeyondLast && partitions.KeyCount == 0)
+            {
+                break;
+            }
+
+            if (isComplete)
+            {
+                (index, group) = (0, 0);
+                Array.ForEach(running, static function => function.Reset());
+            }
         }
 
         if (output.Count > 0)
@@ -82,6 +106,24 @@ internal sealed class WindowOperator(Operator input, int width, RowOrder partiti
             yield return output;
         }
     }
+
+    private static bool AreKnown(WindowFunction[] running, int row, int group)
+    {
+        foreach (var function in running)
+        {
+            if (!function.IsKnown(row, group))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    // One more row shows that a partition, or a group of peers, has ended.
+    private int GoalOfInput(int goal, long last) => partitions.KeyCount > 0 ? Math.Min(goal, AllRows - 1) + 1
+        : Array.Exists(functions, static function => function.NeedsWholePartition) ? AllRows
+        : (int)Math.Clamp(Math.Min(goal, last), 0, AllRows - 1) + 1;
 
     private async ValueTask<Dictionary<CompiledFrame, SqlValue[]>> EvaluateOffsetsAsync(Frame frame)
     {
@@ -94,35 +136,26 @@ internal sealed class WindowOperator(Operator input, int width, RowOrder partiti
         return offsets;
     }
 
-    // Fills the partition, and returns its rows each time that it is complete.
-    private async IAsyncEnumerable<RowBuffer> ReadPartitionsAsync(Frame frame, WindowPartition partition, int goal)
+    // Fills the partition. Returns true each time that it is complete, and false after the other rows of a batch.
+    private async IAsyncEnumerable<bool> ReadAsync(Frame frame, WindowPartition partition, int goal)
     {
-        var count = FirstRows is null ? SqlValue.Null : (await FirstRows.EvaluateAsync(frame, []))[0];
-        var first = count.IsNull ? long.MaxValue : count.AsInt64;
-
-        // One more row shows that a partition, or a group of peers, has ended.
-        var needed = Math.Clamp(partitions.KeyCount == 0 ? first : goal, 0, AllRows - 1);
-        await foreach (var batch in input.RunAsync(frame, (int)needed + 1))
+        await foreach (var batch in input.RunAsync(frame, goal))
         {
             foreach (var row in batch)
             {
-                if (partition.Rows.Count >= first && (partition.Last is not { } peer || peers.Compare(peer, row) != 0))
-                {
-                    yield return partition.Rows;
-                    yield break;
-                }
-
                 if (partition.Last is { } last && partitions.Compare(last, row) != 0)
                 {
-                    yield return partition.Rows;
+                    yield return true;
                     partition.Dispose();
                 }
 
                 partition.Add(row);
                 await frame.Run.SpendAsync();
             }
+
+            yield return false;
         }
 
-        yield return partition.Rows;
+        yield return true;
     }
 }

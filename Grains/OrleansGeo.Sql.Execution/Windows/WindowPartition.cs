@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Execution;
 
@@ -45,6 +46,10 @@ internal sealed class WindowPartition(RowOrder peers, OperatorMemory memory, int
             : inLast < 0 ? BitConverter.ToInt32(_blocks[(int)(group / BlockGroups)][0].AsBytes, sizeof(int) * (int)(group % BlockGroups))
             : inLast < _lastBlock.Count ? _lastBlock[(int)inLast] : Rows.Count;
     }
+
+    /// <summary>Returns the row_number, rank or dense_rank of a row.</summary>
+    public int NumberOf(WindowKind kind, int row, int group) =>
+        1 + (kind == WindowKind.RowNumber ? row : kind == WindowKind.Rank ? StartOf(group) : group);
 
     /// <summary>Removes all rows. It can then take those of the next partition.</summary>
     public void Dispose()

@@ -25,6 +25,9 @@ internal static class TiedRows
         return new ProjectNode(kept, [.. plan.Columns.Select(Projection.Keep)]);
     }
 
+    /// <summary>Tells if an expression is the bound of such a filter. It does not depend on the rows.</summary>
+    public static bool IsLastRank(Expression value) => value is Call call && ReferenceEquals(call.Function, s_lastRank);
+
     private static SqlValue LastRank(Invocation call) => SqlValue.Int64(call[0] switch
     {
         { IsNull: true } => long.MaxValue,

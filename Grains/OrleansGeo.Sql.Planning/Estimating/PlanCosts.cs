@@ -76,9 +76,7 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
             LimitNode limit => Of(limit.Input, share * estimates.RowsTakenBy(limit)),
             SortNode sort => OfSort(sort, rows, share),
             AggregateNode { InputOrder.IsEmpty: true } => OfShare(node.Inputs[0], 1) + (RowsOfInput(node) * HashRow),
-            WindowNode { FirstRows: not null } window => Of(window.Input, rows + 1) + (rows * HashRow),
-            WindowNode window when Math.Min(rows, wanted + estimates.RowsOfGroup(window.Input, window.InputOrder)) is var taken =>
-                OfShare(window.Input, taken / rows) + (taken * HashRow),
+            WindowNode window => OfWindow(window, share * rows),
             UnaryNode unary => OfShare(unary.Input, share) + (share * RowsOfInput(node) * CompareRows),
             JoinNode join => OfHashJoin(join, share) + OutputWork(share * rows) + HashJoinRisk,
             LookupJoinNode join => OfShare(join.Left, share) + OutputWork(share * rows)
@@ -113,6 +111,13 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
     private double RowsOfInput(PlanNode node) => estimates.RowsOf(node.Inputs[0]);
 
     private Cost OfShare(PlanNode node, double share) => Of(node, share >= 1 ? double.PositiveInfinity : share * estimates.RowsOf(node));
+
+    private Cost OfWindow(WindowNode window, double wanted)
+    {
+        var rows = RowsOfInput(window);
+        var taken = Math.Min(rows, wanted + estimates.RowsAheadOf(window));
+        return OfShare(window.Input, taken / rows) + (taken * HashRow);
+    }
 
     private Cost OfTable(ScanNode scan, List<Expression> conjuncts, double rows, double share)
     {

@@ -81,6 +81,13 @@ internal sealed class PlanEstimates(PlanNode root, IPlanFacts facts, KnownValues
     public double RowsOfGroup(PlanNode input, ImmutableArray<SortKey> keys) =>
         RowsOf(input) / (keys.IsEmpty ? 1 : GroupsOf(input, keys.Select(static key => key.Value)));
 
+    /// <summary>Returns how many rows a window reads beyond those that it has returned.</summary>
+    public double RowsAheadOf(WindowNode window) =>
+        window is { NeedsWholePartitions: false, ReadsPeers: false }
+        && window.SortedBy.Length == window.Partition.Length + window.Order.Length
+            ? 1
+            : RowsOfGroup(window.Input, window.SortedBy);
+
     private static double RowsOfJoin(JoinKind kind, double left, double right, double pairs) => kind switch
     {
         JoinKind.Inner => pairs,
@@ -109,8 +116,7 @@ internal sealed class PlanEstimates(PlanNode root, IPlanFacts facts, KnownValues
         AggregateNode aggregate => aggregate.Keys.IsEmpty ? 1 : GroupsOf(aggregate.Input, aggregate.Keys.Select(static key => key.Value)),
         DistinctNode distinct => GroupsOf(distinct.Input, distinct.Keys),
         LimitNode limit => Math.Min(RowsOf(limit.Input), RowsTakenBy(limit)) - (NumberOf(limit.Offset) ?? 0),
-        WindowNode { FirstRows: { } first } window =>
-            Math.Min(RowsOf(window.Input), (NumberOf(first) ?? FewRows) + RowsOfGroup(window.Input, window.Order) - 1),
+        WindowNode { Last: { } last, Partition: [] } window => Math.Min(RowsOf(window.Input), RowsUpTo(last, window)),
         UnaryNode unary => RowsOf(unary.Input),
         WithNode with => RowsOf(with.Body),
         JoinNode join => Join(join.Kind, join.Left, join.Right, RowsOf(join.Right), Conjuncts.Of(join.Condition)),
@@ -155,6 +161,12 @@ internal sealed class PlanEstimates(PlanNode root, IPlanFacts facts, KnownValues
         { Function.Name: "unnest", Arguments: [Constant { Value.IsNull: false } array] } => array.Value.AsArray.Length,
         _ => FewRows,
     };
+
+    private double RowsUpTo(LastNumber last, WindowNode window)
+    {
+        var (number, peers) = (Math.Max(1, NumberOf(last.Value) ?? FewRows), RowsOfGroup(window.Input, window.Order));
+        return last.Kind == WindowKind.DenseRank ? number * peers : last.Kind == WindowKind.Rank ? number + peers - 1 : number;
+    }
 
     private double? NumberOf(Expression? integer) =>
         integer is null ? null : values.Measure(integer, [integer], () => CompileNumber(integer));

@@ -105,8 +105,8 @@ internal sealed class PlanPrinter
         WindowNode window => [
             .. List("Partition by", window.Partition.Select(_text.Print)),
             .. List("Order by", window.Order.Select(_text.Print)),
-            .. List("Already sorted by", window.InputOrder.Select(_text.Print)),
-            .. List("Count, with ties", window.FirstRows is { } first ? [_text.Print(first)] : []),
+            .. List("Already sorted by", window.SortedBy.Select(_text.Print)),
+            .. List("Up to", window.Last is { } last ? [$"{last.Kind.Name()}() = {_text.Print(last.Value)}"] : []),
             .. List("Functions", window.Functions.Select(_text.Print))],
         SortNode sort => [
             .. List("Order by", sort.Keys.Select(_text.Print)),

@@ -31,6 +31,9 @@ internal readonly record struct Goal(ImmutableArray<SortKey> Order, double Rows)
     /// <summary>Tells if a limit can end an input that follows this many keys.</summary>
     public bool EndsEarly(int sorted) => IsLimited && (Order.IsEmpty || sorted > 0);
 
+    /// <summary>Returns the number of its first keys that rows in an order follow.</summary>
+    public int SortedBy(ImmutableArray<SortKey> order) => Order.Zip(order).TakeWhile(static pair => pair.First == pair.Second).Count();
+
     public bool Equals(Goal other) => Rows == other.Rows && Order.SequenceEqual(other.Order);
 
     public override int GetHashCode() => HashCode.Combine(Rows, Order.Length);

@@ -101,8 +101,7 @@ internal sealed class PhysicalPlanner
             LimitNode limit => Cheapest(Goal.None, [.. FormsOf(limit).Select(PlanLimit)]),
             SortNode sort => PlanSort(sort, goal),
             AggregateNode aggregate => new AggregateChoice(this, aggregate).Plan(goal),
-            WindowNode { FirstRows: not null } window => new(PlanInput(window, new([], Estimates.RowsOf(window) + 1)).Node),
-            WindowNode window => Cheapest(goal, new Planned(PlanInput(window, Goal.None).Node), PlanStreaming(window, goal)),
+            WindowNode window => new WindowChoice(this, window).Plan(goal),
             JoinNode join => JoinChoice.Plan(this, join, goal),
             ApplyNode apply => PlanApply(apply, goal),
             WithNode with when Plan(with.Body, goal) is var body =>
@@ -123,23 +122,7 @@ internal sealed class PhysicalPlanner
 
     private Planned PlanSort(SortNode sort, Goal goal) => new(
         WithSort(Plan(sort.Input, new(sort.Keys, goal.Order.IsEmpty ? goal.Rows : double.PositiveInfinity)), sort.Keys),
-        sort.Keys.Zip(goal.Order).TakeWhile(pair => pair.First == pair.Second).Count());
-
-    // A limit can end a window whose input comes in the order of its partitions.
-    private Planned? PlanStreaming(WindowNode window, Goal goal)
-    {
-        if (!goal.IsLimited || window.Partition.IsEmpty || IsHurried || window.HasEffects())
-        {
-            return null;
-        }
-
-        var wanted = goal.Order.IsEmpty ? [new(window.Partition[0], Descending: false, NullsFirst: true)] : goal.Order;
-        ImmutableArray<SortKey> order = [.. wanted.TakeWhile(key => key.Value is ColumnRef && window.Partition.Contains(key.Value))];
-        var forInput = new Goal(order, goal.Rows + Estimates.RowsOfGroup(window.Input, order));
-        return !order.IsEmpty && Plan(window.Input, forInput) is { Sorted: > 0 } input
-            ? new(window with { Input = input.Node, InputOrder = order[..input.Sorted] }, goal.Order.IsEmpty ? 0 : input.Sorted)
-            : null;
-    }
+        goal.SortedBy(sort.Keys));
 
     private Planned PlanApply(ApplyNode apply, Goal goal)
     {

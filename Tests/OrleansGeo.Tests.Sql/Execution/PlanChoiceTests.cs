@@ -71,7 +71,34 @@ public sealed class PlanChoiceTests
     [InlineData("SELECT count(*) OVER (ORDER BY customer) FROM orders ORDER BY customer LIMIT 2 OFFSET 4", "5 10")]
     [InlineData("SELECT max(n) FROM (SELECT row_number() OVER w r, count(*) OVER w n FROM orders WINDOW w AS (ORDER BY customer)) x "
         + "WHERE r <= 6", "10")]
+    [InlineData("SELECT count(*) FROM (SELECT dense_rank() OVER (ORDER BY customer DESC) r FROM orders) x WHERE r <= 3", "15")]
+    [InlineData("SELECT count(*) OVER (ORDER BY customer GROUPS BETWEEN 1 PRECEDING AND 2 FOLLOWING) FROM orders LIMIT 1", "15")]
+    [InlineData("SELECT lead(id, id + 2) OVER (ORDER BY id) FROM orders ORDER BY id LIMIT 3", "2 4 6")]
     public Task A_window_ends_after_the_peers_of_its_last_needed_row(string sql, string expected) => CheckAsync(sql, expected, rowsMax: 50);
+
+    [Theory]
+    [InlineData("SELECT customer FROM orders ORDER BY customer FETCH FIRST $1 ROWS WITH TIES", "0 0 0 0 0")]
+    [InlineData("SELECT id FROM (SELECT id, row_number() OVER (ORDER BY id DESC) r FROM orders) x WHERE r <= $1", "19999 19998")]
+    public async Task A_parameter_can_end_a_window(string sql, string expected)
+    {
+        Assert.Equal(expected, await _engine.QueryAsync(sql, (SqlType.BigInt, SqlValue.Int64(2))));
+        Assert.InRange(_engine.Tables.RowsRead, 0, 50);
+    }
+
+    [Theory]
+    [InlineData("SELECT id, row_number() OVER (PARTITION BY shop ORDER BY id) FROM orders WHERE shop = 1 ORDER BY id LIMIT 2", "0,1 1,2")]
+    [InlineData(
+        "SELECT id FROM (SELECT id, shop, row_number() OVER (PARTITION BY shop ORDER BY placed DESC) r FROM orders) x "
+        + "WHERE shop = 1 AND r <= 2", "19979 19978")]
+    [InlineData("SELECT row_number() OVER (PARTITION BY shop ORDER BY open) FROM orders ORDER BY shop, open LIMIT 2", "1 2")]
+    public Task A_window_reads_only_the_start_of_a_large_partition(string sql, string expected) => CheckAsync(sql, expected, rowsMax: 50);
+
+    [Theory]
+    [InlineData("row_number() OVER (PARTITION BY customer ORDER BY id)", "8000")]
+    [InlineData("rank() OVER (PARTITION BY shop ORDER BY customer)", "7")]
+    [InlineData("dense_rank() OVER (PARTITION BY shop ORDER BY customer)", "12")]
+    public Task A_filter_on_a_number_keeps_the_first_rows_of_each_partition(string number, string expected) =>
+        CheckAsync($"SELECT count(*) FROM (SELECT {number} r FROM orders) x WHERE r <= 2", expected, rowsMax: 20_000);
 
     [Theory]
     [InlineData("(id, shop) = (SELECT id, shop FROM orders ORDER BY placed DESC LIMIT 1)", "19999")]
@@ -132,6 +159,8 @@ public sealed class PlanChoiceTests
     [InlineData("SELECT -id FROM (SELECT id FROM orders UNION ALL SELECT id FROM customers) u ORDER BY 1 LIMIT 1", "-19999")]
     [InlineData("SELECT count(*) OVER (ORDER BY customer) FROM orders ORDER BY customer LIMIT 1", "5")]
     [InlineData("SELECT lag(id, -1) OVER (ORDER BY id) FROM orders ORDER BY id LIMIT 1", "1")]
+    [InlineData("SELECT row_number() OVER (PARTITION BY shop ORDER BY id DESC) FROM orders WHERE shop = open + 1 ORDER BY id LIMIT 1",
+        "18000")]
     [InlineData("SELECT count(*) OVER (ORDER BY customer GROUPS BETWEEN CURRENT ROW AND 1 FOLLOWING) FROM orders LIMIT 1", "10")]
     [InlineData("SELECT lead(id, id + 2) OVER (ORDER BY id) FROM orders ORDER BY id LIMIT 2", "2 4")]
     [InlineData("SELECT sum(-id) OVER (ORDER BY id) s FROM customers ORDER BY s LIMIT 1", "-7998000")]

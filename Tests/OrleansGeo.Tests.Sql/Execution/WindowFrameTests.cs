@@ -42,6 +42,32 @@ public sealed class WindowFrameTests(WindowFrameTests.Server server) : IClassFix
         Assert.Equal(sum, await _engine.QueryAsync($"SELECT sum(x) FROM (SELECT {call} AS x FROM generate_series(1, 20000) n) s"));
     }
 
+    // cume_dist makes the window wait for the end of the partition. The first batch ends within a group of peers.
+    [Theory]
+    [InlineData("ROWS")]
+    [InlineData("RANGE")]
+    [InlineData("GROUPS")]
+    public async Task A_row_that_leaves_before_its_partition_has_ended_has_the_same_results(string unit)
+    {
+        foreach (var (_, frame) in FramesOf(unit))
+        {
+            var (early, late) = (await RunAsync(frame, "0"), await RunAsync(frame, "0 * cume_dist() OVER w"));
+            Assert.True(early.SequenceEqual(late), frame);
+        }
+
+        async Task<IEnumerable<string>> RunAsync(string frame, string zero) => await TranscriptTests.RunAsync(_engine, $"""
+            SELECT count(*) OVER w, sum(n) OVER w, last_value(n) OVER w, ({zero})::int
+            FROM generate_series(1, 1100) n WINDOW w AS (ORDER BY n / 7 {frame})
+            """);
+    }
+
+    [Fact]
+    public async Task Lead_waits_for_a_row_of_the_next_batch() => Assert.Equal("0", await _engine.QueryAsync("""
+        SELECT count(*) FROM (SELECT n, lead(n, n % 7 - 2) OVER (ORDER BY n) a, lag(n, -3) OVER (ORDER BY -n) b
+            FROM generate_series(1, 3000) n) s
+        WHERE n BETWEEN 10 AND 2990 AND (a, b) IS DISTINCT FROM (n + n % 7 - 2, n - 3)
+        """));
+
     [Fact]
     [Long]
     public async Task All_frames_give_the_results_of_PostgreSQL()
@@ -49,12 +75,8 @@ public sealed class WindowFrameTests(WindowFrameTests.Server server) : IClassFix
         await using var database = await ReferenceDatabase.CreateAsync(server.Connect(), "");
         var windows =
             from unit in (string[])["ROWS", "RANGE", "GROUPS"]
-            from start in Enumerable.Range(0, s_bounds.Length - 1)
-            from end in Enumerable.Range(1, s_bounds.Length - 1)
-            from exclusion in s_exclusions.Index()
-            let order = s_orders[(start + end + exclusion.Index) % s_orders.Length]
-            select (unit, $"ORDER BY {order}{(unit == "ROWS" ? ", id" : "")} {unit} BETWEEN {s_bounds[start]} AND {s_bounds[end]} "
-                + $"EXCLUDE {exclusion.Item}");
+            from frame in FramesOf(unit)
+            select (unit, $"ORDER BY {s_orders[frame.Number % s_orders.Length]}{(unit == "ROWS" ? ", id" : "")} {frame.Text}");
         foreach (var (unit, window) in windows)
         {
             var calls = s_calls.Concat(unit == "ROWS" ? ["max(v)", "md5(string_agg(id::text, ',') OVER w)"] : [])
@@ -66,6 +88,12 @@ public sealed class WindowFrameTests(WindowFrameTests.Server server) : IClassFix
                 ResultText.Difference(sql, [.. expected.Except(actual)], [.. actual.Except(expected)]));
         }
     }
+
+    private static IEnumerable<(int Number, string Text)> FramesOf(string unit) =>
+        from start in Enumerable.Range(0, s_bounds.Length - 1)
+        from end in Enumerable.Range(1, s_bounds.Length - 1)
+        from exclusion in s_exclusions.Index()
+        select (start + end + exclusion.Index, $"{unit} BETWEEN {s_bounds[start]} AND {s_bounds[end]} EXCLUDE {exclusion.Item}");
 
     public sealed class Server : ReferenceServer;
 }
