@@ -240,8 +240,7 @@ internal sealed class OperatorCompiler
     {
         var input = CompileInput(node, outer);
         var filters = BuildFilters(input, node.Functions.Select(function => function.Filter));
-        var others = node.Partition.Where(value => !node.InputOrder.Any(key => key.Value == value));
-        var keys = input.SlotsOf([.. node.InputOrder, .. others.Select(static value => new SortKey(value, false, false)), .. node.Order]);
+        var keys = input.SlotsOf(node.Keys);
         var order = new RowOrder(keys);
         var frames = node.Functions.Select(function => function.Frame).Distinct().ToDictionary(frame => frame, CompileFrame);
         WindowSlots[] functions = [.. node.Functions.Select((function, index) =>
@@ -249,12 +248,14 @@ internal sealed class OperatorCompiler
             var slots = input.SlotsOf(function.Arguments.Select(argument => input.Guard(argument, filters[index])));
             var call = function.Aggregate is null ? null : function.Aggregate with { Arguments = function.Arguments };
             var aggregate = call is null ? null : new AggregateSlots(call, slots, filters[index], null, null);
-            return new WindowSlots(function.Kind, slots, aggregate, frames[function.Frame], function.NeedsWholePartition);
+            return new WindowSlots(function.Kind, slots, aggregate, frames[function.Frame]);
         })];
         var presorted = order.Take(node.SortedBy.Length);
-        var sorted = presorted.KeyCount == order.KeyCount ? input.Build() : new SortOperator(input.Build(), order, presorted, isBounded: false);
+        var sorted = presorted.KeyCount == order.KeyCount ? input.Build()
+            : new SortOperator(input.Build(), order, presorted, isBounded: false);
         return new(sorted, node.Input.Columns.Length, order.Take(order.KeyCount - node.Order.Length), order, functions)
         {
+            NeedsWholePartitions = node.NeedsWholePartitions,
             Last = node.Last is { } last ? (last.Kind, Calculate([last.Value], [], outer)) : null,
         };
 

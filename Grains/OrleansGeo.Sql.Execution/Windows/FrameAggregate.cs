@@ -83,7 +83,7 @@ internal sealed class FrameAggregate(AggregateSlots slots, WindowPartition parti
 
     private async ValueTask AbsorbAsync(AggregateState state, RowSpan run)
     {
-        var runs = run.Count >= partition.Rows.Count / KeptRuns ? _longRuns : _shortRuns;
+        var runs = IsLong(run) ? _longRuns : _shortRuns;
         if (!runs.TryGetValue(run, out var part))
         {
             partition.Memory.Add(KeyComparer.EntryBytes);
@@ -100,8 +100,10 @@ internal sealed class FrameAggregate(AggregateSlots slots, WindowPartition parti
 
             if (_shortRuns.Count >= Math.Max(KeptRuns, partition.Rows.Count / KeptRuns))
             {
-                partition.Memory.Add(-_shortRuns.Values.Sum(static one => KeyComparer.EntryBytes + one.Bytes));
-                _shortRuns.Clear();
+                DropShortRuns(_shortRuns);
+
+                // The partition may have grown since these were kept.
+                DropShortRuns(_longRuns);
             }
 
             runs[run] = part;
@@ -111,6 +113,17 @@ internal sealed class FrameAggregate(AggregateSlots slots, WindowPartition parti
         state.Absorb(part);
         partition.Memory.Add(state.Bytes - before);
         await partition.Run.SpendAsync(StatementRun.RowWorkBytes + part.Bytes);
+    }
+
+    private bool IsLong(RowSpan run) => run.Count >= partition.Rows.Count / KeptRuns;
+
+    private void DropShortRuns(Dictionary<RowSpan, AggregateState> runs)
+    {
+        foreach (var (run, state) in runs.Where(one => !IsLong(one.Key)))
+        {
+            partition.Memory.Add(-KeyComparer.EntryBytes - state.Bytes);
+            runs.Remove(run);
+        }
     }
 
     private async ValueTask AddRowsAsync(AggregateState state, RowSpan rows)

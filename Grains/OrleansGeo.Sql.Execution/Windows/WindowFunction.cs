@@ -19,8 +19,8 @@ internal sealed class WindowFunction(WindowSlots slots, WindowPartition partitio
         _frames.Reset();
     }
 
-    /// <summary>Tells if the result for a row is known although the partition may get more rows.</summary>
-    public bool IsKnown(int row, int group) => !slots.NeedsWholePartition && slots.Kind switch
+    /// <summary>Tells if later rows cannot change the result for a row. The function must not need whole partitions.</summary>
+    public bool IsKnown(int row, int group) => slots.Kind switch
     {
         WindowKind.Lag or WindowKind.Lead => !(TargetOf(row) >= RowCount),
         _ => slots.Kind.NumbersRows() || _frames.IsKnown(row, group),

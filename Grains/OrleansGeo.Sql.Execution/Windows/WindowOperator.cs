@@ -4,8 +4,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql.Execution;
 
 /// <summary>A window function whose arguments are slots of the input row.</summary>
-internal sealed record WindowSlots(
-    WindowKind Kind, int[] Arguments, AggregateSlots? Aggregate, CompiledFrame Frame, bool NeedsWholePartition);
+internal sealed record WindowSlots(WindowKind Kind, int[] Arguments, AggregateSlots? Aggregate, CompiledFrame Frame);
 
 /// <summary>A frame with the means to find its rows.</summary>
 /// <param name="Offsets">Computes the offsets of the start and the end; null if the frame has none.</param>
@@ -48,6 +47,9 @@ internal sealed record CompiledFrame(WindowFrame Frame, Calculation? Offsets, Ra
 /// <param name="peers">Compares the partition and the order.</param>
 internal sealed class WindowOperator(Operator input, int width, RowOrder partitions, RowOrder peers, WindowSlots[] functions) : Operator
 {
+    /// <inheritdoc cref="WindowNode.NeedsWholePartitions"/>
+    public bool NeedsWholePartitions { get; init; }
+
     /// <summary>Computes <see cref="WindowNode.Last"/>, or null.</summary>
     public (WindowKind Kind, Calculation Value)? Last { get; init; }
 
@@ -68,7 +70,7 @@ internal sealed class WindowOperator(Operator input, int width, RowOrder partiti
             {
                 group += index == partition.StartOf(group + 1) ? 1 : 0;
                 isBeyondLast = partition.NumberOf(kind, index, group) > last;
-                if (isBeyondLast || (!isComplete && !AreKnown(running, index, group)))
+                if (isBeyondLast || (!isComplete && (NeedsWholePartitions || !AreKnown(running, index, group))))
                 {
                     break;
                 }
@@ -122,7 +124,7 @@ internal sealed class WindowOperator(Operator input, int width, RowOrder partiti
 
     // One more row shows that a partition, or a group of peers, has ended.
     private int GoalOfInput(int goal, long last) => partitions.KeyCount > 0 ? Math.Min(goal, AllRows - 1) + 1
-        : Array.Exists(functions, static function => function.NeedsWholePartition) ? AllRows
+        : NeedsWholePartitions ? AllRows
         : (int)Math.Clamp(Math.Min(goal, last), 0, AllRows - 1) + 1;
 
     private async ValueTask<Dictionary<CompiledFrame, SqlValue[]>> EvaluateOffsetsAsync(Frame frame)

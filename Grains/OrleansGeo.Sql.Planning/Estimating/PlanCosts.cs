@@ -76,7 +76,8 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
             LimitNode limit => Of(limit.Input, share * estimates.RowsTakenBy(limit)),
             SortNode sort => OfSort(sort, rows, share),
             AggregateNode { InputOrder.IsEmpty: true } => OfShare(node.Inputs[0], 1) + (RowsOfInput(node) * HashRow),
-            WindowNode window => OfWindow(window, share * rows),
+            WindowNode window when estimates.RowsTakenBy(window, wanted) is var taken =>
+                OfShare(window.Input, taken / RowsOfInput(window)) + (taken * HashRow),
             UnaryNode unary => OfShare(unary.Input, share) + (share * RowsOfInput(node) * CompareRows),
             JoinNode join => OfHashJoin(join, share) + OutputWork(share * rows) + HashJoinRisk,
             LookupJoinNode join => OfShare(join.Left, share) + OutputWork(share * rows)
@@ -111,13 +112,6 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
     private double RowsOfInput(PlanNode node) => estimates.RowsOf(node.Inputs[0]);
 
     private Cost OfShare(PlanNode node, double share) => Of(node, share >= 1 ? double.PositiveInfinity : share * estimates.RowsOf(node));
-
-    private Cost OfWindow(WindowNode window, double wanted)
-    {
-        var rows = RowsOfInput(window);
-        var taken = Math.Min(rows, wanted + estimates.RowsAheadOf(window));
-        return OfShare(window.Input, taken / rows) + (taken * HashRow);
-    }
 
     private Cost OfTable(ScanNode scan, List<Expression> conjuncts, double rows, double share)
     {

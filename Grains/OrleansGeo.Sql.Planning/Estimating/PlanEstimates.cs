@@ -81,12 +81,17 @@ internal sealed class PlanEstimates(PlanNode root, IPlanFacts facts, KnownValues
     public double RowsOfGroup(PlanNode input, ImmutableArray<SortKey> keys) =>
         RowsOf(input) / (keys.IsEmpty ? 1 : GroupsOf(input, keys.Select(static key => key.Value)));
 
-    /// <summary>Returns how many rows a window reads beyond those that it has returned.</summary>
-    public double RowsAheadOf(WindowNode window) =>
-        window is { NeedsWholePartitions: false, ReadsPeers: false }
-        && window.SortedBy.Length == window.Partition.Length + window.Order.Length
-            ? 1
-            : RowsOfGroup(window.Input, window.SortedBy);
+    /// <summary>Returns how many rows a window reads for some of its first results.</summary>
+    public double RowsTakenBy(WindowNode window, double wanted)
+    {
+        var (rows, results) = (RowsOf(window.Input), RowsOf(window));
+        var streams = window is { NeedsWholePartitions: false, ReadsPeers: false }
+            && window.SortedBy.Length == window.Keys.Length;
+        var ahead = streams ? 1 : RowsOfGroup(window.Input, window.SortedBy);
+
+        // It also reads the rows that come after the last number of a partition, if other partitions follow.
+        return Math.Min(rows, (Math.Min(wanted, results) * (window.Partition.IsEmpty ? 1 : rows / results)) + ahead);
+    }
 
     private static double RowsOfJoin(JoinKind kind, double left, double right, double pairs) => kind switch
     {
@@ -116,7 +121,7 @@ internal sealed class PlanEstimates(PlanNode root, IPlanFacts facts, KnownValues
         AggregateNode aggregate => aggregate.Keys.IsEmpty ? 1 : GroupsOf(aggregate.Input, aggregate.Keys.Select(static key => key.Value)),
         DistinctNode distinct => GroupsOf(distinct.Input, distinct.Keys),
         LimitNode limit => Math.Min(RowsOf(limit.Input), RowsTakenBy(limit)) - (NumberOf(limit.Offset) ?? 0),
-        WindowNode { Last: { } last, Partition: [] } window => Math.Min(RowsOf(window.Input), RowsUpTo(last, window)),
+        WindowNode { Last: { } last } window => Math.Min(RowsOf(window.Input), RowsUpTo(last, window)),
         UnaryNode unary => RowsOf(unary.Input),
         WithNode with => RowsOf(with.Body),
         JoinNode join => Join(join.Kind, join.Left, join.Right, RowsOf(join.Right), Conjuncts.Of(join.Condition)),
@@ -164,8 +169,15 @@ internal sealed class PlanEstimates(PlanNode root, IPlanFacts facts, KnownValues
 
     private double RowsUpTo(LastNumber last, WindowNode window)
     {
-        var (number, peers) = (Math.Max(1, NumberOf(last.Value) ?? FewRows), RowsOfGroup(window.Input, window.Order));
-        return last.Kind == WindowKind.DenseRank ? number * peers : last.Kind == WindowKind.Rank ? number + peers - 1 : number;
+        var partitions = window.Partition.IsEmpty ? 1 : GroupsOf(window.Input, window.Partition);
+        var peers = RowsOfGroup(window.Input, window.Keys);
+        var number = Math.Max(1, NumberOf(last.Value) ?? FewRows);
+        return partitions * last.Kind switch
+        {
+            WindowKind.DenseRank => number * peers,
+            WindowKind.Rank => number + peers - 1,
+            _ => number,
+        };
     }
 
     private double? NumberOf(Expression? integer) =>

@@ -8,20 +8,20 @@ internal sealed class WindowChoice(PhysicalPlanner planner, WindowNode window)
     public Planned Plan(Goal goal)
     {
         var whole = new Planned(window with { Input = planner.Plan(window.Input, Goal.None).Node }, SortedWithoutPartitions(goal));
-        return planner.IsHurried || window.HasEffects() ? whole : planner.Cheapest(goal, whole, TryPlanSorted(goal));
+        return planner.IsHurried || !LimitPushdown.MaySkipRows(window) ? whole : planner.Cheapest(goal, whole, TryPlanSorted(goal));
     }
 
     private Planned? TryPlanSorted(Goal goal)
     {
-        var (rows, partitions) = (RowsNeededFor(goal), OrderOfPartitions(goal));
+        var (rows, partitions) = (IsInOrderOf(goal) ? goal.Rows : double.PositiveInfinity, OrderOfPartitions(goal));
         var mayStream = !window.NeedsWholePartitions && window.Partition.All(static value => value is ColumnRef);
         var order = mayStream ? [.. partitions, .. window.Order.TakeWhile(static key => key.Value is ColumnRef)] : partitions;
-        if (double.IsInfinity(rows) || order.IsEmpty)
+        if (order.IsEmpty || (double.IsInfinity(rows) && window is not { Last: not null, Partition: [] }))
         {
             return null;
         }
 
-        var input = planner.Plan(window.Input, new(order, rows + planner.Estimates.RowsAheadOf(WithSorted(order.Length))));
+        var input = planner.Plan(window.Input, new(order, planner.Estimates.RowsTakenBy(WithSorted(order.Length), rows)));
         var sorted = WithSorted(input.Sorted) with { Input = input.Node };
         var result = mayStream && input.Sorted >= partitions.Length ? [.. partitions, .. window.Order] : sorted.InputOrder;
         return input.Sorted == 0 ? null : new(sorted, Math.Max(SortedWithoutPartitions(goal), goal.SortedBy(result)));
@@ -30,13 +30,7 @@ internal sealed class WindowChoice(PhysicalPlanner planner, WindowNode window)
             window with { InputOrder = [.. partitions.Take(keys)], Presorted = Math.Max(0, keys - partitions.Length) };
     }
 
-    // Returns infinity if it must return all its rows.
-    private double RowsNeededFor(Goal goal)
-    {
-        var isInOrder = goal.Order.IsEmpty || IsOfPartition(goal.Order[0]) || SortedWithoutPartitions(goal) > 0;
-        var rows = isInOrder ? goal.Rows : double.PositiveInfinity;
-        return window is { Last: not null, Partition: [] } ? Math.Min(rows, planner.Estimates.RowsOf(window)) : rows;
-    }
+    private bool IsInOrderOf(Goal goal) => goal.Order.IsEmpty || IsOfPartition(goal.Order[0]) || SortedWithoutPartitions(goal) > 0;
 
     // The keys of the goal come first.
     private ImmutableArray<SortKey> OrderOfPartitions(Goal goal)

@@ -19,8 +19,16 @@ internal sealed record WindowNode(
     /// <summary>All keys by which the input is sorted.</summary>
     public ImmutableArray<SortKey> SortedBy => [.. InputOrder, .. Order[..Presorted]];
 
+    /// <summary>The order in which it computes and returns its rows: the keys of the partition, and then its own.</summary>
+    public ImmutableArray<SortKey> Keys =>
+    [
+        .. InputOrder,
+        .. Partition.Where(value => !InputOrder.Any(key => key.Value == value)).Select(static value => new SortKey(value, false, false)),
+        .. Order,
+    ];
+
     /// <summary>True if the first result of a partition needs its last row.</summary>
-    public bool NeedsWholePartitions => Functions.Any(static function => function.NeedsWholePartition);
+    public bool NeedsWholePartitions => (Order.IsEmpty && ReadsPeers) || Functions.Any(static function => function.NeedsWholePartition);
 
     /// <summary>True if the frame of a row can depend on its later peers.</summary>
     public bool ReadsPeers => Functions.Any(static function => function.Kind.HasFrame() && function.Frame.Frame.Unit != FrameUnit.Rows);

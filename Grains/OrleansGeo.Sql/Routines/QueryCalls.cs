@@ -65,7 +65,7 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
     /// <summary>True while a trigger runs that may write the tables of the statement.</summary>
     public bool AllowsOwnTables { get; set; }
 
-    // A window of PostgreSQL reads only as far as its frame needs. Ours reads a whole partition before it returns a row.
+    // A window of PostgreSQL reads only as far as its frame needs. Ours may read further before it returns a row.
     private bool CallsBelowWindow => _callsBelowWindow ??= !query.WrittenTables.IsEmpty
         && query.Plan.Descendants().Any(static node => node is WindowNode && node.IsStepwise());
 

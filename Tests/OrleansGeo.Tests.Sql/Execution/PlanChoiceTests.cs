@@ -94,6 +94,12 @@ public sealed class PlanChoiceTests
     public Task A_window_reads_only_the_start_of_a_large_partition(string sql, string expected) => CheckAsync(sql, expected, rowsMax: 50);
 
     [Theory]
+    [InlineData("SELECT * FROM (SELECT total, row_number() OVER (PARTITION BY shop ORDER BY open) r FROM orders) x WHERE r = 1 LIMIT 9")]
+    [InlineData("SELECT row_number() OVER (ORDER BY placed) FROM (SELECT * FROM orders FOR UPDATE) x LIMIT 2")]
+    public async Task A_window_that_must_read_all_rows_does_not_look_them_up(string sql) =>
+        Assert.DoesNotContain("by index", await _engine.QueryAsync($"EXPLAIN {sql}"), StringComparison.Ordinal);
+
+    [Theory]
     [InlineData("row_number() OVER (PARTITION BY customer ORDER BY id)", "8000")]
     [InlineData("rank() OVER (PARTITION BY shop ORDER BY customer)", "7")]
     [InlineData("dense_rank() OVER (PARTITION BY shop ORDER BY customer)", "12")]
