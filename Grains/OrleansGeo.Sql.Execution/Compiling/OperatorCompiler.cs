@@ -281,7 +281,7 @@ internal sealed class OperatorCompiler
         var shape = CompileShape(join.Kind, join.Left, join.Right, join.Condition, outer);
         var isRightKeyed = join.Right is CacheNode { Keys.IsEmpty: false, Probes.IsEmpty: true };
         var comparer = CompareKeys(join.Keys.Select(key => key.Left));
-        return left => new HashJoinOperator(new(left, leftKeys), right, comparer, shape, isRightKeyed);
+        return left => new HashJoinOperator(new(left, leftKeys), right, comparer, shape, isRightKeyed) { KeepsOrder = join.KeepsOrder };
     }
 
     // A hash join would read ahead in an input that has effects.

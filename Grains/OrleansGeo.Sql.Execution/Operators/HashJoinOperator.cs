@@ -15,10 +15,13 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
     /// <summary>The right rows that it reads for each left row, until one input ends.</summary>
     private const int RightLead = 4;
 
+    /// <summary>Whether the result must have the order of the left rows. The table then has the right ones, whatever their size.</summary>
+    public bool KeepsOrder { get; init; }
+
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
         using var memory = new OperatorMemory(frame);
-        await using var leftSide = new Side(left, frame, memory, isLeft: true);
+        await using var leftSide = new Side(left, frame, memory, KeepsOrder ? goal : AllRows, isLeft: true);
         if (isRightKeyed && right.Rows is CacheOperator cache && await cache.LoadAsync(frame) is { } stored)
         {
             await foreach (var batch in ProbeAsync(frame, leftSide, leftSide.ReadAllAsync(), stored, matched: null))
@@ -29,9 +32,10 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
             yield break;
         }
 
-        await using var rightSide = new Side(right, frame, memory, isLeft: false);
+        await using var rightSide = new Side(right, frame, memory, AllRows, isLeft: false);
         var isLimited = goal <= BatchRowsMax;
-        var build = await ChooseBuildAsync(leftSide, rightSide, memory.Space.BytesMax, isLimited);
+        var build = KeepsOrder ? await ChooseBuildInOrderAsync(leftSide, rightSide)
+            : await ChooseBuildAsync(leftSide, rightSide, memory.Space.BytesMax, isLimited);
         var probe = build.IsLeft ? rightSide : leftSide;
         if (build.Buffered.Count == 0 && !ReturnsUnmatched(probe))
         {
@@ -49,7 +53,8 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
         memory.Add(matched is null ? 0 : table.Count / 8);
 
         // A small limit ends the join before a sort of the other side would pay, and that side may be endless.
-        var rows = table.IsSorted && probe.Keys.Length > 0 && !isLimited ? SortAsync(frame, probe, memory) : probe.ReadAllAsync();
+        var sorts = table.IsSorted && probe.Keys.Length > 0 && !isLimited && !KeepsOrder;
+        var rows = sorts ? SortAsync(frame, probe, memory) : probe.ReadAllAsync();
         await foreach (var batch in ProbeAsync(frame, probe, rows, table, matched))
         {
             yield return batch;
@@ -66,6 +71,10 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
             }
         }
     }
+
+    // Without left rows, the rest of the right side is needless.
+    private static async ValueTask<Side> ChooseBuildInOrderAsync(Side left, Side right) =>
+        !await right.BufferAsync() || await left.BufferAsync() ? right : left;
 
     // The right side has a head start, so that a small join returns its rows in the order of the left side. A limited join
     // reads on if neither side fits, because it needs only the side that ends first.
@@ -164,9 +173,9 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
     private SqlValue[]? Finish(Side side, SqlValue[] row, bool isMatched) =>
         side.IsLeft ? shape.FinishLeft(row, isMatched) : shape.FinishRight(row, isMatched);
 
-    private sealed class Side(JoinInput input, Frame frame, OperatorMemory memory, bool isLeft) : IAsyncDisposable
+    private sealed class Side(JoinInput input, Frame frame, OperatorMemory memory, int goal, bool isLeft) : IAsyncDisposable
     {
-        private readonly IAsyncEnumerator<Batch> _batches = input.Rows.RunAsync(frame, AllRows).GetAsyncEnumerator();
+        private readonly IAsyncEnumerator<Batch> _batches = input.Rows.RunAsync(frame, goal).GetAsyncEnumerator();
 
         public bool IsLeft => isLeft;
 

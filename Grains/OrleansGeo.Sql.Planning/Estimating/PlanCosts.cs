@@ -55,6 +55,8 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
         hasKeys ? (leftRows + rightRows) * (HashRow + SpillWork(Math.Min(leftRows, rightRows)))
             : leftRows * rightRows * 2 * CompareRows;
 
+    public static bool FitsIntoMemory(double rows) => rows <= RowsInMemory;
+
     /// <summary>Returns the cost of handling some rows that a join has made.</summary>
     public static double OutputWork(double rows) => rows * HashRow;
 
@@ -105,7 +107,7 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
     /// <summary>True if each call of a scan is a round trip between regions.</summary>
     public bool IsFar(ScanNode scan) => facts.IsFar(scan);
 
-    private static double SpillWork(double heldRows) => heldRows > RowsInMemory ? SpillRow : 0;
+    private static double SpillWork(double heldRows) => FitsIntoMemory(heldRows) ? 0 : SpillRow;
 
     private double CallOf(ScanNode scan) => facts.IsFar(scan) ? FarCall : NearCall;
 
@@ -138,11 +140,12 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
         return OfShare(sort.Input, taken / rows) + (taken * ((Math.Log2(2 + held) * CompareRows) + SpillWork(held)));
     }
 
-    // The operator reads both inputs in turn until the smaller has ended.
+    // The operator reads both inputs in turn until the smaller has ended. To keep the order, it reads all of the right one.
     private Cost OfHashJoin(JoinNode join, double share)
     {
         var (left, right) = (estimates.RowsOf(join.Left), estimates.RowsOf(join.Right));
-        var (leftShare, rightShare) = (Math.Clamp(right / left, share, 1), Math.Clamp(left / right, share, 1));
+        var (leftShare, rightShare) = join.KeepsOrder ? (share, 1)
+            : (Math.Clamp(right / left, share, 1), Math.Clamp(left / right, share, 1));
         return OfShare(join.Left, leftShare) + OfShare(join.Right, rightShare)
             + JoinWork(left * leftShare, right * rightShare, hasKeys: !join.Keys.IsEmpty);
     }

@@ -42,12 +42,12 @@ internal sealed class JoinOrder
 
     public Planned Plan(Goal goal)
     {
-        // Look-ups keep the order of the first input, and a limit ends them early.
+        // Joins can keep the order of the first input, and a limit ends them early.
         var share = Math.Min(1, goal.Rows / _planner.Estimates.RowsOf(_join));
-        var lookups = goal == Goal.None || _planner.IsHurried ? null
-            : Search([.. _inputs.Select(input => Begin(input, goal, share)).OfType<Way>()], onlyLookups: true);
-        var any = Search([.. _inputs.Select(input => Begin(input, Goal.None, share: 1)!)], onlyLookups: false);
-        return _planner.Cheapest(goal, lookups is null ? null : Build(lookups), Build(any!));
+        var forGoal = goal == Goal.None || _planner.IsHurried ? null
+            : Search([.. _inputs.Select(input => Begin(input, goal, share)).OfType<Way>()], step => share < 1 && step.CanHashInOrder);
+        var any = Search([.. _inputs.Select(input => Begin(input, Goal.None, share: 1)!)], mayHash: static _ => true);
+        return _planner.Cheapest(goal, forGoal is null ? null : Build(forGoal), Build(any!));
     }
 
     // Returns true if it links inputs.
@@ -111,14 +111,14 @@ internal sealed class JoinOrder
             : null;
     }
 
-    private Way? Search(List<Way> ways, bool onlyLookups)
+    private Way? Search(List<Way> ways, Func<JoinStep, bool> mayHash)
     {
         var width = _planner.IsHurried ? 1 : Math.Max(1, SearchSize / (_inputs.Count * _inputs.Count));
         for (var joined = 1; joined < _inputs.Count; joined++)
         {
             // The rows of a way are the least that it will cost later.
             var extended = ways.OrderBy(static way => way.Cost.Total + (4 * PlanCosts.OutputWork(way.Rows))).Take(width)
-                .SelectMany(way => Competitors(way).Select(input => Extend(way, input, onlyLookups))).OfType<Way>();
+                .SelectMany(way => Competitors(way).Select(input => Extend(way, input, mayHash))).OfType<Way>();
             ways = [.. extended.GroupBy(static way => way.Joined).Select(static same => same.MinBy(static way => way.Cost.Total)!)];
         }
 
@@ -137,7 +137,7 @@ internal sealed class JoinOrder
     private static IEnumerable<Link> FindReady(BigInteger joined, Input input) =>
         input.Links.Where(link => (link.Inputs & ~joined) == input.Bit);
 
-    private Way? Extend(Way way, Input input, bool onlyLookups)
+    private Way? Extend(Way way, Input input, Func<JoinStep, bool> mayHash)
     {
         var ready = FindReady(way.Joined, input)
             .DistinctBy(link => _equal.ClassOf(link.Condition) ?? link, ReferenceEqualityComparer.Instance).ToList();
@@ -149,13 +149,13 @@ internal sealed class JoinOrder
             _steps[(input.Bit, neighbors, way.IsOneRow)] = step = new(_planner, JoinKind.Inner, left, way.IsOneRow, input.Node, conjuncts);
         }
 
-        if (onlyLookups && !step.HasLookup)
+        var mustLookUp = step.MustLookUp || !mayHash(step);
+        if (mustLookUp && !step.HasLookup)
         {
             return null;
         }
 
-        var looksUp = onlyLookups || step.MustLookUp
-            || (step.HasLookup && !step.CostOfHashJoin(way.Rows).IsClearlyBelow(step.CostOfLookups(way.Rows)));
+        var looksUp = mustLookUp || (step.HasLookup && !step.CostOfHashJoin(way.Rows).IsClearlyBelow(step.CostOfLookups(way.Rows)));
         var rows = Math.Max(Math.Min(1, way.Rows), _planner.Estimates.PairsOf(
             way.Rows, id => _inputOfColumn.TryGetValue(id, out var owner) && !(owner.Bit & way.Joined).IsZero,
             _planner.Estimates.RowsOf(input.Node), input.Columns.Contains, conjuncts));
@@ -203,7 +203,7 @@ internal sealed class JoinOrder
         var rest = (JoinNode)_inputs.Where(input => (input.Bit & joined).IsZero).Select(static input => input.Node)
             .Aggregate(static (all, next) => new JoinNode(JoinKind.Inner, all, next, null));
         var right = _planner.Plan(rest with { Condition = And.Of(open.Select(static item => item.Condition)) }, Goal.None);
-        return new(new JoinNode(JoinKind.Inner, left.Node, right.Node, null));
+        return left with { Node = new JoinNode(JoinKind.Inner, left.Node, right.Node, null) { KeepsOrder = left.Sorted > 0 } };
     }
 
     private sealed record Input(PlanNode Node, BigInteger Bit, HashSet<int> Columns, bool IsOneRow)

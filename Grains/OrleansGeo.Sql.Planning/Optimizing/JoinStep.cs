@@ -44,6 +44,9 @@ internal sealed class JoinStep
     /// <summary>True if the hash join is ruled out.</summary>
     public bool MustLookUp => _lookup is { IsRequired: true };
 
+    /// <summary>True if the hash join can keep the order of the left side. It searches a table on disk fast only in its own order.</summary>
+    public bool CanHashInOrder => _kind != JoinKind.Full && (_keys.IsEmpty || PlanCosts.FitsIntoMemory(_planner.Estimates.RowsOf(_right)));
+
     private PlanNode Whole => _planner.Plan(_right, Goal.None).Node;
 
     /// <summary>True if a plan has at most one row, whatever the tables hold.</summary>
@@ -61,8 +64,11 @@ internal sealed class JoinStep
     public Cost CostOfHashJoin(double leftRows) => (_costOfWhole ??= _planner.Costs.Of(Whole)) + PlanCosts.HashJoinRisk
         + PlanCosts.JoinWork(leftRows, _planner.Estimates.RowsOf(_right), hasKeys: !_keys.IsEmpty);
 
-    /// <summary>Returns the join that reads all of the input. Without keys it is a nested loop.</summary>
-    public Planned Hash(Planned left) => new(new JoinNode(_kind, left.Node, Whole, Conjuncts.Combine(_conjuncts)) { Keys = _keys });
+    /// <summary>Returns the join that reads all of the input. Without keys it is a nested loop. It keeps the left order.</summary>
+    public Planned Hash(Planned left) => left with
+    {
+        Node = new JoinNode(_kind, left.Node, Whole, Conjuncts.Combine(_conjuncts)) { Keys = _keys, KeepsOrder = left.Sorted > 0 },
+    };
 
     /// <summary>Returns the join that looks up rows. It keeps the order of the left side.</summary>
     public Planned LookUp(Planned left) => left with

@@ -20,6 +20,9 @@ internal sealed record JoinNode(JoinKind Kind, PlanNode Left, PlanNode Right, Ex
     /// <summary>The equalities of the condition by which a hash table finds candidates. The optimiser sets them last.</summary>
     public ImmutableArray<EquiJoin> Keys { get; init; } = [];
 
+    /// <summary>Whether the result must have the order of the left rows. The kind is then neither right nor full.</summary>
+    public bool KeepsOrder { get; init; }
+
     public override ImmutableArray<PlanColumn> Columns =>
         Kind is JoinKind.Semi or JoinKind.Anti ? Left.Columns : [.. Left.Columns, .. Right.Columns];
 

@@ -29,6 +29,25 @@ public sealed class PlanChoiceTests
     public Task A_limit_counts_in_the_choice(string sql, string expected, int rowsMax) => CheckAsync(sql, expected, rowsMax);
 
     [Theory]
+    [InlineData("o.id, n FROM orders o JOIN v ON k = open ORDER BY placed DESC LIMIT 2", "19999,new 19998,new")]
+    [InlineData("o.id, n FROM v RIGHT JOIN orders o ON k = total ORDER BY placed LIMIT 2", "0,old 1,")]
+    [InlineData("o.id, n FROM orders o JOIN v ON k < total ORDER BY o.id, n LIMIT 3", "1,new 1,old 2,new")]
+    [InlineData("o.id, n FROM v, orders o ORDER BY o.id DESC, n LIMIT 3", "19999,new 19999,old 19998,new")]
+    [InlineData("id, m FROM orders, (SELECT max(id) m FROM customers) c ORDER BY id LIMIT 2", "0,3999 1,3999")]
+    [InlineData("id FROM orders WHERE open IN (SELECT k FROM v) ORDER BY placed DESC LIMIT 2", "19999 19998")]
+    [InlineData("id FROM orders WHERE NOT EXISTS (SELECT FROM v WHERE k = total) ORDER BY placed LIMIT 2", "1 2")]
+    [InlineData("code, n FROM orders o JOIN v ON k = open JOIN customers c ON c.id = customer ORDER BY placed LIMIT 2", "0,old 7,old")]
+    [InlineData("o.id, n, count(*) FROM orders o, v, v w (l, m), v x (j, p) WHERE l = j GROUP BY 1, 2 ORDER BY 1, 2 LIMIT 1", "0,new,2")]
+    public Task A_join_without_an_index_keeps_the_order_that_a_limit_needs(string rest, string expected) =>
+        CheckAsync($"WITH v (k, n) AS (VALUES (0, 'old'), (1, 'new')) SELECT {rest}", expected, rowsMax: 50);
+
+    [Theory]
+    [InlineData("JOIN (VALUES (0), (1)) v (k) ON k <> total JOIN customers c ON c.id = customer")]
+    [InlineData("JOIN customers c ON c.id = customer LEFT JOIN (VALUES (0), (1)) v (k) ON k = country")]
+    public Task A_limit_reaches_the_look_ups_beside_a_join_without_an_index(string joins) =>
+        CheckAsync($"SELECT count(code + k) >= 0 FROM (SELECT code, k FROM orders {joins} LIMIT 2) x", "t", rowsMax: 2_500);
+
+    [Theory]
     [InlineData("c WHERE EXISTS (SELECT FROM orders WHERE customer = c.id AND shop = 2) ORDER BY code LIMIT 2", "3980 3981")]
     [InlineData("c WHERE id IN (SELECT customer FROM orders WHERE placed = 70) ORDER BY code DESC LIMIT 1", "7")]
     [InlineData("c WHERE EXISTS (SELECT FROM orders o WHERE customer = c.id "
