@@ -42,6 +42,9 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
     private const double RowsInMemory = 300_000;
     private const double SpillRow = 2;
 
+    // The rows that a join drops may all come first in an order. With this share of them, it then costs at most ten times the estimate.
+    private const double DroppedFirst = 0.1;
+
     private const double OuterRowsPerCall = 256;
     private const double LookUpsPerCall = 1_024;
     private const double RowsPerCall = 8_192;
@@ -144,7 +147,8 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
     private Cost OfHashJoin(JoinNode join, double share)
     {
         var (left, right) = (estimates.RowsOf(join.Left), estimates.RowsOf(join.Right));
-        var (leftShare, rightShare) = join.KeepsOrder ? (share, 1)
+        var dropped = Math.Max(0, 1 - (estimates.RowsOf(join) / left));
+        var (leftShare, rightShare) = join.KeepsOrder ? (Math.Min(1, share + (DroppedFirst * dropped)), 1)
             : (Math.Clamp(right / left, share, 1), Math.Clamp(left / right, share, 1));
         return OfShare(join.Left, leftShare) + OfShare(join.Right, rightShare)
             + JoinWork(left * leftShare, right * rightShare, hasKeys: !join.Keys.IsEmpty);

@@ -15,11 +15,12 @@ internal static class JoinChoice
         var (left, conjuncts) = (join.Left.ColumnIds(), Conjuncts.Of(join.Condition));
         var step = new JoinStep(planner, join.Kind, left, JoinStep.HasOneRow(join.Left), join.Right, conjuncts);
         var forLeft = planner.IsHurried ? Goal.None : planner.Scale(goal.For(left), join, join.Left);
+        var mayHashForGoal = forLeft.IsLimited && !step.MustLookUp && step.MayHashInOrder(planner.Estimates.RowsOf(join.Left));
         return planner.Cheapest(
             goal,
             step.HasLookup ? step.LookUp(planner.Plan(join.Left, forLeft)) : null,
             step.MustLookUp ? null : step.Hash(planner.Plan(join.Left, Goal.None)),
-            forLeft.IsLimited && !step.MustLookUp && step.CanHashInOrder ? step.Hash(planner.Plan(join.Left, forLeft)) : null,
+            mayHashForGoal ? step.Hash(planner.Plan(join.Left, forLeft)) : null,
             planner.IsHurried || AsInner(join, conjuncts) is not { } inner ? null : new JoinOrder(planner, inner).Plan(goal));
     }
 

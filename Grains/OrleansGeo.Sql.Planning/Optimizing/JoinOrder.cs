@@ -45,9 +45,11 @@ internal sealed class JoinOrder
         // Joins can keep the order of the first input, and a limit ends them early.
         var share = Math.Min(1, goal.Rows / _planner.Estimates.RowsOf(_join));
         var forGoal = goal == Goal.None || _planner.IsHurried ? null
-            : Search([.. _inputs.Select(input => Begin(input, goal, share)).OfType<Way>()], step => share < 1 && step.CanHashInOrder);
-        var any = Search([.. _inputs.Select(input => Begin(input, Goal.None, share: 1)!)], mayHash: static _ => true);
+            : Search([.. _inputs.Select(input => Begin(input, goal, share)).OfType<Way>()], MayHashForGoal);
+        var any = Search([.. _inputs.Select(input => Begin(input, Goal.None, share: 1)!)], mayHash: static (_, _) => true);
         return _planner.Cheapest(goal, forGoal is null ? null : Build(forGoal), Build(any!));
+
+        bool MayHashForGoal(Way way, JoinStep step) => share < 1 && step.MayHashInOrder(way.Rows / share);
     }
 
     // Returns true if it links inputs.
@@ -111,7 +113,7 @@ internal sealed class JoinOrder
             : null;
     }
 
-    private Way? Search(List<Way> ways, Func<JoinStep, bool> mayHash)
+    private Way? Search(List<Way> ways, Func<Way, JoinStep, bool> mayHash)
     {
         var width = _planner.IsHurried ? 1 : Math.Max(1, SearchSize / (_inputs.Count * _inputs.Count));
         for (var joined = 1; joined < _inputs.Count; joined++)
@@ -137,7 +139,7 @@ internal sealed class JoinOrder
     private static IEnumerable<Link> FindReady(BigInteger joined, Input input) =>
         input.Links.Where(link => (link.Inputs & ~joined) == input.Bit);
 
-    private Way? Extend(Way way, Input input, Func<JoinStep, bool> mayHash)
+    private Way? Extend(Way way, Input input, Func<Way, JoinStep, bool> mayHash)
     {
         var ready = FindReady(way.Joined, input)
             .DistinctBy(link => _equal.ClassOf(link.Condition) ?? link, ReferenceEqualityComparer.Instance).ToList();
@@ -149,7 +151,7 @@ internal sealed class JoinOrder
             _steps[(input.Bit, neighbors, way.IsOneRow)] = step = new(_planner, JoinKind.Inner, left, way.IsOneRow, input.Node, conjuncts);
         }
 
-        var mustLookUp = step.MustLookUp || !mayHash(step);
+        var mustLookUp = step.MustLookUp || !mayHash(way, step);
         if (mustLookUp && !step.HasLookup)
         {
             return null;

@@ -44,9 +44,6 @@ internal sealed class JoinStep
     /// <summary>True if the hash join is ruled out.</summary>
     public bool MustLookUp => _lookup is { IsRequired: true };
 
-    /// <summary>True if the hash join can keep the order of the left side. It searches a table on disk fast only in its own order.</summary>
-    public bool CanHashInOrder => _kind != JoinKind.Full && (_keys.IsEmpty || PlanCosts.FitsIntoMemory(_planner.Estimates.RowsOf(_right)));
-
     private PlanNode Whole => _planner.Plan(_right, Goal.None).Node;
 
     /// <summary>True if a plan has at most one row, whatever the tables hold.</summary>
@@ -58,6 +55,13 @@ internal sealed class JoinStep
                     or LimitNode { Count: Constant { Value: { IsNull: false, AsInt64: 1 } } }
                 || (node is UnaryNode unary && HasOneRow(unary.Input));
     }
+
+    /// <summary>
+    /// True if a hash join may keep the order of so many left rows. It must then store the right side, so that must be much smaller, and
+    /// fit into memory. A nested loop saves so many pairs that this does not matter.
+    /// </summary>
+    public bool MayHashInOrder(double leftRows) => _kind != JoinKind.Full && _planner.Estimates.RowsOf(_right) is var rows
+        && (_keys.IsEmpty || (4 * rows <= leftRows && PlanCosts.FitsIntoMemory(rows)));
 
     public Cost CostOfLookups(double leftRows) => PlanCosts.Repeat(_costOfLookup ??= CostOf(_lookup!), leftRows);
 

@@ -42,6 +42,23 @@ public sealed class PlanChoiceTests
         CheckAsync($"WITH v (k, n) AS (VALUES (0, 'old'), (1, 'new')) SELECT {rest}", expected, rowsMax: 50);
 
     [Theory]
+    [InlineData("JOIN generate_series(1, 500) g ON g = id")]
+    [InlineData("WHERE id IN (SELECT generate_series FROM generate_series(1, 500))")]
+    public Task A_join_with_few_matches_does_not_rely_on_finding_them_first(string join) =>
+        CheckAsync($"SELECT id FROM orders {join} ORDER BY placed DESC LIMIT 1", "500", rowsMax: 500);
+
+    [Fact]
+    public async Task A_join_does_not_store_its_larger_side_to_keep_an_order()
+    {
+        _engine.WorkBytesMax = 1_000_000;
+
+        await CheckAsync(
+            "SELECT c.id FROM customers c JOIN orders ON total = country WHERE c.id < 50 ORDER BY c.id LIMIT 1", "0", rowsMax: 20_050);
+
+        Assert.Equal(0, _engine.Disk.FilesCreated);
+    }
+
+    [Theory]
     [InlineData("JOIN (VALUES (0), (1)) v (k) ON k <> total JOIN customers c ON c.id = customer")]
     [InlineData("JOIN customers c ON c.id = customer LEFT JOIN (VALUES (0), (1)) v (k) ON k = country")]
     public Task A_limit_reaches_the_look_ups_beside_a_join_without_an_index(string joins) =>
