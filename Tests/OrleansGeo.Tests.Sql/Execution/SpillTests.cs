@@ -102,7 +102,7 @@ public sealed class SpillTests
     [InlineData("SELECT author, max(day) FROM posts GROUP BY day, author ORDER BY author, day LIMIT 200")]
     [InlineData("SELECT author, string_agg(repeat('x', 99), '') FROM posts GROUP BY author ORDER BY author DESC LIMIT 30")]
     [InlineData("SELECT u.id, p.author FROM users u LEFT JOIN posts p ON p.author = u.age ORDER BY u.id DESC LIMIT 150")]
-    [InlineData("SELECT id, g FROM posts LEFT JOIN generate_series(1, 700) g ON g = id * 7 % 900 ORDER BY id DESC LIMIT 1100")]
+    [InlineData("SELECT id, g FROM posts LEFT JOIN generate_series(1, (SELECT 2500)) g ON g = id * 7 % 2900 ORDER BY id DESC LIMIT 1100")]
     public async Task Plans_without_a_sort_keep_the_order_of_their_index(string query)
     {
         var engine = Blog.Create();
