@@ -7,7 +7,8 @@ namespace OrleansGeo.Sql.Planning.Estimating;
 /// <param name="Scan">The scan of the table.</param>
 /// <param name="Position">The position in the table.</param>
 /// <param name="IsFixed">Whether the filter of the scan leaves only one value.</param>
-internal readonly record struct ColumnOrigin(ScanNode Scan, int Position, bool IsFixed);
+/// <param name="Filter">The conjuncts of that filter.</param>
+internal readonly record struct ColumnOrigin(ScanNode Scan, int Position, bool IsFixed, List<Expression> Filter);
 
 /// <summary>Follows the columns of a statement back to their tables.</summary>
 internal sealed class ColumnOrigins
@@ -15,7 +16,7 @@ internal sealed class ColumnOrigins
     private const int StepsMax = 32;
 
     private readonly Dictionary<int, ColumnOrigin> _stored = [];
-    private readonly Dictionary<int, int> _copied = [];
+    private readonly Dictionary<int, (int Column, Expression Value)> _copied = [];
     private readonly Dictionary<int, PlanNode> _definitions = [];
 
     public ColumnOrigins(PlanNode root)
@@ -36,7 +37,7 @@ internal sealed class ColumnOrigins
             {
                 if (value.FindColumns() is [var source] && source.Column != column.Id)
                 {
-                    _copied.TryAdd(column.Id, source.Column);
+                    _copied.TryAdd(column.Id, (source.Column, value));
                 }
             }
         }
@@ -47,11 +48,16 @@ internal sealed class ColumnOrigins
     {
         for (var step = 0; step < StepsMax && !_stored.ContainsKey(column) && _copied.TryGetValue(column, out var source); step++)
         {
-            column = source;
+            column = source.Column;
         }
 
         return _stored.TryGetValue(column, out var origin) ? origin : null;
     }
+
+    /// <summary>Returns a value as it is computed from the positions of a table. All its columns must have their origin there.</summary>
+    public Expression InTable(Expression value) => value.Rewrite(node => node is not ColumnRef column ? null
+        : _stored.TryGetValue(column.Column, out var origin) ? column with { Column = origin.Position }
+        : InTable(_copied[column.Column].Value));
 
     /// <summary>Returns the plan of a common table, or null.</summary>
     public PlanNode? DefinitionOf(CteScanNode scan) => _definitions.GetValueOrDefault(scan.Id);
@@ -68,11 +74,11 @@ internal sealed class ColumnOrigins
     private void Add(ScanNode scan, List<Expression> conjuncts)
     {
         var finder = new KeyConditions(scan);
-        var equal = conjuncts.SelectMany(finder.Find).Where(static one => one.IsSingleValue).Select(static one => one.Operand)
-            .SelectMany(PlanTraversal.FindColumns).Select(static column => column.Column).ToHashSet();
+        var equal = conjuncts.SelectMany(finder.Find).Where(static one => one.IsSingleValue).Select(static one => one.Column.Column)
+            .ToHashSet();
         foreach (var (column, position) in scan.Output.Zip(scan.Positions))
         {
-            _stored.TryAdd(column.Id, new(scan, position, equal.Contains(column.Id)));
+            _stored.TryAdd(column.Id, new(scan, position, equal.Contains(position), conjuncts));
         }
     }
 }

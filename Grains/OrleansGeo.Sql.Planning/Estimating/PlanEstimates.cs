@@ -63,8 +63,9 @@ internal sealed class PlanEstimates(PlanNode root, IPlanFacts facts, KnownValues
         // The columns of one key depend on each other. Each value of the side that has fewer is taken to occur on the other.
         foreach (var key in keys.GroupBy(key => (ScanOf(key.Left), ScanOf(key.Right))))
         {
-            pairs /= Math.Max(
-                DistinctOf(key.Select(static one => one.Left), leftRows), DistinctOf(key.Select(static one => one.Right), rightRows));
+            var left = SpreadOf(key.Select(static one => one.Left), leftRows);
+            var right = SpreadOf(key.Select(static one => one.Right), rightRows);
+            pairs *= left.MatchableFraction * right.MatchableFraction / Math.Max(left.Matchable, right.Matchable);
         }
 
         return Math.Clamp(pairs, 1e-6, RowsMax);
@@ -157,6 +158,23 @@ internal sealed class PlanEstimates(PlanNode root, IPlanFacts facts, KnownValues
         var tables = origins.OfType<ColumnOrigin>().Where(static one => !one.IsFixed).GroupBy(static one => one.Scan.Output[0].Id);
         return origins.Contains(null) ? rows : tables.Aggregate(
             1.0, (product, columns) => product * Of(columns.First().Scan.Table).DistinctOf(columns.Select(static one => one.Position)));
+    }
+
+    // Only the key of a single table can be evaluated on a sample.
+    private KeySpread SpreadOf(IEnumerable<Expression> key, double rows)
+    {
+        var varying = key.Where(part => !part.FindColumns().TrueForAll(column => Origins.Of(column.Column) is { IsFixed: true })).ToList();
+        var origins = varying.SelectMany(PlanTraversal.FindColumns).Select(column => Origins.Of(column.Column));
+        if (origins.DistinctBy(static one => one?.Scan.Output[0].Id).ToList() is not [{ } origin]
+            || varying.ConvertAll(Origins.InTable) is var parts && parts.Exists(PlanTraversal.HasSubquery))
+        {
+            return KeySpread.Of(DistinctOf(varying, rows));
+        }
+
+        var table = Of(origin.Scan.Table);
+        var spread = table.SpreadOf(parts);
+        return spread.MatchableFraction < 1 ? spread.Within(Math.Min(rows, table.RowsWhere(origin.Scan, origin.Filter)) / table.Rows)
+            : spread;
     }
 
     private double LengthOf(TableCall call) => call switch

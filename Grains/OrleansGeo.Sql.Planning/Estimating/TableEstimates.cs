@@ -21,6 +21,7 @@ internal sealed class TableEstimates(SqlTable table, TableStatistics? statistics
     private readonly ImmutableArray<SqlValue[]> _sample = statistics?.Sample ?? [];
     private readonly Dictionary<Expression, BitArray?> _matches = [];
     private readonly Dictionary<Expression, double?> _measured = [];
+    private readonly Dictionary<Expression, KeySpread?> _spreads = [];
 
     public double Rows { get; } = statistics is { Rows: > 0 } ? statistics.Rows : UnknownRows;
 
@@ -35,23 +36,28 @@ internal sealed class TableEstimates(SqlTable table, TableStatistics? statistics
     public double RowsWhere(ScanNode scan, IEnumerable<Expression> conjuncts) => Math.Max(1, Rows * FractionOf(Localize(scan, conjuncts)));
 
     /// <summary>Estimates the different combinations of values in the columns at some positions.</summary>
-    public double DistinctOf(IEnumerable<int> positions)
+    public double DistinctOf(IEnumerable<int> positions) => positions.Any(IsHidden) ? Rows
+        : SpreadOf(positions.Select(position => new ColumnRef(position, table.Columns[position].Type))).Groups;
+
+    /// <summary>Estimates the spread of a key. The ids of its columns are their positions in the table.</summary>
+    public KeySpread SpreadOf(IEnumerable<Expression> key)
     {
-        ImmutableArray<int> sorted = [.. positions.Distinct().Order()];
-        if (sorted.IsEmpty)
+        ImmutableArray<Expression> parts = [.. key.Distinct().OrderBy(static part => (part as ColumnRef)?.Column)];
+        if (parts.IsEmpty)
         {
-            return 1;
+            return KeySpread.Of(1);
         }
 
-        var keys = table.Indexes.Where(static index => index is { IsUnique: true, Predicate: null }).Prepend(null).Select(table.KeyOf);
-        if (sorted[^1] >= table.Columns.Length || keys.Any(key => !key.IsEmpty && key.All(part => sorted.Contains(part.Column))))
+        var plain = parts.OfType<ColumnRef>().Select(static column => column.Column).ToList();
+        var read = parts.SelectMany(PlanTraversal.FindColumns).Select(static one => one.Column).Where(static id => id >= 0).ToList();
+        var unique = table.Indexes.Where(static index => index is { IsUnique: true, Predicate: null }).Prepend(null).Select(table.KeyOf);
+        if (read.Exists(IsHidden) || unique.Any(one => !one.IsEmpty && one.All(part => plain.Contains(part.Column))))
         {
-            return Rows;
+            return KeySpread.Of(Rows);
         }
 
-        return HasSample
-            ? statistics!.DistinctOf([.. sorted.Select(position => new ColumnRef(position, table.Columns[position].Type))])
-            : Math.Min(Rows / 2, Math.Pow(1 / EqualFraction, sorted.Length));
+        return MeasureSpread(parts) ?? KeySpread.Of(
+            plain.Count < parts.Length ? DistinctOf(read) : Math.Min(Rows / 2, Math.Pow(1 / EqualFraction, parts.Length)));
     }
 
     /// <summary>
@@ -92,6 +98,8 @@ internal sealed class TableEstimates(SqlTable table, TableStatistics? statistics
         return words.Sum(int.PopCount);
     }
 
+    private bool IsHidden(int position) => position >= table.Columns.Length;
+
     // The ids of the table's columns become their positions, and those of all other columns become negative.
     private List<Expression> Localize(ScanNode scan, IEnumerable<Expression> conjuncts) =>
     [
@@ -128,7 +136,8 @@ internal sealed class TableEstimates(SqlTable table, TableStatistics? statistics
             }
         }
 
-        return (known.Count == 0 ? 1 : Combine(known, sampled)) * others * FractionOfUnknown(unknownEqualities);
+        var rest = (known.Count == 0 ? 1 : Combine(known, sampled)) * others;
+        return rest * FractionOfUnknown(unknownEqualities, rest);
     }
 
     // The independent estimate is right for rare values that the sample has by chance, and too low if the conditions imply each other.
@@ -148,11 +157,11 @@ internal sealed class TableEstimates(SqlTable table, TableStatistics? statistics
 
     private double FractionOfMatches(List<Expression> conditions) => Math.Max(CountOf(MatchesOfAll(conditions)), 0.5) / _sample.Length;
 
-    private double FractionOfUnknown(List<ValueTest> equalities)
+    private double FractionOfUnknown(List<ValueTest> equalities, double rest)
     {
-        var columns = equalities.SelectMany(static test => test.Operand.FindColumns()).Select(static column => column.Column);
+        var spread = SpreadOf(equalities.Select(static test => test.Operand)).Within(rest);
         var combinations = equalities.Aggregate(1.0, static (product, test) => product * test.ValueCount);
-        return Math.Min(1, combinations / DistinctOf(columns.Where(static position => position >= 0)));
+        return spread.MatchableFraction * Math.Min(1, combinations / spread.Matchable);
     }
 
     private double Guess(Expression condition)
@@ -184,6 +193,18 @@ internal sealed class TableEstimates(SqlTable table, TableStatistics? statistics
         }
 
         return fraction;
+    }
+
+    private KeySpread? MeasureSpread(ImmutableArray<Expression> parts)
+    {
+        // The array is never evaluated. It makes the parts comparable as a whole.
+        var key = new ArrayConstructor(parts, SqlType.Text.ToArray());
+        if (!_spreads.TryGetValue(key, out var spread) && HasSample && KnownValues.IsComputable(key) && values.NeedsNoProbe(key))
+        {
+            _spreads[key] = spread = statistics!.SpreadOf(key, part => values.Evaluate(part, _sample));
+        }
+
+        return spread;
     }
 
     // It is static, so that a kept probe does not hold the estimates of its plan.

@@ -1,3 +1,5 @@
+using OrleansGeo.Sql.Planning.Plans;
+
 namespace OrleansGeo.Sql.Planning.Estimating;
 
 /// <summary>The number of rows of a table, and a sample of them. Plans of many threads share it.</summary>
@@ -8,7 +10,7 @@ internal sealed class TableStatistics(double rows, ImmutableArray<SqlValue[]> sa
     private const int KeptResultsMax = 64;
 
     private ImmutableDictionary<Expression, ValueDistribution> _distributions = [];
-    private ImmutableDictionary<string, double> _distinct = [];
+    private ImmutableDictionary<Expression, KeySpread> _spreads = [];
 
     public double Rows { get; } = Math.Max(rows, sample.Length);
 
@@ -33,24 +35,37 @@ internal sealed class TableStatistics(double rows, ImmutableArray<SqlValue[]> sa
         }
 
         var distribution = new ValueDistribution(values, operand.Type.WithCollation(null), Rows);
-        var isLasting = !operand.Contains(static node => node.OwnVolatility != Volatility.Immutable);
-        return isLasting && _distributions.Count < KeptResultsMax
-            ? ImmutableInterlocked.GetOrAdd(ref _distributions, operand, distribution)
-            : distribution;
+        return Keep(ref _distributions, operand, distribution);
     }
 
-    /// <summary>Estimates the number of different combinations of values in some columns.</summary>
-    public double DistinctOf(ImmutableArray<ColumnRef> columns)
+    /// <summary>Returns the spread of a key, whose parts are the elements. The arguments are like those of the method above.</summary>
+    public KeySpread? SpreadOf(ArrayConstructor key, Func<Expression, SqlValue[]?> evaluate)
     {
-        var name = string.Join(',', columns.Select(static column => column.Column));
-        if (_distinct.TryGetValue(name, out var known))
+        if (_spreads.TryGetValue(key, out var known))
         {
             return known;
         }
 
-        var counts = sample.CountBy(row => columns.Aggregate(
-            0L, (hash, column) => (hash * 1_000_003) + (row[column.Column].IsNull ? -1 : column.Type.Hash(row[column.Column])))).ToList();
-        var distinct = ValueDistribution.Extrapolate(counts.Count, counts.Count(static one => one.Value == 1), sample.Length, Rows);
-        return _distinct.Count < KeptResultsMax ? ImmutableInterlocked.GetOrAdd(ref _distinct, name, distinct) : distinct;
+        var parts = new List<(SqlType, SqlValue[])>();
+        foreach (var part in key.Elements)
+        {
+            if ((part is ColumnRef column ? [.. sample.Select(row => row[column.Column])] : evaluate(part)) is not { } values)
+            {
+                return null;
+            }
+
+            parts.Add((part.Type, values));
+        }
+
+        // A sample has a null in place of a long value that cannot be cut.
+        var mayBeMissing = key.FindColumns()
+            .FindAll(static one => one.Type is { IsJson: true } or { Kind: TypeKind.Bytea or TypeKind.Array });
+        var unknown = sample.Count(row => mayBeMissing.Exists(column => row[column.Column].IsNull));
+        return unknown == sample.Length ? null : Keep(ref _spreads, key, KeySpread.Of(parts, Rows, unknown));
     }
+
+    private static T Keep<T>(ref ImmutableDictionary<Expression, T> results, Expression subject, T result) =>
+        results.Count < KeptResultsMax && !subject.Contains(static node => node.OwnVolatility != Volatility.Immutable)
+            ? ImmutableInterlocked.GetOrAdd(ref results, subject, result)
+            : result;
 }

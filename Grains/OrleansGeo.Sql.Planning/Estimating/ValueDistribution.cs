@@ -26,7 +26,7 @@ internal sealed class ValueDistribution
             counts.Add(CountBelow(_sorted[start], orEqual: true) - start);
         }
 
-        Distinct = Extrapolate(counts.Count, counts.Count(static count => count == 1), _sorted.Length, rows * _sorted.Length / _sampled);
+        Distinct = Extrapolate(counts, rows * _sorted.Length / _sampled);
         var frequent = counts.FindAll(static count => count >= ReliableCountMin);
         var rareRows = Math.Max(_sorted.Length - frequent.Sum(), 0.5);
         _rareFraction = Math.Min(rareRows / Math.Max(Distinct - frequent.Count, 1), ReliableCountMin) / _sampled;
@@ -36,11 +36,14 @@ internal sealed class ValueDistribution
     public double Distinct { get; }
 
     /// <summary>
-    /// Estimates the different values of all rows from those of a sample, of which some occur only once. This is the estimator Duj1 of
-    /// Haas and Stokes, "Estimating the Number of Classes in a Finite Population", 1998.
+    /// Estimates the different values of all rows from how often each value of a sample occurs. This is the estimator Duj1 of Haas and
+    /// Stokes, "Estimating the Number of Classes in a Finite Population", 1998.
     /// </summary>
-    public static double Extrapolate(int distinct, int single, int sampled, double rows) =>
-        sampled == 0 ? 1 : (double)sampled * distinct / (sampled - single + (single * sampled / Math.Max(rows, sampled)));
+    public static double Extrapolate(List<int> counts, double rows)
+    {
+        double sampled = counts.Sum(), single = counts.Count(static count => count == 1);
+        return sampled == 0 ? 1 : sampled * counts.Count / (sampled - single + (single * sampled / Math.Max(rows, sampled)));
+    }
 
     public double FractionEqual(SqlValue value)
     {

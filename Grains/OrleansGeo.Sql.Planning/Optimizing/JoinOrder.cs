@@ -31,8 +31,9 @@ internal sealed class JoinOrder
     public JoinOrder(PhysicalPlanner planner, JoinNode join)
     {
         (_planner, _join) = (planner, join);
-        var conjuncts = new List<Expression>();
-        Collect(join, conjuncts);
+        var (nodes, conjuncts) = (new List<PlanNode>(), new List<Expression>());
+        Collect(join, nodes, conjuncts);
+        nodes.ForEach(node => AddInput(NullKeys.Skip(node, conjuncts, planner.Estimates)));
         _equal = new(conjuncts.FindAll(AddConjunct), _inputOfColumn.GetValueOrDefault);
         foreach (var implied in _equal.Implied)
         {
@@ -73,27 +74,32 @@ internal sealed class JoinOrder
             .DistinctBy(static input => input.Bit),
     ];
 
-    private void Collect(PlanNode node, List<Expression> conjuncts)
+    private void Collect(PlanNode node, List<PlanNode> nodes, List<Expression> conjuncts)
     {
         PlanTraversal.CheckStack();
         if (node is JoinNode { Kind: JoinKind.Inner } join)
         {
-            Collect(join.Left, conjuncts);
-            Collect(join.Right, conjuncts);
+            Collect(join.Left, nodes, conjuncts);
+            Collect(join.Right, nodes, conjuncts);
             conjuncts.AddRange(Conjuncts.Of(join.Condition));
         }
         else if (node is FilterNode { Input: JoinNode { Kind: JoinKind.Inner }, Condition.IsVolatile: false } filter)
         {
-            Collect(filter.Input, conjuncts);
+            Collect(filter.Input, nodes, conjuncts);
             _last.AddRange(Conjuncts.Of(filter.Condition));
         }
         else
         {
-            _inputs.Add(new(node, BigInteger.One << _inputs.Count, node.ColumnIds(), JoinStep.HasOneRow(node)));
-            foreach (var column in node.Columns)
-            {
-                _inputOfColumn[column.Id] = _inputs[^1];
-            }
+            nodes.Add(node);
+        }
+    }
+
+    private void AddInput(PlanNode node)
+    {
+        _inputs.Add(new(node, BigInteger.One << _inputs.Count, node.ColumnIds(), JoinStep.HasOneRow(node)));
+        foreach (var column in node.Columns)
+        {
+            _inputOfColumn[column.Id] = _inputs[^1];
         }
     }
 
