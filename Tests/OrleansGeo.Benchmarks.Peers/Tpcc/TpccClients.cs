@@ -43,7 +43,7 @@ internal sealed class TpccClients(TpccOptions options)
             await using var session = await TpccSession.OpenAsync(addressOf(warehouse), cancellation);
             if (options.IsOptimistic)
             {
-                await session.QueryAsync("SET geo.optimistic_transactions = on");
+                await BecomeOptimisticAsync(session);
             }
 
             var (random, own) = (new TpccRandom(options, seed), new List<TpccSample>());
@@ -58,5 +58,14 @@ internal sealed class TpccClients(TpccOptions options)
 
             return own;
         }
+    }
+
+    // Optimistic transactions read an older state, which may lack the end of the load. But it includes what their connection has read.
+    private async Task BecomeOptimisticAsync(TpccSession session)
+    {
+        await session.RowAsync(
+            "SELECT 1 FROM order_line WHERE ol_w_id = $1 AND ol_d_id = $2 AND ol_o_id = $3 AND ol_number = 1", options.Warehouses,
+            TpccOptions.Districts, options.Customers);
+        await session.QueryAsync("SET geo.optimistic_transactions = on");
     }
 }
