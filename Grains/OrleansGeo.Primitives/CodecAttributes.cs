@@ -54,7 +54,7 @@ public sealed class SinceAttribute(byte version) : Attribute
     public const byte First = 1;
 
     /// <summary>The newest cluster version that this build reads.</summary>
-    public const byte Newest = 3;
+    public const byte Newest = 4;
 
     /// <summary>The cluster version that introduced the field.</summary>
     public byte Version => version;

@@ -14,6 +14,9 @@ public enum ClusterVersion
 
     /// <summary>Adds the fields with <c>[Since(3)]</c>, and the formats whose summaries name this version.</summary>
     Third = 3,
+
+    /// <summary>Adds the fields with <c>[Since(4)]</c>, and the formats whose summaries name this version.</summary>
+    Fourth = 4,
 }
 
 /// <summary>The cluster versions of this build.</summary>

@@ -43,7 +43,7 @@ public sealed class ClusterVersionTests
         Assert.Equal("1: n3 n9", Shown());
         _host.Cluster.Net.Loses = null;
         _host.RunFor(6_000);
-        Assert.Equal("3: ", Shown());
+        Assert.Equal("4: ", Shown());
 
         string Shown() => _host.Ask(4, static store => store.GetClusterAsync(RequestOptions.Default, default)).Value is { } cluster
             ? $"{cluster.ClusterVersion}: {string.Join(' ', cluster.OlderNodes)}" : "no answer";
