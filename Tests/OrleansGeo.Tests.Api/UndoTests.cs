@@ -9,7 +9,8 @@ public sealed class UndoTests(EngineApi engine) : IClassFixture<EngineApi>
     [Fact]
     public async Task A_database_is_dropped_listed_brought_back_and_purged()
     {
-        await SqlAsync("a", "CREATE DATABASE a; CREATE TABLE t (k int PRIMARY KEY); INSERT INTO t VALUES (1)");
+        await SqlAsync("a", "CREATE DATABASE a");
+        await SqlAsync("a", "CREATE TABLE t (k int PRIMARY KEY); INSERT INTO t VALUES (1)");
         (await SendAsync("POST", "/databases/a/transactions/begin", "{}")).Is(201);
         (await SendAsync("DELETE", "/databases/a?force=true")).IsProblem(422, "database-not-empty", "database");
         (await SendAsync("DELETE", "/databases/a?cascade=yes")).IsProblem(400, "bad-parameter", "cascade");

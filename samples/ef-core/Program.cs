@@ -47,7 +47,6 @@ static async Task CreateSchemaAsync(string connectionString)
         PRIMARY REGION "us-east1" REGIONS "us-east1", "us-west1", "europe-west1" SURVIVE REGION FAILURE
         """);
 
-    // This context has no retries. A change of a locality commits the statements before it, which must not run twice.
     await using var db = new WalletContext(new DbContextOptionsBuilder<WalletContext>().UseNpgsql(connectionString).Options);
     await db.Database.MigrateAsync();
 }

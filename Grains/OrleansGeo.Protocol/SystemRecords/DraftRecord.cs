@@ -34,6 +34,12 @@ internal sealed record DraftRecord(string Id, string Database, LockOwner Owner)
     /// <summary>The session whose advisory locks no other may get before this draft has ended; zero for none.</summary>
     public long AdvisorySession { get; init; }
 
+    /// <summary>The settings of databases that it changes; none until it is announced.</summary>
+    [Since(4)]
+    public ImmutableArray<SettingChange> Settings { get; init; } = [];
+
+    public DatabaseEdits DatabaseEdits => new(Schemas, Settings);
+
     /// <summary>The version of the record, for conditional changes.</summary>
     [NotEncoded]
     public HlcTimestamp Version { get; init; }
@@ -48,7 +54,7 @@ internal sealed record DraftRecord(string Id, string Database, LockOwner Owner)
 
     public static DraftRecord Decode(ReadOnlySpan<byte> bytes, HlcTimestamp version) => s_format.Decode(bytes) with { Version = version };
 
-    public byte[] Encode() => s_format.Encode(this);
+    public byte[] Encode() => s_format.Encode(this, Settings.IsEmpty ? SinceAttribute.First : (byte)ClusterVersion.Fourth);
 
     /// <summary>Returns the write that sets <see cref="IsAbandoned"/>.</summary>
     public KeyWrite Abandon() =>

@@ -150,7 +150,7 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
         return error;
     }
 
-    // Until such a draft is published, only its own record has its changes of schemas.
+    // Until such a draft is published, only its own record has its changes of schemas and settings.
     private async Task<(DatabaseRecord Database, GeoError? Error)> AddSchemaChangesAsync(
         RequestState scope, DatabaseRecord database, HlcTimestamp at)
     {
@@ -163,7 +163,7 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
             }
 
             var draft = found.Value is null ? null : DraftRecord.Decode(found.Value, found.Version);
-            database = draft?.Database == database.Spec.Name ? DatabaseSchemas.After(database, draft.Schemas) : database;
+            database = draft?.DatabaseEdits.ApplyTo(database, draft.Database) ?? database;
         }
 
         return (database, null);

@@ -23,7 +23,7 @@ internal sealed class CatalogDraft : ICatalogDraft
     private readonly GatewayServices _core;
     private readonly SortedDictionary<long, HeldTable> _held = [];
     private readonly Dictionary<long, ImmutableArray<long>> _addedIndexes = [];
-    private (SystemView Shared, object Definitions, ImmutableArray<SchemaChange> Schemas, SystemView Own)? _view;
+    private (SystemView Shared, object Definitions, DatabaseEdits Databases, SystemView Own)? _view;
     private bool _isLost;
 
     /// <summary>Begins the draft of a transaction. Its end must release the locks of the transaction.</summary>
@@ -58,13 +58,13 @@ internal sealed class CatalogDraft : ICatalogDraft
     {
         get
         {
-            var (shared, definitions, schemas) = (_core.View, Transaction.Definitions, Transaction.Schemas);
+            var (shared, definitions, databases) = (_core.View, Transaction.Definitions, Transaction.Databases);
             if (_view is not { } known || !ReferenceEquals(known.Shared, shared) || known.Definitions != definitions
-                || known.Schemas != schemas)
+                || known.Databases != databases)
             {
                 var unchanged = _held.Where(one => !definitions.ContainsKey(one.Key)).Select(static one => one.Value.Before);
                 TableInfo[] own = [.. definitions.Values.Concat(unchanged.OfType<TableInfo>()).Select(Usable)];
-                _view = (shared, definitions, schemas, DraftViews.With(DraftViews.With(shared, own), Record.Database, schemas));
+                _view = (shared, definitions, databases, DraftViews.With(DraftViews.With(shared, own), Record.Database, databases));
             }
 
             return _view.Value.Own;
@@ -82,7 +82,7 @@ internal sealed class CatalogDraft : ICatalogDraft
             .Select(static one => one.Key));
 
     /// <summary>True if a commit changes the catalog.</summary>
-    public bool HasChanges => !Transaction.Schemas.IsEmpty || !Result.IsEmpty;
+    public bool HasChanges => !Transaction.Databases.IsEmpty || !Result.IsEmpty;
 
     /// <summary>The tables that it holds and that others know, as it has found them.</summary>
     public IEnumerable<TableInfo> SharedTables => _held.Values.Select(static held => held.Before).OfType<TableInfo>();
@@ -91,6 +91,9 @@ internal sealed class CatalogDraft : ICatalogDraft
 
     /// <summary>True if it has created one of its tables.</summary>
     public bool IsNew(long table) => HoldOf(table)?.Before is null;
+
+    /// <summary>True if no other transaction has seen a table, nor one that it replaces.</summary>
+    public bool HasCreated(TableInfo table) => Has(table.Identity) && IsNew(table.Identity);
 
     /// <summary>True if one of its tables has no rows but those that its transaction writes.</summary>
     public bool HasOnlyOwnRows(long table) => HoldOf(table) is null or { Before: null, IsFilled: false };

@@ -70,8 +70,8 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
     /// <summary>The tables that the changes have created, changed or dropped, by their ids.</summary>
     public ImmutableSortedDictionary<long, TableInfo> Changed { get; private set; } = ImmutableSortedDictionary<long, TableInfo>.Empty;
 
-    /// <summary>The schemas that the changes have created and dropped, in their order.</summary>
-    public List<SchemaChange> Schemas { get; } = [];
+    /// <summary>The schemas and settings that the changes have changed.</summary>
+    public DatabaseEdits Databases { get; private set; } = DatabaseEdits.None;
 
     /// <summary>The ids of the records that have got a dependent. The draft must hold them.</summary>
     public List<long> Needed { get; } = [];
@@ -96,6 +96,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         ValidateForeignKey key => Change(key.Table, table => Constrain(table, ValidationPlans.OfValidation(table, key.Name, Operation))),
         TableReplacement change => Change(change.Table, table => Replace(table, change)),
         SchemaChange change => ChangeSchema(change),
+        SetSessionDefault set => ChangeSetting(set),
         DefinitionChange change => Change(change.Table, table => Redefine(table, change)),
         SequenceChange change => Change(change.Table, table => ChangeSequence(table, change)),
         CommentChange change => Change(change.Table, table => SetComment(table, change.Comment)),
@@ -158,10 +159,17 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
             return DraftPublication.SchemaConflict(change.Name).WithState(SqlStates.SerializationFailure);
         }
 
-        Schemas.Add(change);
-        View = DraftViews.With(View, database.Name, [change]);
+        Edit(new([change], []));
         return null;
     }
+
+    private GeoError? ChangeSetting(SetSessionDefault set)
+    {
+        Edit(new([], [new(View.Databases[set.Database].Id, set.Name, set.Value)]));
+        return SessionDefaultChanges.CheckSize(View.Databases[set.Database]);
+    }
+
+    private void Edit(DatabaseEdits edits) => (Databases, View) = (Databases.Then(edits), DraftViews.With(View, database.Name, edits));
 
     private GeoError? Redefine(TableInfo record, DefinitionChange change)
     {

@@ -58,7 +58,7 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
     /// <summary>Ends a stored draft without any of its changes, but leaves its receipt.</summary>
     public Task<GeoError?> RecordRollbackAsync(RequestState scope)
     {
-        draft.Transaction.Schemas = [];
+        draft.Transaction.Databases = DatabaseEdits.None;
         return PublishAsync(scope, ImmutableSortedDictionary<long, TableInfo>.Empty);
     }
 
@@ -72,7 +72,7 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
         || PlantedBug.Is(BugOmitsLateSession)
             ? null : await _holds.StoreAsync(scope);
 
-    // The draft publishes only schemas or a receipt. It needs its record, and with rows also a held table that records their outcome.
+    // The draft changes no table. It needs its record, and with rows also a held table that records their outcome.
     private async Task<GeoError?> PrepareWithoutTablesAsync(RequestState scope)
     {
         var (view, writes) = (core.View, draft.Transaction.Writes);
@@ -110,7 +110,8 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
         // No other request can remove a held table, so the outcome stays readable.
         var anchor = draft.Usable((result.IsEmpty ? draft.SharedTables : result.Values)
             .MinBy(static table => table.Spec.Locality is TableLocality.Global)!);
-        var announced = draft.Record with { AnchorTable = anchor.Id, Schemas = draft.Transaction.Schemas };
+        var (schemas, settings) = draft.Transaction.Databases;
+        var announced = draft.Record with { AnchorTable = anchor.Id, Schemas = schemas, Settings = settings };
         if (await _holds.WriteAsync(scope, view => PlanAnnouncementAsync(scope, view, result), announced) is { } unannounced)
         {
             return (default, unannounced);
@@ -147,7 +148,7 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
     }
 
     private DraftPublication PublicationOf(SystemView view, ImmutableSortedDictionary<long, TableInfo> result) =>
-        new(view, draft.Record.Id, result) { Schemas = draft.Transaction.Schemas };
+        new(view, draft.Record.Id, result) { Databases = draft.Transaction.Databases };
 
     // Another announced draft may have taken names. Its publication then changes the database, so the writes for this view are refused.
     private async Task<GeoError?> FindConflictAsync(RequestState scope, SystemView view, ImmutableSortedDictionary<long, TableInfo> result)

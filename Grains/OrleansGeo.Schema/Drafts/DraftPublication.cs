@@ -26,8 +26,8 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
     /// <summary>The timestamp of the rows of the draft; null if it has committed none.</summary>
     public HlcTimestamp? RowsAt { get; init; }
 
-    /// <summary>The schemas that the draft has created and dropped; none for a rollback.</summary>
-    public ImmutableArray<SchemaChange> Schemas { get; init; } = [];
+    /// <summary>The schemas and settings that the draft has changed; none for a rollback.</summary>
+    public DatabaseEdits Databases { get; init; } = DatabaseEdits.None;
 
     public static GeoError TooLarge { get; } = new GeoError(
         GeoErrorKind.TooLarge, "draft-too-large", "the transaction changes too many tables at once; divide it into several")
@@ -97,8 +97,7 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
         }
 
         var ended = view.Drafts[draft];
-        others.AddRange(result.Count == 0 && Schemas.IsEmpty ? []
-            : [CatalogChanges.Touch(DatabaseSchemas.After(view.Databases[ended.Database], Schemas))]);
+        others.AddRange(result.Count == 0 && Databases.IsEmpty ? [] : Databases.ApplyTo(view, ended.Database).Select(CatalogChanges.Touch));
         KeyWrite removal = new(WriteKind.Delete, SystemKeys.Draft(draft), default, Precondition.VersionIs(ended.Version));
         return [removal, .. records.Values, .. others];
     }
@@ -106,8 +105,8 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
     // A schema was empty when the draft created or dropped it, so a table that the draft does not know has come later.
     private string? FindChangedSchema(DatabaseRecord database)
     {
-        var after = DatabaseSchemas.After(database, Schemas).Spec;
-        return Schemas.FirstOrDefault(change => !change.Fits(database.Spec)
+        var after = DatabaseSchemas.After(database, Databases.Schemas).Spec;
+        return Databases.Schemas.FirstOrDefault(change => !change.Fits(database.Spec)
                 || (!change.KeepsTables
                     && DatabaseSchemas.TablesIn(view, database.Spec.Name, change.Name).Any(table => !result.ContainsKey(table.Id))))?.Name
             ?? result.Values.Select(static table => table.Spec.Name).Where(static name => !DroppedTables.IsKeptName(name))

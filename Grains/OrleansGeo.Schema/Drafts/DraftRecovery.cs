@@ -17,6 +17,9 @@ internal sealed class DraftRecovery(GatewayServices core, CatalogCommit commit) 
     /// <summary>Test builds only: the publication of a draft with rows leaves no receipt.</summary>
     public const string BugOmitsReceipt = "drafts.recovery-omits-receipt";
 
+    /// <summary>Test builds only: the publication of a draft with rows leaves out its settings of databases.</summary>
+    public const string BugOmitsSettings = "drafts.recovery-omits-settings";
+
     private const int CommitsRemovedMax = 100;
 
     // The clocks of two nodes may be minutes apart.
@@ -119,11 +122,12 @@ internal sealed class DraftRecovery(GatewayServices core, CatalogCommit commit) 
         var result = HeldTables.Of(view, draft.Id).Select(static record => record.Info.Hold!.Next).OfType<TableInfo>()
             .Where(_ => rowsAt is not null).ToDictionary(static table => table.Id);
         core.Host.TryObserve(rowsAt ?? HlcTimestamp.Zero);
-        var schemas = rowsAt is null ? [] : draft.Schemas;
-        var writes = new DraftPublication(view, draft.Id, result) { RowsAt = rowsAt, Schemas = schemas }.Writes(
+        var databases = rowsAt is null ? DatabaseEdits.None : draft.DatabaseEdits;
+        databases = PlantedBug.Is(BugOmitsSettings) ? databases with { Settings = [] } : databases;
+        var writes = new DraftPublication(view, draft.Id, result) { RowsAt = rowsAt, Databases = databases }.Writes(
             HlcTimestamp.Later(core.Host.Clock, rowsAt ?? HlcTimestamp.Zero), static _ => [],
             () => OperationRecords.NewId(core, draft.Database, null));
-        writes = rowsAt is not { } at || (result.Count == 0 && schemas.IsEmpty) ? writes
+        writes = rowsAt is not { } at || (result.Count == 0 && databases.IsEmpty) ? writes
             : writes.Add(new(WriteKind.Put, SystemKeys.DraftCommit(draft.Id), new DraftCommit(at).Encode(), Precondition.None));
         return (new(writes), null);
     }

@@ -3,10 +3,11 @@ namespace OrleansGeo.Schema.Drafts;
 /// <summary>Makes the catalog that a transaction sees. Pure.</summary>
 internal static class DraftViews
 {
-    /// <summary>Returns a view in which a database has other schemas.</summary>
-    public static SystemView With(SystemView view, string database, ImmutableArray<SchemaChange> changes) =>
-        changes.IsEmpty || view.Databases.GetValueOrDefault(database) is not { } record ? view
-            : view with { Databases = view.Databases.SetItem(database, DatabaseSchemas.After(record, changes)) };
+    /// <summary>Returns a view after the edits of a transaction in a database.</summary>
+    public static SystemView With(SystemView view, string database, DatabaseEdits edits) => edits.IsEmpty ? view : view with
+    {
+        Databases = view.Databases.SetItems(edits.ApplyTo(view, database).Select(static one => KeyValuePair.Create(one.Spec.Name, one))),
+    };
 
     /// <summary>Returns a view with other definitions of some tables, and with new ones. A table with a kept name is dropped.</summary>
     public static SystemView With(SystemView view, IReadOnlyCollection<TableInfo> tables)

@@ -31,7 +31,8 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
         var context = DefinitionRunner.ContextOf(
             core.Host.WallTime, text.GatewayRegion ?? core.Host.Self.Region, SessionTimes.Of(text.Connection));
         _run = new(sql, draft);
-        var (mayDefine, isAllowed) = (text.Rights.Include(block.Database, new(RightLevel.Admin, block.Database)), true);
+        var changed = DefinitionRunner.DatabaseOf(sql.DefinitionOf(request), statement);
+        var (mayDefine, isAllowed) = (text.Rights.Include(block.Database, new(RightLevel.Admin, changed)), true);
         var notices = await _run.RunAsync(request.Scope, Plan);
         StepErrors.Require(isAllowed ? null : DefinitionRunner.RefusalOf(sql.DefinitionOf(request), statement));
         TemporarySchema.CheckKept(core.View, block.Database, text.Connection);
@@ -39,7 +40,8 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
 
         DefinitionPlan Plan(SystemView view)
         {
-            var plan = DefinitionPlanner.Plan(statement, DatabaseIn(view, draft), view, context, view.Version, text.Connection);
+            var database = statement is DatabaseStatement ? view.Databases.GetValueOrDefault(changed) : DatabaseIn(view, draft);
+            var plan = DefinitionPlanner.Plan(statement, database, view, context, view.Version, text.Connection);
             isAllowed = mayDefine || TemporaryStatements.ChangesOnlyOwn(plan, text.Connection);
             return isAllowed ? plan : new();
         }
@@ -66,11 +68,17 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
         }
 
         // Only the plan shows whether a caller that may write rows changes just its temporary tables.
-        var mayBeAllowed = request.Whole.Sql.Connection is not null && CallerStore.RefusalOfWrites(request.Whole) is null;
+        var mayBeAllowed = statement is not DatabaseStatement && request.Whole.Sql.Connection is not null
+            && CallerStore.RefusalOfWrites(request.Whole) is null;
         StepErrors.Require(mayBeAllowed ? null : DefinitionRunner.RefusalOf(sql.DefinitionOf(request), statement));
         if (request.Part.IsReadOnly || block.State.Nearby is not null)
         {
             throw request.Part.IsReadOnly ? SqlErrors.ReadOnly(statement.Offset) : SessionSettings.NotOptimistic(statement.Command);
+        }
+
+        if (statement is DatabaseStatement && !await DraftSettings.ArePossibleAsync(sql.Core, request.Scope, block.Database))
+        {
+            throw BlockErrors.NotAlone(statement.Command, statement.Offset);
         }
     }
 }

@@ -21,6 +21,10 @@ internal static class BlockErrors
         SqlStates.InvalidPassword,
         $"this {statement.Command} is not transactional, and the token of this connection has expired; connect with a new one");
 
+    /// <summary>Returns the error for a change that no rollback could undo, in a transaction that has other statements.</summary>
+    public static SqlException NotAlone(string change, int offset) => new(
+        SqlStates.ActiveTransaction, $"{change} cannot run inside a transaction block; send the statement alone, without BEGIN", offset);
+
     /// <summary>Returns the error for a transaction that cannot have both a change of the schema and rows.</summary>
     public static SqlException NeedsBlock(DefinitionStatement statement) => new(
         SqlStates.FeatureNotSupported,

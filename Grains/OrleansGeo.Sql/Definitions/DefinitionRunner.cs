@@ -23,10 +23,15 @@ internal sealed class DefinitionRunner(SqlServices sql)
     public static TimeSpan TimeMax { get; } = TimeSpan.FromHours(12);
 
     /// <summary>
-    /// True if a change can be part of a transaction. Those of databases and of placement move data, which no rollback undoes.
+    /// True if a change can be a step of a transaction. Creating and dropping a database cannot, and neither can a change of its regions,
+    /// because no rollback undoes the move of data. For a table, <see cref="DraftPlacement"/> decides.
     /// </summary>
-    public static bool IsTransactional(DefinitionStatement statement) => statement is not DatabaseStatement
-        && (statement as AlterTableStatement)?.Actions.Any(static one => one is TableAction.SetLocality or TableAction.SetSurvival) != true;
+    public static bool IsTransactional(DefinitionStatement statement) =>
+        statement is (not DatabaseStatement) or AlterDatabaseStatement { Action: DatabaseAction.SetDefault };
+
+    /// <summary>True if a statement changes the locality or the goal of a table.</summary>
+    public static bool MovesTable(DefinitionStatement statement) =>
+        statement is AlterTableStatement alter && alter.Actions.Any(LocalityPlanner.IsPlacement);
 
     /// <summary>Returns the state for a statement that continues when its request has ended.</summary>
     public static RequestState BeyondRequest(GatewayServices core, RequestState scope)
@@ -46,6 +51,10 @@ internal sealed class DefinitionRunner(SqlServices sql)
             Random = random ?? new(0),
             UuidSecret = secret ?? [],
         };
+
+    /// <summary>Returns the stored name of the database that a statement changes.</summary>
+    public static string DatabaseOf(DefinitionRequest request, DefinitionStatement statement) =>
+        statement is DatabaseStatement named ? QualifiedNames.PartOf(named.Name.Text) : request.Database;
 
     /// <summary>Returns null if the caller has the right for a change, so that no statement is refused after its first steps.</summary>
     public static GeoError? RefusalOf(DefinitionRequest request, DefinitionStatement statement)
@@ -89,9 +98,6 @@ internal sealed class DefinitionRunner(SqlServices sql)
             ? new([], []) { Command = statement.Command, Notices = [.. notices] }
             : await RunAsync(request, statement);
     }
-
-    private static string DatabaseOf(DefinitionRequest request, DefinitionStatement statement) =>
-        statement is DatabaseStatement named ? QualifiedNames.PartOf(named.Name.Text) : request.Database;
 
     private TableInfo? HeldTableOf(DefinitionPlan plan) => plan.Steps
         .Select(step => step.Table is { } table ? sql.Core.View.FindTable(table)?.Info : null)

@@ -58,6 +58,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             var view = draft.View;
             var plan = await _core.Host.ScanBesideAsync(() => makePlan(view));
             (Changes, _times) = ([.. plan.Steps.Select(static step => step.Audited)], plan.Times);
+            DraftPlacement.ReplaceMoves(plan, view, draft);
 
             var (firstId, error) = await _holds.TakeIdsAsync(scope, plan.Steps.Sum(step => step.Edit.IdsIn(draft.Database.Spec)));
             StepErrors.Require(error);
@@ -160,7 +161,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
         var (transaction, before) = (draft.Transaction, draft.Transaction.Mark);
         draft.Define(edits.Changed);
         transaction.Writes = transaction.Writes.With(deferred);
-        transaction.Schemas = edits.Schemas.Aggregate(transaction.Schemas, DatabaseSchemas.Add);
+        transaction.Databases = transaction.Databases.Then(edits.Databases);
         draft.UpdateTransaction();
         foreach (var (work, step) in edits.Work.Zip(causes))
         {

@@ -82,8 +82,8 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
 }
 
 /// <summary>
-/// Divides a text into its parts. All statements are one transaction, unless a COMMIT, a ROLLBACK or a change of the schema that is not
-/// transactional ends it. Pure.
+/// Divides a text into its parts. All statements are one transaction, unless a COMMIT or a ROLLBACK ends it. With
+/// autocommit_before_ddl, each change of the schema ends it too. Pure.
 /// </summary>
 internal sealed class Script
 {
@@ -245,7 +245,7 @@ internal sealed class Script
 
     private void Define(DefinitionStatement definition)
     {
-        if (_commitsBeforeDefinition || !DefinitionRunner.IsTransactional(definition))
+        if (_commitsBeforeDefinition)
         {
             EndPart();
             _open.Add(definition.NeedsBlock ? throw BlockErrors.NeedsBlock(definition) : definition);
@@ -314,6 +314,11 @@ internal sealed class Script
         var hasOthers = all.Count(static one => one is not TransactionStatement { Command: not TransactionCommand.Rollback }) > 1;
         if (_refusalOfPieces is not null || (_pieces.Count > 1 && hasOthers))
         {
+            if (all.OfType<DefinitionStatement>().FirstOrDefault(static one => !DefinitionRunner.IsTransactional(one)) is { } alone)
+            {
+                throw BlockErrors.NotAlone(alone.Command, alone.Offset);
+            }
+
             _parts.Add(new(_pieces[0].First, all) { Pieces = [.. _pieces], RefusalOfPieces = _refusalOfPieces });
         }
         else

@@ -36,6 +36,8 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
 
     private bool IsInLastTransaction => batch.Session is { Block: not null, Link.IsInLastTransaction: true };
 
+    private bool CommitsBeforeDefinition => State[SessionSettings.CommitsBeforeDefinition] == "on";
+
     private bool HasStatement => !_results.HasEnded && !_at.IsAtEnd;
 
     /// <summary>Returns the next action; null when the batch has ended.</summary>
@@ -155,10 +157,6 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
         if (_at.Statement is DefinitionStatement { Changes: true })
         {
             State.NoteDefinition(catalogIndex);
-            var notice = $"this {result.Command} is not transactional, so the statements before it were committed";
-            result = _hadWritten && State[SessionSettings.CommitsBeforeDefinition] == "off"
-                ? result with { Notices = result.Notices.Add(notice) }
-                : result;
         }
 
         Completed(ConnectionRows.Of(result, _at.Command.BinaryColumns, State.Changed));
@@ -355,11 +353,9 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
             throw BlockErrors.TokenHasExpired(definition);
         }
 
-        // The default lets released migrations run. A connection that has set it asks for all or nothing.
-        if ((Block.IsExplicit || Block.HasWritten) && State.Changed.GetValueOrDefault(SessionSettings.CommitsBeforeDefinition) == "off")
+        if (!CommitsBeforeDefinition && !IsWholeTransaction(definition))
         {
-            throw new SqlException(
-                SqlStates.ActiveTransaction, $"this {definition.Command} is not transactional, and autocommit_before_ddl is set to off");
+            throw BlockErrors.NotAlone(definition.Command, definition.Offset);
         }
 
         _hadWritten = Block.HasWritten;
@@ -373,10 +369,14 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     }
 
     private bool JoinsBlock(DefinitionStatement definition) => _place == DefinitionPlace.InBlock
-        || (_place != DefinitionPlace.Alone && State[SessionSettings.CommitsBeforeDefinition] == "off"
-            && DefinitionRunner.IsTransactional(definition)
-            && (Block.IsExplicit || HasWorkToCommit() || !_at.IsLast || batch is not { EndsImplicitBlock: true, EndsWithError: false }
-                || definition.NeedsBlock || (_place == DefinitionPlace.UnderLocks && !definition.IsConcurrent)));
+        || (_place != DefinitionPlace.Alone && !CommitsBeforeDefinition && DefinitionRunner.IsTransactional(definition)
+            && (!IsWholeTransaction(definition) || definition.NeedsBlock
+                || (_place == DefinitionPlace.UnderLocks && !definition.IsConcurrent && !DefinitionRunner.MovesTable(definition))));
+
+    // As in PostgreSQL, CREATE and DROP DATABASE at the start of a pipeline are a transaction of their own.
+    private bool IsWholeTransaction(DefinitionStatement definition) => !Block.IsExplicit && !HasWorkToCommit()
+        && ((_at.IsLast && batch is { EndsImplicitBlock: true, EndsWithError: false })
+            || (definition is CreateDatabaseStatement or DropDatabaseStatement && !_at.Command.IsSimple));
 
     private SessionAction.Run DefineInBlock(ScriptPart part)
     {

@@ -272,7 +272,10 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         var place = DefinitionPlace.Alone;
         if (refusal is null && !state.IsReadOnly)
         {
-            place = !await sql.HasDraftsAsync(scope) ? DefinitionPlace.Alone
+            var mayDraft = await (define.Statement is DatabaseStatement
+                ? DraftSettings.ArePossibleAsync(sql.Core, scope, request.Database)
+                : sql.HasDraftsAsync(scope));
+            place = !mayDraft ? DefinitionPlace.Alone
                 : isTemporary ? DefinitionPlace.InBlock
                 : request.Batch.Session.Link is { HasAdvisoryLocks: true } ? DefinitionPlace.UnderLocks
                 : DefinitionPlace.WithOthers;

@@ -11,7 +11,7 @@ internal enum CommitCause
     /// <summary>The statement COMMIT.</summary>
     Statement,
 
-    /// <summary>A change of the schema follows that is not transactional. The block continues with a new transaction.</summary>
+    /// <summary>A change of the schema follows, and autocommit_before_ddl is on. The block continues with a new transaction.</summary>
     Definition,
 
     /// <summary>The batch ends, and with it a block without BEGIN.</summary>
@@ -21,7 +21,7 @@ internal enum CommitCause
 /// <summary>Whether a change of the schema is a step of its block, if it is transactional.</summary>
 internal enum DefinitionPlace : byte
 {
-    /// <summary>Never, because the cluster has no drafts.</summary>
+    /// <summary>Never, because no draft can make it.</summary>
     Alone,
 
     /// <summary>If its transaction has other statements.</summary>

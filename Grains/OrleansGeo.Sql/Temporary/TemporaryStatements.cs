@@ -19,14 +19,13 @@ internal static class TemporaryStatements
         && (name.Schema?.Text ?? path.Listed.FirstOrDefault()) is { } schema && path.MeansTemporary(schema);
 
     /// <summary>False if a statement certainly concerns no temporary table.</summary>
-    /// <exception cref="SqlException">It may concern one, but cannot be part of a transaction.</exception>
     public static bool MayConcern(SystemView view, string database, SqlSession session, SessionAction.Define define)
     {
         var (statement, spec) = (define.Statement, view.Databases.GetValueOrDefault(database)?.Spec);
         var path = SessionSettings.PathOf(define.Sql.Connection, DatabaseSchemas.In(view, database));
 
         // CASCADE may drop a temporary view or function, which the connection must learn.
-        if (MayCascade(statement) && DefinitionRunner.IsTransactional(statement) && path.Temporary is { } own
+        if (MayCascade(statement) && !DefinitionRunner.MovesTable(statement) && path.Temporary is { } own
             && TemporaryTables.In(view, database, own).Any(static one => one.Spec.Kind != RecordKind.Table))
         {
             return true;
@@ -47,10 +46,8 @@ internal static class TemporaryStatements
         }
 
         // Only the node of the block knows the tables of its draft.
-        var mayConcern = path.Temporary is not null && (session.MayHaveDraft || targets.Any(name =>
+        return path.Temporary is not null && (session.MayHaveDraft || targets.Any(name =>
             (catalog.FindSerial(name)?.Table.Name ?? catalog.Resolve(name)) is { } stored && TemporaryNames.IsTable(stored)));
-        return !mayConcern || DefinitionRunner.IsTransactional(statement) ? mayConcern : throw SqlException.Unsupported(
-            "a change of placement for a temporary table, or in a transaction that may have changed one", statement.Offset);
     }
 
     /// <summary>True if a plan changes only the temporary tables of a connection.</summary>

@@ -165,7 +165,8 @@ public sealed class ForeignKeyPathTests
             "23503 near", Describe(_family.Story.Send(new("geo", "posts"), Write(WriteKind.Merge, 1, ("home", "us-east1"))).Error));
 
         Assert.Equal("0A000", _family.Try("ALTER TABLE users SET LOCALITY GLOBAL"));
-        _family.Run("ALTER TABLE parents SET LOCALITY GLOBAL; ALTER TABLE children SET LOCALITY REGIONAL");
+        _family.Run("ALTER TABLE parents SET LOCALITY GLOBAL");
+        _family.Run("ALTER TABLE children SET LOCALITY REGIONAL");
         _family.AwaitOperations();
         Assert.Equal("1 1",
             _family.Run("INSERT INTO children (id, up) VALUES (2, 2); DELETE FROM parents WHERE id = 2; SELECT id, up FROM children"));

@@ -11,6 +11,15 @@ internal static class DefinitionHost
         this ScenarioHost host, string sql, string database = SqlHost.Database, RequestOptions? options = null, int node = 1) =>
         host.Ask(node, store => store.ExecuteSqlAsync(database, new(sql, []), ReadBound.Strong, options ?? SqlHost.Patient, default));
 
+    /// <summary>Executes each statement of a text in a request of its own, as those for databases and placement need.</summary>
+    public static void DefineEach(this ScenarioHost host, string sql, string database = SqlHost.Database)
+    {
+        foreach (var statement in Script.ParsePart(sql)[0].Statements)
+        {
+            Ok(host.Define(sql.Substring(statement.Offset, statement.Length), database));
+        }
+    }
+
     /// <summary>Executes a statement for each line. The line begins with its expected SQLSTATE, "ok" or "notice".</summary>
     public static void Expect(this ScenarioHost host, string lines, string database = SqlHost.Database)
     {

@@ -326,7 +326,8 @@ public sealed class OptimisticTests
     [ShowsPlantedBug(RecentCommits.BugKeepsAnywhere, "a row was kept outside of its region")]
     public void Rows_that_must_stay_in_their_region_are_read_there()
     {
-        Must("DROP TABLE regional; ALTER DATABASE geo PLACEMENT RESTRICTED");
+        Must("DROP TABLE regional");
+        Must("ALTER DATABASE geo PLACEMENT RESTRICTED");
         Story.Host.RunFor(20_000);
         Assert.Equal("", Commit(Add));
 

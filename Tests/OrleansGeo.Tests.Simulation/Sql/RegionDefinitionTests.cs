@@ -26,9 +26,11 @@ public sealed class RegionDefinitionTests
             3D000 ALTER DATABASE e ADD REGION "us-east1"
             notice ALTER DATABASE d PRIMARY REGION "us-east1"
             22023 ALTER DATABASE d SURVIVE REGION FAILURE
-            ok ALTER DATABASE d ADD REGION "europe-west1"; ALTER DATABASE d ADD REGION "us-west1"
+            ok ALTER DATABASE d ADD REGION "europe-west1"
+            ok ALTER DATABASE d ADD REGION "us-west1"
             42710 ALTER DATABASE d ADD REGION "us-west1"
-            ok ALTER DATABASE d SURVIVE REGION FAILURE; ALTER DATABASE d SET SECONDARY REGION "us-west1"
+            ok ALTER DATABASE d SURVIVE REGION FAILURE
+            ok ALTER DATABASE d SET SECONDARY REGION "us-west1"
             2BP01 ALTER DATABASE d DROP REGION "us-west1"
             notice ALTER DATABASE d DROP REGION IF EXISTS mars
             """);
@@ -40,10 +42,14 @@ public sealed class RegionDefinitionTests
         Assert.Equal(3, Ok(_host.Define("SHOW REGIONS FROM CLUSTER")).Items[0].RowCount);
 
         _host.Expect("""
-            ok ALTER DATABASE d DROP SECONDARY REGION; ALTER DATABASE d SURVIVE ZONE FAILURE; ALTER DATABASE d PLACEMENT RESTRICTED
-            ok ALTER DATABASE d ADD SUPER REGION us VALUES "us-east1"; ALTER DATABASE d ALTER SUPER REGION us VALUES "us-east1", "us-west1"
+            ok ALTER DATABASE d DROP SECONDARY REGION
+            ok ALTER DATABASE d SURVIVE ZONE FAILURE
+            ok ALTER DATABASE d PLACEMENT RESTRICTED
+            ok ALTER DATABASE d ADD SUPER REGION us VALUES "us-east1"
+            ok ALTER DATABASE d ALTER SUPER REGION us VALUES "us-east1", "us-west1"
             42704 ALTER DATABASE d DROP SUPER REGION eu
-            ok ALTER DATABASE d DROP REGION "europe-west1"; ALTER DATABASE d SET PRIMARY REGION "us-west1"
+            ok ALTER DATABASE d DROP REGION "europe-west1"
+            ok ALTER DATABASE d SET PRIMARY REGION "us-west1"
             """);
         Assert.Equal(PlacementPolicy.Restricted, DatabaseOf("d").Placement);
         Assert.Equal("""d us ["us-east1","us-west1"]""", _host.Define("SHOW SUPER REGIONS FROM DATABASE d").Text());
@@ -51,7 +57,8 @@ public sealed class RegionDefinitionTests
 
         _host.Expect(
             """
-            ok CREATE TABLE t (a int); DROP DATABASE d
+            ok CREATE TABLE t (a int)
+            ok DROP DATABASE d
             3D000 CREATE TABLE t (a int)
             3D000 DROP DATABASE d
             notice DROP DATABASE IF EXISTS d
@@ -95,8 +102,10 @@ public sealed class RegionDefinitionTests
             """
             ok CREATE DATABASE bound PRIMARY REGION "us-east1" PLACEMENT RESTRICTED
             42704 ALTER DATABASE bound SET PRIMARY REGION "us-west1"
-            notice CREATE DATABASE d; ALTER DATABASE d SET PRIMARY REGION "us-west1"
-            notice CREATE TABLE t (a int); ALTER DATABASE d SET PRIMARY REGION "europe-west1"
+            ok CREATE DATABASE d
+            notice ALTER DATABASE d SET PRIMARY REGION "us-west1"
+            ok CREATE TABLE t (a int)
+            notice ALTER DATABASE d SET PRIMARY REGION "europe-west1"
             42704 ALTER DATABASE d SET PRIMARY REGION "us-east1"
             """,
             "d");
@@ -138,7 +147,11 @@ public sealed class RegionDefinitionTests
             """);
         Assert.Equal("1 us-west1", _host.Query(1, "TABLE t").Text());
 
-        _host.Expect("notice ALTER TABLE t ALTER home SET NOT VISIBLE, SET LOCALITY GLOBAL");
+        _host.Expect("""
+            25001 ALTER TABLE t ALTER home SET NOT VISIBLE, SET LOCALITY GLOBAL
+            ok ALTER TABLE t ALTER home SET NOT VISIBLE
+            notice ALTER TABLE t SET LOCALITY GLOBAL
+            """);
         Assert.IsType<TableLocality.Global>(_host.TableOf("t").Spec.Locality);
     }
 
@@ -146,8 +159,8 @@ public sealed class RegionDefinitionTests
     [Long]
     public void The_shown_statement_creates_an_equal_table()
     {
-        Ok(_host.Define($$"""
-            CREATE DATABASE copy {{Regions}};
+        Ok(_host.Define($"CREATE DATABASE copy {Regions}"));
+        Ok(_host.Define("""
             CREATE TABLE rides (
                 id uuid PRIMARY KEY DEFAULT gen_random_uuid(), city varchar(20), "Plan" int, index char(2) DEFAULT 'a',
                 at timestamp(3) DEFAULT (now() AT TIME ZONE 'utc'), doc jsonb DEFAULT '{"a": 1}', raw bytea DEFAULT '\x00ff',

@@ -11,7 +11,8 @@ namespace OrleansGeo.Tests.Simulation.Sql;
 public sealed class RepeatedDefinitionTests
 {
     private const string Script = """
-        DROP TABLE IF EXISTS t; CREATE TABLE t (a int PRIMARY KEY, b int); CREATE INDEX ON t (b); CREATE DATABASE d;
+        DROP TABLE IF EXISTS t; BEGIN; CREATE TABLE t (a int PRIMARY KEY, b int); CREATE INDEX ON t (b); COMMIT;
+        BEGIN; CREATE DATABASE d; COMMIT;
         ALTER TABLE t ADD c timestamptz DEFAULT now(), ADD CHECK (b > 0); ALTER TABLE t RENAME b TO n
         """;
 
@@ -117,7 +118,7 @@ public sealed class RepeatedDefinitionTests
     [Long]
     public void A_repeated_drop_keeps_a_newer_database_of_the_same_name()
     {
-        Ok(_host.Define("CREATE DATABASE d; CREATE TABLE x (a int)", "d"));
+        _host.DefineEach("CREATE DATABASE d; CREATE TABLE x (a int)", "d");
         CrashDuring("DROP DATABASE IF EXISTS d", () => !_host.Define("SHOW CREATE TABLE x", "d").IsOk);
         Ok(_host.Define("CREATE DATABASE d"));
 
@@ -167,7 +168,7 @@ public sealed class RepeatedDefinitionTests
         _host.RunUntil(() => !answers.Contains(null), 60_000, "the statements have not ended");
 
         Assert.Equal([null, state], answers.Select(static answer => answer!.State()).Order());
-        Ok(_host.Define($"CREATE DATABASE alone; {Create}; {statements[answers[0]!.IsOk ? 0 : 1]}", "alone"));
+        _host.DefineEach($"CREATE DATABASE alone; {Create}; {statements[answers[0]!.IsOk ? 0 : 1]}", "alone");
         var table = first.StartsWith("CREATE TABLE", StringComparison.Ordinal) ? "u" : "t";
         Assert.Equal(_host.ShowCreate(table, "alone"), _host.ShowCreate(table));
     }

@@ -61,12 +61,12 @@ public sealed class SessionDefaultTests
     [Long]
     public void The_defaults_outlast_changes_of_tables_schemas_and_regions()
     {
-        Ok(_host.Define("CREATE DATABASE d; ALTER DATABASE d SET search_path = app"));
+        _host.DefineEach("CREATE DATABASE d; ALTER DATABASE d SET search_path = app");
         var migration = Connect(database: "d");
         Assert.Equal("", Send(migration, "BEGIN; CREATE SCHEMA app; CREATE TABLE t (a int)"));
         Ok(_host.Define("ALTER DATABASE d SET app.tenant = 'a'"));
         Assert.Equal("", Send(migration, "COMMIT"));
-        Ok(_host.Define("ALTER DATABASE d ADD REGION \"europe-west1\"; DROP DATABASE d"));
+        _host.DefineEach("ALTER DATABASE d ADD REGION \"europe-west1\"; DROP DATABASE d");
         Ok(_host.Ask(1, static store => store.UndropDatabaseAsync("d", null, SqlHost.Patient, default)));
 
         Assert.Equal("a; 0", Send(Connect(database: "d"), "SHOW app.tenant; SELECT count(*) FROM t"));

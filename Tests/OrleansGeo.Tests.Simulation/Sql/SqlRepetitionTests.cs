@@ -160,10 +160,10 @@ public sealed class SqlRepetitionTests
     [Long]
     public void A_record_shows_no_rows_that_must_stay_in_another_region()
     {
-        Ok(_host.Query(1, $"""
+        _host.DefineEach($"""
             DROP TABLE regional; ALTER DATABASE {SqlHost.Database} PLACEMENT RESTRICTED; CREATE TABLE items (id int PRIMARY KEY);
             CREATE TABLE people (name text PRIMARY KEY) LOCALITY REGIONAL BY TABLE IN "europe-west1"; INSERT INTO people VALUES ('Ada')
-            """));
+            """);
         string[] Twice(string key, string sql) => [.. Enumerable.Range(0, 2).Select(_ => Send(1, key, sql))
             .Select(static sent =>
                 sent.IsOk ? sent.Text() : $"{sent.State()} {sent.Error.Detail.Contains("Ada", StringComparison.Ordinal)}")];

@@ -73,7 +73,7 @@ public sealed class SqlWriteTests
         Assert.Equal("0A000", _host.Query(1, $"BEGIN; {Insert} (3)").State());
         Assert.Equal("25P01", _host.Query(1, $"{Insert} (3); ROLLBACK").State());
         Assert.Equal("25006", _host.Query(1, $"BEGIN READ ONLY; {Insert} (3); COMMIT").State());
-        Assert.Equal("0A000", _host.Query(1, $"BEGIN; {Insert} (3); CREATE DATABASE d; ROLLBACK").State());
+        Assert.Equal("25001", _host.Query(1, $"BEGIN; {Insert} (3); CREATE DATABASE d; ROLLBACK").State());
         Assert.Equal("25006", _host.Query(1, $"{Insert} (3)", ReadBound.BoundedStaleness(TimeSpan.FromSeconds(5))).State());
         Assert.Equal("25006", _host.Query(1, $"{Insert} (3); SELECT 1 FROM items AS OF SYSTEM TIME '-1s'").State());
 

@@ -87,7 +87,7 @@ public sealed class TableStatisticsTests
     [ShowsPlantedBug(TableSampler.BugTakesFarValues, "Values differ")]
     public void A_region_that_may_not_store_rows_learns_only_their_number()
     {
-        Ok(_host.Query(1, "DROP TABLE regional; ALTER DATABASE geo PLACEMENT RESTRICTED"));
+        _host.DefineEach("DROP TABLE regional; ALTER DATABASE geo PLACEMENT RESTRICTED");
         CreateOrders("SELECT g, 1, g, 'a' FROM generate_series(1, 300) g");
 
         // A statement does not wait for another region. Only the first EXPLAIN does, for the distances.

@@ -16,7 +16,7 @@ public sealed class DatabaseInUseTests
 
     private readonly ScenarioHost _host = new(640_101, syncMicros: 200);
 
-    public DatabaseInUseTests() => Ok(_host.Define(Create, "d"));
+    public DatabaseInUseTests() => _host.DefineEach(Create, "d");
 
     [Fact]
     [ShowsPlantedBug(DatabaseUse.BugAsksOneNode, "Expected: 55006")]
@@ -32,9 +32,9 @@ public sealed class DatabaseInUseTests
 
         Assert.Equal("a", _host.Run("d", "SELECT k FROM t"));
 
-        // Neither a block in another database nor that of the statement itself counts.
+        // Neither a block in another database nor the connection of the statement itself counts.
         _host.Connect(4, "geo")("BEGIN; TABLE zonal");
-        Assert.EndsWith("DROP DATABASE", _host.Connect(7, "d")("BEGIN; TABLE t; DROP DATABASE d"));
+        Assert.EndsWith("DROP DATABASE", _host.Connect(7, "d")("BEGIN; TABLE t; COMMIT; DROP DATABASE d"));
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class DatabaseInUseTests
         var refused = _host.Ask(1, static store => store.DropDatabaseWithTablesAsync("d", false, SqlHost.Patient, default)).Error;
         Assert.Equal(("database-in-use", "n7"), (refused?.Code, refused?.Facts?["nodes"]));
 
-        Ok(_host.Define($"DROP DATABASE d WITH (FORCE); {Create}", "d"));
+        _host.DefineEach($"DROP DATABASE d WITH (FORCE); {Create}", "d");
 
         Assert.Equal("database-dropped", Step(new TransactionStep.Commit()).Error?.Code);
         Ok(Step(new TransactionStep.Rollback()));
@@ -108,7 +108,7 @@ public sealed class DatabaseInUseTests
     public void A_name_is_given_again_only_when_no_node_can_write_to_the_dropped_database()
     {
         _host.Cluster.Network.Partition(WanSide.Regions("us-west1"), CutDirection.Both);
-        Ok(_host.Define("DROP DATABASE d; CREATE DATABASE d"));
+        _host.DefineEach("DROP DATABASE d; CREATE DATABASE d");
 
         var created = _host.Define("CREATE TABLE t (k text PRIMARY KEY, v text)", "d", new(TimeSpan.FromSeconds(5)));
 

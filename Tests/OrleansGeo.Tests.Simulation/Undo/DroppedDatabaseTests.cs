@@ -30,7 +30,7 @@ public sealed class DroppedDatabaseTests
     {
         Ok(_host.Define(Schema, "d"));
         var before = _host.ShowCreate("teams", "d") + _host.ShowCreate("players", "d");
-        Ok(_host.Define("DROP DATABASE d; CREATE DATABASE d; CREATE TABLE teams (a int)", "d"));
+        _host.DefineEach("DROP DATABASE d; CREATE DATABASE d; CREATE TABLE teams (a int)", "d");
         Assert.Equal(["players", "teams"], Assert.Single(_host.DroppedDatabases()).Database.Tables);
         Assert.Empty(DroppedTablesOf("d"));
         Assert.Equal("database-exists", _host.Undrop("d").Error?.Code);
@@ -52,8 +52,8 @@ public sealed class DroppedDatabaseTests
         Ok(_host.Define("CREATE TABLE a (k int); INSERT INTO a VALUES (1)", "d"));
         Ok(_host.Define("DROP TABLE a", "d"));
         var before = Assert.Single(DroppedTablesOf("d"));
-        Ok(_host.Define("DROP DATABASE d; CREATE DATABASE d; CREATE TABLE b (k int)", "d"));
-        Ok(_host.Define("DROP TABLE b; DROP DATABASE d", "d"));
+        _host.DefineEach("DROP DATABASE d; CREATE DATABASE d; CREATE TABLE b (k int)", "d");
+        _host.DefineEach("DROP TABLE b; DROP DATABASE d", "d");
         _host.RunFor(10_000);
 
         Ok(_host.Undrop(_host.DroppedDatabases()[^1].Database.Spec.Name));
@@ -71,7 +71,7 @@ public sealed class DroppedDatabaseTests
     public void A_database_is_removed_when_its_time_is_over_or_by_a_purge(bool isPurged)
     {
         var ranges = _host.View().RangesByStart.Count;
-        Ok(_host.Define($"{Schema}; DROP DATABASE d", "d"));
+        _host.DefineEach($"{Schema}; DROP DATABASE d", "d");
         _host.RunFor(isPurged ? 0 : RetentionMs - 10_000);
         var kept = Assert.Single(_host.DroppedDatabases()).Database;
         Assert.Equal(2, kept.Tables.Length);
@@ -92,7 +92,7 @@ public sealed class DroppedDatabaseTests
     {
         for (var i = 0; i < 12; i++)
         {
-            Ok(_host.Define($"CREATE TABLE t (k int); CREATE TABLE t{i} (k int); DROP DATABASE d; CREATE DATABASE d", "d"));
+            _host.DefineEach($"CREATE TABLE t (k int); CREATE TABLE t{i} (k int); DROP DATABASE d; CREATE DATABASE d", "d");
         }
 
         Assert.Equal("t11 t10 t9 t8 t7 t6 t5 t0", string.Join(' ', _host.DroppedDatabases().Select(static one => one.Database.Tables[1])));
@@ -124,7 +124,7 @@ public sealed class DroppedDatabaseTests
         var range = _host.RangeOf(new("d", "t"));
         var needs = PlacementCheck.NeedsOf(_host.View(), range);
 
-        Ok(_host.Define("DROP DATABASE d; CREATE DATABASE d PRIMARY REGION 'europe-west1' REGIONS 'us-west1'"));
+        _host.DefineEach("DROP DATABASE d; CREATE DATABASE d PRIMARY REGION 'europe-west1' REGIONS 'us-west1'");
         _host.RunFor(20_000);
 
         Assert.Equal(needs?.ToString(), PlacementCheck.NeedsOf(_host.View(), range)?.ToString());
@@ -137,9 +137,9 @@ public sealed class DroppedDatabaseTests
     {
         Ok(_host.Define(Schema, "d"));
         CrashDuring(7, static store => store.DropDatabaseWithTablesAsync("d", false, s_keyed, default), "d", exists: false);
-        Ok(_host.Define("CREATE DATABASE d; CREATE TABLE second (k int)", "d"));
+        _host.DefineEach("CREATE DATABASE d; CREATE TABLE second (k int)", "d");
         Ok(_host.Ask(4, static store => store.DropDatabaseWithTablesAsync("d", false, s_keyed, default)));
-        Ok(_host.Define("TABLE second; DROP DATABASE d", "d"));
+        _host.DefineEach("TABLE second; DROP DATABASE d", "d");
 
         CrashDuring(8, static store => store.UndropDatabaseAsync("d", "e", s_keyed, default), "e", exists: true);
         Ok(_host.Define("DROP DATABASE e"));
@@ -156,7 +156,7 @@ public sealed class DroppedDatabaseTests
     {
         Ok(_host.Define("CREATE TABLE t (k int PRIMARY KEY)", "d"));
         var cursor = Ok(Read(ChangeStart.Now)).Cursor;
-        Ok(_host.Define("INSERT INTO t VALUES (1); DROP DATABASE d", "d"));
+        _host.DefineEach("INSERT INTO t VALUES (1); DROP DATABASE d", "d");
         Assert.Equal("database-not-found", Read(new ChangeStart.After(cursor)).Error?.Code);
         Ok(_host.Undrop("d"));
         _host.RunFor(3_000);
@@ -175,7 +175,7 @@ public sealed class DroppedDatabaseTests
         OlderBuild.Keep(_host, ClusterVersion.TaggedFields);
 
         Assert.Contains("newest build", _host.Define("DROP DATABASE d").Error?.Detail);
-        Ok(_host.Define("DROP TABLE t; DROP DATABASE d", "d"));
+        _host.DefineEach("DROP TABLE t; DROP DATABASE d", "d");
         Assert.Empty(_host.DroppedDatabases());
     }
 

@@ -69,7 +69,7 @@ public sealed class PastNameTests
     [InlineData($"DROP DATABASE d; CREATE DATABASE d; {Create}", "t")]
     public void A_name_that_meant_another_table_or_none_is_refused(string change, string table)
     {
-        Ok(_host.Define(change, "d"));
+        _host.DefineEach(change, "d");
 
         AssertRefused(table);
     }

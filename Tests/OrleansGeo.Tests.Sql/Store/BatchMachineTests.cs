@@ -70,11 +70,11 @@ public sealed class BatchMachineTests
         > DROP TABLE a; DROP TABLE b
         admit, run a, admit, run b, commit -> a, b; Idle
         > DROP TABLE a; DROP DATABASE b
-        admit, run a, admit, commit, define -> a, DROP TABLE; Idle
+        admit, run a, admit, roll back -> a, 25001; Idle
         > DROP TABLE a
         admit, define -> DROP TABLE; Idle
-        > SET autocommit_before_ddl = off; DELETE FROM a; DROP DATABASE b
-        admit, admit, run a, roll back -> SET, a, 25001; Idle
+        > DROP DATABASE b; DELETE FROM a
+        admit -> 25001; Idle
         """);
 
     [Fact]

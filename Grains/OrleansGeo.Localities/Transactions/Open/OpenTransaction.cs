@@ -21,7 +21,7 @@ internal sealed record ReadRow(string Table, ImmutableArray<Datum> Key, HlcTimes
 
 /// <summary>The writes of an open transaction at one moment, the number of parents that they require, and its changed objects.</summary>
 internal readonly record struct WriteMark(
-    WriteBuffer Writes, int Parents, ImmutableSortedDictionary<long, TableInfo> Definitions, ImmutableArray<SchemaChange> Schemas)
+    WriteBuffer Writes, int Parents, ImmutableSortedDictionary<long, TableInfo> Definitions, DatabaseEdits Databases)
 {
     /// <summary>The searches for children on which the writes rely.</summary>
     public ImmutableList<AbsentChildren> ChildSearches { get; init; } = [];
@@ -143,8 +143,8 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>The tables that it has created, changed or dropped, by their ids. A dropped one has its kept name.</summary>
     public ImmutableSortedDictionary<long, TableInfo> Definitions { get; set; } = ImmutableSortedDictionary<long, TableInfo>.Empty;
 
-    /// <summary>The schemas of SQL that it has created or dropped.</summary>
-    public ImmutableArray<SchemaChange> Schemas { get; set; } = [];
+    /// <summary>The schemas and settings of databases that it has changed.</summary>
+    public DatabaseEdits Databases { get; set; } = DatabaseEdits.None;
 
     /// <summary>The catalog with its <see cref="Definitions"/>; null until its first change of the schema.</summary>
     public ICatalogDraft? Draft { get; set; }
@@ -184,12 +184,12 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     public List<(string Name, WriteMark Mark, int Locks)> Savepoints { get; } = [];
 
     /// <summary>The moment to which <see cref="ReturnTo"/> can return.</summary>
-    public WriteMark Mark => new(Writes, Parents.Count, Definitions, Schemas) { ChildSearches = ChildSearches, Truncated = Truncated };
+    public WriteMark Mark => new(Writes, Parents.Count, Definitions, Databases) { ChildSearches = ChildSearches, Truncated = Truncated };
 
     /// <summary>Undoes the writes since a moment. The reads stay.</summary>
     public void ReturnTo(WriteMark mark)
     {
-        (Writes, Definitions, Schemas, ChildSearches) = (mark.Writes, mark.Definitions, mark.Schemas, mark.ChildSearches);
+        (Writes, Definitions, Databases, ChildSearches) = (mark.Writes, mark.Definitions, mark.Databases, mark.ChildSearches);
         Truncated = mark.Truncated;
         Parents.KeepFirst(mark.Parents);
     }

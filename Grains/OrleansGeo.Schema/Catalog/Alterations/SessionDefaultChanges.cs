@@ -9,6 +9,15 @@ internal sealed class SessionDefaultChanges(GatewayServices core, CatalogCommit 
     private const int CountMax = 50;
     private const int CharsMax = 8_000;
 
+    /// <summary>Returns null if the defaults of a database are within the limits.</summary>
+    public static GeoError? CheckSize(DatabaseRecord database)
+    {
+        var defaults = database.Spec.SessionDefaults;
+        return defaults.Count <= CountMax && defaults.Sum(static one => one.Key.Length + one.Value.Length) <= CharsMax ? null : new(
+            GeoErrorKind.TooLarge, "too-many-settings",
+            $"a database can have defaults for {CountMax} settings, with {CharsMax} characters together");
+    }
+
     public async Task<GeoResult<DatabaseInfo>> SetAsync(RequestState scope, SetSessionDefault request)
     {
         if (await core.RequireVersionAsync(scope, ClusterVersion.Third, "a database gets defaults for settings", null) is { } early)
@@ -28,13 +37,7 @@ internal sealed class SessionDefaultChanges(GatewayServices core, CatalogCommit 
 
     private static (CatalogPlan? Plan, GeoError? Error) Plan(DatabaseRecord database, SetSessionDefault request)
     {
-        var before = database.Spec.SessionDefaults;
-        var after = request.Name is not { } name ? before.Clear()
-            : request.Value is { } value ? before.SetItem(name, value) : before.Remove(name);
-        return after.Count > CountMax || after.Sum(static one => one.Key.Length + one.Value.Length) > CharsMax
-            ? (null, new(
-                GeoErrorKind.TooLarge, "too-many-settings",
-                $"a database can have defaults for {CountMax} settings, with {CharsMax} characters together"))
-            : (new([CatalogChanges.Touch(database with { Spec = database.Spec with { SessionDefaults = after } })]), null);
+        var after = new SettingChange(database.Id, request.Name, request.Value).ApplyTo(database);
+        return CheckSize(after) is { } full ? (null, full) : (new([CatalogChanges.Touch(after)]), null);
     }
 }

@@ -48,9 +48,9 @@ internal sealed class RowConversion
     /// <summary>True if a new column has a sequence, so that each row needs a number.</summary>
     public bool NeedsNumbers => _origins.Any(static origin => origin.Added?.Sequence is not null);
 
-    /// <summary>Returns the partition of the successor for a stored row of the table.</summary>
-    public long PartitionFor(Key stored) =>
-        _from.Regions is { } regions ? _to.Table.PartitionIn(regions.PartitionOf(stored).Region)!.Id : _to.Table.Id;
+    /// <summary>Returns the partition of the successor for a stored row of the table. The row keeps its region.</summary>
+    public long PartitionFor(Key stored) => _to.Regions is null ? _to.Table.Id
+        : _to.Table.PartitionIn(_from.Regions?.PartitionOf(stored).Region ?? _from.Table.HomeRegion)!.Id;
 
     /// <summary>Adds the inserts of a row and of its index entries. Returns null, or the reason why the row does not fit.</summary>
     /// <param name="row">The stored row.</param>

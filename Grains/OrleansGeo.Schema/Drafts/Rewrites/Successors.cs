@@ -22,7 +22,8 @@ internal static class Successors
             return (null, Changed);
         }
 
-        var (spec, origins) = change is TableReplacement.Rewrite rewrite ? (SpecOf(table, rewrite.Spec), rewrite.Origins)
+        var (spec, origins) = change is TableReplacement.Rewrite rewrite
+            ? (TableLocalityChanges.Apply(SpecOf(table, rewrite.Spec), rewrite.Move), rewrite.Origins)
             : (table.Spec, OriginsOf(table, (TableReplacement.Truncate)change));
         if (change is TableReplacement.Rewrite && CatalogRules.Check(spec, database, out spec) is { } invalid)
         {

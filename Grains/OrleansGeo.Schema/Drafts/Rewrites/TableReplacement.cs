@@ -33,7 +33,11 @@ internal abstract record TableReplacement
     /// <param name="Planned">The table.</param>
     /// <param name="Spec">Its next columns, key, indexes and checks. All else stays as the table has it.</param>
     /// <param name="Origins">One for each column of <paramref name="Spec"/>.</param>
-    public sealed record Rewrite(TableInfo Planned, TableSpec Spec, ImmutableArray<ColumnOrigin> Origins) : TableReplacement(Planned);
+    public sealed record Rewrite(TableInfo Planned, TableSpec Spec, ImmutableArray<ColumnOrigin> Origins) : TableReplacement(Planned)
+    {
+        /// <summary>The locality and the goal that the successor gets instead of those of the table.</summary>
+        public TableMove Move { get; init; } = new();
+    }
 
     /// <summary>Removes all rows.</summary>
     /// <param name="Planned">The table.</param>

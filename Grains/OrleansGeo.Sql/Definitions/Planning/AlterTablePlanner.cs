@@ -8,7 +8,6 @@ internal sealed class AlterTablePlanner(TableSteps steps)
     private readonly TableDraft _table = steps.Table;
     private readonly ColumnPlanner _columns = new(steps);
     private readonly ConstraintPlanner _constraints = new(steps);
-    private readonly LocalityPlanner _placement = new(steps);
 
     private SequencePlanner Sequences => new(_table.Catalog, _table.Context, steps.Plan);
 
@@ -20,23 +19,23 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         NotNull,
         AddIndex,
         Other,
-        Placement,
 
-        // After a change of placement that has failed, the sequence is unchanged.
+        // A rewrite replaces the steps of the earlier passes.
         Restart,
     }
 
     public void Add(ImmutableArray<TableAction> actions)
     {
-        if (actions.OfType<TableAction.SetLocality>().Skip(1).FirstOrDefault() is { } second)
+        if (actions.Any(LocalityPlanner.IsPlacement))
         {
-            throw new SqlException(SqlStates.SyntaxError, "a statement can set the locality only once", second.Offset);
+            new LocalityPlanner(steps).Add(actions);
+            return;
         }
 
         List<TableAction> all = [.. actions];
         foreach (var pass in Enum.GetValues<Pass>())
         {
-            if (pass == Pass.Placement)
+            if (pass == Pass.Restart)
             {
                 steps.FinishRewrite();
             }
@@ -82,7 +81,6 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         TableAction.AddColumn => Pass.AddColumn,
         TableAction.SetNullable => Pass.NotNull,
         TableAction.AddConstraint { Constraint: IndexSyntax } or TableAction.AlterPrimaryKey => Pass.AddIndex,
-        TableAction.SetLocality or TableAction.SetSurvival => Pass.Placement,
         TableAction.RestartIdentity => Pass.Restart,
         _ => Pass.Other,
     };
@@ -117,12 +115,6 @@ internal sealed class AlterTablePlanner(TableSteps steps)
                 break;
             case TableAction.SetSchema set:
                 SetSchema(set.Schema);
-                break;
-            case TableAction.SetLocality set:
-                _placement.SetLocality(set.Locality);
-                break;
-            case TableAction.SetSurvival set:
-                _placement.SetGoal(NewTables.GoalOf(set.SurvivesRegion));
                 break;
             case TableAction.WithoutEffect option:
                 Check(option);

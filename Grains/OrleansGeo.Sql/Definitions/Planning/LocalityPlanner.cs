@@ -8,10 +8,45 @@ internal sealed class LocalityPlanner(TableSteps steps)
 {
     private readonly TableDraft _table = steps.Table;
 
-    public void SetGoal(SurvivalGoal? goal) =>
-        steps.Plan.Add(steps.StepOf(new MoveTable(_table.Name, new(Survive: new(goal))), now => now.Spec.Survive == goal));
+    public static bool IsPlacement(TableAction action) => action is TableAction.SetLocality or TableAction.SetSurvival;
 
-    public void SetLocality(LocalitySyntax locality)
+    /// <summary>Plans the actions of a statement as one move. No other change may go with it, since one of them could fail alone.</summary>
+    public void Add(ImmutableArray<TableAction> actions)
+    {
+        Check(actions);
+        steps.Plan.Offset = actions[0].Offset;
+        var locality = actions.OfType<TableAction.SetLocality>().SingleOrDefault() is { } set ? LocalityOf(set.Locality) : null;
+        var move = actions.OfType<TableAction.SetSurvival>().LastOrDefault() is { } goal
+            ? new TableMove(locality, new(NewTables.GoalOf(goal.SurvivesRegion)))
+            : new TableMove(locality);
+        steps.Plan.Add(steps.StepOf(new MoveTable(_table.Name, move), now => IsInEffect(move, now.Spec)));
+        steps.Finish();
+    }
+
+    private static bool IsInEffect(TableMove move, TableSpec table) =>
+        (move.Locality is null || IsSame(table.Locality, move.Locality)) && (move.Survive is not { } own || table.Survive == own.Goal);
+
+    private void Check(ImmutableArray<TableAction> actions)
+    {
+        if (actions.OfType<TableAction.SetLocality>().Skip(1).FirstOrDefault() is { } second)
+        {
+            throw new SqlException(SqlStates.SyntaxError, "a statement can set the locality only once", second.Offset);
+        }
+
+        if (TemporaryNames.IsTable(_table.Spec.Name))
+        {
+            throw SqlException.Unsupported("a change of placement for a temporary table", actions[0].Offset);
+        }
+
+        if (actions.FirstOrDefault(static action => !IsPlacement(action)) is { } other)
+        {
+            throw new SqlException(
+                SqlStates.ActiveTransaction, "SET LOCALITY and SURVIVE cannot be combined with other changes; send these separately",
+                other.Offset);
+        }
+    }
+
+    private TableLocality LocalityOf(LocalitySyntax locality)
     {
         var present = _table.Spec.Locality;
         if (locality.Form != LocalityForm.RegionalByRow)
@@ -22,20 +57,23 @@ internal sealed class LocalityPlanner(TableSteps steps)
             }
 
             // A global table keeps the regions that it excepts.
-            Move(locality.Form == LocalityForm.Global && present is TableLocality.Global
-                ? present : NewTables.LocalityOf(locality, _table.Catalog));
+            return locality.Form == LocalityForm.Global && present is TableLocality.Global
+                ? present : NewTables.LocalityOf(locality, _table.Catalog);
         }
-        else if (present is TableLocality.RegionalByRow byRow)
+
+        if (present is TableLocality.RegionalByRow byRow)
         {
-            Move(locality.Name is not { } other || _table.ColumnOf(other).Name == byRow.Column ? present
-                : throw SqlException.Unsupported("replacing the region column", other.Offset));
+            if (locality.Name is { } other && _table.ColumnOf(other).Name != byRow.Column)
+            {
+                throw SqlException.Unsupported("replacing the region column", other.Offset);
+            }
+
+            return present;
         }
-        else
-        {
-            var name = locality.Name is { } given ? NameGivenColumn(given) : NameImplicitColumn(locality.Offset);
-            steps.FreeColumnName(name);
-            Move(new TableLocality.RegionalByRow(name));
-        }
+
+        var name = locality.Name is { } given ? NameGivenColumn(given) : NameImplicitColumn(locality.Offset);
+        steps.FreeColumnName(name);
+        return new TableLocality.RegionalByRow(name);
     }
 
     private static SqlException ColumnExists(string name, int offset) => new(
@@ -98,7 +136,4 @@ internal sealed class LocalityPlanner(TableSteps steps)
     private bool IsLeftOver(ColumnSpec column) => column.Hidden && !steps.IsUsed(column.Name)
         && steps.Before.IndexOf(column.Name) is >= 0 and var position && ReferenceEquals(steps.Before.Spec.Columns[position], column)
         && steps.Before.FormerLayouts.Any(layout => layout.RegionColumnId == steps.Before.ColumnIds[position]);
-
-    private void Move(TableLocality locality) => steps.Plan.Add(
-        steps.StepOf(new MoveTable(_table.Name, new(locality)), now => IsSame(now.Spec.Locality, locality)));
 }

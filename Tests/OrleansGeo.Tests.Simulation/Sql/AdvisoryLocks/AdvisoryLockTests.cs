@@ -206,7 +206,8 @@ public sealed class AdvisoryLockTests
         Assert.Empty(Ok(Host.Ask(1, store => store.ListTablesAsync("other", SqlHost.Patient, default))).Items);
         var drop = Host.Ask(1, store => store.DropTableAsync(new("other", AdvisoryTable.Name), SqlHost.Patient, default));
         Assert.Equal(GeoErrorKind.NotFound, drop.Error?.Kind);
-        Assert.Equal("t", _story.Send(other, "ALTER DATABASE other SET PRIMARY REGION \"europe-west1\"; SELECT pg_try_advisory_lock(2)"));
+        Assert.Equal("", _story.Send(other, "ALTER DATABASE other SET PRIMARY REGION \"europe-west1\""));
+        Assert.Equal("t", _story.Send(other, "SELECT pg_try_advisory_lock(2)"));
         Host.RunFor(20_000);
         Assert.Equal(["europe-west1"], Host.Cluster.View.Databases["other"].Spec.Regions);
         Assert.Equal("europe-west1", ScenarioHost.RegionOf(Host.LeaseholderOf(new("other", AdvisoryTable.Name))));

@@ -9,6 +9,7 @@ namespace OrleansGeo.Tests.Simulation.Sql.Drafts;
 /// <summary>Tests what LOCK TABLE and TRUNCATE exclude.</summary>
 public sealed class LockedTableTests
 {
+    private const string CommitFirst = "SET autocommit_before_ddl = on";
     private const string Lock = "LOCK TABLE items";
 
     private readonly LockStory _story = new();
@@ -65,6 +66,7 @@ public sealed class LockedTableTests
     public void A_second_migration_waits_for_one_that_changes_a_locality()
     {
         var first = _story.Begin(1, ReadCommitted, Lock);
+        Assert.Equal("", _story.Send(first, CommitFirst));
         var second = _story.StartWaiting(_story.Connect(Europe), $"BEGIN; {Lock}; SELECT sum(n) FROM items; COMMIT");
         Assert.Equal("", _story.Send(first, "ALTER TABLE zonal SET LOCALITY REGIONAL IN 'europe-west1'"));
 
@@ -75,10 +77,11 @@ public sealed class LockedTableTests
     [Long]
     public void A_block_with_earlier_work_gives_way_to_one_that_changes_a_locality()
     {
-        var first = _story.Begin(1, ReadCommitted, $"{Lock}; ALTER TABLE zonal SET LOCALITY REGIONAL IN 'europe-west1'");
+        const string Change = "RESET autocommit_before_ddl; ALTER TABLE items ADD extra int";
+        var first = _story.Begin(1, ReadCommitted, $"{Lock}; {CommitFirst}; ALTER TABLE zonal SET LOCALITY REGIONAL IN 'europe-west1'");
         var second = _story.StartWaiting(_story.Connect(4), $"BEGIN; TABLE regional; {Lock}");
 
-        Assert.Equal(("", "40P01"), (_story.Send(first, "ALTER TABLE items ADD extra int; COMMIT"), _story.Finish(second).State));
+        Assert.Equal(("", "40P01"), (_story.Send(first, $"{Change}; COMMIT"), _story.Finish(second).State));
     }
 
     [Fact]

@@ -163,15 +163,13 @@ public sealed class TransactionalDefinitionTests
 
     [Theory]
     [Long]
-    [InlineData("SET autocommit_before_ddl = on", "ALTER TABLE items ADD extra int", 0)]
-    [InlineData("", "ALTER TABLE zonal SET LOCALITY REGIONAL IN 'europe-west1'", 1)]
-    [InlineData("", "CREATE DATABASE other", 1)]
-    public void A_change_that_is_not_transactional_commits_the_block_so_far_and_the_rollback_warns(
-        string setting, string change, int notices)
+    [InlineData("ALTER TABLE items ADD extra int")]
+    [InlineData("ALTER TABLE zonal SET LOCALITY REGIONAL IN 'europe-west1'")]
+    [InlineData("CREATE DATABASE other")]
+    public void With_autocommit_before_ddl_a_change_commits_the_block_so_far_and_the_rollback_warns(string change)
     {
-        _far.Run(setting);
-        var answer = _far.Query($"BEGIN; UPDATE items SET n = 1 WHERE id = 1; CREATE TABLE early (); {change}");
-        Assert.Equal((null, notices), (answer.State, answer.Results.Last().Notices.Length));
+        _far.Run("SET autocommit_before_ddl = on");
+        Assert.Null(_far.Query($"BEGIN; UPDATE items SET n = 1 WHERE id = 1; CREATE TABLE early (); {change}").State);
         Assert.Equal(("UPDATE 4", SqlSessionStatus.InBlock), (_far.Run("UPDATE items SET n = 2"), _far.Session.Status));
 
         Assert.Contains("not transactional", _far.Query("ROLLBACK").Results.Single().Notices.Single(), StringComparison.Ordinal);

@@ -221,7 +221,8 @@ public sealed class ReplacedTableTests
     {
         Send(Rewrite);
 
-        Send("ALTER DATABASE geo ADD SUPER REGION eu VALUES 'europe-west1'; ALTER TABLE t SET LOCALITY REGIONAL IN 'europe-west1'");
+        Send("ALTER DATABASE geo ADD SUPER REGION eu VALUES 'europe-west1'");
+        Send("ALTER TABLE t SET LOCALITY REGIONAL IN 'europe-west1'");
 
         Host.RunUntil(() => Host.Cluster.View.Dropped.IsEmpty, 60_000, "the predecessor stays");
     }

@@ -38,10 +38,10 @@ public sealed class AsciiCaseTests
     [Fact]
     public void The_locale_stays_with_its_database_and_not_with_the_name()
     {
-        Ok(_host.Define($"CREATE DATABASE {Database} LOCALE 'POSIX'; ALTER DATABASE {Database} ADD REGION \"europe-west1\""));
+        _host.DefineEach($"CREATE DATABASE {Database} LOCALE 'POSIX'; ALTER DATABASE {Database} ADD REGION \"europe-west1\"");
         Assert.Equal(["Äb", "Äb"], [Query(Lower), Query(Lower)]);
 
-        Ok(_host.Define($"DROP DATABASE {Database}; CREATE DATABASE {Database}"));
+        _host.DefineEach($"DROP DATABASE {Database}; CREATE DATABASE {Database}");
         Assert.Equal("äb", Query(Lower));
     }
 

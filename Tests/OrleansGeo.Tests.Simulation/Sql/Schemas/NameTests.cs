@@ -40,13 +40,13 @@ public sealed class NameTests
     public void A_name_with_the_sign_of_dropped_objects_can_be_brought_back()
     {
         var (database, table) = (QualifiedNames.PartOf("a@1"), QualifiedNames.PartOf("t@1"));
-        Ok(Host.Define("""CREATE DATABASE a; CREATE DATABASE "a@1" """));
+        Host.DefineEach("""CREATE DATABASE a; CREATE DATABASE "a@1" """);
         Create("t", database);
         Create("t@1", database);
 
         Ok(Host.Define("""DROP TABLE "t@1", t""", database));
         _story.Do((store, options) => store.UndropTableAsync(new(database, table), null, options, default));
-        Ok(Host.Define("""DROP DATABASE "a@1"; DROP DATABASE a"""));
+        Host.DefineEach("""DROP DATABASE "a@1"; DROP DATABASE a""");
         _story.Do((store, options) => store.UndropDatabaseAsync(database, null, options, default));
 
         Assert.Equal(("t@1", "t@1"), (Host.Define(Tables, database).Text(), Read("t@1", database)));

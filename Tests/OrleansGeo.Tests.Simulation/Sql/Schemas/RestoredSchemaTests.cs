@@ -89,7 +89,7 @@ public sealed class RestoredSchemaTests
     [Fact]
     public void Schemas_come_back_with_their_database_and_with_a_table()
     {
-        Ok(Host.Define($"ALTER DATABASE {SqlHost.Database} SURVIVE ZONE FAILURE; DROP SCHEMA sales CASCADE"));
+        Host.DefineEach($"ALTER DATABASE {SqlHost.Database} SURVIVE ZONE FAILURE; DROP SCHEMA sales CASCADE");
         Ok(Host.Define($"DROP DATABASE {SqlHost.Database}", "postgres"));
 
         _story.Do((store, options) => store.UndropDatabaseAsync(SqlHost.Database, null, options, default));

@@ -145,7 +145,7 @@ public sealed class StatementFigureTests
         Assert.Equal(("0", "1"), (As(reader, Count).Text(), As(owner, Count).Text()));
 
         // Another database of that name has other callers.
-        Ok(_host.Define("DROP DATABASE other; CREATE DATABASE other"));
+        _host.DefineEach("DROP DATABASE other; CREATE DATABASE other");
         Assert.Equal("0", As(SqlRights.All, Count).Text());
     }
 
