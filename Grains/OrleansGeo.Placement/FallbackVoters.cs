@@ -1,16 +1,20 @@
 namespace OrleansGeo.Placement;
 
 /// <summary>
-/// Places the voters of an existing range when its goal can no longer be met. Each fallback survives more than keeping a voter that is
-/// lost. In this order: a separate zone in another region that may hold the range, without exceeding the limit per region; if that leaves
-/// too few voters to survive the loss of a region, three voters in three regions; if there are not three regions, as many zones as there
-/// are, with three voters instead of four; a second node in a zone that already has a voter.
+/// Places the voters of an existing range when its goal can no longer be met. In this order:
+/// <list type="number">
+/// <item>a separate zone in another region that may hold the range, without exceeding the limit per region;</item>
+/// <item>for the region goal, three voters in three regions;</item>
+/// <item>the two regions or zones that are left, so that neither has a majority (see <see cref="VoterSpread"/>);</item>
+/// <item>as many zones as there are, and then a second node in a zone. The caller uses this only if the current voters are no better
+/// spread, as in a small cluster or after a quorum recovery.</item>
+/// </list>
 /// </summary>
 internal static class FallbackVoters
 {
     private const int Fewest = 3;
 
-    /// <summary>Completes the voters. Returns false if there are fewer than three places; the current voters should then stay.</summary>
+    /// <summary>Completes the voters. Returns false if there are too few places; the current voters should then stay.</summary>
     public static bool Fill(PlacementRequest request, ZoneChoice zones, List<PlacementNode> voters, int wanted)
     {
         List<string> order = [request.Needs.HomeRegion];
@@ -21,26 +25,61 @@ internal static class FallbackVoters
 
         var isRegionGoal = request.Needs.Goal == SurvivalGoal.Region;
         AddZones(zones, order, voters, wanted, isRegionGoal ? (wanted - 1) / 2 : wanted);
-        if (!isRegionGoal || voters.Select(static voter => voter.Region).Distinct(StringComparer.Ordinal).Count() < Fewest)
+        if (isRegionGoal && voters.DistinctBy(static voter => voter.Region).Count() < Fewest)
         {
+            if (TrySpread(request, zones, order, voters, SurvivalGoal.Region))
+            {
+                return true;
+            }
+
             AddZones(zones, order, voters, wanted, wanted);
         }
 
-        if (voters.Count < wanted && voters.Count >= Fewest)
+        if (voters.Count >= Fewest)
         {
-            Reduce(request.Needs, zones, order, voters);
-        }
-
-        // Current voters come first here too, in any region: the order of the regions changes with the measured distances.
-        foreach (var node in order.SelectMany(zones.Ranked).OrderByDescending(zones.IsCurrentVoter))
-        {
-            if (voters.Count < Fewest && !voters.Contains(node))
+            if (voters.Count < wanted)
             {
-                voters.Add(node);
+                Reduce(request.Needs, zones, order, voters);
             }
+
+            return true;
         }
 
+        if (MustSpreadOverZones(request, order) && TrySpread(request, zones, order, voters, SurvivalGoal.Zone))
+        {
+            return true;
+        }
+
+        voters.AddRange([.. UsableNodes(zones, order).Except(voters).Take(Fewest - voters.Count)]);
         return voters.Count >= Fewest;
+    }
+
+    // Current voters come first, in any region: the order of the regions changes with the measured distances.
+    private static IEnumerable<PlacementNode> UsableNodes(ZoneChoice zones, List<string> order) =>
+        order.SelectMany(zones.Ranked).OrderByDescending(zones.IsCurrentVoter);
+
+    // A range that has never had three zones gets three voters, so that it at least survives the loss of a node.
+    private static bool MustSpreadOverZones(PlacementRequest request, List<string> order) =>
+        request.Today is not null && (VoterSpread.GoalOf(request.CurrentVoters(), SurvivalGoal.Zone) is not null
+            || VoterSpread.HasThreePlaces(request.Nodes.Where(node => order.Contains(node.Region)), SurvivalGoal.Zone));
+
+    private static bool TrySpread(
+        PlacementRequest request, ZoneChoice zones, List<string> order, List<PlacementNode> voters, SurvivalGoal goal)
+    {
+        // A range has at most one witness, so a lost one stays only if there is no other.
+        var witnessRegion = request.Needs.WitnessRegion;
+        var hasWitness = voters.Exists(voter => voter.Region == witnessRegion);
+        var current = request.CurrentVoters().FindAll(voter => request.Today!.Witnesses.Contains(voter.Id)
+            ? !hasWitness && (voter.Region == witnessRegion || order.Contains(voter.Region))
+            : order.Contains(voter.Region));
+        if (VoterSpread.Choose([.. voters.Union(UsableNodes(zones, order))], current, goal) is not { } spread)
+        {
+            return false;
+        }
+
+        voters.Clear();
+        voters.AddRange(spread);
+        return true;
     }
 
     // Current voters come first, in any region.

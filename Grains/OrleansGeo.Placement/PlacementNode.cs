@@ -27,6 +27,9 @@ internal enum NodeStatus : byte
 /// <param name="Replicas">The number of replicas that it holds, for balancing.</param>
 internal sealed record PlacementNode(NodeId Id, string Region, string Zone, NodeStatus Status, int Replicas)
 {
+    /// <summary>True if an operator has decommissioned the node. The status does not show this while the node is down.</summary>
+    public bool IsDecommissioned { get => field || Status == NodeStatus.Leaving; init; }
+
     /// <summary>True if the node accepts new replicas.</summary>
     public bool TakesNew => Status == NodeStatus.Live;
 

@@ -17,6 +17,13 @@ internal sealed record PlacementRequest(ImmutableArray<PlacementNode> Nodes, Reg
 
     /// <summary>A move to make if the placement stays equally good; null if there is none.</summary>
     public ReplicaMove? Move { get; init; }
+
+    /// <summary>The nodes of the current voters. A voter that is not among the nodes counts as dead, in a region of its own.</summary>
+    public List<PlacementNode> CurrentVoters() =>
+    [
+        .. (Today?.Voters ?? []).Select(voter =>
+            Nodes.FirstOrDefault(node => node.Id == voter) ?? new(voter, $"?{voter}", "?", NodeStatus.Dead, 0)),
+    ];
 }
 
 /// <summary>The placement of a range, or the reason why there is none. Closed.</summary>

@@ -51,11 +51,13 @@ internal static class ReplicaPlacement
         }
 
         if (request.Today is { } today && voters.Count < wanted
-            && (!FallbackVoters.Fill(request, zones, voters, wanted) || IsWeaker(request, voters, today)))
+            && (!FallbackVoters.Fill(request, zones, voters, wanted) || IsWeaker(request, voters)))
         {
             return KeepCurrent(request, today, shares, missing);
         }
 
+        // A lost witness that keeps its vote stays a witness.
+        witnesses.AddRange(request.Today?.Witnesses.Where(witness => voters.Exists(voter => voter.Id == witness && !voter.Keeps)) ?? []);
         var isSmall = IsSmall(request.Nodes);
         if (request.Today is null && isSmall && voters.Count > 0 && !FallbackVoters.Fill(request, zones, voters, wanted))
         {
@@ -103,17 +105,17 @@ internal static class ReplicaPlacement
         ImmutableArray<PlacementNode> nodes, ReplicaSet? today = null, ImmutableArray<string> preferencesToday = default) =>
         SystemPlacement.Place(nodes, today ?? ReplicaSet.Empty, preferencesToday.IsDefault ? [] : preferencesToday);
 
-    // True if the goal is met with the current voters and would not be met with the new ones.
-    private static bool IsWeaker(PlacementRequest request, List<PlacementNode> voters, ReplicaSet today) =>
-        GoalCheck.Evaluate(Places(request, today.Voters), request.Needs.Goal) is null
-        && GoalCheck.Evaluate(Places(request, voters.ConvertAll(static voter => voter.Id)), request.Needs.Goal) is not null;
+    // True if the new voters are less spread than the current ones, or if only the current ones meet the goal.
+    private static bool IsWeaker(PlacementRequest request, List<PlacementNode> voters)
+    {
+        var (current, goal) = (request.CurrentVoters(), request.Needs.Goal);
+        return Nullable.Compare(VoterSpread.GoalOf(voters, goal), VoterSpread.GoalOf(current, goal)) < 0
+            || (MeetsGoal(current, goal) && !MeetsGoal(voters, goal));
+    }
 
-    private static List<VoterPlace> Places(PlacementRequest request, IEnumerable<NodeId> voters) =>
-    [
-        .. voters.Select(voter => request.Nodes.FirstOrDefault(node => node.Id == voter) is { } node
-            ? new VoterPlace(voter, node.Region, node.Zone, Live: node.Status != NodeStatus.Dead)
-            : new VoterPlace(voter, "?", "?", Live: false)),
-    ];
+    private static bool MeetsGoal(List<PlacementNode> voters, SurvivalGoal goal) => GoalCheck.Evaluate(
+        voters.ConvertAll(static voter => new VoterPlace(voter.Id, voter.Region, voter.Zone, Live: voter.Status != NodeStatus.Dead)),
+        goal) is null;
 
     // No node offers a better placement. Keep the current one: nodes that are silent or lost may return.
     private static PlacementResult.Placed KeepCurrent(

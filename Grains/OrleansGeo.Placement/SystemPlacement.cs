@@ -6,25 +6,25 @@ namespace OrleansGeo.Placement;
 /// of three regions. With one or two regions: five or three voters in as many zones; with too few zones, three voters on three nodes;
 /// otherwise one voter. Every other node is a non-voter, so each node can read the catalog locally.
 /// <para>
-/// Existing voters move only if the result survives more failures. A range with three voters never gets fewer.
+/// Existing voters move only if the result is better spread (see <see cref="VoterSpread"/>) or survives more failures. No failure lowers
+/// the goal. An operator lowers it from region to zone by decommissioning all nodes of the third region.
 /// </para>
 /// </summary>
 internal static class SystemPlacement
 {
-    private const int FewestToKeep = 3;
-
     public static PlacementResult.Placed Place(
         ImmutableArray<PlacementNode> nodes, ReplicaSet today, ImmutableArray<string> preferencesToday)
     {
         var all = nodes.OrderBy(static node => node.Id).ToList();
         Invariant.Holds(all.Count > 0);
-        var kept = all.FindAll(node => node.Keeps && today.Voters.Contains(node.Id));
-        var voters = Strongest(all, today, kept);
-        var isStaying = !today.Voters.IsEmpty && (voters.Count < Math.Min(FewestToKeep, today.Voters.Length)
-            || StrengthOf(voters, voters.Count).CompareTo(StrengthOf(kept, today.Voters.Length)) <= 0);
+        var current = all.FindAll(node => today.Voters.Contains(node.Id));
+        var goal = GoalOf(all, current);
+        var voters = Strongest(all, today, current, goal);
+        var isStaying = !today.Voters.IsEmpty && ((voters.Count == 1 && today.Voters.Length > 1)
+            || StrengthOf(voters, voters.Count, goal).CompareTo(StrengthOf(current, today.Voters.Length, goal)) <= 0);
         if (isStaying)
         {
-            voters = all.FindAll(node => today.Voters.Contains(node.Id));
+            voters = current;
         }
 
         var regions = voters.Select(static voter => voter.Region).Distinct(StringComparer.Ordinal).ToList();
@@ -35,31 +35,73 @@ internal static class SystemPlacement
             [],
             [.. preferencesToday.Where(regions.Contains).Concat(regions).Distinct(StringComparer.Ordinal)])
         {
-            Goal = regions.Count >= 3 ? SurvivalGoal.Region : SurvivalGoal.Zone,
-            Missing = isStaying && voters.Exists(static voter => !voter.Keeps)
-                ? "system data needs another node as a voter, in place of one that is lost or leaving" : null,
+            Goal = GoalOf(all, voters),
+            Missing = MissingFor(all, voters),
         };
     }
 
-    // If no node is usable, as in a cluster that has never been seen alive, treat all nodes as live.
-    private static List<PlacementNode> Strongest(List<PlacementNode> all, ReplicaSet today, List<PlacementNode> kept)
+    // Voters that are spread over regions keep the region goal, also while the nodes of the third region are silent.
+    private static SurvivalGoal GoalOf(List<PlacementNode> all, List<PlacementNode> voters)
     {
-        var pool = all.FindAll(node => node.TakesNew || kept.Contains(node));
+        var regions = all.Where(static node => !node.IsDecommissioned).DistinctBy(static node => node.Region).Count();
+        var isSpread = VoterSpread.GoalOf(voters, SurvivalGoal.Region) == SurvivalGoal.Region;
+        return (isSpread && regions >= 3) || VoterSpread.HasThreePlaces(all, SurvivalGoal.Region) ? SurvivalGoal.Region : SurvivalGoal.Zone;
+    }
+
+    private static string? MissingFor(List<PlacementNode> all, List<PlacementNode> voters)
+    {
+        if (voters.Exists(static voter => !voter.Keeps))
+        {
+            return "system data needs another node as a voter, in place of one that is lost or leaving";
+        }
+
+        var lacksRegion = GoalOf(all, voters) == SurvivalGoal.Region && voters.DistinctBy(static voter => voter.Region).Count() < 3;
+        return lacksRegion ? "system data needs live nodes in three regions" : null;
+    }
+
+    // If no node is usable, the voters stay. A cluster that has never been seen alive treats all nodes as live.
+    private static List<PlacementNode> Strongest(List<PlacementNode> all, ReplicaSet today, List<PlacementNode> current, SurvivalGoal goal)
+    {
+        var pool = all.FindAll(node => node.TakesNew || (node.Keeps && current.Contains(node)));
+        if (pool.Count == 0 && current.Count > 0)
+        {
+            return current;
+        }
+
         if (pool.Count == 0)
         {
             pool = all.ConvertAll(static node => node with { Status = NodeStatus.Live });
         }
 
-        pool.Sort((a, b) => (!kept.Contains(a), a.Id).CompareTo((!kept.Contains(b), b.Id)));
+        pool.Sort((a, b) => (!current.Contains(a), a.Id).CompareTo((!current.Contains(b), b.Id)));
         var regions = ByRegion(pool, today);
-        return regions.Count >= 3 ? OverRegions(regions) : OverZones(pool);
+        if (regions.Count >= 3)
+        {
+            return OverRegions(regions);
+        }
+
+        List<PlacementNode> usable = [.. regions.SelectMany(static zones => zones).Union(pool)];
+        if (goal == SurvivalGoal.Region && VoterSpread.Choose(usable, current, SurvivalGoal.Region) is { } overTwoRegions)
+        {
+            return overTwoRegions;
+        }
+
+        var lacksZone = regions.Sum(static zones => zones.Count) < 3
+            && (VoterSpread.GoalOf(current, SurvivalGoal.Zone) is not null || VoterSpread.HasThreePlaces(all, SurvivalGoal.Zone));
+        return (lacksZone ? VoterSpread.Choose(usable, current, SurvivalGoal.Zone) : null) ?? OverZones(pool);
     }
 
-    // Compares whether any region may be lost, then any zone, then the number of voters. Lost voters count as missing votes.
-    private static (bool SurvivesRegion, bool SurvivesZone, int Voters) StrengthOf(List<PlacementNode> voters, int size) => (
-        voters.TrueForAll(lost => voters.FindAll(voter => voter.Region != lost.Region).Count > size / 2) && voters.Count > size / 2,
-        voters.TrueForAll(lost => voters.FindAll(voter => !voter.SharesZoneWith(lost)).Count > size / 2) && voters.Count > size / 2,
-        voters.Count);
+    // Compares the spread, then whether any region may be lost, then any zone, then the number of voters that stay.
+    private static (SurvivalGoal? Spread, bool SurvivesRegion, bool SurvivesZone, int Voters) StrengthOf(
+        List<PlacementNode> voters, int size, SurvivalGoal goal)
+    {
+        var kept = voters.FindAll(static voter => voter.Keeps);
+        return (
+            VoterSpread.GoalOf(voters, goal),
+            kept.TrueForAll(lost => kept.FindAll(voter => voter.Region != lost.Region).Count > size / 2) && kept.Count > size / 2,
+            kept.TrueForAll(lost => kept.FindAll(voter => !voter.SharesZoneWith(lost)).Count > size / 2) && kept.Count > size / 2,
+            kept.Count);
+    }
 
     // Regions with more zones come first, then by name. Each has its best node per zone.
     private static List<List<PlacementNode>> ByRegion(List<PlacementNode> pool, ReplicaSet today) =>

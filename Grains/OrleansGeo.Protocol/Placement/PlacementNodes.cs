@@ -25,7 +25,10 @@ internal static class PlacementNodes
         var nodes = ImmutableArray.CreateBuilder<PlacementNode>(view.Nodes.Count);
         foreach (var (id, node) in view.Nodes)
         {
-            nodes.Add(new(id, node.Region, node.Zone, standingOf(id), replicas.GetValueOrDefault(id)));
+            nodes.Add(new(id, node.Region, node.Zone, standingOf(id), replicas.GetValueOrDefault(id))
+            {
+                IsDecommissioned = view.IsLeaving(id),
+            });
         }
 
         return nodes.MoveToImmutable();

@@ -9,8 +9,15 @@ namespace OrleansGeo.Ranges;
 /// </summary>
 internal sealed class PlacementSteps(Node node, RangeReplica replica)
 {
+    /// <summary>Test builds only: a leader lowers the goal of its range by a copy of the system data that may be outdated.</summary>
+    public const string BugLowersByOldView = "placing.lowers-by-old-view";
+
+    private const long FreshMicros = 500_000;
+
     // Ahead of the applied index while a declaration is in flight.
     private LogIndex _declared;
+    private MonoTime _viewFreshUntil = MonoTime.Never;
+    private bool _isRefreshing;
 
     /// <summary>The result when this leader last compared its range with the required placement; null before the first time.</summary>
     public PlacementCheckResult? LastCheck { get; set; }
@@ -73,6 +80,11 @@ internal sealed class PlacementSteps(Node node, RangeReplica replica)
     public bool Take(RangeStep step)
     {
         var now = node.Clock.Mono();
+        if (step is RangeStep.Declare { Goal: var goal } && goal < replica.Descriptor!.Goal && !MayLowerGoal(now))
+        {
+            return false;
+        }
+
         var outcome = step switch
         {
             RangeStep.Change { Target: var target } => replica.Core.ProposeConfiguration(
@@ -157,6 +169,33 @@ internal sealed class PlacementSteps(Node node, RangeReplica replica)
             caller, outcome == ProposeOutcome.Accepted
                 ? replica.Describe()
                 : new RangeOutcome.Unsuitable($"members cannot change now: {outcome}"));
+    }
+
+    // This node may have missed that an operator has raised the goal. The leader of the system range misses nothing.
+    private bool MayLowerGoal(MonoTime now)
+    {
+        if (replica.Id == SystemKeys.RangeId || now < _viewFreshUntil || PlantedBug.Is(BugLowersByOldView))
+        {
+            return true;
+        }
+
+        if (!_isRefreshing && node.Gateway is { } gateway)
+        {
+            _isRefreshing = true;
+            _ = RefreshViewAsync(gateway);
+        }
+
+        return false;
+    }
+
+    private async Task RefreshViewAsync(INodeGateway gateway)
+    {
+        if (await gateway.RefreshSystemAsync())
+        {
+            _viewFreshUntil = node.Clock.Mono().AddMicros(FreshMicros);
+        }
+
+        _isRefreshing = false;
     }
 
     // The system range has a reserve of space.

@@ -246,7 +246,7 @@ internal sealed class RangeRebalancer(Node node)
         _seen = view;
         var now = node.Clock.Mono();
         var hasChanged = _distancesSeen != _distances.Version || !ReferenceEquals(before.Nodes, view.Nodes)
-            || _nodes.Any(one => one.Status != NodeStatuses.Of(one.Id));
+            || !ReferenceEquals(before.NodeLifecycles, view.NodeLifecycles) || _nodes.Any(one => one.Status != NodeStatuses.Of(one.Id));
         if (hasChanged || (!ReferenceEquals(_counted, view.RangesByStart) && now.MicrosSince(_countedAt) > CountsMicros))
         {
             _nodes = PlacementNodes.Of(view, NodeStatuses.Of);

@@ -78,6 +78,7 @@ internal static class PlantedBugs
         new("placing.never-dead", Scenario.Fleet),
         new("locality.reads-past-with-current-partitions", Scenario.Swarm),
         new("locality.gathers-outside-super-region", Scenario.Swarm, 36),
+        new(Placement.VoterSpread.BugLowersGoal, Scenario.Swarm, 113),
         new("clock.trusts-own-wall-clock", Scenario.Swarm),
         new("entries.have-no-limit", Scenario.Swarm),
         new("snapshots.refused-keeps-turn", Scenario.Swarm, 24),

@@ -104,6 +104,7 @@ internal sealed class RangeChurn(SimRun run)
 
             if (NextStep(descriptor.Configuration) is { } target && node.IsRunning)
             {
+                run.Cluster.Goals!.Accept(range, target);
                 await run.Cluster.CallAsync(
                     node.Record.Id, range, new RangeOperation.Reconfigure(target, descriptor.Generation), wait);
             }

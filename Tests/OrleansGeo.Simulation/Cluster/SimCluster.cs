@@ -81,6 +81,9 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
     /// <summary>Checks that rows stay in their super region.</summary>
     public Residency Residency { get; }
 
+    /// <summary>Checks every commit against the survival goal of its range; null until a <see cref="SimWatch"/> observes.</summary>
+    public GoalWatch? Goals { get; set; }
+
     /// <summary>The newest system data that a running node has, or had at an earlier call.</summary>
     public SystemView View => _view = Cluster.Nodes.Values.Select(static node => node.Node?.System).OfType<SystemView>().Append(_view)
         .MaxBy(static view => view.Applied)!;

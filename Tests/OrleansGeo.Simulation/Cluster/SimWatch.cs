@@ -32,6 +32,7 @@ internal sealed class SimWatch
     {
         _cluster = cluster;
         cluster.Net.Observer = Observe;
+        cluster.Goals ??= new(cluster);
     }
 
     /// <summary>

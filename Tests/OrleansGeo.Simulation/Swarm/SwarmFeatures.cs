@@ -23,6 +23,7 @@ internal static class SwarmFeatures
         new SessionCancellations(), new Loads(), new ChangedGroups(), new TemporaryLoads(), new SpillingStatements(), new DeclaredIndexes(),
         new HotCounters(), new BatchesOfColumns(), new ComputedSums(),
         new FiredTriggers(), new ChangingTypes(), new ReplacedViews(),
+        new LongOutages(),
         new LateUpgrade(), new Settling(),
     ];
 

@@ -43,29 +43,6 @@ public sealed class DeadNodeTests
         Finish(load);
     }
 
-    [Fact]
-    public void A_dead_region_is_replaced_so_that_one_more_loss_is_survived()
-    {
-        var region = ScenarioHost.NodesOf("europe-west1");
-        Assert.True(_host.Write(1, ScenarioHost.Regional, "k", "before").IsOk);
-        _host.Crash(region);
-        _host.RunUntil(
-            () => _host.RangeOf(ScenarioHost.Regional).Configuration is { IsJoint: false } members && !members.Voters.Any(region.Contains),
-            DeadMs + 20_000, "the region was not replaced");
-        Assert.Equal(5, _host.RangeOf(ScenarioHost.Regional).Configuration.Voters.Length);
-
-        // Without the replacement, three of five voters would be left, and one more loss would stop the range.
-        var another = _host.RangeOf(ScenarioHost.Regional).Configuration.Voters.First(
-            voter => voter != _host.LeaseholderOf(ScenarioHost.Regional) && ScenarioHost.RegionOf(voter) == ScenarioHost.Home);
-        _host.Crash([another]);
-        Assert.True(_host.Write(4, ScenarioHost.Regional, "k", "after").IsOk);
-
-        _host.Restart([.. region, another]);
-        _host.RunUntil(() => _host.FirstMisplaced() is null, 60_000, $"not where it should be: {_host.FirstMisplaced()}");
-        _host.RunUntil(() => Unmet() is null, 2_000, "the voters that returned do not count yet");
-        Assert.Equal("after", _host.Read(7, ScenarioHost.Regional, "k").Value!.Row["v"].AsString());
-    }
-
     private void Finish(ScenarioLoad load)
     {
         load.AwaitProgress(5_000);

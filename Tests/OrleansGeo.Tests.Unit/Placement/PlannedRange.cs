@@ -90,6 +90,19 @@ internal sealed class PlannedRange
             ? new VoterPlace(voter, node.Region, node.Zone, node.Status != NodeStatus.Dead)
             : new VoterPlace(voter, "gone", "gone", false))];
 
+    /// <summary>True if no region, or no zone, has a majority of the voters.</summary>
+    public bool IsSpread(ReplicaSet replicas, SurvivalGoal goal) => Places(replicas)
+        .CountBy(place => (place.Region, goal == SurvivalGoal.Zone ? place.Zone : null))
+        .All(place => place.Value <= replicas.Voters.Length / 2);
+
+    /// <summary>Gives the range other voters, without any check.</summary>
+    public void Misplace(params int[] voters)
+    {
+        Replicas = new([.. voters.Select(static voter => new NodeId(voter))], [], []);
+        Leader = Replicas.Voters[0];
+        _caughtUp.UnionWith(Replicas.Voters);
+    }
+
     private RangeSituation Situation()
     {
         ImmutableArray<NodeId> ready = [.. Replicas.Voters.Concat(Replicas.NonVoters)
@@ -104,7 +117,7 @@ internal sealed class PlannedRange
     // In a joint configuration both the old and the new voters decide, so each set must meet the old and the new survival goal.
     private void Check(ReplicaSet target)
     {
-        Assert.True(!target.Voters.Intersect(target.NonVoters).Any() && target.Voters.Length % 2 == 1, $"{target}");
+        Assert.True(!target.Voters.Intersect(target.NonVoters).Any() && target.Witnesses.Count(target.Voters.Contains) <= 1, $"{target}");
         if (target.Voters.SequenceEqual(Replicas.Voters))
         {
             return;
@@ -113,8 +126,14 @@ internal sealed class PlannedRange
         Assert.All(target.Voters, voter => Assert.Contains(voter, _caughtUp.Concat(Replicas.Voters)));
         var wanted = Wanted()!;
         var goal = Goal < wanted.Goal ? Goal : wanted.Goal;
+        foreach (var kept in (SurvivalGoal[])[SurvivalGoal.Zone, wanted.Goal])
+        {
+            Assert.True(IsSpread(target, kept) || !IsSpread(Replicas, kept), $"one {kept} gets a majority: {Replicas} becomes {target}");
+        }
+
         if (wanted.Missing is null && Needs is not null)
         {
+            Assert.Equal(1, target.Voters.Length % 2);
             Assert.Null(GoalCheck.Evaluate(Places(target), wanted.Goal));
             Assert.Equal(target.Voters.Length, Places(target).Select(place => (place.Region, place.Zone)).Distinct().Count());
         }

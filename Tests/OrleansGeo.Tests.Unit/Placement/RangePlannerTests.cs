@@ -81,15 +81,12 @@ public sealed class RangePlannerTests
         }
 
         range.Settle();
-        Assert.Equal("n1,n2,n3,n7,n8|n4", $"{range.Replicas}");
+        Assert.Equal("n1,n2,n4,n7,n8|", $"{range.Replicas}");
         Assert.Equal("needs 1 zone in r1; has 0 live of 3", range.Wanted()!.Missing);
 
-        // The third zone of the home region and one more are lost. Four zones are left, and voters in three of them survive the loss of any
-        // one.
-        SetStatus(range, 3, NodeStatus.Dead);
-        SetStatus(range, 9, NodeStatus.Dead);
-        range.Settle();
-        Assert.Equal("n1,n2,n7|n4", $"{range.Replicas}");
+        // Only one zone of r2 is left. One vote there and two in the home region are still a majority.
+        LoseNodes(range, static node => node.Id.Value is 8 or 9);
+        Assert.Equal("n1,n2,n4,n7,n8|", $"{range.Replicas}");
 
         foreach (var node in range.Nodes)
         {
@@ -116,6 +113,59 @@ public sealed class RangePlannerTests
         SetStatus(restricted, 3, NodeStatus.Dead);
         Assert.Equal(0, restricted.Settle());
         Assert.Equal("needs 3 zones in r0; has 2 live of 3", restricted.Wanted()!.Missing);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_range_with_a_witness_keeps_the_voters_of_a_lost_region(int region)
+    {
+        var range = Make(new("r0", ["r0", "r1", "r2"], SurvivalGoal.Zone));
+        range.Needs = new("r0", ["r0", "r1"], SurvivalGoal.Region, WitnessRegion: "r2");
+        range.Settle();
+        LoseNodes(range, node => node.Region == s_regions[region]);
+        Assert.Equal("n1,n2,n4,n5,n7 witness n7|", $"{range.Replicas}");
+    }
+
+    [Fact]
+    public void The_zones_that_are_left_share_the_votes_of_a_lost_one()
+    {
+        var table = Make(new("r0", ["r0"], SurvivalGoal.Zone), perZone: 2);
+        foreach (var range in (PlannedRange[])[table, PlannedRange.OfSystem(table.Nodes)])
+        {
+            LoseNodes(range, static node => node.Zone == "z2");
+            Assert.Equal("n1,n2,n3,n4,n5", string.Join(',', range.Replicas.Voters));
+        }
+    }
+
+    [Theory]
+    [InlineData(SurvivalGoal.Region, 1, new[] { 1, 2, 3, 4, 5 }, "n1,n2,n4,n5")]
+    [InlineData(SurvivalGoal.Zone, 2, new[] { 1, 2, 4 }, "n1,n2,n4,n5")]
+    public void A_majority_in_one_place_is_repaired_before_the_third_place_returns(
+        SurvivalGoal goal, int perZone, int[] voters, string repaired)
+    {
+        var table = Make(new("r0", goal == SurvivalGoal.Zone ? ["r0"] : ["r0", "r1", "r2"], goal), perZone);
+        foreach (var range in (PlannedRange[])[table, PlannedRange.OfSystem(table.Nodes)])
+        {
+            range.Misplace(voters);
+            LoseNodes(range, node => goal == SurvivalGoal.Zone ? node.Zone == "z2" : node.Region == "r2");
+            Assert.Equal((repaired, goal), (string.Join(',', range.Replicas.Voters), range.Goal));
+        }
+    }
+
+    [Fact]
+    public void System_data_keeps_the_region_goal_until_the_whole_third_region_is_decommissioned()
+    {
+        var range = PlannedRange.OfSystem(Make(new("r0", ["r0", "r1", "r2"], SurvivalGoal.Zone)).Nodes);
+        LoseNodes(range, static node => node.Region == "r2");
+        foreach (var lost in (int[])[7, 8, 9])
+        {
+            Assert.Equal((true, SurvivalGoal.Region), (range.IsSpread(range.Replicas, SurvivalGoal.Region), range.Goal));
+            range.Nodes = [.. range.Nodes.Select(node => node.Id.Value == lost ? node with { IsDecommissioned = true } : node)];
+            range.Settle();
+        }
+
+        Assert.Equal((SurvivalGoal.Zone, null), (range.Goal, range.Wanted()!.Missing));
     }
 
     [Fact]
@@ -175,6 +225,9 @@ public sealed class RangePlannerTests
         PlanningEnds().Check(Properties.Cases(10_000));
 
     [Fact]
+    public void No_failure_gives_one_region_or_zone_a_majority() => PlanningEnds().Check(Properties.Cases(300));
+
+    [Fact]
     public void The_last_voter_does_not_move_back_and_forth_between_regions() =>
         PlanningEnds().Check(Config.QuickThrowOnFailure.WithMaxTest(1).WithReplay(17026542649443290643, 3095915843349961707, 49));
 
@@ -196,9 +249,12 @@ public sealed class RangePlannerTests
                 return;
             }
 
+            var system = PlannedRange.OfSystem(nodes);
             foreach (var change in changes)
             {
                 ChangeCluster(range, change, prng, regions);
+                system.Nodes = range.Nodes;
+                system.Settle();
                 if (prng.Chance(0.5) && range.Next() is { } step)
                 {
                     range.Take(step);
@@ -245,7 +301,11 @@ public sealed class RangePlannerTests
                 SetStatus(range, node.Id.Value, prng.Chance(0.5) ? NodeStatus.Draining : NodeStatus.Leaving);
                 break;
             case 5:
-                SetStatus(range, node.Id.Value, NodeStatus.Dead);
+                var reach = what % 4;
+                SetStatus(
+                    range,
+                    other => reach switch { 0 => other.Region == node.Region, 1 => other.SharesZoneWith(node), _ => other.Id == node.Id },
+                    NodeStatus.Dead);
                 break;
             case 6:
                 range.Nodes = range.Nodes.Add(Node(range.Nodes.Length + 1, prng.Below(regions), prng.Below(4)));
@@ -302,7 +362,16 @@ public sealed class RangePlannerTests
     private static PlacementNode Node(int id, int region, int zone) => new(new(id), s_regions[region], $"z{zone}", NodeStatus.Live, 0);
 
     private static void SetStatus(PlannedRange range, int node, NodeStatus status) =>
-        range.Nodes = [.. range.Nodes.Select(other => other.Id.Value == node ? other with { Status = status } : other)];
+        SetStatus(range, other => other.Id.Value == node, status);
+
+    private static void SetStatus(PlannedRange range, Func<PlacementNode, bool> which, NodeStatus status) =>
+        range.Nodes = [.. range.Nodes.Select(node => which(node) ? node with { Status = status } : node)];
+
+    private static void LoseNodes(PlannedRange range, Func<PlacementNode, bool> which)
+    {
+        SetStatus(range, which, NodeStatus.Dead);
+        range.Settle();
+    }
 
     private static ReplicaSet TakeChange(PlannedRange range)
     {
