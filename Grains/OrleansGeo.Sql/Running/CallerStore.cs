@@ -11,7 +11,10 @@ internal sealed class CallerStore(IGeoStore store, ExecuteSql request, RequestSo
     protected override IRequestLog? Log => log;
 
     /// <summary>Returns null if the caller may write rows and use sequences.</summary>
-    public static GeoError? RefusalOfWrites(ExecuteSql request) => new StoreRight(RightLevel.Write, request.Database) is var needed
+    public static GeoError? RefusalOfWrites(ExecuteSql request) => RefusalOf(request, RightLevel.Write);
+
+    /// <summary>Returns null if the caller has a right in the database of the request.</summary>
+    public static GeoError? RefusalOf(ExecuteSql request, RightLevel level) => new StoreRight(level, request.Database) is var needed
         && request.Sql.Rights.Include(request.Database, needed) ? null : new(GeoErrorKind.Invalid, StoreRight.RefusalCode, Lacks(needed));
 
     protected override bool Has(StoreRight needed) => request.Sql.Rights.Include(request.Database, needed);

@@ -1,4 +1,5 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Rights;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Sql;
@@ -61,9 +62,13 @@ internal sealed record PartRequest(RequestState Scope, ExecuteSql Whole, ScriptP
     /// <inheritdoc cref="SqlErrors.OfFailure"/>
     public GeoError? ErrorOf(Exception failure) => SqlErrors.OfFailure(failure, Whole.Sql.Text, Part.Offset);
 
-    /// <summary>Returns null if the statements may change the sequences that they use, and lock the rows that they select.</summary>
-    public GeoError? RefusalOf(PartPlan plan) =>
-        plan.ChangesSequences ? RefusalOf("change a sequence") : plan.LocksRows ? RefusalOf("lock rows") : null;
+    /// <summary>Returns null if the statements may truncate their tables, change their sequences, and lock their rows.</summary>
+    public GeoError? RefusalOf(PartPlan plan) => RefusalOfTruncation(plan)
+        ?? (plan.ChangesSequences ? RefusalOf("change a sequence") : plan.LocksRows ? RefusalOf("lock rows") : null);
+
+    // TRUNCATE passes the triggers that guard DELETE. A temporary table belongs to the caller.
+    private GeoError? RefusalOfTruncation(PartPlan plan) =>
+        plan.Truncated.All(static table => TemporaryNames.IsTable(table.Spec.Name)) ? null : CallerStore.RefusalOf(Whole, RightLevel.Admin);
 
     private GeoError? RefusalOf(string action) => CallerStore.RefusalOfWrites(Whole) ?? (!Part.IsReadOnly ? null
         : ErrorOf(new SqlException(SqlStates.ReadOnlyTransaction, $"a read-only transaction cannot {action}", Part.Offset)));

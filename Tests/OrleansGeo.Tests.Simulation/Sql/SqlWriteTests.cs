@@ -238,7 +238,7 @@ public sealed class SqlWriteTests
         Assert.Null(StateWith(RightLevel.Read, "SELECT 1 FROM items; EXPLAIN DELETE FROM items; SHOW TABLES"));
         Assert.Equal("42501", StateWith(RightLevel.Read, "WITH gone AS (DELETE FROM items) SELECT 1"));
         Assert.Equal("42501", StateWith(RightLevel.Read, "EXPLAIN ANALYZE DELETE FROM items"));
-        Assert.Null(StateWith(RightLevel.Write, "TRUNCATE items"));
+        Assert.Null(StateWith(RightLevel.Write, "DELETE FROM items"));
         Assert.Equal("42501", StateWith(RightLevel.Write, "DROP TABLE items"));
         Assert.Equal("42501", StateWith(RightLevel.Admin, "CREATE DATABASE other"));
         Assert.Null(StateWith(RightLevel.Admin, "DROP TABLE items; CREATE TABLE counted (id serial)"));
