@@ -160,6 +160,9 @@ public sealed record RequestOptions(TimeSpan Timeout, string? IdempotencyKey = n
     /// <summary>The sender, for logs; null for a client of Orleans. This value is not sent to other processes.</summary>
     internal RequestSource? Source { get; init; }
 
+    /// <summary>The name of the key, token or certificate with which the caller has signed in, or null. Other nodes get it too.</summary>
+    internal string? SignedIn { get => Source?.Key ?? field; init; }
+
     /// <summary>
     /// The id of the database, table or index that the request drops; one with another id counts as not found. Null for any id. This value
     /// is not sent to other processes.

@@ -35,7 +35,7 @@ internal sealed record LockView(int? Pid, string Kind, string Database, string? 
 internal sealed record SessionView(
     int Pid, string Kind, string Node, string Region, string Database, string State, long StateMs, string Query, DateTime Began)
 {
-    /// <summary>The user that a connection has named.</summary>
+    /// <summary>The name of the key or token; without one, the user that a connection has named.</summary>
     public string? User { get; init; }
 
     /// <summary>The setting application_name of a connection.</summary>

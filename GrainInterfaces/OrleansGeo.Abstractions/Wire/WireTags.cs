@@ -23,10 +23,13 @@ internal static class WireTags
     private const byte Origin = 16;
     private const int OriginBytes = sizeof(int) + sizeof(ulong);
 
+    // Only a client with all rights can choose it, because the source of any other caller takes precedence.
+    private const byte SignedIn = 18;
+
     /// <summary>Returns the number of tags that a request needs.</summary>
     public static int Count(StoreOperation operation, RequestOptions options) =>
         (options.WantsRoute ? 1 : 0) + (options.Trace is null ? 0 : 1) + (WantsNewFields(operation, options) ? 1 : 0)
-        + (options.Origin.IsSome ? 1 : 0);
+        + (options.Origin.IsSome ? 1 : 0) + (options.SignedIn is null ? 0 : 1);
 
     /// <summary>Writes the tags of a request.</summary>
     public static void WriteRequest(CodecWriter writer, StoreOperation operation, RequestOptions options)
@@ -58,6 +61,12 @@ internal static class WireTags
             writer.WriteUInt64(Origin);
             writer.WriteBytes(origin);
         }
+
+        if (options.SignedIn is { } name)
+        {
+            writer.WriteUInt64(SignedIn);
+            writer.WriteString(name);
+        }
     }
 
     /// <summary>Reads the tags of a request.</summary>
@@ -82,6 +91,9 @@ internal static class WireTags
                 case Origin when isFromNode && value.Length == OriginBytes:
                     var request = new HlcTimestamp(BinaryPrimitives.ReadUInt64BigEndian(value[sizeof(int)..]));
                     options = options with { Origin = new(BinaryPrimitives.ReadInt32BigEndian(value), request) };
+                    break;
+                case SignedIn:
+                    options = options with { SignedIn = System.Text.Encoding.UTF8.GetString(value) };
                     break;
             }
         }

@@ -67,7 +67,8 @@ internal sealed class RequestForwarder(GatewayServices core)
         }
 
         scope.SetSubject(tables[0].Value);
-        var bytes = StoreWire.EncodeRequest(request, new(timeout) { Region = scope.Region, Origin = scope.Origin });
+        var bytes = StoreWire.EncodeRequest(
+            request, new(timeout) { Region = scope.Region, Origin = scope.Origin, SignedIn = scope.Options.SignedIn });
         var call = scope.ForwardAsync(home.Node, home.Range, new([.. bytes], name, versions, scope.Session));
         var remainingMs = scope.Remaining.TotalMilliseconds;
         var wait = TimeSpan.FromMilliseconds(

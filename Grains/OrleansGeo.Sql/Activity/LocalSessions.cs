@@ -96,7 +96,7 @@ internal sealed class LocalSessions(GatewayServices core, OpenConnections connec
         };
         return new(new(pid, HlcTimestamp.Zero), pid, SessionKind.Connection, connection.Database, status, connection.BeganUnixMs)
         {
-            User = session.User,
+            User = connection.Source?.Key ?? session.User,
             Application = new SessionState(session)[SessionSettings.Application]!,
             Key = connection.Source?.Key,
             Address = connection.Source?.Address?.ToString(),
@@ -115,6 +115,7 @@ internal sealed class LocalSessions(GatewayServices core, OpenConnections connec
         var database = ((IStoreRequest)request.Request!).Right.Database!;
         return new(request.Origin, pids.Of(request.Origin), SessionKind.Request, database, SessionStatus.Active, Now - ms)
         {
+            User = source?.Key,
             Application = source?.Application ?? "",
             Key = source?.Key,
             Address = source?.Address?.ToString(),
@@ -132,6 +133,7 @@ internal sealed class LocalSessions(GatewayServices core, OpenConnections connec
         var status = step is null ? SessionStatus.IdleInTransaction : SessionStatus.Active;
         return new(transaction.Origin, pids.Of(transaction.Origin), SessionKind.Transaction, transaction.Database, status, began)
         {
+            User = transaction.Source?.Key,
             Key = transaction.Source?.Key,
             Address = transaction.Source?.Address?.ToString(),
             TransactionBegan = began,

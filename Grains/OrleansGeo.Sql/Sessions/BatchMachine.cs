@@ -9,7 +9,8 @@ namespace OrleansGeo.Sql;
 /// </summary>
 /// <param name="batch">The commands, and the session before them.</param>
 /// <param name="region">The region of this node.</param>
-internal sealed class BatchMachine(SqlBatch batch, string region)
+/// <param name="signedIn">See <see cref="RequestOptions.SignedIn"/>.</param>
+internal sealed class BatchMachine(SqlBatch batch, string region, string? signedIn = null)
 {
     private readonly BatchCursor _at = new(batch);
     private readonly BatchResults _results = new(batch);
@@ -30,7 +31,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region)
     /// <summary>The database, and the names in the present catalog.</summary>
     public (string Database, TriggeredNames Names) Triggered { get; set; } = ("", TriggeredNames.Empty);
 
-    public SessionState State { get; } = new(batch.Session);
+    public SessionState State { get; } = new(batch.Session, signedIn);
 
     private SqlBlock Block => State.Block;
 

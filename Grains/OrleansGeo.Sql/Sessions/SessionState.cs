@@ -5,7 +5,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>The settings, the block and the savepoints of a connection, and the statements that change only these. Pure.</summary>
 /// <param name="session">The state before a batch.</param>
-internal sealed class SessionState(SqlSession session)
+internal sealed class SessionState(SqlSession session, string? signedIn = null)
 {
     /// <summary>Test builds only: the block after a failed optimistic one is optimistic too.</summary>
     public const string BugNeverLocks = "optimistic.never-locks";
@@ -63,7 +63,7 @@ internal sealed class SessionState(SqlSession session)
     /// <summary>Returns the value of a setting; null if there is no such setting.</summary>
     public string? this[string name] => name switch
     {
-        SessionSettings.User => Session.User,
+        SessionSettings.User => signedIn ?? Session.User,
         SessionSettings.RoundTrips => $"{Session.RoundTrips}",
         _ => SessionSettings.Show(Changed, name),
     };
