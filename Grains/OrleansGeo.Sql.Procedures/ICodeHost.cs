@@ -50,6 +50,9 @@ internal interface ICodeHost
     /// <summary>The catalog after the last statement, with the search path of the routine.</summary>
     ISqlCatalog Catalog { get; }
 
+    /// <summary>Runs a parser, perhaps twice, so that a long text delays no other statement. It throws to end the call.</summary>
+    ValueTask<T> ParseAsync<T>(Func<T> parse);
+
     /// <summary>Executes a statement.</summary>
     /// <exception cref="CodeException">The statement has failed. Any other exception must end the call.</exception>
     ValueTask<CodeRows> ExecuteAsync(CodeStatement statement);

@@ -29,7 +29,8 @@ internal static class RoutineRunner
     /// <exception cref="SqlException">An expression has failed. The offset means nothing to the caller.</exception>
     public static async ValueTask<SqlValue> CallAsync(BoundRoutine call, SqlValue[] arguments, ICodeHost host)
     {
-        var (routine, code) = (call.Routine.Syntax, CodeOf(call.Routine));
+        var routine = call.Routine.Syntax;
+        var code = s_parsed.TryGetValue(call.Routine, out var parsed) ? parsed : await ParseAsync(call.Routine, host);
         if (routine.IsStrict && Array.Exists(arguments, static one => one.IsNull))
         {
             return SqlValue.Null;
@@ -62,6 +63,8 @@ internal static class RoutineRunner
         cursors.CloseAll();
         return result.Finish();
     }
+
+    private static ValueTask<Code> ParseAsync(SqlRoutine routine, ICodeHost host) => host.ParseAsync(() => CodeOf(routine));
 
     private static Code CodeOf(SqlRoutine routine) => s_parsed.GetValue(routine, static one => CodeParser.Parse(one.Syntax));
 }

@@ -45,7 +45,7 @@ internal sealed class SqlRequests(SqlServices sql)
     {
         try
         {
-            var parts = await sql.Scripts.ParseAsync(request.Sql.Text, isPart: scope.ForwardedAs is not null);
+            var parts = await sql.Scripts.ParseAsync(scope, request.Sql.Text, isPart: scope.ForwardedAs is not null);
             if (parts.Any(static part => !part.Pieces.IsEmpty) && !await sql.HasDraftsAsync(scope))
             {
                 parts = [.. parts.SelectMany(static part => part.Pieces.IsEmpty ? [part] : PiecesOf(part))];

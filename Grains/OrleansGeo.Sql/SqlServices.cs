@@ -20,8 +20,9 @@ internal sealed class SqlServices
     public SqlServices(GatewayServices core, RowServices rows, IGeoStore gateway, Func<IRequestLog?> log)
     {
         (Core, Rows, _gateway, _log) = (core, rows, gateway, log);
-        (Scripts, Samples) = (new(core.Host), new(core));
-        Preparer = new(core, Scripts, Samples, rows.Catalog, rows.FixedReads);
+        Planning = new(core.Host);
+        (Scripts, Samples) = (new(Planning), new(core));
+        Preparer = new(core, Planning, Scripts, Samples, rows.Catalog, rows.FixedReads);
         (_definitions, Discards, Streams) = (new(this), new(core), new(this));
         (Transactions, Blocks, TableLocks) = (new(this, core, rows, Preparer), new(this), new(core, rows.Catalog));
         _pids = new(core);
@@ -38,13 +39,15 @@ internal sealed class SqlServices
 
     public RowServices Rows { get; }
 
+    public PlanningThreads Planning { get; }
+
     public KeptScripts Scripts { get; }
 
     public KeptSamples Samples { get; }
 
     public Preparer Preparer { get; }
 
-    public KeptEffects Effects => field ??= new(Core);
+    public KeptEffects Effects => field ??= new(Core, Planning);
 
     public SharedLimit Memory { get; } = SharedLimit.OfMemory();
 

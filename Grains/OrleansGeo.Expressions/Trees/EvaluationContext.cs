@@ -32,6 +32,8 @@ internal sealed class EvaluationContext
     /// <summary>The user of requests, which name none.</summary>
     public const string DefaultUser = "geo";
 
+    private const int CheckedBytesShift = 16;
+
     private SqlValue[] _outer = [];
     private long _workLeftBytes = long.MaxValue;
 
@@ -125,6 +127,13 @@ internal sealed class EvaluationContext
     /// <summary>Adds to <see cref="WorkBytes"/>, and fails with 54000 if one evaluation needs more than its limit.</summary>
     public void Spend(long bytes)
     {
+        // Most calls are for one small value of a row, and must stay cheap.
+        var passed = ((WorkBytes + bytes) >> CheckedBytesShift) - (WorkBytes >> CheckedBytesShift);
+        if (passed > 0)
+        {
+            Interrupts.Check((passed << CheckedBytesShift) / Interrupts.BytesPerStep);
+        }
+
         WorkBytes += bytes;
         if ((_workLeftBytes -= bytes) < 0)
         {

@@ -26,13 +26,50 @@ internal abstract record Expression(SqlType Type)
     public abstract Evaluator CreateEvaluator(ExpressionCompiler compiler);
 
     /// <summary>Tells if this node or one below it matches.</summary>
-    public bool Contains(Func<Expression, bool> matches) => matches(this) || Children.Any(child => child.Contains(matches));
+    public bool Contains(Func<Expression, bool> matches)
+    {
+        Interrupts.Check();
+        if (matches(this))
+        {
+            return true;
+        }
+
+        foreach (var child in Children)
+        {
+            if (child.Contains(matches))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     /// <summary>Replaces nodes from the root down. Where <paramref name="replace"/> returns null, it continues with the children.</summary>
-    public Expression Rewrite(Func<Expression, Expression?> replace) =>
-        replace(this) ?? (Children is { IsEmpty: false } children ? WithChildren([.. children.Select(c => c.Rewrite(replace))]) : this);
+    public Expression Rewrite(Func<Expression, Expression?> replace)
+    {
+        Interrupts.Check();
+        return replace(this)
+            ?? (Children is { IsEmpty: false } children ? WithChildren([.. children.Select(child => child.Rewrite(replace))]) : this);
+    }
 
-    protected bool HasSameChildren(Expression? other) => other is not null && Type == other.Type && Children.SequenceEqual(other.Children);
+    public virtual bool Equals(Expression? other)
+    {
+        Interrupts.Check();
+        return other is not null && EqualityContract == other.EqualityContract && Type == other.Type;
+    }
+
+    public override int GetHashCode()
+    {
+        Interrupts.Check();
+        return HashCode.Combine(EqualityContract, Type);
+    }
+
+    protected bool HasSameChildren(Expression? other)
+    {
+        Interrupts.Check();
+        return other is not null && Type == other.Type && Children.SequenceEqual(other.Children);
+    }
 
     protected int HashOfChildren() => Children.Aggregate(Type.GetHashCode(), HashCode.Combine);
 }

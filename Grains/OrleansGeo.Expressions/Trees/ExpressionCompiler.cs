@@ -22,6 +22,7 @@ internal sealed class ExpressionCompiler(Func<int, int> slotOf)
 
     public Evaluator Compile(Expression expression)
     {
+        Interrupts.Check();
         if (++_depth > DepthMax || ++_nodes > NodesMax)
         {
             throw new SqlException(SqlStates.TooComplex, "the expression is too complex");

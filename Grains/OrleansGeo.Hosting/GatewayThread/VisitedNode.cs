@@ -114,6 +114,10 @@ internal sealed class VisitedNode : IGatewayHost, INodeReporter
 
     public Task<T> ScanBesideAsync<T>(Func<T> work) => _host.ScanBesideAsync(work);
 
+    public int ScanThreads => _host.ScanThreads;
+
+    public Task<T> RunOnOwnThreadAsync<T>(Func<T> work) => _host.RunOnOwnThreadAsync(work);
+
     public void StartShared<T>(T state, Func<T, Task> work)
     {
         using var own = _gateway.EnterOwn();

@@ -83,6 +83,9 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
 
     public override Task<T> ScanWithLowPriorityAsync<T>(Func<T> work) => LowPriorityThreads.RunAsync(work);
 
+    public override Task<T> RunOnOwnThreadAsync<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach | TaskCreationOptions.LongRunning, Default);
+
     public override void RunRequest(object caller, Action<object?> action, object? state, Task answer)
     {
         if (Running is not null || _stopped || _poolContext is not { } context || _borrowed >= BorrowedInSuccessionMax

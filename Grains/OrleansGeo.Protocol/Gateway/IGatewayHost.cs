@@ -26,6 +26,12 @@ internal interface IGatewayHost
     /// <summary>Does the same for one of many pieces of a long read. Other work beside the node waits for one such piece at most.</summary>
     Task<T> ScanBesideAsync<T>(Func<T> work) => RunBesideAsync(work);
 
+    /// <summary>The number of such pieces that can run at once.</summary>
+    int ScanThreads => 1;
+
+    /// <summary>Runs work that may take seconds, without delaying those pieces. The caller limits how many run at once.</summary>
+    Task<T> RunOnOwnThreadAsync<T>(Func<T> work) => RunBesideAsync(work);
+
     /// <summary>Starts work that serves many requests. It does not become bulk work if a bulk request starts it.</summary>
     void StartShared<T>(T state, Func<T, Task> work) => _ = work(state);
 

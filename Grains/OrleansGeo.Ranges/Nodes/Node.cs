@@ -279,6 +279,10 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
 
     public Task<T> ScanBesideAsync<T>(Func<T> work) => _scheduler.ScanBesideAsync(work);
 
+    public int ScanThreads => _scheduler.ScanThreads;
+
+    public Task<T> RunOnOwnThreadAsync<T>(Func<T> work) => _scheduler.RunOnOwnThreadAsync(work);
+
     public bool TryObserve(HlcTimestamp timestamp) => Clock.TryObserve(timestamp);
 
     public long? LastHeardMicros(NodeId node) => node == Id ? 0 : Liveness.LastHeardMicros(node, Clock.Mono());

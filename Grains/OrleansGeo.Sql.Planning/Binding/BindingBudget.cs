@@ -48,6 +48,7 @@ internal sealed class BindingBudget
 
     public void Spend(long steps, int offset)
     {
+        Interrupts.Check(steps);
         if ((_steps += steps) > StepsMax)
             throw new SqlException(SqlStates.TooComplex, $"the statement is too complex: it expands to more than {StepsMax} parts", offset);
     }

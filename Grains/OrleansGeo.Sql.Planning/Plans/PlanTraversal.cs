@@ -5,9 +5,14 @@ namespace OrleansGeo.Sql.Planning.Plans;
 /// <summary>Questions about whole plans and expressions, and rewrites of them. All of them include subqueries.</summary>
 internal static class PlanTraversal
 {
-    /// <summary>Refuses a statement before it overflows the stack. Each function that recurses over a plan calls this.</summary>
+    private const int StepsPerNode = 4;
+
+    /// <summary>
+    /// Refuses a statement before it overflows the stack, and lets it be interrupted. Each function that recurses over a plan calls this.
+    /// </summary>
     public static void CheckStack()
     {
+        Interrupts.Check(StepsPerNode);
         if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
         {
             throw new SqlException(SqlStates.TooComplex, "the statement is nested too deeply");
@@ -23,6 +28,7 @@ internal static class PlanTraversal
             found.Add(expression);
             return expression;
         });
+        Interrupts.Check(StepsPerNode + found.Count);
         return found;
     }
 
@@ -35,6 +41,7 @@ internal static class PlanTraversal
         var pending = new Stack<Expression>([root]);
         while (pending.TryPop(out var expression))
         {
+            Interrupts.Check();
             yield return expression;
             var children = expression.Children;
             for (var i = children.Length - 1; i >= 0; i--)
@@ -59,6 +66,7 @@ internal static class PlanTraversal
                 continue;
             }
 
+            Interrupts.Check(StepsPerNode);
             yield return node;
             foreach (var child in node.Inputs.Concat(entersSubqueries ? node.Subqueries().Select(query => query.Plan) : []).Reverse())
             {
@@ -107,7 +115,12 @@ internal static class PlanTraversal
         return [.. found.DistinctBy(column => column.Column)];
     }
 
-    public static HashSet<int> ColumnIds(this PlanNode plan) => [.. plan.Columns.Select(column => column.Id)];
+    public static HashSet<int> ColumnIds(this PlanNode plan)
+    {
+        var columns = plan.Columns;
+        Interrupts.Check(1 + columns.Length);
+        return [.. columns.Select(column => column.Id)];
+    }
 
     /// <summary>Replaces the inputs of a node and the plans of its subqueries.</summary>
     public static PlanNode MapChildren(this PlanNode node, Func<PlanNode, PlanNode> map)
@@ -148,6 +161,7 @@ internal static class PlanTraversal
 
     private static void CollectColumns(Expression expression, List<ColumnRef> found)
     {
+        Interrupts.Check();
         if (expression is ColumnRef column)
         {
             found.Add(column);

@@ -48,6 +48,8 @@ internal sealed class Lexer
         RequireUnicode(_text);
         while (SkipSpace() && tokens.Count < countMax)
         {
+            if (tokens.Count % SyntaxLimits.TokensPerCheck == SyntaxLimits.TokensPerCheck - 1)
+                Interrupts.Check(SyntaxLimits.TokensPerCheck);
             var start = _next;
             var (kind, value) = Read();
             var kept = kind is TokenKind.Word or TokenKind.QuotedName ? NameLength.Truncate(value) : value;

@@ -9,6 +9,7 @@ internal sealed class TokenCursor
     private readonly List<Token> _tokens;
     private readonly bool[] _opensQuery;
     private int _next;
+    private int _checked;
 
     /// <summary>Begins at the first of the given tokens, which end with <see cref="TokenKind.End"/>, or else of the whole text.</summary>
     public TokenCursor(string text, List<Token>? tokens = null)
@@ -41,7 +42,15 @@ internal sealed class TokenCursor
 
     public Token Peek(int ahead) => _tokens[Math.Min(_next + ahead, _tokens.Count - 1)];
 
-    public Token Take() => Current.Kind == TokenKind.End ? throw Unexpected() : _tokens[_next++];
+    public Token Take()
+    {
+        if (_next - _checked >= SyntaxLimits.TokensPerCheck)
+        {
+            Interrupts.Check(_next - _checked);
+            _checked = _next;
+        }
+        return Current.Kind == TokenKind.End ? throw Unexpected() : _tokens[_next++];
+    }
 
     /// <summary>Returns the text from the offset to the end of the token that was taken last.</summary>
     public ReadOnlyMemory<char> TextFrom(int offset) => _text.AsMemory(offset, TakenEnd - offset);

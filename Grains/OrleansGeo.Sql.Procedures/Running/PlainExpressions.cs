@@ -19,7 +19,7 @@ internal sealed class PlainExpressions(EvaluationContext context)
         if (!_compiled.TryGetValue(sql, out var compiled) || !compiled.Fits(parameters, catalog))
         {
             var types = Array.ConvertAll(parameters, static one => one.Type);
-            _compiled[sql] = compiled = new(types, catalog, TryBind(sql, types, catalog));
+            _compiled[sql] = compiled = new(types, catalog, TryBindBriefly(sql, types, catalog));
         }
 
         var outer = context.Parameters;
@@ -32,6 +32,10 @@ internal sealed class PlainExpressions(EvaluationContext context)
             context.Parameters = outer;
         }
     }
+
+    // The planning of a query can end at its deadline, and this cannot.
+    private Expression? TryBindBriefly(EmbeddedSql sql, SqlType[] types, ISqlCatalog catalog) =>
+        Interrupts.TryRunBriefly(() => TryBind(sql, types, catalog), out var bound) ? bound : null;
 
     private Expression? TryBind(EmbeddedSql sql, SqlType[] types, ISqlCatalog catalog)
     {

@@ -129,7 +129,8 @@ internal sealed class SqlSteps(ICodeHost host, Frame frame)
             values[i] = await EvaluateAsync(command.Using[i]);
         }
 
-        return [.. SqlParser.Parse(text).Select(statement => new CodeStatement([statement], text, values, rowsMax))];
+        var statements = await host.ParseAsync(() => SqlParser.Parse(text));
+        return [.. statements.Select(statement => new CodeStatement([statement], text, values, rowsMax))];
     }
 
     private async ValueTask<CodeRows> ExecuteTextAsync(Command command, int rowsMax)

@@ -72,7 +72,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         KeptResult? kept = null;
         try
         {
-            var part = parsed ?? (await sql.Scripts.ParseAsync(text.Text, isPart: true))[0];
+            var part = parsed ?? (await sql.Scripts.ParseAsync(scope, text.Text, isPart: true))[0];
             var request = Check(part, isOfThisNode: parsed is not null);
             StepErrors.Require(part.Statements[0] is QueryStatement && Large is null ? null : await Follower.AwaitCommitAsync(scope));
             if (part.Statements[0] is DefinitionStatement definition)

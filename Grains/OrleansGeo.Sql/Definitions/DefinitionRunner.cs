@@ -84,8 +84,8 @@ internal sealed class DefinitionRunner(SqlServices sql)
         TemporarySchema.CheckKept(core.View, request.Database, statement is DatabaseStatement ? null : request.Connection);
         var context = ContextOf(origin.At, origin.Region, SessionTimes.Of(request.Connection));
         var version = origin.MayDraft || core.View.Version < ClusterVersion.Third ? core.View.Version : ClusterVersion.TaggedFields;
-        var plan = await core.Host.ScanBesideAsync(
-            () => DefinitionPlanner.Plan(statement, origin.Database, origin.View, context, version, request.Connection));
+        var plan = await sql.Planning.RunAsync(
+            request.Scope, () => DefinitionPlanner.Plan(statement, origin.Database, origin.View, context, version, request.Connection));
         if (request.IdempotencyKey is null && HeldTableOf(plan) is { } held)
         {
             // The other transaction may give the name to another table, so the statement is planned again.

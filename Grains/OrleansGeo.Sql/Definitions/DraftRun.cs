@@ -56,7 +56,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             // The view of the draft would hide the other table, and with it its foreign keys.
             StepErrors.Require(draft.FindLoss() ?? DraftPublication.FindTakenName(_core.View, draft.Transaction.Definitions));
             var view = draft.View;
-            var plan = await _core.Host.ScanBesideAsync(() => makePlan(view));
+            var plan = await sql.Planning.RunAsync(scope, () => makePlan(view));
             (Changes, _times) = ([.. plan.Steps.Select(static step => step.Audited)], plan.Times);
             DraftPlacement.ReplaceMoves(plan, view, draft);
 

@@ -41,7 +41,7 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
         }
         catch (SqlException failure) when (!_hasChanged && plan.NeedsRewrite(failure))
         {
-            return await new PlanRun(sql, request, await _core.Host.ScanBesideAsync(plan.WithRewrite!), origin).TryRunAsync();
+            return await new PlanRun(sql, request, await sql.Planning.RunAsync(_scope, plan.WithRewrite!), origin).TryRunAsync();
         }
         catch (SqlException failure) when (!_hasChanged && failure.State == SqlStates.SerializationFailure
             && request.IdempotencyKey is null && !_scope.IsOver)

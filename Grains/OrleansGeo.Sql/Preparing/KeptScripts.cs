@@ -6,7 +6,7 @@ namespace OrleansGeo.Sql;
 /// Parses texts beside the gateway's thread, and keeps the recent results. Statements that differ only in their literals share one, as a
 /// <see cref="LiteralTemplate"/>. Used on the gateway's thread.
 /// </summary>
-internal sealed class KeptScripts(IGatewayHost host)
+internal sealed class KeptScripts(PlanningThreads threads)
 {
     /// <summary>The length of the longest text whose statements and plans are kept.</summary>
     public const int CharsMax = 64 << 10;
@@ -27,7 +27,8 @@ internal sealed class KeptScripts(IGatewayHost host)
 
     /// <summary>Returns the parts of a text, or of one that another node has cut from its own.</summary>
     /// <exception cref="SqlException">The text has a mistake.</exception>
-    public ValueTask<ImmutableArray<ScriptPart>> ParseAsync(string text, bool isPart)
+    /// <exception cref="StoreFailedException">The request has ended, or the timeout has passed.</exception>
+    public ValueTask<ImmutableArray<ScriptPart>> ParseAsync(RequestState scope, string text, bool isPart, TimeSpan? timeout = null)
     {
         if (text.Length <= CharsMax && _scripts.TryGet((text, isPart), out var parts))
         {
@@ -35,17 +36,18 @@ internal sealed class KeptScripts(IGatewayHost host)
         }
 
         return text.Length <= TemplateCharsMax && LiteralTemplate.Of(text) is { } template
-            ? ParseAsync(text, isPart, template)
-            : ParseWithLiteralsAsync(text, isPart);
+            ? ParseAsync(scope, text, isPart, template)
+            : ParseWithLiteralsAsync(scope, text, isPart, timeout);
     }
 
     /// <summary>Does the same, but never gives a part with <see cref="ScriptPart.Template"/>.</summary>
-    public async ValueTask<ImmutableArray<ScriptPart>> ParseWithLiteralsAsync(string text, bool isPart)
+    public async ValueTask<ImmutableArray<ScriptPart>> ParseWithLiteralsAsync(
+        RequestState scope, string text, bool isPart, TimeSpan? timeout = null)
     {
         var isKept = text.Length <= CharsMax;
         if (!isKept || !_scripts.TryGet((text, isPart), out var parts))
         {
-            parts = await host.ScanBesideAsync(() => isPart ? Script.ParsePart(text) : Script.Parse(text));
+            parts = await threads.RunAsync(scope, () => isPart ? Script.ParsePart(text) : Script.Parse(text), timeout, text.Length);
             if (isKept)
             {
                 _scripts.Set((text, isPart), parts, WeightOf(text.Length));
@@ -78,23 +80,23 @@ internal sealed class KeptScripts(IGatewayHost host)
     }
 
     private async ValueTask<ImmutableArray<ScriptPart>> ParseAsync(
-        string text, bool isPart, LiteralTemplate template, List<Constant>? literals = null)
+        RequestState scope, string text, bool isPart, LiteralTemplate template, List<Constant>? literals = null)
     {
-        var part = _templates.TryGet(template.Text, out var kept) ? kept : await AddAsync(template.Text, text);
+        var part = _templates.TryGet(template.Text, out var kept) ? kept : await AddAsync(scope, template.Text, text);
         if (part is { NeededLiterals.IsEmpty: false })
         {
             literals = [.. literals ?? [], .. template.ValuesAt(part.NeededLiterals)];
             return await (LiteralTemplate.Of(text, literals) is { } narrower && narrower.Values.Length < template.Values.Length
-                ? ParseAsync(text, isPart, narrower, literals)
-                : ParseWithLiteralsAsync(text, isPart));
+                ? ParseAsync(scope, text, isPart, narrower, literals)
+                : ParseWithLiteralsAsync(scope, text, isPart));
         }
 
-        return part is null ? await ParseWithLiteralsAsync(text, isPart) : [part with { Template = template }];
+        return part is null ? await ParseWithLiteralsAsync(scope, text, isPart) : [part with { Template = template }];
     }
 
-    private async Task<ScriptPart?> AddAsync(string template, string text)
+    private async Task<ScriptPart?> AddAsync(RequestState scope, string template, string text)
     {
-        var part = await host.ScanBesideAsync(() => TryParse(template, text));
+        var part = await threads.RunAsync(scope, () => TryParse(template, text));
         _templates.Set(template, part, WeightOf(template.Length));
         return part;
     }

@@ -5,7 +5,8 @@ namespace OrleansGeo.Sql;
 
 /// <summary>Binds and plans for the requests of a node, beside its thread, unless it has a plan that holds.</summary>
 internal sealed class Preparer(
-    GatewayServices core, KeptScripts scripts, KeptSamples samples, CatalogReader catalog, FixedTimestampReads fixedReads)
+    GatewayServices core, PlanningThreads threads, KeptScripts scripts, KeptSamples samples, CatalogReader catalog,
+    FixedTimestampReads fixedReads)
 {
     /// <summary>Planted bug: the system tables show the node's view as it is.</summary>
     public const string BugTrustsOldView = "sql.system-tables-trust-old-view";
@@ -29,13 +30,13 @@ internal sealed class Preparer(
 
     /// <summary>Returns the types of the parameters and of the result of one statement. It fails like <see cref="PrepareAsync"/>.</summary>
     public ValueTask<SqlDescription> DescribeAsync(PartRequest request) => WithCatalogAsync(
-        request, (preparer, part) => new ValueTask<SqlDescription>(core.Host.ScanBesideAsync(preparer.BindingOf(part).Describe)));
+        request, (preparer, part) => new ValueTask<SqlDescription>(RunBesideAsync(part, preparer.BindingOf(part).Describe)));
 
     /// <summary>Returns the timestamp that a statement gives to its whole block. It fails like <see cref="PrepareAsync"/>.</summary>
     public async Task<HlcTimestamp> FindSystemTimeAsync(PartRequest request, SqlStatement statement)
     {
         var binding = BindingOf(request);
-        var bound = await core.Host.ScanBesideAsync(() => binding.BoundOf(statement));
+        var bound = await RunBesideAsync(request, () => binding.BoundOf(statement));
 
         // It depends on the ranges that are read, and those of later statements are not known.
         return bound is ReadBound.Bounded
@@ -47,7 +48,7 @@ internal sealed class Preparer(
     public async Task<ImmutableArray<Datum>> ValuesOfAsync(PartRequest request, SessionStatement.Execute execute, ImmutableArray<int> oids)
     {
         var binding = BindingOf(request);
-        return await core.Host.ScanBesideAsync(() => binding.ValuesOf(execute, oids));
+        return await RunBesideAsync(request, () => binding.ValuesOf(execute, oids));
     }
 
     /// <summary>Returns no error if statements can be executed in a database. The default one needs no record.</summary>
@@ -55,6 +56,11 @@ internal sealed class Preparer(
         database == CatalogSnapshot.DefaultDatabase
             ? new((core.View.Databases.GetValueOrDefault(database), null))
             : catalog.DatabaseAsync(scope, database);
+
+    // Describe and the steps of a batch that execute nothing have only the deadline of their request.
+    private Task<T> RunBesideAsync<T>(PartRequest request, Func<T> work) => threads.RunAsync(
+        request.Scope, work, SessionSettings.StatementTimeoutOf(request.Whole.Sql.Connection?.Settings ?? SqlSession.NoSettings),
+        request.Part.Length);
 
     private async ValueTask<T> WithCatalogAsync<T>(PartRequest request, Func<Preparer, PartRequest, ValueTask<T>> bind)
     {
@@ -141,7 +147,7 @@ internal sealed class Preparer(
         var key = binding.Key with { ParameterClass = probes.ClassOf(prepared.Context) };
         if (!_plans.TryGet(key, binding.View, out var plan))
         {
-            plan = await core.Host.ScanBesideAsync(() => binding.TryBindForAll(prepared.Context.Parameters));
+            plan = await RunBesideAsync(request, () => binding.TryBindForAll(prepared.Context.Parameters));
             Keep(request, key, binding, plan);
         }
 
@@ -212,15 +218,17 @@ internal sealed class Preparer(
     private async ValueTask<ScriptPart> WithLiteralsAsync(PartRequest request)
     {
         var isPart = request.Whole.Sql.Connection is not null || request.Scope.ForwardedAs is not null;
-        return (await scripts.ParseWithLiteralsAsync(request.Whole.Sql.Text, isPart))[0];
+        return (await scripts.ParseWithLiteralsAsync(request.Scope, request.Whole.Sql.Text, isPart))[0];
     }
 
     // Returns null only for a template.
     private async ValueTask<PreparedPart?> BindBesideAsync(PartRequest request, PartBinding binding, bool isKnown, PartPlan? plan)
     {
-        var prepared = await core.Host.ScanBesideAsync(() =>
+        var isTried = isKnown;
+        var prepared = await RunBesideAsync(request, () =>
         {
-            plan = isKnown ? plan : binding.TryBindForAll();
+            // After a restart, the first half may be done.
+            (plan, isTried) = (isTried ? plan : binding.TryBindForAll(), true);
             return (plan is null ? null : binding.TryUse(plan)) ?? (request.Part.Template is null ? binding.Bind() : null);
         });
         if (!isKnown)
@@ -239,7 +247,7 @@ internal sealed class Preparer(
         {
             try
             {
-                return await core.Host.ScanBesideAsync(() => binding.Bind(past));
+                return await RunBesideAsync(request, () => binding.Bind(past));
             }
             catch (PastDefinitionNeededException needed)
             {

@@ -63,6 +63,9 @@ internal sealed class CodeHost : ICodeHost
 
     public ValueTask<CodeRows> ExecuteAsync(CodeStatement statement) => ExecuteAsync(statement, new InnerStatement(this, statement));
 
+    public ValueTask<T> ParseAsync<T>(Func<T> parse) => Interrupts.TryRunBriefly(parse, out var parsed) ? new(parsed)
+        : new(_site.Thread.OnGatewayAsync(() => _site.Sql.Planning.RunLongAsync(_site.Request.Scope, parse)));
+
     public async ValueTask<ICodeCursor> OpenAsync(CodeStatement statement, bool? scrolls)
     {
         var isWhole = statement.Parsed[0] is not QueryStatement { FirstWritten: null };

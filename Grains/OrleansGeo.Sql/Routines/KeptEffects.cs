@@ -7,7 +7,7 @@ namespace OrleansGeo.Sql;
 /// Finds what the routines and triggers of a statement may do, so that its session can prepare a block, its advisory locks or a temporary
 /// schema. Used on the gateway's thread.
 /// </summary>
-internal sealed class KeptEffects(GatewayServices core)
+internal sealed class KeptEffects(GatewayServices core, PlanningThreads threads)
 {
     private const int GenerationSize = 1_000;
 
@@ -19,20 +19,21 @@ internal sealed class KeptEffects(GatewayServices core)
     private object? _tables;
 
     /// <summary>Returns a statement with its <see cref="ScriptPart.Effects"/>.</summary>
-    public async Task<ScriptPart> AddToAsync(ScriptPart part, string database, SessionState session)
+    public async Task<ScriptPart> AddToAsync(RequestState scope, ScriptPart part, string database, SessionState session)
     {
         var (statement, view) = (part.Statements[0], core.View);
         var connection = new SqlConnection(session.Session.User, session.Changed, NowUnixMs: 0, ParameterTypes: [], BinaryColumns: []);
         var catalog = StoreCatalog.OfNames(view, database, connection);
+        scope = SessionSettings.StatementTimeoutOf(session.Changed) is { } timeout ? scope.Fork(timeout) : scope;
 
         // Only the node of the block knows the routines of its draft.
         var effects = !part.CallsRoutines ? CodeEffects.None
             : session.Session.MayHaveDraft && statement is not DoStatement ? Any
-            : await FindAsync(Script.CallsOf(statement), database, catalog);
+            : await FindAsync(scope, Script.CallsOf(statement), database, catalog);
         effects |= (statement as DoStatement)?.Outline.Effects ?? CodeEffects.None;
         foreach (var table in WrittenBy(part, catalog).Where(static table => !table.Spec.Triggers.IsEmpty))
         {
-            effects |= await FindNeedsAsync(table, view);
+            effects |= await FindNeedsAsync(scope, table, view);
         }
 
         var mayDefine = !session.IsReadOnly && session.SystemTime is null && session.Session.Block is not { IsOptimistic: true }
@@ -64,27 +65,28 @@ internal sealed class KeptEffects(GatewayServices core)
         }
     }
 
-    private async ValueTask<CodeEffects> FindNeedsAsync(TableInfo table, SystemView view)
+    private async ValueTask<CodeEffects> FindNeedsAsync(RequestState scope, TableInfo table, SystemView view)
     {
         Follow(view);
         var kept = _ofTriggers;
         if (!kept.TryGet(table.Id, out var needs))
         {
-            needs = await core.Host.ScanBesideAsync(() => TriggerNeeds.Of([table], view));
+            needs = await threads.RunAsync(scope, () => TriggerNeeds.Of([table], view));
             kept.Set(table.Id, needs);
         }
 
         return needs;
     }
 
-    private async ValueTask<CodeEffects> FindAsync(ImmutableArray<RoutineName> calls, string database, StoreCatalog catalog)
+    private async ValueTask<CodeEffects> FindAsync(
+        RequestState scope, ImmutableArray<RoutineName> calls, string database, StoreCatalog catalog)
     {
         Follow(catalog.View);
         var (kept, key) = (_kept, (calls, database, catalog.Path.KeyWithTemporary));
         if (!kept.TryGet(key, out var effects))
         {
             var routines = calls.SelectMany(name => RoutineBinder.Find(name, catalog, catalog.Path));
-            effects = await core.Host.ScanBesideAsync(() => CalledRoutines.Of(routines, catalog) is { } called
+            effects = await threads.RunAsync(scope, () => CalledRoutines.Of(routines, catalog) is { } called
                 ? called.Effects | TriggerNeeds.Of(TriggerNeeds.WrittenBy(called), catalog.View)
                 : default);
             kept.Set(key, effects);

@@ -112,11 +112,12 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         _ => throw new ArgumentOutOfRangeException(nameof(action)),
     };
 
-    private async ValueTask ParseAsync(string text) => _machine.Parsed((await sql.Scripts.ParseAsync(text, isPart: true))[0]);
+    private async ValueTask ParseAsync(string text) => _machine.Parsed(
+        (await sql.Scripts.ParseAsync(scope, text, isPart: true, SessionSettings.StatementTimeoutOf(_machine.State.Changed)))[0]);
 
     private async ValueTask OutlineAsync(ScriptPart part)
     {
-        part = await sql.Effects.AddToAsync(part, request.Database, _machine.State);
+        part = await sql.Effects.AddToAsync(scope, part, request.Database, _machine.State);
         if (part.Effects!.Value.HasFlag(CodeEffects.ChangesSchema | CodeEffects.CreatesTemporaryTables))
         {
             sql.Temporary.Prepare(_machine.State);

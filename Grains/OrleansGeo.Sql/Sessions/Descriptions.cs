@@ -10,7 +10,7 @@ internal sealed class Descriptions(SqlServices sql)
     public async Task<GeoResult<SqlDescription>> DescribeAsync(RequestState scope, DescribeSql request)
     {
         if (request.Session is { Link: { Prepared: not null } or { Cursors: not null }, Status: not SqlSessionStatus.Failed }
-            && await FindInSessionAsync(request) is { } known)
+            && await FindInSessionAsync(scope, request) is { } known)
         {
             return scope.Ok(known with { ParameterTypes = request.ParameterTypes });
         }
@@ -43,12 +43,12 @@ internal sealed class Descriptions(SqlServices sql)
         return [.. request.ParameterTypes, .. new int[count - request.ParameterTypes.Length]];
     }
 
-    // Only this node knows the prepared statements and the cursors. A mistake is reported when the text is bound.
-    private async Task<SqlDescription?> FindInSessionAsync(DescribeSql request)
+    // Only this node knows the prepared statements and the cursors. A failure is reported when the text is bound.
+    private async Task<SqlDescription?> FindInSessionAsync(RequestState scope, DescribeSql request)
     {
         try
         {
-            var part = (await sql.Scripts.ParseWithLiteralsAsync(request.Text, isPart: true))[0];
+            var part = await ParseAsync(scope, request);
             return part.Statements switch
             {
                 [SessionStatement.Execute execute] => PreparedStatements.Find(request.Session, execute)?.Description,
@@ -58,10 +58,16 @@ internal sealed class Descriptions(SqlServices sql)
                 _ => null,
             };
         }
-        catch (SqlException)
+        catch (Exception failure) when (failure is SqlException or StoreFailedException)
         {
             return null;
         }
+    }
+
+    private async ValueTask<ScriptPart> ParseAsync(RequestState scope, DescribeSql request)
+    {
+        var timeout = SessionSettings.StatementTimeoutOf(new SessionState(request.Session).Changed);
+        return (await sql.Scripts.ParseWithLiteralsAsync(scope, request.Text, isPart: true, timeout))[0];
     }
 
     private async Task<GeoResult<SqlDescription>> AskAsync(RequestState scope, NodeId node, DescribeSql request)
@@ -77,7 +83,7 @@ internal sealed class Descriptions(SqlServices sql)
 
     private async Task<SqlDescription> BindAsync(RequestState scope, DescribeSql request)
     {
-        var part = (await sql.Scripts.ParseWithLiteralsAsync(request.Text, isPart: true))[0];
+        var part = await ParseAsync(scope, request);
         if (part.Statements is not [var statement])
         {
             return part.Statements.IsEmpty ? Of(new([], [])) : throw SqlErrors.SeveralStatements();
@@ -101,7 +107,7 @@ internal sealed class Descriptions(SqlServices sql)
             new(request.ParameterTypes, ConnectionRows.Of(result, [], SqlSession.NoSettings).Columns, !result.Columns.IsEmpty);
 
         async Task<SqlDescription> OfQueryAsync() =>
-            await sql.Preparer.DescribeAsync(RequestOf(await sql.Core.Host.ScanBesideAsync(() => TypesOf(request))));
+            await sql.Preparer.DescribeAsync(RequestOf(await sql.Planning.RunAsync(scope, () => TypesOf(request))));
 
         PartRequest RequestOf(ImmutableArray<int> types)
         {

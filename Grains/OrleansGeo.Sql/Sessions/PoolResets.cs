@@ -28,7 +28,7 @@ internal sealed class PoolResets(SqlServices sql)
             && request.Batch.Session.Block is null)
         {
             var text = request.Batch.Commands[0].Text;
-            var queries = (await sql.Scripts.ParseAsync(text, isPart: true))[0].Statements.Zip(results.Items)
+            var queries = (await sql.Scripts.ParseAsync(scope, text, isPart: true))[0].Statements.Zip(results.Items)
                 .Where(static one => one.First is QueryStatement).ToArray();
             link.LastReset = new KeptReset(
                 text, answer with { Reported = SqlSession.NoSettings }, [.. queries.Select(static one => one.First)],

@@ -90,6 +90,7 @@ internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
         }
 
         var arguments = await sql.Preparer.ValuesOfAsync(request, execute, types);
-        machine.Bound(prepared, (await sql.Scripts.ParseAsync(prepared.Text, isPart: true))[0], arguments);
+        var timeout = SessionSettings.StatementTimeoutOf(machine.State.Changed);
+        machine.Bound(prepared, (await sql.Scripts.ParseAsync(request.Scope, prepared.Text, isPart: true, timeout))[0], arguments);
     }
 }

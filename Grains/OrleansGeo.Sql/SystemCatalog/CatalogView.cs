@@ -11,7 +11,9 @@ internal sealed class CatalogView(TableInfo info, Func<StoreCatalog> newCatalog)
 {
     private const long Rules = 2618;
 
-    private readonly Lazy<(IReadOnlyList<SqlType>? Types, ImmutableArray<int>? Positions)> _bound = new(() => Bind(info, newCatalog()));
+    // Statements share it, and this mode does not keep the exception of one that was interrupted.
+    private readonly Lazy<(IReadOnlyList<SqlType>? Types, ImmutableArray<int>? Positions)> _bound =
+        new(() => Bind(info, newCatalog()), LazyThreadSafetyMode.PublicationOnly);
 
     public TableInfo Info => info;
 

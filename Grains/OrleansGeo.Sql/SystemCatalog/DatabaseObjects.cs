@@ -37,10 +37,10 @@ internal sealed class DatabaseObjects
 
         // The foreign keys take their oids after all tables have taken theirs.
         var oids = new ObjectOids();
-        _tables = new(() => [.. Stored(areSequences: false).Select(table => new CatalogTable(table, oids, isForDump))]);
-        _constraints = new(() =>
+        _tables = Shared<CatalogTable>(() => [.. Stored(areSequences: false).Select(table => new CatalogTable(table, oids, isForDump))]);
+        _constraints = Shared<CatalogConstraint>(() =>
             [.. Tables.SelectMany(static table => table.Constraints), .. ListForeignKeys(oids), .. Types.ListChecks(oids)]);
-        _triggersOfViews = new(() => ListTriggersOfViews(oids));
+        _triggersOfViews = Shared(() => ListTriggersOfViews(oids));
     }
 
     public ObjectGraph Graph { get; }
@@ -239,6 +239,8 @@ internal sealed class DatabaseObjects
     }
 
     // They take their oids after all constraints.
+    private static Lazy<List<T>> Shared<T>(Func<List<T>> list) => new(() => Interrupts.Hold(list));
+
     private List<CatalogTrigger> ListTriggersOfViews(ObjectOids oids)
     {
         var views = Views.Where(static view => view.HasTriggers).ToList();

@@ -62,8 +62,11 @@ internal sealed class SimNodeScheduler : NodeScheduler
     /// <summary>The number of waiting work items.</summary>
     public int Waiting => _queue.Count;
 
-    /// <summary>The number of calls of <see cref="RunBesideAsync"/>.</summary>
+    /// <summary>The number of calls of <see cref="RunBesideAsync"/> and <see cref="RunOnOwnThreadAsync"/>.</summary>
     public int RunsBeside { get; private set; }
+
+    /// <summary>The time that work on a thread of its own takes. It delays no other work.</summary>
+    public long OwnThreadMicros { get; set; }
 
     /// <summary>True during work that a real node does on another thread.</summary>
     public bool IsBeside { get; private set; }
@@ -120,6 +123,15 @@ internal sealed class SimNodeScheduler : NodeScheduler
         var done = new TaskCompletionSource<T>();
         RunsBeside++;
         Post(_ => RunBeside(work, done), null);
+        return done.Task;
+    }
+
+    /// <summary>Runs the work after <see cref="OwnThreadMicros"/>.</summary>
+    public override Task<T> RunOnOwnThreadAsync<T>(Func<T> work)
+    {
+        var done = new TaskCompletionSource<T>();
+        RunsBeside++;
+        _world.At(_world.NowMicros + OwnThreadMicros, _label, _ => Post(_ => RunBeside(work, done), null), null);
         return done.Task;
     }
 

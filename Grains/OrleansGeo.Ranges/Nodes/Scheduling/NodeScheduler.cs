@@ -117,6 +117,9 @@ internal abstract class NodeScheduler : TaskScheduler
     /// <summary>The same for a piece of a long read of the storage. If all cores are busy, other work runs first.</summary>
     public virtual Task<T> ScanWithLowPriorityAsync<T>(Func<T> work) => ScanBesideAsync(work);
 
+    /// <inheritdoc cref="IGatewayHost.RunOnOwnThreadAsync"/>
+    public abstract Task<T> RunOnOwnThreadAsync<T>(Func<T> work);
+
     /// <summary>
     /// Gives the state of an idle scheduler to the running piece of another, until <see cref="Release"/>. No work runs meanwhile. Returns
     /// false if the scheduler has work, or has stopped.
