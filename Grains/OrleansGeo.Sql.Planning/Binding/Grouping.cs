@@ -8,6 +8,7 @@ internal sealed class Grouping
     private readonly Scope _scope;
     private readonly GroupingSets? _sets;
     private readonly bool _isGrouped;
+    private readonly int _largestKeyNodes;
     private readonly List<Projection> _keys = [];
     private readonly Dictionary<Expression, PlanColumn> _computedKeys = [];
     private readonly HashSet<int> _keyIds = [];
@@ -25,6 +26,7 @@ internal sealed class Grouping
             throw new SqlException(SqlStates.GroupingError, "the arguments of GROUPING must be keys of GROUP BY");
         foreach (var key in sets?.Keys ?? [])
         {
+            _largestKeyNodes = Math.Max(_largestKeyNodes, key.Descendants().Count());
             var isOptional = sets!.IsOptional(key);
             if (isOptional && key is Constant)
                 throw SqlException.Unsupported("a constant in a grouping set");
@@ -77,7 +79,7 @@ internal sealed class Grouping
 
     private Expression? LiftNode(Expression node)
     {
-        if (_computedKeys.Count > 0 && node is not Constant)
+        if (_computedKeys.Count > 0 && node is not Constant && node.HasAtMostNodes(_largestKeyNodes))
         {
             // The hash of an expression costs its size.
             _scope.Budget.Measure(node, offset: 0);

@@ -77,14 +77,26 @@ internal sealed class GroupingSets
     private static Constant ArrayOf(IEnumerable<int> numbers) =>
         new(SqlValue.Array([.. numbers.Select(static one => SqlValue.Int64(one))]), SqlType.Integer.ToArray());
 
-    private static List<int[]> Product(IEnumerable<List<int[]>> factors) => factors.Aggregate<List<int[]>, List<int[]>>(
-        [[]], static (sets, factor) => Bounded(sets.SelectMany(_ => factor, static (left, right) => left.Union(right).ToArray())));
+    // Plain keys are added to the sets at the end, so that the sets are not copied for each of them.
+    private static List<int[]> Product(IEnumerable<List<int[]>> factors)
+    {
+        var (sets, plain) = (new List<int[]> { Array.Empty<int>() }, new List<int>());
+        foreach (var factor in factors)
+        {
+            if (factor is [var only])
+                plain.AddRange(only);
+            else
+                sets = Bounded(sets.SelectMany(_ => factor, static (left, right) => left.Union(right).ToArray()));
+        }
+        return Bounded(sets.Select(set => plain.Union(set).ToArray()));
+    }
 
     private static List<int[]> Bounded(IEnumerable<int[]> sets)
     {
         var (result, keys) = (new List<int[]>(), 0);
         foreach (var set in sets)
         {
+            Interrupts.Check(1 + set.Length);
             result.Add(set);
             keys += set.Length;
             CheckSize(result.Count, keys);
@@ -132,6 +144,7 @@ internal sealed class GroupingSets
             return [.. row.Fields.SelectMany(Bind)];
         BindingBudget.CheckListLength(++_writtenKeys, syntax.Offset);
         var key = _targets.BindGroupKey(syntax);
+        Scope.Budget.Measure(key, syntax.Offset);
         if (_positions.TryAdd(key, Keys.Count))
             Keys.Add(key);
         else

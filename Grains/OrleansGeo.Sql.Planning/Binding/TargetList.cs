@@ -7,6 +7,11 @@ internal sealed class TargetList
 {
     private readonly List<NamedValue> _items;
 
+    // The first item with each value, among the first _indexed items.
+    private readonly Dictionary<Expression, int> _byValue = [];
+    private int _indexed;
+    private ILookup<string, int>? _byName;
+
     public TargetList(IEnumerable<NamedValue> items, Scope scope)
     {
         _items = [.. items];
@@ -47,8 +52,7 @@ internal sealed class TargetList
         if (FindByNameOrPosition(key, clause) is { } named)
             return MakeKnown(named);
         var value = ExpressionBinder.BindSortValue(key, Scope with { Clause = clause });
-        Scope.Budget.SpendOnSearch(Count, key.Offset);
-        if (_items.FindIndex(item => CollationRules.ForSorting(item.Value) == value) is >= 0 and var index)
+        if (FindByValue(value, key.Offset) is { } index)
             return MakeKnown(index);
         _items.Add(new(ResultNames.Unnamed, value));
         BindingBudget.CheckListLength(Count, key.Offset);
@@ -73,8 +77,26 @@ internal sealed class TargetList
     /// <summary>Prepares an item that is a key: it gets the type text if it is a literal without a type.</summary>
     public int MakeKnown(int index)
     {
-        _items[index] = _items[index] with { Value = Scope.Resolver.Known(CollationRules.RequireDecided(_items[index].Value)) };
+        var known = Scope.Resolver.Known(CollationRules.RequireDecided(_items[index].Value));
+        if (!ReferenceEquals(known, _items[index].Value))
+        {
+            _items[index] = _items[index] with { Value = known };
+            if (index < _indexed)
+                _byValue.TryAdd(CollationRules.ForSorting(known), index);
+        }
         return index;
+    }
+
+    // The hash of an expression costs its size, so each is measured first.
+    private int? FindByValue(Expression value, int offset)
+    {
+        for (; _indexed < Count; _indexed++)
+        {
+            Scope.Budget.Measure(_items[_indexed].Value, offset);
+            _byValue.TryAdd(CollationRules.ForSorting(_items[_indexed].Value), _indexed);
+        }
+        Scope.Budget.Measure(value, offset);
+        return _byValue.TryGetValue(value, out var index) ? index : null;
     }
 
     private int? FindByNameOrPosition(ExpressionSyntax key, Clause clause)
@@ -88,7 +110,6 @@ internal sealed class TargetList
         }
         if (key is not ColumnSyntax { Qualifier.IsEmpty: true, Name: var name })
             return null;
-        Scope.Budget.SpendOnSearch(VisibleCount, key.Offset);
         var exact = FindByName(name, StringComparison.Ordinal, clause);
         return exact is not null || name.IsQuoted || NameResolution.IsColumn(name, Scope)
             ? exact
@@ -98,7 +119,8 @@ internal sealed class TargetList
     private int? FindByName(Identifier name, StringComparison comparison, Clause clause)
     {
         int? found = null;
-        foreach (var index in Enumerable.Range(0, VisibleCount).Where(index => name.Text.Equals(_items[index].Name, comparison)))
+        _byName ??= Enumerable.Range(0, VisibleCount).ToLookup(index => _items[index].Name, StringComparer.OrdinalIgnoreCase);
+        foreach (var index in _byName[name.Text].Where(index => name.Text.Equals(_items[index].Name, comparison)))
         {
             found ??= index;
             Scope.Budget.Measure(_items[index].Value, name.Offset);

@@ -49,6 +49,9 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
     private const double LookUpsPerCall = 1_024;
     private const double RowsPerCall = 8_192;
 
+    // Each choice asks for the costs of everything below it.
+    private readonly Dictionary<PlanNode, Cost> _ofAllRows = new(ReferenceEqualityComparer.Instance);
+
     /// <summary>Returns the cost of running a look-up or a correlated plan for some outer rows.</summary>
     public static Cost Repeat(Cost once, double outerRows) =>
         new(once.Waits * Math.Ceiling(outerRows / OuterRowsPerCall), once.Work * outerRows);
@@ -73,6 +76,13 @@ internal sealed class PlanCosts(PlanEstimates estimates, IPlanFacts facts)
     public Cost Of(PlanNode node, double wanted = double.PositiveInfinity)
     {
         PlanTraversal.CheckStack();
+        return double.IsFinite(wanted) ? Compute(node, wanted)
+            : _ofAllRows.TryGetValue(node, out var known) ? known
+            : _ofAllRows[node] = Compute(node, wanted);
+    }
+
+    private Cost Compute(PlanNode node, double wanted)
+    {
         var rows = estimates.RowsOf(node);
         var share = Math.Min(1, wanted / rows);
         return node.AsTable() is var (scan, conjuncts) ? OfTable(scan, conjuncts, rows, share) : node switch

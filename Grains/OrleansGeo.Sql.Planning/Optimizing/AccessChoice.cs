@@ -8,6 +8,9 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
     /// <summary>Each branch is a read of its own, and tests all earlier branches.</summary>
     private const int BranchesMax = 8;
 
+    // The plan for each OR examines all other conjuncts.
+    private const int TriedUnionsMax = 8;
+
     private readonly AccessPaths _paths = new(scan, conjuncts);
 
     /// <summary>True if the branches of an OR may be read one after the other.</summary>
@@ -23,7 +26,7 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
             return PlanWith(candidates[0], goal);
         }
 
-        var unions = planner.IsHurried ? [] : conjuncts.OfType<Or>().Select(PlanUnion).OfType<Planned>().Take(2).ToList();
+        var unions = planner.IsHurried ? [] : PlanUnions();
 
         // A guess must not decide against the way that fixes most.
         if (candidates.Count + unions.Count > 1 && !planner.Estimates.Of(scan.Table).HasSample)
@@ -80,11 +83,25 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
             .OrderByDescending(static access => (access.IsOneRow, access.IsUniqueMatch, NarrownessOf(access.Path), access.Sorted)),
     ];
 
+    private List<Planned> PlanUnions() =>
+    [
+        .. conjuncts.OfType<Or>().Where(or => MayUnite(or) && or.Operands.All(MayNarrowSpans)).Take(TriedUnionsMax)
+            .Select(PlanUnion).OfType<Planned>().Take(2),
+    ];
+
+    // It examines only the branch, and is true whenever NarrowsSpans is.
+    private bool MayNarrowSpans(Expression branch)
+    {
+        var own = new AccessPaths(scan, Conjuncts.Of(branch));
+        return own.Find([]).Any(static one => !one.Path.IsFullScan) || own.Conditions.Any(condition =>
+            scan.Table.Indexes.Prepend(null).Any(index => scan.Table.KeyOf(index).Contains(condition.Column)));
+    }
+
     // Each branch leaves out the rows of the earlier ones, so no row comes twice, and nothing is held in memory.
     private Planned? PlanUnion(Or or)
     {
         var isShared = conjuncts.Where(item => !ReferenceEquals(item, or)).ToLookup(Conjuncts.MayBeCopied);
-        if (!MayUnite(or) || !or.Operands.All(branch => NarrowsSpans(Conjuncts.Of(branch), [.. isShared[true]])))
+        if (!or.Operands.All(branch => NarrowsSpans(Conjuncts.Of(branch), [.. isShared[true]])))
         {
             return null;
         }

@@ -10,6 +10,7 @@ internal sealed class BranchSpans
 {
     // Each branch examines a copy of the other conditions.
     private const int SharedNodesMax = 256;
+    private const int SharedConditionsMax = 32;
 
     // Each is built when it is first needed. Most indexes fail at the first branch.
     private readonly Lazy<AccessPaths>[] _branches;
@@ -20,8 +21,7 @@ internal sealed class BranchSpans
     /// <summary>Returns null unless a conjunct has too many branches for a union.</summary>
     public static BranchSpans? Find(ScanNode scan, List<Expression> conjuncts) =>
         conjuncts.OfType<Or>().FirstOrDefault(static or => !AccessChoice.MayUnite(or) && or.MayBeCopied()) is { } found
-            ? new(scan, found, conjuncts.FindAll(
-                item => !ReferenceEquals(item, found) && item.MayBeCopied() && item.HasAtMostNodes(SharedNodesMax)))
+            ? new(scan, found, SharedOf(new(scan), conjuncts.Where(item => !ReferenceEquals(item, found))))
             : null;
 
     /// <summary>Returns a way with the spans of the branches; null if they are no narrower.</summary>
@@ -43,6 +43,13 @@ internal sealed class BranchSpans
         ];
         return branches.Length < _branches.Length ? null : shared with { Path = path with { Branches = branches } };
     }
+
+    // Those that can narrow a span come first.
+    private static List<Expression> SharedOf(KeyConditions finder, IEnumerable<Expression> others) =>
+    [
+        .. others.Where(static item => item.MayBeCopied() && item.HasAtMostNodes(SharedNodesMax))
+            .OrderBy(item => finder.Find(item).Count == 0).Take(SharedConditionsMax),
+    ];
 
     private static AccessPath Through(Lazy<AccessPaths> branch, Access shared) =>
         branch.Value.Through(shared.Path.Index, []).Path with { Hints = [] };

@@ -8,6 +8,7 @@ internal static class CteInlining
     public static PlanNode Apply(PlanNode root)
     {
         var readers = root.Descendants().OfType<CteScanNode>().CountBy(scan => scan.Id).ToDictionary();
+        var locksRows = root.Descendants().OfType<LockNode>().Any();
         var inlined = new Dictionary<int, PlanNode>();
         return Inline(root);
 
@@ -19,7 +20,7 @@ internal static class CteInlining
                 case WithNode { Writes: false } with when !readers.ContainsKey(with.Id):
                     return Inline(with.Body);
                 case WithNode { Materialized: false } with when readers[with.Id] == 1 && !with.Definition.IsVolatile():
-                    inlined[with.Id] = Fence(Inline(with.Definition));
+                    inlined[with.Id] = locksRows ? Fence(Inline(with.Definition)) : Inline(with.Definition);
                     return Inline(with.Body);
                 case CteScanNode scan when inlined.TryGetValue(scan.Id, out var definition):
                     return new ProjectNode(

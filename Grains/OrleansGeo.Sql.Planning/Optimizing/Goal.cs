@@ -26,7 +26,16 @@ internal readonly record struct Goal(ImmutableArray<SortKey> Order, double Rows)
 
     public Goal For(HashSet<int> columns) => For(column => columns.Contains(column.Column) ? column : null);
 
-    public Goal For(ImmutableArray<Projection> items) => For(column => items.FirstOrDefault(one => one.Column.Id == column.Column)?.Value);
+    public Goal For(ImmutableArray<Projection> items)
+    {
+        if (Order.IsEmpty)
+        {
+            return this;
+        }
+
+        var values = items.ToLookup(static item => item.Column.Id, static item => item.Value);
+        return For(column => values[column.Column].FirstOrDefault());
+    }
 
     /// <summary>Tells if a limit can end an input that follows this many keys.</summary>
     public bool EndsEarly(int sorted) => IsLimited && (Order.IsEmpty || sorted > 0);

@@ -16,7 +16,7 @@ internal static class OptionalConditions
             : [])
         .SelectMany(static test => test.Descendants().OfType<Parameter>()).Select(static parameter => parameter.Index);
 
-    private static IEnumerable<Expression> SwitchesOf(Expression node, ScanNode scan)
+    private static List<Expression> SwitchesOf(Expression node, ScanNode scan)
     {
         var tests = node switch
         {
@@ -25,7 +25,8 @@ internal static class OptionalConditions
             Case { Operand: null } choice => choice.Branches.Select(static branch => branch.When),
             _ => [],
         };
-        return tests.Where(test => test.FindColumns().Count == 0 && test.IsRepeatable() && ReadsIndexedColumn(node, scan));
+        var switches = tests.Where(static test => !test.Contains(static part => part is ColumnRef) && test.IsRepeatable()).ToList();
+        return switches.Count > 0 && ReadsIndexedColumn(node, scan) ? switches : [];
     }
 
     private static bool ReadsIndexedColumn(Expression node, ScanNode scan) => scan.Table.Indexes.Prepend(null)

@@ -34,7 +34,8 @@ internal static class OrFactors
         // An earlier conjunct of its branch may keep a common one from failing, so such a one stays there, and gets a prefilter.
         var common = branches.Skip(1).Aggregate(branches[0].Where(Conjuncts.IsRepeatable), Enumerable.Intersect).ToList();
         var moved = common.FindAll(Conjuncts.IsMovable);
-        var rest = branches.ConvertAll(branch => branch.FindAll(item => !moved.Contains(item)));
+        var isMoved = moved.ToHashSet();
+        var rest = branches.ConvertAll(branch => branch.FindAll(item => !isMoved.Contains(item)));
         if (rest.Exists(static branch => branch.Count == 0))
         {
             return moved;

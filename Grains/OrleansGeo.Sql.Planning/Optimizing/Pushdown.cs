@@ -57,9 +57,11 @@ internal sealed class Pushdown
     }
 
     // Conditions that only repeat the spans would drop no row.
-    private bool FiltersSpans => _scan.Access is var access && Conjuncts.Of(_filtered.Fragment.Filter).Exists(condition =>
-        !access.Prefix.All(static one => one.IsSingleValue)
-        || !access.Prefix.Concat(access.Bounds).Any(one => one.Form == KeyForm.Values && one.ToExpression() == condition));
+    private bool FiltersSpans => Conjuncts.Of(_filtered.Fragment.Filter).Except(ConditionsOfOneSpan).Any();
+
+    private IEnumerable<Expression> ConditionsOfOneSpan => !_scan.Access.Prefix.All(static one => one.IsSingleValue) ? []
+        : _scan.Access.Prefix.Concat(_scan.Access.Bounds).Where(static one => one.Form == KeyForm.Values)
+            .Select(static one => one.ToExpression());
 
     /// <summary>Returns the work for each scan that has some.</summary>
     /// <param name="plan">An optimised plan.</param>
@@ -124,7 +126,8 @@ internal sealed class Pushdown
     // The query computes its other values for all rows before it sorts them. If one could fail, a dropped row would hide the error.
     private PushedWork? Top(LimitNode limit, SortNode sort) =>
         sort.Presorted == 0 && limit.Expressions().TrueForAll(Conjuncts.IsRepeatable)
-        && _items.All(item => item.Value.IsMovable() || sort.Keys.Any(key => (key.Value as ColumnRef)?.Column == item.Column.Id))
+        && sort.Keys.Select(static key => (key.Value as ColumnRef)?.Column).ToHashSet() is var sorted
+        && _items.All(item => item.Value.IsMovable() || sorted.Contains(item.Column.Id))
         && Extend(_filtered.Fragment with { Order = sort.Keys }) is { } work
             ? work with { Limit = limit }
             : null;

@@ -8,7 +8,7 @@ internal sealed class WindowChoice(PhysicalPlanner planner, WindowNode window)
     public Planned Plan(Goal goal)
     {
         var whole = new Planned(window with { Input = planner.Plan(window.Input, Goal.None).Node }, SortedWithoutPartitions(goal));
-        return planner.IsHurried || !LimitPushdown.MaySkipRows(window) ? whole : planner.Cheapest(goal, whole, TryPlanSorted(goal));
+        return planner.IsHurried ? whole : planner.Cheapest(goal, whole, TryPlanSorted(goal));
     }
 
     private Planned? TryPlanSorted(Goal goal)
@@ -16,7 +16,8 @@ internal sealed class WindowChoice(PhysicalPlanner planner, WindowNode window)
         var (rows, partitions) = (IsInOrderOf(goal) ? goal.Rows : double.PositiveInfinity, OrderOfPartitions(goal));
         var mayStream = !window.NeedsWholePartitions && window.Partition.All(static value => value is ColumnRef);
         var order = mayStream ? [.. partitions, .. window.Order.TakeWhile(static key => key.Value is ColumnRef)] : partitions;
-        if (order.IsEmpty || (double.IsInfinity(rows) && window is not { Last: not null, Partition: [] }))
+        if (order.IsEmpty || (double.IsInfinity(rows) && window is not { Last: not null, Partition: [] })
+            || !LimitPushdown.MaySkipRows(window))
         {
             return null;
         }

@@ -23,8 +23,7 @@ internal sealed record JoinNode(JoinKind Kind, PlanNode Left, PlanNode Right, Ex
     /// <summary>Whether the result must have the order of the left rows. The kind is then neither right nor full.</summary>
     public bool KeepsOrder { get; init; }
 
-    public override ImmutableArray<PlanColumn> Columns =>
-        Kind is JoinKind.Semi or JoinKind.Anti ? Left.Columns : [.. Left.Columns, .. Right.Columns];
+    public override ImmutableArray<PlanColumn> Columns => JoinedColumns.Of(this);
 
     public override ImmutableArray<PlanNode> Inputs => [Left, Right];
 
@@ -41,8 +40,7 @@ internal sealed record ApplyNode(JoinKind Kind, PlanNode Left, PlanNode Right, E
     /// <summary>If it executes a join, the estimated rows of one run. They may be far below one, which no estimate of a node is.</summary>
     public double? RowsOfRun { get; init; }
 
-    public override ImmutableArray<PlanColumn> Columns =>
-        Kind is JoinKind.Semi or JoinKind.Anti ? Left.Columns : [.. Left.Columns, .. Right.Columns];
+    public override ImmutableArray<PlanColumn> Columns => JoinedColumns.Of(this);
 
     public override ImmutableArray<PlanNode> Inputs => [Left, Right];
 

@@ -7,8 +7,7 @@ internal sealed record LookupJoinNode(JoinKind Kind, PlanNode Left, ScanNode Rig
     /// <summary>Null if it looks up all left rows, however many they are.</summary>
     public HashFallback? Fallback { get; init; }
 
-    public override ImmutableArray<PlanColumn> Columns =>
-        Kind is JoinKind.Semi or JoinKind.Anti ? Left.Columns : [.. Left.Columns, .. Right.Columns];
+    public override ImmutableArray<PlanColumn> Columns => JoinedColumns.Of(this);
 
     public override ImmutableArray<PlanNode> Inputs => [Left, Right];
 

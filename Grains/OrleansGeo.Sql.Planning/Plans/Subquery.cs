@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace OrleansGeo.Sql.Planning.Plans;
 
 internal enum SubqueryKind
@@ -51,7 +53,7 @@ internal sealed record Subquery : Expression
 
     public bool Equals(Subquery? other) => Kind == other?.Kind && ReferenceEquals(Plan, other.Plan) && Test == other.Test;
 
-    public override int GetHashCode() => (int)Kind;
+    public override int GetHashCode() => RuntimeHelpers.GetHashCode(Plan);
 
     public override Evaluator CreateEvaluator(ExpressionCompiler compiler) => throw SqlException.Unsupported("a subquery in this place");
 }

@@ -12,10 +12,11 @@ internal sealed class EmbeddedSql
         var tokens = Lexer.Split(text);
         var uses = names.FindUses(tokens);
         (Text, Uses) = (text, [.. uses.Values]);
+        var positions = Uses.Index().ToLookup(static use => use.Item, static use => use.Index);
         Variables = new([.. uses.Keys], names.Conflict)
         {
             IsOfTrigger = names.IsOfTrigger,
-            Firsts = [.. Uses.Select(place => Uses.IndexOf(place))],
+            Firsts = [.. Uses.Select(place => positions[place].First())],
         };
         try
         {

@@ -13,6 +13,9 @@ internal enum VariableConflict
 /// <param name="Conflict">The rule for names that columns have too.</param>
 internal sealed record VariableNames(ImmutableArray<string> Paths, VariableConflict Conflict)
 {
+    private readonly Dictionary<string, int> _positions =
+        Paths.Index().ToDictionary(static path => path.Item, static path => path.Index, StringComparer.Ordinal);
+
     /// <summary>The type of a field that its record lacks. It is an error only if the name turns out to mean the variable.</summary>
     public static SqlType MissingField { get; } = new(TypeKind.Absent);
 
@@ -26,7 +29,7 @@ internal sealed record VariableNames(ImmutableArray<string> Paths, VariableConfl
     public required ImmutableArray<int> Firsts { get; init; }
 
     /// <summary>Returns the parameter that a path means, or -1.</summary>
-    public int IndexOf(string path) => Paths.IndexOf(path) is >= 0 and var index ? Firsts[index] : -1;
+    public int IndexOf(string path) => _positions.TryGetValue(path, out var index) ? Firsts[index] : -1;
 
     public static string PathOf(IEnumerable<string> parts) => string.Join('\0', parts);
 
