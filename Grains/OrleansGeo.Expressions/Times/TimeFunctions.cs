@@ -44,6 +44,13 @@ internal static class TimeFunctions
     private static FunctionTraits TraitsOf(SqlType type) =>
         type.Kind == TypeKind.TimestampTz ? FunctionTraits.ReadsZone : FunctionTraits.None;
 
+    /// <summary>Returns the result of clock_timestamp(), in microseconds since 1970.</summary>
+    public static long ClockTime(Invocation call) =>
+        Math.Max(StatementTime(call), call.Context.Session?.ClockUnixMicroseconds ?? long.MinValue);
+
+    private static long StatementTime(Invocation call) =>
+        Math.Max(call.Context.NowUnixMicroseconds, call.Context.StatementUnixMicroseconds ?? long.MinValue);
+
     private static long LocalNow(Invocation call) => call.Context.Times.Zone.ToLocal(call.Context.NowUnixMicroseconds);
 
     private static Interval AgeAtMidnight(Invocation call, Zone zone) =>
@@ -57,18 +64,13 @@ internal static class TimeFunctions
         }
 
         catalog.Add("statement_timestamp", [], SqlType.TimestampTz, call => SqlValue.Int64(StatementTime(call)), FunctionTraits.Stable);
-        catalog.Add("clock_timestamp", [], SqlType.TimestampTz,
-            call => SqlValue.Int64(Math.Max(StatementTime(call), call.Context.Session?.ClockUnixMicroseconds ?? long.MinValue)),
-            FunctionTraits.Volatile);
+        catalog.Add("clock_timestamp", [], SqlType.TimestampTz, call => SqlValue.Int64(ClockTime(call)), FunctionTraits.Volatile);
         Add("localtimestamp", SqlType.Timestamp, now => now);
         Add("current_date", SqlType.Date, Calendar.DateOf);
         Add("localtime", SqlType.Time, Calendar.TimeOf);
 
         void Add(string name, SqlType type, Func<long, long> part) =>
             catalog.Add(name, [], type, call => SqlValue.Int64(part(LocalNow(call))), StableInZone);
-
-        static long StatementTime(Invocation call) =>
-            Math.Max(call.Context.NowUnixMicroseconds, call.Context.StatementUnixMicroseconds ?? long.MinValue);
     }
 
     private static void AddFields(FunctionCatalog catalog)

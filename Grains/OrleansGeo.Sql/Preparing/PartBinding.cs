@@ -28,6 +28,9 @@ internal readonly record struct NodeFacts(
     /// <inheritdoc cref="KeptSamples.Current"/>
     public required ImmutableDictionary<long, TableSample> Samples { get; init; }
 
+    /// <summary>The source of hidden keys, with the node's hybrid clock and id. Null for a request that cannot write.</summary>
+    public (RowIds Source, HlcTimestamp Clock, NodeId Node)? RowIds { get; init; }
+
     /// <inheritdoc cref="PartRequest.Block"/>
     public BlockKind Block { get; init; }
 
@@ -42,7 +45,7 @@ internal readonly record struct NodeFacts(
 }
 
 /// <summary>Binds the statements of a transaction to the tables and the parameters of one request. Pure.</summary>
-internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts node) : ISessionFacts
+internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts node) : ISessionFacts, IRowIdSource
 {
     /// <summary>The types of the parameters of the request, or of those that stand for its literals.</summary>
     public SqlType[] ParameterTypes { get; } =
@@ -82,6 +85,8 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     private TimeSettings Times => SessionTimes.Of(request.Sql.Connection);
 
     private string User => request.Sql.Connection?.User ?? EvaluationContext.DefaultUser;
+
+    public UInt128? NextRowId() => node.RowIds is var (source, clock, id) ? source.Next(clock, id, node.Random) : null;
 
     public string? SettingOf(string name) =>
         SessionSettings.InQuery(request.Sql.Connection?.Settings ?? SqlSession.NoSettings, User, name.ToLowerInvariant());

@@ -21,6 +21,7 @@ internal sealed class Preparer(
     private const int RandomBytes = 16;
 
     private readonly KeptPlans _plans = new(samples);
+    private readonly RowIds _rowIds = new();
 
     /// <summary>Returns the plans of a transaction, with its parameters.</summary>
     /// <exception cref="SqlException">A statement or a parameter is wrong.</exception>
@@ -178,6 +179,7 @@ internal sealed class Preparer(
             Clock = core.Host.Time,
             Region = core.Host.Self.Region,
             Samples = samples.Current,
+            RowIds = (_rowIds, HlcTimestamp.Later(core.Host.Clock, scope.Session), core.Host.Self.Id),
             Block = request.Block,
             BlockBegan = request.Now,
             StatementBegan = request.StatementBegan,

@@ -3,6 +3,13 @@ using System.Text;
 
 namespace OrleansGeo.Expressions;
 
+/// <summary>A session whose node makes the hidden keys of tables without a primary key.</summary>
+internal interface IRowIdSource
+{
+    /// <summary>Returns the key for a new row; null if the statement runs without a node.</summary>
+    UInt128? NextRowId();
+}
+
 /// <summary>The functions of the extension uuid-ossp. The layouts are those of RFC 9562.</summary>
 internal static class UuidFunctions
 {
@@ -11,6 +18,10 @@ internal static class UuidFunctions
 
     // The intervals of 100 ns from 1582-10-15 to 1970.
     private const long GregorianTicks = 122_192_928_000_000_000;
+
+    /// <summary>The default of the hidden key of a table without a primary key. No statement can call it by its name.</summary>
+    public static Expression NewRowId { get; } =
+        new Call(new("new_rowid", [], SqlType.Uuid, FunctionTraits.Volatile, static _ => OfNewRow), [], SqlType.Uuid);
 
     public static void AddTo(FunctionCatalog catalog)
     {
@@ -43,13 +54,15 @@ internal static class UuidFunctions
         return Finish(bytes, version: 4);
     }
 
-    // All calls of a statement have its time, so the random clock sequence and node make them unique.
+    private static SqlValue OfNewRow(Invocation call) =>
+        (call.Context.Session as IRowIdSource)?.NextRowId() is { } id ? SqlValue.Uuid(id) : OfChance(call);
+
+    // Several calls can have the same time, so the random clock sequence and node make them unique.
     private static SqlValue OfTime(Invocation call)
     {
         Span<byte> bytes = stackalloc byte[UuidBytes];
         SystemFunctions.FillUnpredictably(bytes, call.Context);
-        var microseconds = call.Context.StatementUnixMicroseconds ?? call.Context.NowUnixMicroseconds;
-        var ticks = GregorianTicks + (10 * microseconds) + (bytes[0] % 10);
+        var ticks = GregorianTicks + (10 * TimeFunctions.ClockTime(call)) + (bytes[0] % 10);
         BinaryPrimitives.WriteUInt32BigEndian(bytes, unchecked((uint)ticks));
         BinaryPrimitives.WriteUInt16BigEndian(bytes[4..], unchecked((ushort)(ticks >> 32)));
         BinaryPrimitives.WriteUInt16BigEndian(bytes[6..], (ushort)(ticks >> 48));

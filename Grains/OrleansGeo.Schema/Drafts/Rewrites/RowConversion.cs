@@ -45,8 +45,8 @@ internal sealed class RowConversion
         }
     }
 
-    /// <summary>True if a new column has a sequence, so that each row needs a number.</summary>
-    public bool NeedsNumbers => _origins.Any(static origin => origin.Added?.Sequence is not null);
+    /// <summary>True if a new column has a sequence or is the hidden key, so that each row needs a number.</summary>
+    public bool NeedsNumbers => _origins.Any(origin => origin.Added is { } added && (added.Sequence is not null || IsHiddenKey(added)));
 
     /// <summary>Returns the partition of the successor for a stored row of the table. The row keeps its region.</summary>
     public long PartitionFor(Key stored) => _to.Regions is null ? _to.Table.Id
@@ -152,6 +152,7 @@ internal sealed class RowConversion
                 ({ } evaluator, _) => _to.Types[i].Store(context.EvaluateBounded(evaluator, arguments)),
                 (_, null) => before[_origins[i].Position],
                 (_, { Sequence: { } sequence } column) => ValueOf(sequence, number, column.Name),
+                (_, { } column) when IsHiddenKey(column) => _to.Types[i].Store(SqlValue.Uuid(RowIds.OfCopiedRow(number))),
                 (_, { HasRandomUuid: true } column) => Datum.FromUuid(RowMapper.GeneratedUuid(NameOf(row), column.Name)),
                 (_, var column) => column.Default ?? Datum.Null,
             };
@@ -164,6 +165,8 @@ internal sealed class RowConversion
         sequence.ValueAfter(number) is >= long.MinValue and <= long.MaxValue and var value
             ? Datum.FromInt64((long)value)
             : throw new SqlException(SqlStates.SequenceExhausted, $"the sequence of {column} has reached the end of its type");
+
+    private bool IsHiddenKey(ColumnSpec column) => column is { Hidden: true, HasRandomUuid: true } && _to.Table.IsKey(column.Name);
 
     private byte[] NameOf(FoundValue row) => [.. _salt, .. row.Key.Span];
 

@@ -71,7 +71,8 @@ internal sealed class InsertBinder
         };
     }
 
-    public static bool IsRandom(Expression value) => value is Call { Function.Name: "gen_random_uuid" };
+    public static bool IsRandom(Expression value) =>
+        value is Call { Function.Name: "gen_random_uuid" } || value == UuidFunctions.NewRowId;
 
     // pg_dump --inserts names no columns, and also gives the values of hidden ones. Its script has an empty search path.
     private static ImmutableArray<int> UnlistedColumnsOf(InsertSyntax syntax, WriteTarget target)

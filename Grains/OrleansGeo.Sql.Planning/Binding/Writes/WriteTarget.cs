@@ -159,6 +159,7 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope, SqlTable? tab
     /// <summary>Returns the default of a column. That of a computed column is null until <see cref="Compute"/> replaces it.</summary>
     public Expression DefaultOf(int column) => Table.Columns[column] switch
     {
+        { IsRowId: true } => UuidFunctions.NewRowId,
         { Default: ColumnDefault.Fixed given, Type: var type } =>
             Assign(new Constant(given.Value, type.WithoutModifiers), column, syntax.Offset),
         { Default: ColumnDefault.Evaluated given } => BindDefinition(given.Text, column, []),
