@@ -307,8 +307,12 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     public decimal? NextOf(SequenceCounter counter) =>
         _state.Writes.Find(counter.Key) is { Value: { } row } ? SequenceCounter.Decode(row) : null;
 
+    /// <summary>Changes the next value of a sequence that it has restarted.</summary>
+    public void SetNext(SequenceCounter counter, decimal next) =>
+        _state.Writes = _state.Writes.With(counter.Key, _state.Writes.Find(counter.Key)! with { Value = SequenceCounter.Encode(next) });
+
     /// <summary>Lets the commit set the next value of a sequence.</summary>
-    public void SetNext(SequenceCounter counter, decimal next) => _state.Writes = _state.Writes.With(
+    public void Restart(SequenceCounter counter, decimal next) => _state.Writes = _state.Writes.With(
         counter.Key, new(counter.Table, [], SequenceCounter.Encode(next), _state.Writes.NextOrder) { IsEntry = true });
 
     /// <summary>Returns the answer to a transaction that is not committed.</summary>

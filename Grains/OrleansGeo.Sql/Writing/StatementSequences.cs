@@ -16,12 +16,18 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
         var counter = new SequenceCounter(run.Core, table, column);
         if (transaction?.NextOf(counter) is not { } next)
         {
-            return await TakeAsync(table, column, count);
+            return await TakeAsync(counter, count);
         }
 
         transaction.SetNext(counter, next + ((decimal)count * counter.Sequence.Increment));
         long[] values = [.. counter.ValuesFrom(next, count)];
-        return values.Length == count ? values : throw Refused(counter.Exhausted());
+        if (values.Length < count)
+        {
+            throw Refused(counter.Exhausted());
+        }
+
+        await AdvanceForRollbackAsync(counter, values);
+        return values;
     }
 
     /// <summary>Sets a sequence as setval does, or restarts it if the value is null.</summary>
@@ -32,7 +38,7 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
         if (value is not { } given)
         {
             // Other nodes would continue with their cached values, which the sequence reaches again.
-            transaction!.SetNext(counter, counter.Block == 1 ? counter.Sequence.Start : throw SqlException.Unsupported(
+            transaction!.Restart(counter, counter.Block == 1 ? counter.Sequence.Start : throw SqlException.Unsupported(
                 "RESTART IDENTITY for a table that is regional by row or a sequence with CACHE", run.Request.Part.Offset));
             return true;
         }
@@ -41,16 +47,23 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
         {
             // The end of a draft gives its tables new versions anyway.
             var isCached = counter.Block > 1 && run.Scope.Draft?.Has(table.Id) != true;
-            var error = await run.Core.Sequences.SetAsync(run.Scope, table, column, given, isCalled)
-                ?? (isCached ? await SequenceCaches.DropAsync(run.Core, run.Scope, table) : null);
-            error ??= FormerOf(table, column) is { } former && former.CheckBounds(given) is null
-                ? await run.Core.Sequences.SetAsync(ScopeOf(former), former.Table, former.Position, given, isCalled)
-                : null;
-            return error is null ? true : throw Refused(error);
+            Require(await run.Core.Sequences.SetAsync(run.Scope, table, column, given, isCalled)
+                ?? (isCached ? await SequenceCaches.DropAsync(run.Core, run.Scope, table) : null));
+        }
+        else
+        {
+            Require(counter.CheckBounds(given));
+            transaction.SetNext(counter, counter.NextAfter(given, isCalled));
         }
 
-        transaction.SetNext(
-            counter, counter.CheckBounds(given) is { } invalid ? throw Refused(invalid) : counter.NextAfter(given, isCalled));
+        foreach (var former in FollowForRollback(counter, counter.NextAfter(given, isCalled)))
+        {
+            if (former.CheckBounds(given) is null)
+            {
+                Require(await run.Core.Sequences.SetAsync(ScopeOf(former), former.Table, former.Position, given, isCalled));
+            }
+        }
+
         return true;
     }
 
@@ -70,20 +83,34 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
 
     private static StoreFailedException Refused(GeoError error) => new(SqlErrors.OfRefusal(error));
 
-    // If the transaction has replaced the table, a rollback returns to this counter. That must not hand out the same values.
-    private SequenceCounter? FormerOf(TableInfo table, int column)
+    private static void Require(GeoError? error)
     {
-        if (table.Lineage is not { } line || run.Scope.Draft is not CatalogDraft draft
-            || draft.HoldOf(line.Predecessor)?.Before is not { } former
-            || former.ColumnIds.IndexOf(table.ColumnIds[column]) is not (>= 0 and var at))
+        if (error is not null)
         {
-            return null;
+            throw Refused(error);
+        }
+    }
+
+    // Returns the stored counters that the caller must still move.
+    private IReadOnlyList<SequenceCounter> FollowForRollback(SequenceCounter counter, decimal next) =>
+        (transaction?.State ?? (run.Scope.Draft as CatalogDraft)?.Transaction) is { } state && RollbackCounters.MayExist(state, counter)
+            ? new RollbackCounters(run.Core, state, counter).SetPendingAndFindStored(next)
+            : Array.Empty<SequenceCounter>();
+
+    // A counter with a narrower type may not reach the value. It cannot hand it out again either.
+    private async ValueTask AdvanceForRollbackAsync(SequenceCounter counter, long[] taken)
+    {
+        if (taken is not [.., var last])
+        {
+            return;
         }
 
-        var (then, now) = (former.Spec.Columns[at], table.Spec.Columns[column]);
-        return then.Sequence is not null && then.SequenceGeneration == now.SequenceGeneration
-            ? new(run.Core, draft.Usable(former), at)
-            : null;
+        var formers = FollowForRollback(counter, counter.NextAfter(last, isCalled: true));
+        for (var i = 0; i < formers.Count; i++)
+        {
+            var (_, error) = await formers[i].AdvanceAsync(ScopeOf(formers[i]), last);
+            Require(error is { Kind: not GeoErrorKind.Unprocessable } ? error : null);
+        }
     }
 
     private RequestState ScopeOf(SequenceCounter former)
@@ -94,8 +121,9 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
         return part;
     }
 
-    private async Task<long[]> TakeAsync(TableInfo table, int column, int count)
+    private async Task<long[]> TakeAsync(SequenceCounter counter, int count)
     {
+        var (table, column) = (counter.Table, counter.Position);
         var reused = run.Taken.Reuse(table, column, count);
         if (reused.Length == count)
         {
@@ -104,12 +132,7 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
 
         var (taken, error) = await run.Core.Sequences.NextAsync(run.Scope, table, column, count - reused.Length);
         run.Taken.Add(table, column, taken ?? throw Refused(error!));
-        if (FormerOf(table, column) is { } former && taken is [.., var last])
-        {
-            var (_, unwritten) = await former.AdvanceAsync(ScopeOf(former), last);
-            StepErrors.Require(unwritten is { Kind: not GeoErrorKind.Unprocessable } ? SqlErrors.OfRefusal(unwritten) : null);
-        }
-
+        await AdvanceForRollbackAsync(counter, taken);
         return [.. reused, .. taken];
     }
 }

@@ -31,10 +31,15 @@ internal sealed class DraftReplacement(GatewayServices core, DraftServices servi
     /// <param name="contextWith">Returns the context of expressions, with the same time for each row.</param>
     public async Task<GeoError?> RunAsync(RequestState scope, IEnumerable<long> closedAlong, Func<Prng, EvaluationContext> contextWith)
     {
-        // A table without ranges has neither rows nor counters.
+        // A table without ranges has neither rows nor counters. If a savepoint can return to it, its counters must follow the new ones.
         if (draft.HoldOf(work.Former.Id) is null)
         {
-            return null;
+            if (draft.Transaction.Savepoints.Count == 0 || work.Former.Spec.Columns.All(static column => column.Sequence is null))
+            {
+                return null;
+            }
+
+            return await _holds.MakeExclusiveAsync(scope, [work.Former.Id]);
         }
 
         long[] closing = [work.Former.Id, .. closedAlong];
