@@ -54,6 +54,10 @@ public sealed record ForeignKeySpec(
     /// <summary>True after the same of the referenced table. No action runs, and the commit seeks the children of lost parents.</summary>
     [StoredSince(3)]
     internal bool IsParentDisabled { get; init; }
+
+    /// <summary>Orders the keys that refer to one table by their age. Among keys of one rank, those of older tables are older.</summary>
+    [StoredSince(4)]
+    internal int Rank { get; init; }
 }
 
 /// <summary>The effect on a child when its parent is deleted, or gets other values in the referenced columns.</summary>

@@ -8,6 +8,8 @@ namespace OrleansGeo.Localities;
 /// <param name="index">The position among the turns with the same cause.</param>
 internal sealed class Turn(Turn? cause, long index)
 {
+    private const int BitsWithinRank = 40;
+
     private readonly int _depth = cause is null ? 0 : cause._depth + 1;
 
     public Turn? Cause { get; } = cause;
@@ -17,8 +19,12 @@ internal sealed class Turn(Turn? cause, long index)
     /// <summary>Returns the time at which the row of this turn is checked for its parents.</summary>
     public Turn OfOwnKeys() => new(this, long.MaxValue);
 
-    /// <summary>Returns the time at which a key acts for the row of this turn. Keys of older tables come first.</summary>
-    public Turn Of(ForeignKey key) => new(this, (key.Child.Id * GeoLimits.ForeignKeysMax) + key.Child.Spec.ForeignKeys.IndexOf(key.Spec));
+    /// <summary>Returns the time at which a key acts for the row of this turn. Older keys come first.</summary>
+    public Turn Of(ForeignKey key)
+    {
+        var withinRank = (key.Child.Identity * GeoLimits.ForeignKeysMax) + key.Child.Spec.ForeignKeys.IndexOf(key.Spec);
+        return new(this, ((long)key.Spec.Rank << BitsWithinRank) + withinRank);
+    }
 
     public bool IsBefore(Turn other)
     {

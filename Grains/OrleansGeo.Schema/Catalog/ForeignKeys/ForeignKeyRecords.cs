@@ -19,10 +19,12 @@ internal sealed class ForeignKeyRecords
     private readonly SortedDictionary<long, TableInfo> _after = [];
     private readonly Dictionary<long, int> _positions = [];
     private readonly HashSet<long> _newParents = [];
+    private readonly SystemView _view;
 
     // It reads only the written tables, their parents and their children, so its cost does not grow with the catalog.
     private ForeignKeyRecords(SystemView view, ImmutableArray<KeyWrite> writes)
     {
+        _view = view;
         foreach (var (position, write) in writes.Index())
         {
             if (NameOf(write.Key) is not { } name || UnfinishedTables.IsName(name.Table))
@@ -150,11 +152,28 @@ internal sealed class ForeignKeyRecords
                 key = ForeignKeyStates.Settled(key, isValid: false);
             }
 
+            if (given.Link is null && _view.Version >= ClusterVersion.Fourth)
+            {
+                key = key with { Rank = RankOfNewKey(child, parent) };
+            }
+
             keys.Add(WithNames(key, child, parent));
         }
 
         _after[child.Id] = IsChanged(child.Id) || !keys.SequenceEqual(child.Spec.ForeignKeys) ? ForeignKeyStates.With(child, keys) : child;
         return null;
+    }
+
+    // The lowest rank that puts the key after all others to its parent.
+    private int RankOfNewKey(TableInfo child, TableInfo parent)
+    {
+        var ranks =
+            from id in parent.Referrers.Select(static referrer => referrer.Table).Distinct()
+            let other = _after.GetValueOrDefault(id) ?? _view.TableOf(id)?.Info
+            from key in other?.Spec.ForeignKeys ?? []
+            where key.Link?.Parent == parent.Id
+            select key.Rank + (other!.Identity > child.Identity ? 1 : 0);
+        return ranks.DefaultIfEmpty().Max();
     }
 
     private (TableInfo Before, TableInfo After) ChangeOf(TableInfo table) => (_before.GetValueOrDefault(table.Id)?.Info ?? table, table);
