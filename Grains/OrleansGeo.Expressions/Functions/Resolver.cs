@@ -13,6 +13,9 @@ internal sealed class Resolver(EvaluationContext context)
     /// <summary>If it is set, it reads the literals. Those in the definition of a table have one meaning for all sessions.</summary>
     public EvaluationContext? LiteralContext { get; set; }
 
+    /// <summary>True if it binds an expression that a table stores, such as a check or a part of an index.</summary>
+    public bool IsForStoredExpression { get => field || LiteralContext is not null; set; }
+
     /// <summary>Whether a text without a collation has the classes and the case of the collation "C".</summary>
     public bool HasAsciiCase { get; init; }
 
@@ -143,10 +146,20 @@ internal sealed class Resolver(EvaluationContext context)
     }
 
     /// <summary>Resolves an aggregate. count(*) has no arguments.</summary>
-    public AggregateCall Aggregate(string name, params ImmutableArray<Expression> arguments) =>
-        Resolve(name, arguments) is (AggregateFunction function, var passed, var result)
-            ? new(function, passed, result.WithCollation(DerivedCollation.Of(passed).Collation)) { Times = context.Times }
-            : throw new SqlException(SqlStates.WrongObjectType, $"{name} is not an aggregate function");
+    public AggregateCall Aggregate(string name, params ImmutableArray<Expression> arguments)
+    {
+        if (Resolve(name, arguments) is not (AggregateFunction function, var passed, var result))
+        {
+            throw new SqlException(SqlStates.WrongObjectType, $"{name} is not an aggregate function");
+        }
+
+        if (name is "min" or "max")
+        {
+            RowVersion.RefuseOrder(arguments);
+        }
+
+        return new(function, passed, result.WithCollation(DerivedCollation.Of(passed).Collation)) { Times = context.Times };
+    }
 
     /// <summary>Resolves a function in FROM. A scalar function gives one row.</summary>
     public TableCall Table(string name, params ImmutableArray<Expression> arguments)
@@ -290,6 +303,22 @@ internal sealed class Resolver(EvaluationContext context)
     private Expression OperatorWithoutCollation(string symbol, params ImmutableArray<Expression> operands)
     {
         symbol = symbol == "!=" ? "<>" : symbol;
+        if (JsonConcatenation.HasUntypedOperand(symbol, operands))
+        {
+            // Only a change of the schema has that function, so the expression is not stored yet.
+            if (IsForStoredExpression && context.HasRoutine is not null)
+            {
+                throw JsonConcatenation.RefusalInDefinition();
+            }
+
+            operands = IsForStoredExpression ? operands : [.. operands.Select(Known)];
+        }
+
+        if (symbol is "<" or "<=" or ">" or ">=" && !IsForStoredExpression)
+        {
+            RowVersion.RefuseOrder(operands);
+        }
+
         var (routine, parameters, result) = Overloads.Choose(symbol, [.. operands.Select(operand => operand.Type)], isOperator: true);
         return ComparisonOperators.Find(symbol) is { } comparison
             ? new Comparison(comparison, Comparable(operands[0], parameters[0]), Comparable(operands[1], parameters[1]))

@@ -28,6 +28,24 @@ internal static class RowVersion
 
     public static bool IsOfWrittenRow(Expression value) => value is Call call && ReferenceEquals(call.Function, s_written);
 
+    /// <summary>Refuses values whose order is asked for if one is a cast of a version, such as <c>xmin::text::bigint</c>.</summary>
+    /// <exception cref="SqlException">One is. A search for newer rows would miss about half of them.</exception>
+    public static void RefuseOrder(ImmutableArray<Expression> values)
+    {
+        foreach (var value in values)
+        {
+            for (var cast = value as Cast; cast is not null; cast = cast.Operand as Cast)
+            {
+                if (cast.Operand.Type.Kind == TypeKind.Xid)
+                {
+                    throw new SqlException(
+                        SqlStates.FeatureNotSupported,
+                        "the values of xmin have no order; compare them with =, or find changed rows with a change feed");
+                }
+            }
+        }
+    }
+
     /// <summary>Returns the version of a row that has this commit timestamp and stores no version.</summary>
     public static uint Of(HlcTimestamp committedAt) => Draw(new(committedAt.Value));
 

@@ -16,7 +16,7 @@ internal static class VerbatimJsonFunctions
         catalog.AddTable("json_object_keys", [json], SqlType.Text,
             call => Expect(Read(call[0]), "object", "get the keys of").EnumerateObject().Select(member => SqlValue.Text(member.Name)));
 
-        // Without it, an unknown literal would choose the concatenation of texts.
+        // PostgreSQL has no such operator. A literal beside json does not choose it; see JsonConcatenation.
         catalog.Add("||", json, json, SqlType.Jsonb, (a, b) => JsonEdits.Concatenate(ToJsonb(a), ToJsonb(b)).ToValue());
 
         catalog.AddCast(json, SqlType.Jsonb, CastContext.Implicit, (value, _) => ToJsonb(value).ToValue());

@@ -26,7 +26,10 @@ internal sealed class SearchPath
     /// <summary>The schemas of the setting. New tables go into the first.</summary>
     public ImmutableArray<string> Listed { get; }
 
-    /// <summary>The order in which relations are looked for. Unless the setting has them, pg_temp is first and pg_catalog last.</summary>
+    /// <summary>
+    /// The order in which names are looked for. Unless the setting has them, pg_temp is first and pg_catalog last. The names that
+    /// pg_catalog has are found there first; see <see cref="ForRelation"/>.
+    /// </summary>
     public ImmutableArray<string> Relations { get; }
 
     /// <summary>The schema of the temporary tables of the session; null if it has never created one.</summary>
@@ -89,6 +92,22 @@ internal sealed class SearchPath
         : HasTemporary(schema) ? [Temporary!]
         : TemporaryNames.IsSchema(schema) ? []
         : [schema];
+
+    /// <summary>Does the same for a table, view, index or sequence. One of pg_catalog hides those in later schemas.</summary>
+    public ImmutableArray<string> ForRelation(string? schema, string name)
+    {
+        if (schema is not null || !CatalogRelations.Contains(name))
+        {
+            return For(schema);
+        }
+
+        if (Listed.Contains(Catalog))
+        {
+            return Relations[..(Relations.IndexOf(Catalog) + 1)];
+        }
+
+        return Temporary is null || Listed.Contains(Temporary) ? [Catalog] : [Temporary, Catalog];
+    }
 
     /// <summary>True for a name of the temporary schema of the session, also before that exists.</summary>
     public bool MeansTemporary(string schema) => schema == TemporaryNames.Alias || schema == Temporary;

@@ -11,7 +11,10 @@ internal static class NameResolution
             throw SqlException.Unsupported($"the column \"{column.Name.Text}\" in {scope.Clause.Name}", column.Offset);
         var found = column.Qualifier.IsEmpty ? FindUnqualified(column, scope) : FindQualified(column, scope);
         scope.Statement.ResolvedNames[column.Offset] = found.Name;
-        scope.Statement.NewView?.NoteColumns(found.Value);
+
+        // As in PostgreSQL, a whole row needs its table, but none of the columns.
+        if (scope.Statement.NewView is { } view && FindWholeRow(column, scope) is not { Table: not null })
+            view.NoteColumns(found.Value);
         return Use(found.Value, scope, column.Offset);
     }
 

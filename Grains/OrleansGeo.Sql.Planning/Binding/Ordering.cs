@@ -30,6 +30,8 @@ internal sealed record Ordering(ImmutableArray<(int Target, OrderSyntax Syntax)>
     /// <param name="targets">Computes each target.</param>
     public PlanNode Apply(ProjectNode targets)
     {
+        foreach (var key in Keys)
+            RowVersion.RefuseOrder([targets.Items[key.Target].Value]);
         var late = targets.Items.Where((item, target) => !Keys.IsEmpty && item.Value.Contains(Effects.IsCall)
             && !Keys.Any(key => key.Target == target) && !Distinct.Contains(target)).Select(item => item.Column.Id).ToHashSet();
         if (late.Count == 0)

@@ -37,14 +37,14 @@ internal static class SchemaExpressions
 
     /// <summary>Does the same in a context, which then has the names of the columns that the condition uses.</summary>
     public static Expression BindCheck(ExpressionSyntax check, string table, IReadOnlyList<SqlColumn> columns, BindingContext statement) =>
-        ExpressionBinder.BindCondition(check, ScopeOfRow(table, columns, statement) with { Clause = s_check }, "CHECK");
+        ExpressionBinder.BindCondition(check, Stored(ScopeOfRow(table, columns, statement)) with { Clause = s_check }, "CHECK");
 
     /// <summary>Binds an expression or the predicate of an index. The id of each column is its position.</summary>
     /// <exception cref="SqlException">It is wrong, or no index can have it.</exception>
     public static Expression BindIndexed(
         ExpressionSyntax value, bool isPredicate, string table, IReadOnlyList<SqlColumn> columns, BindingContext statement)
     {
-        var scope = ScopeOfRow(table, columns, statement) with { Clause = isPredicate ? s_predicate : Clause.IndexExpression };
+        var scope = Stored(ScopeOfRow(table, columns, statement)) with { Clause = isPredicate ? s_predicate : Clause.IndexExpression };
         var bound = isPredicate ? ExpressionBinder.BindCondition(value, scope, "WHERE") : ExpressionBinder.Bind(value, scope);
         IndexExpressionRules.Check(bound, isPredicate, value.Offset);
         return bound;
@@ -55,7 +55,7 @@ internal static class SchemaExpressions
     public static Expression BindGenerated(
         ExpressionSyntax value, string table, IReadOnlyList<SqlColumn> columns, SqlType type, BindingContext statement)
     {
-        var scope = ScopeOfRow(table, columns, statement) with { Clause = s_generation };
+        var scope = Stored(ScopeOfRow(table, columns, statement)) with { Clause = s_generation };
         var bound = ExpressionBinder.Bind(value, scope);
         if (bound.Contains(IndexExpressionRules.IsMutable))
             throw new SqlException(SqlStates.InvalidObjectDefinition, "generation expression is not immutable", value.Offset);
@@ -80,7 +80,8 @@ internal static class SchemaExpressions
     {
         types ??= type.Definition is null ? null : TypeResolution.Among([type]);
         var clause = types is null ? s_default : s_default with { Types = types };
-        return BindWithoutSession(value, Scope.Outermost(new(catalog: null, [], context)) with { Clause = clause }, type, "DEFAULT");
+        var scope = Stored(Scope.Outermost(new(catalog: null, [], context)));
+        return BindWithoutSession(value, scope with { Clause = clause }, type, "DEFAULT");
     }
 
     /// <summary>Returns the scope of an expression on one row. The id of each column is its position.</summary>
@@ -90,6 +91,13 @@ internal static class SchemaExpressions
         var values = columns.Select(column =>
             new NamedValue(column.Name, new ColumnRef(scope.AddColumn(column.Name, column.Type).Id, column.Type)));
         return scope with { Relations = [new(QualifiedNames.LocalOf(table), [.. values]) { Schema = QualifiedNames.SchemaOf(table) }] };
+    }
+
+    /// <summary>Marks the statement of a scope as one that binds a stored expression.</summary>
+    public static Scope Stored(Scope scope)
+    {
+        scope.Resolver.IsForStoredExpression = true;
+        return scope;
     }
 
     // Writes without SQL compute defaults too, and no session computes the rows of a rewrite.

@@ -66,7 +66,7 @@ internal static class TableResolution
 
     private static (SqlTable? Table, SystemTable? System) Search(TableSyntax syntax, ISqlCatalog? catalog)
     {
-        foreach (var schema in catalog?.Path.For(syntax.Schema?.Text) ?? [])
+        foreach (var schema in catalog?.Path.ForRelation(syntax.Schema?.Text, syntax.Name.Text) ?? [])
         {
             var found = SearchPath.IsBuiltIn(schema) ? (null, catalog!.FindSystemTable(schema, syntax.Name.Text))
                 : (catalog!.FindTable(QualifiedNames.Join(schema, syntax.Name.Text)), (SystemTable?)null);

@@ -48,7 +48,8 @@ internal sealed record CalledRoutines(CodeEffects Effects, ImmutableArray<TableI
     public TableInfo? AnchorFor(bool isOfConnection) => Writes ? (isOfConnection ? Tables.FirstOrDefault() : null) ?? Records[0] : null;
 
     /// <summary>Returns the table or view that a name means, or null.</summary>
-    public static TableInfo? Find(TableSyntax name, SearchPath path, StoreCatalog catalog) => path.For(name.Schema?.Text)
+    public static TableInfo? Find(TableSyntax name, SearchPath path, StoreCatalog catalog) => path
+        .ForRelation(name.Schema?.Text, name.Name.Text)
         .Select(schema => catalog.FindTable(QualifiedNames.Join(schema, name.Name.Text))).OfType<SqlTable>().Select(StoreCatalog.InfoOf)
         .FirstOrDefault();
 }

@@ -149,6 +149,6 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     private bool IsOnPath(CatalogRelation relation) => Find(schema: null, relation.Name)?.Schema == relation.Schema;
 
-    private CatalogRelation? Find(string? schema, string name) =>
-        Path.For(schema).SelectMany(one => Objects.RelationsByName[name].Where(relation => relation.Schema == one)).FirstOrDefault();
+    private CatalogRelation? Find(string? schema, string name) => Path.ForRelation(schema, name)
+        .SelectMany(one => Objects.RelationsByName[name].Where(relation => relation.Schema == one)).FirstOrDefault();
 }

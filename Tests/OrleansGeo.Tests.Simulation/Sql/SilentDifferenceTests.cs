@@ -1,4 +1,6 @@
+using OrleansGeo.Expressions;
 using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Sql.Planning.Binding;
 
 namespace OrleansGeo.Tests.Simulation.Sql;
 
@@ -44,6 +46,69 @@ public sealed class SilentDifferenceTests
             """;
         Assert.Equal("2 {2,1} 1", _host.Query(1, Query).Text());
     }
+
+    [Fact]
+    public void A_new_serial_numbers_the_rows_of_a_table_without_a_key_in_the_order_of_their_insertion()
+    {
+        _host.Expect("ok CREATE TABLE log (n int)");
+        foreach (var (position, node) in ((int[])[1, LockStory.Europe, 3, 2]).Index())
+        {
+            Assert.True(_host.Query(node, $"INSERT INTO log SELECT {3 * position} + generate_series(1, 3)").IsOk);
+        }
+
+        Assert.Equal(string.Join("; ", Enumerable.Range(1, 12)), _host.Query(1, "SELECT n FROM log").Text());
+        _host.Expect("ok ALTER TABLE log ADD COLUMN id serial PRIMARY KEY");
+        Assert.Equal("12", _host.Query(1, "SELECT count(*) FROM log WHERE id = n").Text());
+    }
+
+    [Fact]
+    public void A_sequence_continues_when_a_rollback_undoes_a_rewrite_or_values_after_a_restart()
+    {
+        const string Next = "SELECT nextval('orders_id_seq')";
+        var session = new SqlClientSession(_host, 1);
+        _host.Expect("ok CREATE TABLE orders (id serial PRIMARY KEY, code int)");
+
+        var answer = session.Query($"""
+            BEGIN; ALTER TABLE orders ALTER code TYPE text; SAVEPOINT a;
+            ALTER TABLE orders ALTER code TYPE int USING code::int; {Next}; ROLLBACK TO a; {Next};
+            TRUNCATE orders RESTART IDENTITY; SAVEPOINT b; {Next}; ROLLBACK TO b; {Next}; ROLLBACK; {Next}
+            """);
+
+        Assert.Equal("1; 2; 1; 2; 3", answer.Text);
+    }
+
+    [Fact]
+    public void A_literal_beside_json_is_a_string_except_in_an_expression_that_is_stored_already()
+    {
+        const string Merged = """body || '{"b": 2}'""";
+        var bound = StoredExpression.OfIndex($"({Merged}) ->> 'b'", isPredicate: false, "notes", [new("body", SqlType.Json, true)]).Bound;
+        Assert.Equal("2", ExpressionCompiler.Compile(bound, static column => column)([SqlValue.Text("{}")], new()).AsText);
+
+        _host.Expect($$"""
+            ok CREATE TABLE notes (body json); INSERT INTO notes VALUES ('{}')
+            0A000 CREATE INDEX ON notes ((({{Merged}})::text))
+            0A000 ALTER TABLE notes ADD CHECK (length(({{Merged}})::text) < 99)
+            ok ALTER TABLE notes ADD CHECK (length({{Merged}}::text) < 99)
+            """);
+        Assert.Equal("""{}{"b": 2}""", _host.Query(1, $"SELECT {Merged} FROM notes").Text());
+    }
+
+    [Fact]
+    public void Versions_of_rows_are_not_compared_by_their_order() => _host.Expect("""
+        ok CREATE TABLE items (id int PRIMARY KEY)
+        ok SELECT id FROM items WHERE xmin::text::bigint = 7
+        0A000 SELECT id FROM items WHERE xmin::text::bigint > 7
+        0A000 SELECT id FROM items ORDER BY xmin::text::bigint
+        0A000 SELECT max(xmin::text::bigint) FROM items
+        """);
+
+    [Fact]
+    public void A_new_type_changes_the_arithmetic_of_no_check() => _host.Expect("""
+        ok CREATE TABLE prices (a numeric CHECK (a / 2 > 0), b numeric CHECK (CASE WHEN b > 0 THEN b / 2 > 0 END))
+        ok ALTER TABLE prices ALTER a TYPE int
+        ok INSERT INTO prices (a) VALUES (1)
+        0A000 ALTER TABLE prices ALTER b TYPE int
+        """);
 
     [Fact]
     public void Ilike_and_initcap_know_the_capital_i_with_a_dot() =>

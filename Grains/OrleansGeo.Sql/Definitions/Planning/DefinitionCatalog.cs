@@ -81,7 +81,7 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
     /// <summary>Returns the stored name of the relation that a name means; null if there is none.</summary>
     /// <param name="name">The name.</param>
     /// <param name="created">The stored name of a table that the statement creates, or null.</param>
-    public string? Resolve(TableSyntax name, string? created = null) => Path.For(name.Schema?.Text)
+    public string? Resolve(TableSyntax name, string? created = null) => Path.ForRelation(name.Schema?.Text, name.Name.Text)
         .Select(schema => QualifiedNames.Join(schema, name.Name.Text))
         .FirstOrDefault(one => one == created || (HasRelation(one) && !HasType(one)));
 

@@ -10,6 +10,8 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
 {
+    private const int ShortDigitsMax = 28;
+
     private readonly ColumnSpec _column = steps.Table.ColumnOf(set.Column);
     private readonly StoredType _to = ColumnSpecs.TypeOf(set.Type, set.Collation, steps.Table.Catalog);
 
@@ -24,6 +26,10 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         || steps.Before.Referrers.Any(one => one.ColumnIds.Contains(steps.Before.ColumnIds[steps.Before.IndexOf(_column.Name)]));
 
     private bool MayRound => !_to.Holds(From);
+
+    // Reads add the zeros of a declared scale. Without a rewrite, only a short number can get them as a part of its stored form.
+    private bool LosesScaleOfLongNumbers => steps.CanRewrite && From.Sql is { Kind: TypeKind.Numeric, Precision: > ShortDigitsMax }
+        && _to.Sql is { Kind: TypeKind.Numeric, Scale: null } && !steps.Table.Spec.PrimaryKey.Contains(_column.Name);
 
     public void Add()
     {
@@ -65,8 +71,10 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
 
         RequireUnused();
         ForeignKeySteps.Recreate(steps, _column.Name);
-        var (uncast, hasNewTexts) = (FindUncastDefault(), KeepMeanings());
-        if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound) && !usesSettings && uncast is null && !hasNewTexts)
+        var uncast = FindUncastDefault();
+        var hasNewTexts = steps.CanRewrite && new FormerCasts(steps, _column.Name, From.Sql, _to.Sql).Add(Offset);
+        if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound) && !usesSettings && uncast is null && !hasNewTexts
+            && !LosesScaleOfLongNumbers)
         {
             AddInPlace();
         }
@@ -95,31 +103,6 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         var cast = SchemaExpressions.BindDefault(SchemaExpressions.Parse(literal), _to.Sql, context);
         var isChanged = From.Sql.Kind == TypeKind.Numeric ? WithoutZeros(before) != WithoutZeros(after) : before != after;
         return isChanged || cast.Contains(static node => TimeUses.Of(node) != TimeUse.None) ? literal : null;
-    }
-
-    // PostgreSQL stores checks and indexes with the types of their literals, and with the cast of a varchar to text. Our texts would take
-    // the operators of the new type instead, for example those that ignore case. Returns true if a text was changed.
-    private bool KeepMeanings()
-    {
-        var (from, to, isChanged) = (From.Sql.Element ?? From.Sql, _to.Sql.Element ?? _to.Sql, false);
-        if (!steps.CanRewrite || (from.Category() == to.Category() && (from.Kind == TypeKind.Citext || to.Kind != TypeKind.Citext)))
-        {
-            return false;
-        }
-
-        steps.Table.Spec = StoredTexts.InConstraints(steps.Table.Spec, steps.Before.Spec, (text, bind) =>
-        {
-            var bound = bind(text);
-            var next = !bound.Columns.Contains(_column.Name) ? text
-                : From.Sql.Kind == TypeKind.VarChar ? bound.ReplaceColumns(AsText)
-                : StoredLiterals.WithCasts(text, from, bound.Literals);
-            isChanged |= next != text;
-            return next;
-        });
-        return isChanged;
-
-        string? AsText(string column, Token first, bool isQualified) =>
-            column == _column.Name ? $"({Identifiers.Quote(column)})::text" : null;
     }
 
     // As in PostgreSQL, this holds also if the type stays.
