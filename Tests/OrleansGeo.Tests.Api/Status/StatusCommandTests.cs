@@ -21,7 +21,7 @@ public sealed class StatusCommandTests(ITestOutputHelper output)
         var healthy = await StatusAsync(geo, ExitCodes.Done);
         Assert.StartsWith("OK: 9 of 9 nodes of cluster sim answer, as seen by n1 in us-east1 at ", healthy, StringComparison.Ordinal);
         Assert.Contains("2, of which none has a known problem; 2 of 2 test reads succeeded", healthy, StringComparison.Ordinal);
-        Assert.Matches(@"versions +[\d.]+ on 9 nodes; cluster version 3", healthy);
+        Assert.Matches(@"versions +[\d.]+ on 9 nodes; cluster version 4", healthy);
 
         await CutOffAsync(cluster, "europe-west1");
         var degraded = await StatusAsync(geo, ExitCodes.Warning);

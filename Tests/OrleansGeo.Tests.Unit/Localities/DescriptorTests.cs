@@ -69,7 +69,7 @@ public sealed class DescriptorTests
         Assert.Equal([ReleasedRecords.NewestOfTable + 1, 3], SystemRecords.Encode(s_newer)[..2].Select(static one => (int)one));
     }
 
-    // Until cluster version 3 is released, a new property changes this hash. Afterwards, it needs a later version.
+    // Cluster version 3 is released, so this hash never changes. A new property needs a later version.
     [Fact]
     public void The_descriptors_of_version_three_keep_their_bytes()
     {

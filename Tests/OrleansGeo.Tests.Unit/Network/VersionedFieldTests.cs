@@ -49,7 +49,7 @@ public sealed class VersionedFieldTests
         var envelope = new Envelope { From = new(1), To = new(2), Lane = Lane.Normal, Version = ClusterVersions.Newest };
         var bytes = EnvelopeCodec.Standard.Encode(envelope);
         bytes[1]++;
-        Assert.Contains("this build reads 1 to 3", Assert.Throws<CodecException>(() => EnvelopeCodec.Standard.Read(bytes)).Message);
+        Assert.Contains("this build reads 1 to 4", Assert.Throws<CodecException>(() => EnvelopeCodec.Standard.Read(bytes)).Message);
     }
 
     [Fact]

@@ -21,6 +21,9 @@ internal sealed class ReleasedBuild(string commit)
     /// <summary>The last commit with cluster version 2, which has SQL.</summary>
     public static ReleasedBuild WithSql { get; } = new("024f5eb6") { ClusterVersion = 2 };
 
+    /// <summary>The last commit with cluster version 3.</summary>
+    public static ReleasedBuild WithTriggers { get; } = new("d7f134ba") { ClusterVersion = 3 };
+
     /// <summary>The newest cluster version that the build reads.</summary>
     public int ClusterVersion { get; private init; } = 1;
 

@@ -36,12 +36,14 @@ public sealed class RollingUpgradeTests(NineSilosFixture shared)
         return Task.CompletedTask;
     });
 
-    [Fact]
-    public async Task Tables_of_SQL_keep_their_rows_and_rules_through_an_upgrade()
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task Tables_of_SQL_keep_their_rows_and_rules_through_an_upgrade(int fromVersion)
     {
         const string Query = "SELECT * FROM kinds JOIN notes ON kind = id WHERE lower(name) = 'tea'";
         var rows = "";
-        await UpgradeAsync(ReleasedBuild.WithSql, regions: 1, CheckAsync, FillAsync);
+        await UpgradeAsync(fromVersion == 2 ? ReleasedBuild.WithSql : ReleasedBuild.WithTriggers, regions: 1, CheckAsync, FillAsync);
 
         async Task FillAsync(NineSilos silos)
         {
@@ -96,7 +98,7 @@ public sealed class RollingUpgradeTests(NineSilosFixture shared)
         await ShowsAsync(silos, $"{build.ClusterVersion} [\"{silos.Nodes[^1].Name}\"]");
         await ReplaceAsync([silos.Silos[0]], earlier);
         await ReplaceAsync([silos.Silos[0], silos.Silos[^1]], SiloVersion.Current);
-        await ShowsAsync(silos, "3 []");
+        await ShowsAsync(silos, "4 []");
         await load.EndAsync();
         await (afterwards?.Invoke(silos) ?? Task.CompletedTask);
 
