@@ -61,6 +61,9 @@ usage: ./geo <command>
        all                   all three tiers, which is also the tier of a NAME without TIER
        NAME                  only the classes with this text in their full name
        --install             install missing Debian packages; without them, the tests that need them are skipped
+  check [COMMIT]           in three minutes: format and analyze what has changed since COMMIT, and run the tests that it can affect;
+                           by default the uncommitted changes, or without any the last commit
+       --record              instead, record which tests cover which file, in Tests/coverage-map.json
   bench [name] [options]   measure the performance; start with "bench kv"; "bench hosts" compares the host on Orleans, and "bench peers"
                            compares OrleansGeo with etcd and PostgreSQL; "bench soak", "bench catch-up" and "bench warm" use real silos
        orleans               compare the providers for Orleans with its AdoNet providers on PostgreSQL; --scale X multiplies the sizes,
@@ -446,16 +449,55 @@ command_test() {
     say "restoring and building $(basename "$solution"), Debug"
     run_build "$solution" Debug -p:RestoreLockedMode=true
   fi
-  exec_program "$runner" Debug "${words[@]}"
+  exec_program "$runner" Debug test "${words[@]}"
 }
 
 # Prints the state of the work tree in git, which the build must not change.
 tree_state() { (cd "$root" && git status --porcelain && git diff); }
 
-# 'dotnet format' alone would run all analyzers a second time.
+# Checks all files, or those after --include. 'dotnet format' alone would run all analyzers a second time.
 check_format() {
   say "checking the format"
-  (cd "$root" && env "${BUILD_RUNTIME[@]}" dotnet format whitespace --folder --exclude artifacts --verify-no-changes) </dev/null >&2
+  (cd "$root" && env "${BUILD_RUNTIME[@]}" dotnet format whitespace --folder --exclude artifacts --verify-no-changes "$@") </dev/null >&2
+}
+
+# Prints the files that differ from a commit, with new and deleted ones.
+changed_files() { (cd "$root" && git diff --name-only --no-renames "$1" -- && git ls-files --others --exclude-standard); }
+
+# Prints the names of the projects that contain the given files, as :A:B:.
+projects_of() {
+  local file project
+  for file in "$@"; do
+    for project in "$root/$(cut -d / -f 1,2 <<<"$file")"/*.csproj; do
+      [[ ! -f $project ]] || printf ':%s' "$(basename "$project" .csproj)"
+    done
+  done
+  printf ':\n'
+}
+
+# The tests get the time that the build leaves. The last 20 seconds are for the tests that are running when that time is up.
+readonly CHECK_SECONDS=160 CHECK_TEST_SECONDS_MIN=30
+
+command_check() {
+  local base="${1:-HEAD}" files sources formatting seconds
+  (($# <= 1)) || die $EXIT_USAGE "'check' takes one commit, or --record."
+  if [[ $base == --record ]]; then
+    build_default_tier
+    exec_program "$runner" Debug record
+  fi
+  git -C "$root" rev-parse --quiet --verify "$base^{commit}" >/dev/null 2>&1 || die $EXIT_USAGE "'$base' is not a commit of this checkout."
+  [[ $# -eq 1 || $(changed_files HEAD) ]] || base=HEAD~
+  mapfile -t files < <(changed_files "$base")
+  mapfile -t sources < <(printf '%s\n' "${files[@]}" | grep '\.cs$')
+  say "files that differ from $base: ${#files[@]}"
+  { ((${#sources[@]} == 0)) || check_format --include "${sources[@]}"; } &
+  formatting=$!
+  # The build of the solution compiles only the projects that the change affects, also those that no chosen test needs.
+  say "building, with analyzers for the changed projects"
+  run_build "$solution" Debug -p:RestoreLockedMode=true -p:AnalyzedProjects="$(projects_of "${files[@]}")"
+  wait "$formatting" || die $EXIT_FAILED "format: run 'dotnet format $(basename "$solution")'."
+  seconds=$((CHECK_SECONDS - SECONDS))
+  exec_program "$runner" Debug check $((seconds > CHECK_TEST_SECONDS_MIN ? seconds : CHECK_TEST_SECONDS_MIN)) "${files[@]}"
 }
 
 # Adds the time since the last step to the file that .ci/run prints at its end.
@@ -508,11 +550,14 @@ main() {
       [[ $# -eq 0 || $* == long ]] || { show_command packages; asks_for_help "$@" || exit $EXIT_USAGE; exit; }
       command_packages "${1:-system}"
       ;;
-    demo | cluster | sample | test | bench | sim | compare | trial | key | verify)
+    demo | cluster | sample | test | check | bench | sim | compare | trial | key | verify)
       case "$command" in
-        demo | cluster | sample | test | compare | trial | key | verify) if asks_for_help "$@"; then show_command "$command"; exit; fi ;;
+        bench | sim) ;; # Their programs have their own help.
+        *) if asks_for_help "$@"; then show_command "$command"; exit; fi ;;
       esac
-      [[ $command != demo && $command != compare && $command != key && $command != test ]] || check_options "$command" "$@"
+      case "$command" in
+        demo | compare | key | test | check) check_options "$command" "$@" ;;
+      esac
       make_work
       need_sdk
       "command_$command" "$@"

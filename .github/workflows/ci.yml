@@ -55,3 +55,19 @@ jobs:
           path: artifacts/kubernetes
       - name: Simulate new seeds
         run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" "GEO_SEED=${GITHUB_RUN_NUMBER}0001" GEO_FACTOR=10 ./geo test default .SeedTests
+
+  coverage:
+    name: Coverage map for ./geo check
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - run: ./geo check --record
+      - uses: actions/upload-artifact@v4
+        with:
+          name: coverage-map
+          path: Tests/coverage-map.json

@@ -23,10 +23,16 @@ internal sealed record Selection(Tiers Tiers, string? Name)
     // These projects run last, the slowest at the end. All others take a few seconds.
     private static readonly string[] s_slow = ["Unit", "Conformance", "Api", "Simulation", "System"];
 
+    /// <summary>The default tier, which <c>./geo check</c> chooses from.</summary>
+    public static Selection Default { get; } = new(Tiers.Default, null);
+
+    /// <summary>True if the run takes so long that the next one continues it after an interruption.</summary>
+    public bool IsResumable => Name is null && Tiers.HasFlag(Tiers.Long);
+
     /// <summary>Reads <c>[TIER] [NAME]</c>; null if the words are not of this form.</summary>
     public static Selection? Parse(string[] words) => words switch
     {
-        [] => new(Tiers.Default, null),
+        [] => Default,
         [var tier] when TierOf(tier) is { } tiers => new(tiers, null),
         [var name] when IsName(name) => new(Tiers.All, name),
         [var tier, var name] when TierOf(tier) is { } tiers && IsName(name) => new(tiers, name),
@@ -42,7 +48,7 @@ internal sealed record Selection(Tiers Tiers, string? Name)
     /// <summary>
     /// True if a project runs beside all others. They leave a fifth of two cores unused, and the simulations do not depend on real time.
     /// </summary>
-    public bool RunsBeside(string project) => this == new Selection(Tiers.Default, null) && project == ProjectPrefix + "Simulation";
+    public bool RunsBeside(string project) => this == Default && project == ProjectPrefix + "Simulation";
 
     /// <summary>True if a project must have a selected test.</summary>
     public bool NeedsTestsIn(string project) => Name is null && Tiers.HasFlag(TierOfProject(project));

@@ -5,6 +5,13 @@ internal static class Summary
 {
     private const int Slowest = 10;
 
+    /// <summary>Prints the <see cref="Lines"/>, and returns the exit code of the run.</summary>
+    public static ExitCode Print(IReadOnlyList<ProjectResults> all)
+    {
+        Console.WriteLine(string.Join('\n', Lines(all)));
+        return all.Any(static results => results.Failures.Count > 0) ? ExitCode.Failed : ExitCode.Passed;
+    }
+
     public static string Counts(IReadOnlyList<ProjectResults> all) =>
         $"{all.Sum(static one => one.Passed)} passed, {all.Sum(static one => one.Failures.Count)} failed, "
         + $"{all.Sum(static one => one.Skips.Count)} skipped";

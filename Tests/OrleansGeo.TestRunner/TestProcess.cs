@@ -15,23 +15,9 @@ internal static class TestProcess
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Runs the tests to their end, or until <paramref name="stop"/> interrupts them, and returns the exit code.</summary>
-    public static async Task<int> RunAsync(
-        string assembly, IEnumerable<string> filter, bool hasLowPriority, ProjectResults results, CancellationToken stop)
+    public static async Task<int> RunAsync(TestCommand command, ProjectResults results, CancellationToken stop)
     {
-        // In a session of its own, the process gets Ctrl-C once, from here. After a second one, xunit would leave the servers running.
-        string[] tests = ["dotnet", "exec", assembly, "-noLogo", "-noColor", "-reporter", "json", .. filter];
-        string[] session = ["nice", "-n", hasLowPriority ? LowPriority : "0", "bash", "-c", StartInSession, "bash", .. tests];
-        using var process = Process.Start(new ProcessStartInfo("setsid", session)
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            UseShellExecute = false,
-
-            // The servers that tests start end before the runtime's profiling and optimising would pay back.
-            Environment = { ["DOTNET_TieredPGO"] = "0", ["DOTNET_TC_CallCountThreshold"] = "0xFA0" },
-        })!;
-        process.StandardInput.Close();
+        using var process = Start(command);
         var gate = new Lock();
         var outputEnded = new TaskCompletionSource();
         process.OutputDataReceived += (_, line) => _ = Read(line.Data) || outputEnded.TrySetResult();
@@ -40,6 +26,7 @@ internal static class TestProcess
         process.BeginErrorReadLine();
 
         await using var progress = new Timer(_ => PrintProgress(), null, s_progressPeriod, s_progressPeriod);
+        await using var limit = new Timer(_ => Update(results.StopAfterRunningTests), null, command.TimeLimit, Timeout.InfiniteTimeSpan);
         await using var interrupt = stop.Register(() => _ = InterruptAsync(process));
 
         // A wait without a limit would also wait for the end of the output, which a server that was left behind can keep open.
@@ -49,10 +36,19 @@ internal static class TestProcess
 
         bool Read(string? line)
         {
+            Update(() => results.Read(line ?? ""));
+            return line is not null;
+        }
+
+        void Update(Action change)
+        {
             lock (gate)
             {
-                results.Read(line ?? "");
-                return line is not null;
+                change();
+                if (results.HasStopped)
+                {
+                    process.Kill(entireProcessTree: true);
+                }
             }
         }
 
@@ -63,6 +59,31 @@ internal static class TestProcess
                 Console.WriteLine($"    {results.Times.Count} tests have ended; running: {string.Join(", ", results.Running)}");
             }
         }
+    }
+
+    private static Process Start(TestCommand command)
+    {
+        // In a session of its own, the process gets Ctrl-C once, from here. After a second one, xunit would leave the servers running.
+        string[] tests = ["dotnet", "exec", command.Assembly, "-noLogo", "-noColor", "-reporter", "json", .. command.Options];
+        string[] session = ["nice", "-n", command.HasLowPriority ? LowPriority : "0", "bash", "-c", StartInSession, "bash", .. tests];
+        var start = new ProcessStartInfo("setsid", session)
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            UseShellExecute = false,
+
+            // The servers that tests start end before the runtime's profiling and optimising would pay back.
+            Environment = { ["DOTNET_TieredPGO"] = "0", ["DOTNET_TC_CallCountThreshold"] = "0xFA0" },
+        };
+        foreach (var (name, value) in command.Environment)
+        {
+            start.Environment[name] = value;
+        }
+
+        var process = Process.Start(start)!;
+        process.StandardInput.Close();
+        return process;
     }
 
     // Interrupted tests stop the servers that they started, but killed tests do not.

@@ -62,6 +62,39 @@ public sealed class RunnerTests
     }
 
     [Fact]
+    public void A_run_whose_time_is_up_waits_for_the_running_test_and_reports_its_failure()
+    {
+        var results = new ProjectResults(static _ => { });
+        results.Read(Started);
+        results.StopAfterRunningTests();
+        Assert.False(results.HasStopped);
+
+        Array.ForEach([Failed, Ended, Started, """{"$type":"test-pas"""], results.Read);
+        results.End("P", 137, needsTests: true);
+        Assert.Equal((true, "0 passed, 1 failed, 0 skipped"), (results.HasStopped, Summary.Counts([results])));
+    }
+
+    [Fact]
+    public void A_continued_run_keeps_the_results_from_before_the_interruption()
+    {
+        var folder = Directory.CreateTempSubdirectory().FullName;
+        var (journal, first, second) = (new Journal(folder), new ProjectResults(static _ => { }), new ProjectResults(static _ => { }));
+        using var stop = new CancellationTokenSource();
+        journal.Resume("P", first, stop.Token);
+        Array.ForEach([Started, Failed, Ended, Second(Started)], first.Read);
+        stop.Cancel();
+        Array.ForEach([Second(Failed), Second(Ended)], first.Read);
+
+        var ended = File.ReadAllLines(Assert.Single(journal.Resume("P", second, CancellationToken.None)).Value);
+        Array.ForEach([Started, Skipped, Ended, Second(Started), Second(Passed), Second(Ended), Finished], second.Read);
+        second.End("P", 0, needsTests: true);
+        journal.Delete();
+        Assert.Equal(("1", "1 passed, 1 failed, 0 skipped"), (Assert.Single(ended), Summary.Counts([second])));
+
+        static string Second(string message) => message.Replace("\"1\"", "\"2\"", StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Summary_lists_the_ten_slowest_tests()
     {
         var results = Read(0, [Started, Passed, Ended, Finished], static _ => { });
