@@ -39,6 +39,7 @@ public static class GeoApi
         services.TryAddSingleton(new HostNames());
         services.TryAddSingleton(new CallerLimits());
         services.TryAddSingleton<CallerUsage>();
+        services.TryAddSingleton(static _ => NodeMemory.ForHeap());
         services.TryAddSingleton<EndpointGuard>();
         services.TryAddSingleton(new PostgresLimits());
         services.TryAddSingleton<PostgresServer>();

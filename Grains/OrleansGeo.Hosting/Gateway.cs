@@ -28,9 +28,9 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     private readonly ClusterServices _cluster;
     private readonly RowRequestUse _rowUse;
 
-    public Gateway(IGatewayHost host)
+    public Gateway(IGatewayHost host, NodeMemory? memory = null)
     {
-        (_host, _core) = (host, new(host));
+        (_host, _core) = (host, new(host, memory));
         _handlers = _core.Handlers;
         _rows = new(_core, _handlers);
         var catalog = new CatalogServices(_core, _rows.Catalog, _handlers);

@@ -62,6 +62,7 @@ internal sealed class PreparedQuery
         (Sources, ChangesSequences) = (_explain is null ? bound.Sources : [null], Executes && bound.ChangesSequences);
         (Routines, ViewWrites) = Executes ? (bound.Routines, bound.ViewWrites) : ([], []);
         InsertsByMerge = Executes && MergeNode.Expand(nodes).Any(static node => node is InsertNode { IsOfMerge: true });
+        MayWait = nodes.Any(static node => node.Expressions().Any(static one => one.Contains(IsWait)));
         CursorSettings = query.Cursor is null ? default : SettingsUsed.By(nodes);
         Copy = query.Copy is not { } copy ? null
             : copy.IsFrom ? nodes.OfType<CopyNode>().Single().Layout : CopyBinder.LayoutOf(copy, Columns);
@@ -125,6 +126,9 @@ internal sealed class PreparedQuery
 
     /// <summary>Whether a run may do more than read one.</summary>
     public bool ChangesSequences { get; }
+
+    /// <summary>Whether the statement may sleep, or wait for an advisory lock.</summary>
+    public bool MayWait { get; }
 
     /// <summary>Whether the statement calls setval.</summary>
     public bool SetsSequences { get; }
@@ -244,6 +248,9 @@ internal sealed class PreparedQuery
         compiled.Run.BeginWithoutPauses(_context);
         return new(_compiled, compiled, flat);
     }
+
+    private static bool IsWait(Expression expression) =>
+        expression is GatewayCall { Function: AdvisoryFunction { Unlocks: false } or { Name: GatewayFunction.Sleep } };
 
     private List<PlanStep> Explain(Dictionary<PlanNode, StepMeter>? meters) =>
         _explanation!.Describe(Describe, node => meters?.GetValueOrDefault(node)?.Result);

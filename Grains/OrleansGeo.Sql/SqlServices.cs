@@ -49,7 +49,7 @@ internal sealed class SqlServices
 
     public KeptEffects Effects => field ??= new(Core, Planning);
 
-    public SharedLimit Memory { get; } = SharedLimit.OfMemory();
+    public NodeMemory Memory => Core.Memory;
 
     public TransactionRunner Transactions { get; }
 
@@ -87,7 +87,7 @@ internal sealed class SqlServices
     public void AddTo(RequestHandlers handlers)
     {
         new StatisticsRequests(Core, Rows.Catalog, Statements).AddTo(handlers);
-        var running = new RunningRequests();
+        var running = new RunningRequests(Memory);
         handlers.AddPooled("sql", running.Limit<ExecuteSql, SqlResults>(new SqlRequests(this).ExecuteAsync));
         handlers.Add<CancelSql, SqlCancelAnswer>("sql-cancel", Connections.CancelAsync);
         SessionQueries.AddTo(handlers, Core, Connections, _pids);

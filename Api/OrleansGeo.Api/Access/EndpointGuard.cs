@@ -14,7 +14,7 @@ namespace OrleansGeo.Api.Access;
 /// right, web pages of other origins, and callers above their limits, before the body is read. The guard is part of the endpoint, so it
 /// does not depend on the path or on other middleware.
 /// </summary>
-internal sealed class EndpointGuard(CallerUsage usage, HostNames names, IServiceProviderIsService services)
+internal sealed class EndpointGuard(CallerUsage usage, NodeMemory memory, HostNames names, IServiceProviderIsService services)
 {
     private readonly bool _hasKeys = HasKeys(services);
 
@@ -100,7 +100,7 @@ internal sealed class EndpointGuard(CallerUsage usage, HostNames names, IService
             return false;
         }
 
-        counted = CountedRequest.Begin(usage, key, http, out error);
+        counted = CountedRequest.Begin(usage, memory, key, http, out error);
         return counted is not null;
     }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using OrleansGeo.Api.Access.Callers;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Primitives;
 
@@ -89,6 +90,7 @@ internal static class JsonBuffer
 
     private static void Start(HttpResponse response, string contentType, ArrayBufferWriter<byte> buffer)
     {
+        CountedRequest.CheckResponse(response.HttpContext, buffer.WrittenCount);
         response.ContentType = contentType;
         response.ContentLength = buffer.WrittenCount;
         response.Headers.XContentTypeOptions = "nosniff";

@@ -12,9 +12,6 @@ namespace OrleansGeo.Api.Postgres;
 /// <summary>The caller of a connection: its credential, its rights and its use of the limits for each caller.</summary>
 internal sealed class ConnectionCaller : IDisposable
 {
-    // Memory is counted in such units, so that small statements take no lock for it.
-    private const int MemoryUnitBytes = 64 << 10;
-
     private static readonly TimeSpan s_tokenGrace = TimeSpan.FromMinutes(10);
 
     private readonly CallerUsage _usage;
@@ -26,8 +23,6 @@ internal sealed class ConnectionCaller : IDisposable
     private Credential? _credential;
     private ApiKeyRing? _checkedKeys;
     private KeyRates? _rates;
-    private long _heldBytes;
-    private long _ownBytes;
 
     private ConnectionCaller(IServiceProvider services, IPAddress? address, string database, Credential? credential, string password)
     {
@@ -38,6 +33,7 @@ internal sealed class ConnectionCaller : IDisposable
         _id = credential is null ? CallerId.At(address) : new(credential.Description, null);
         QuotaName = services.GetRequiredService<CallerLimits>() == CallerLimits.None ? null : _id.ToString();
         Source = new(credential?.Name, address, null, null);
+        Memory = new(services.GetRequiredService<NodeMemory>(), Source.Caller);
         if (credential is not null)
         {
             Use(credential);
@@ -47,6 +43,8 @@ internal sealed class ConnectionCaller : IDisposable
     public SqlRights Rights { get; private set; } = SqlRights.All;
 
     public RequestSource Source { get; }
+
+    public ConnectionMemory Memory { get; }
 
     /// <summary>The name under which open transactions are counted; null if the host limits no caller.</summary>
     public string? QuotaName { get; }
@@ -142,29 +140,16 @@ internal sealed class ConnectionCaller : IDisposable
         }
 
         _rates?.Grow(bytes);
-        Count(_heldBytes + bytes);
+        Memory.AddAnswer(bytes);
     }
-
-    /// <summary>Stops counting the answers, because they are written.</summary>
-    public void ForgetAnswers() => Count(_ownBytes);
-
-    /// <summary>Sets the memory that the connection uses. Returns an error if it has grown, and the caller is above its limit.</summary>
-    public GeoError? Hold(long bytes) => Count(_ownBytes = bytes);
 
     /// <summary>See <see cref="CallerUsage.AddFileBytes"/>. Any thread may call it.</summary>
     public long AddFileBytes(long bytes) => _usage.AddFileBytes(_id, bytes);
 
-    public void Dispose() => Hold(0);
+    public void Dispose() => Memory.Dispose();
 
     private static ConnectionEndedException Refusal(string reason) =>
         new(PostgresError.InvalidPassword, $"password authentication failed: {reason}");
-
-    private GeoError? Count(long bytes)
-    {
-        var growth = (bytes / MemoryUnitBytes * MemoryUnitBytes) - _heldBytes;
-        _heldBytes += growth;
-        return growth != 0 && _usage.Grow(_id, growth) is { } refused && growth > 0 ? refused : null;
-    }
 
     private void Use(Credential credential)
     {

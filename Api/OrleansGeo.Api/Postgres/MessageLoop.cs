@@ -26,7 +26,7 @@ internal sealed class MessageLoop : IDisposable
         ImportFolder folder)
     {
         (_reader, _writer, _session, _caller) = (reader, writer, session, caller);
-        (_steps, _copyPieceBytes) = (new(limits), limits.CopyPieceBytes);
+        (_steps, _copyPieceBytes) = (new(limits, caller.Memory.Kept), limits.CopyPieceBytes);
         _extended = new(_steps, session, writer);
         session.Link.Port = _cursors = new(_steps, _extended, session, writer, folder, caller, limits);
         session.OnEncoding += _ => _steps.FollowEncoding();
@@ -43,13 +43,11 @@ internal sealed class MessageLoop : IDisposable
             var end = _isReady && !_session.HasBlock ? stopping : stopped;
             end.ThrowIfCancellationRequested();
             var message = _reader.Read();
-            var heldBytes = _steps.Bytes + (_copy?.Bytes ?? 0) + (_session.Link.Cursors?.Bytes ?? 0);
-            if (_caller.Hold(heldBytes + _reader.MessageBytes) is { } tooMuch)
+            if (CountMemory() is { } noMemory)
             {
-                throw new ConnectionEndedException(_session.Report(tooMuch));
+                await RefuseAsync(_reader.Refuse(noMemory, hasArrived: message is not null));
             }
-
-            if (message is null)
+            else if (message is null)
             {
                 await (_writer.IsFlushDeferred ? _writer.FlushAsync() : default);
                 if (!await _reader.FillAsync(end))
@@ -74,6 +72,24 @@ internal sealed class MessageLoop : IDisposable
     {
         _extended.EndStreams(ofDroppedOnly: false);
         _session.Link.Cursors?.Dispose();
+    }
+
+    // Returns an error if the node has no memory for the present message.
+    private GeoError? CountMemory()
+    {
+        var link = _session.Link;
+        _caller.Memory.Kept.Record(_steps.KeptBytes + link.PreparedBytes + (link.Cursors?.Bytes ?? 0));
+        return _caller.Memory.Receive(_steps.PendingBytes + (_copy?.HeldBytes ?? 0), _reader.MessageBytes, _reader.HasContent);
+    }
+
+    private ValueTask RefuseAsync(FrontendMessage.Invalid refused)
+    {
+        if (!_reader.IsCopyData)
+        {
+            return HandleAsync(refused);
+        }
+
+        return _copy is null ? default : EndCopyAsync(_copy, refused.Error);
     }
 
     private bool AwaitsEncoding(FrontendMessage message) =>

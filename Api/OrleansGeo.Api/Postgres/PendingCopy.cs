@@ -20,6 +20,9 @@ internal sealed class PendingCopy(SqlCommand command, Portal? portal)
 
     public int Bytes { get; private set; }
 
+    /// <summary>The memory of the data so far.</summary>
+    public int HeldBytes => _data.Length;
+
     /// <summary>Adds data, up to the size of a piece. Returns the number of bytes that it has taken.</summary>
     public int Add(ReadOnlySpan<byte> data, int pieceBytes)
     {

@@ -18,7 +18,7 @@ internal readonly record struct PendingStep(
 /// Collects the messages of extended queries. Their names take effect at once, because later messages use them. If a message is never
 /// answered because of an earlier error, its effect is undone.
 /// </summary>
-internal sealed partial class PendingSteps(PostgresLimits limits)
+internal sealed partial class PendingSteps(PostgresLimits limits, MemoryShare keptMemory)
 {
     private const int KeptStepsMax = 256;
 
@@ -33,11 +33,16 @@ internal sealed partial class PendingSteps(PostgresLimits limits)
 
     public int Count => _steps.Count;
 
-    /// <summary>The approximate memory of steps, statements and portals.</summary>
-    public long Bytes => Math.Max(_pendingBytes, _statements.Bytes + _portals.Bytes);
+    /// <summary>The approximate memory of the steps, with the statements and portals that they create.</summary>
+    public long PendingBytes => _pendingBytes;
+
+    /// <summary>The approximate memory of the statements and portals that stay after the steps.</summary>
+    public long KeptBytes => _statements.Bytes + _portals.Bytes - (_steps.Count == 0 ? 0 : UnnamedBytes);
 
     /// <summary>True if the steps must run before more are collected.</summary>
     public bool IsFull => _steps.Count >= limits.PendingMessagesMax || _pendingBytes >= limits.PendingBytesMax;
+
+    private long UnnamedBytes => (_statements.Find("")?.Bytes ?? 0) + (_portals.Find("")?.Bytes ?? 0);
 
     public PendingStep this[int index] => _steps[index];
 
@@ -237,7 +242,7 @@ internal sealed partial class PendingSteps(PostgresLimits limits)
         : _statements.Bytes + _portals.Bytes + added.Bytes > limits.PreparedBytesMax ? PostgresError.Of(
             PostgresError.LimitExceeded,
             $"the prepared statements and portals of a connection can use {limits.PreparedBytesMax >> 20} MiB; close some")
-        : null;
+        : keptMemory.Grow(added.Bytes);
 
     private GeoError? Accept(PendingStep step, long bytes = 0)
     {

@@ -113,6 +113,10 @@ internal sealed partial class PostgresServer
         {
             return s_stops;
         }
+        catch (OutOfMemoryException)
+        {
+            return NodeMemory.OutcomeUnknown;
+        }
         catch (Exception bug) when (bug is not (IOException or OperationCanceledException or AuthenticationException))
         {
             LogBug(_log, bug);
@@ -158,6 +162,7 @@ internal sealed partial class PostgresServer
         var link = new SqlSessionLink(RandomNumberGenerator.GetInt32(int.MinValue, int.MaxValue), session.CancelCall, ending.Terminate)
         {
             ClientPort = (connection.RemoteEndPoint as IPEndPoint)?.Port,
+            KeptMemory = caller.Memory.Kept,
         };
         StartupPacket.CancelRequest? key = null;
         try

@@ -13,6 +13,8 @@ namespace OrleansGeo.Api.Postgres;
 internal sealed class PostgresSockets(IOptionsFactory<SocketTransportOptions> configured, ILoggerFactory logs)
     : IConnectionListenerFactory, IConnectionListenerFactorySelector
 {
+    private const int UnreadBytesMax = 64 << 10;
+
     private readonly HashSet<EndPoint> _endpoints = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>Kestrel asks the last transport first. It adds its default only if there is no other, so this adds both.</summary>
@@ -34,6 +36,9 @@ internal sealed class PostgresSockets(IOptionsFactory<SocketTransportOptions> co
 
         // This saves a system call for each message, and costs 4 KiB for each idle connection.
         options.WaitForDataBeforeAllocatingBuffer = false;
+
+        // Bytes that arrive while a statement runs are in no budget yet, so they must wait in the socket.
+        options.MaxReadBufferSize = UnreadBytesMax;
         return new SocketTransportFactory(Options.Create(options), logs).BindAsync(endpoint, cancellationToken);
     }
 }

@@ -88,7 +88,17 @@ internal sealed class Portal(FrontendMessage.Bind bind, PreparedStatement statem
         };
     }
 
-    private static long SizeOf(FrontendMessage.Bind bind) => bind.Bytes + ((long)ParameterBytes * bind.Parameters.Length);
+    // A string takes two bytes for each character, of which the message had one.
+    private static long SizeOf(FrontendMessage.Bind bind)
+    {
+        long bytes = bind.Bytes;
+        foreach (var parameter in bind.Parameters)
+        {
+            bytes += ParameterBytes + (parameter.Type == DatumType.String ? parameter.AsString().Length : 0);
+        }
+
+        return bytes;
+    }
 }
 
 /// <summary>The prepared statements or the portals of a connection, by name.</summary>

@@ -113,11 +113,12 @@ internal sealed class ResultCursor(StoreSession session, SqlResult first)
         var (rows, kind) = (_piece.Encoded?.Messages ?? [], _piece.Encoded?.Copy is null ? 'D' : 'd');
         for (; _sentOfPiece < rows.Length && _sent < end; _sentOfPiece++, _sent++)
         {
-            writer.Write(kind, rows[_sentOfPiece].AsSpan());
-            if (writer.IsFull)
+            var rest = writer.WriteStart(kind, rows[_sentOfPiece].AsMemory());
+            while (writer.IsFull)
             {
                 session.Link.BeginTransfer();
                 await writer.FlushAsync();
+                rest = writer.WriteRest(rest);
             }
         }
     }

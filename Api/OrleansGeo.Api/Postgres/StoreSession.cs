@@ -107,7 +107,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     public async Task<GeoResult<SqlResult>> FetchAsync(ImmutableArray<byte> stream)
     {
         caller.CheckCredential(isInTransaction: true, _hasExecuted);
-        caller.ForgetAnswers();
+        caller.Memory.ForgetAnswers();
         Link.BeginTransfer();
         var piece = Cancellation is { } cancelled ? new(null, cancelled, ResponseMeta.Local())
             : EndCall(await store.FetchSqlRowsAsync(database, stream, false, _options, BeginCall()));

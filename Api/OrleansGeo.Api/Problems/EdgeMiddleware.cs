@@ -40,6 +40,12 @@ internal sealed partial class EdgeMiddleware(RequestDelegate next, ILogger<EdgeM
         {
             await GeoProblem.OfStatus(refused.StatusCode, refused.Message).ExecuteAsync(http);
         }
+        catch (OutOfMemoryException) when (MustRespond(http))
+        {
+            http.Response.Clear();
+            await new GeoProblem(HttpMethods.IsGet(http.Request.Method) ? NodeMemory.AllocationFailed : NodeMemory.OutcomeUnknown)
+                .ExecuteAsync(http);
+        }
         catch (Exception bug) when (MustRespond(http))
         {
             HandlerThrew(log, bug, http.Request.Method, http.Request.Path);

@@ -22,7 +22,7 @@ internal static class MoveFailures
     public static bool IsTemporary(Exception failed) => failed switch
     {
         PostgresException error => error.SqlState is ['0', '8', ..] or "40001" or "40003" or "40P01" or "25P03"
-            or "53000" or "53300" or "55006" or "55P03" or "57014" or "57P01" or "57P02" or "57P03",
+            or "53000" or "53200" or "53300" or "55006" or "55P03" or "57014" or "57P01" or "57P02" or "57P03",
         _ => failed is NpgsqlException or SocketException or TimeoutException or SourceInUseException,
     };
 

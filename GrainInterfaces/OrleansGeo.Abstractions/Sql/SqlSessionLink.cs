@@ -15,6 +15,12 @@ internal sealed class SqlSessionLink(int secret, Action onCancel, Action onEnd)
     /// <summary>The statements of PREPARE, by their names; null before the first. Used on the node's thread.</summary>
     public Dictionary<string, SqlPreparedStatement>? Prepared { get; set; }
 
+    /// <summary>The memory of <see cref="Prepared"/>.</summary>
+    public long PreparedBytes { get; set; }
+
+    /// <summary>The share for what the connection keeps. The node grows it during a batch, and the port corrects it afterwards.</summary>
+    public MemoryShare? KeptMemory { get; init; }
+
     /// <summary>The cursors of DECLARE; null before the first.</summary>
     public ISqlCursors? Cursors { get; set; }
 

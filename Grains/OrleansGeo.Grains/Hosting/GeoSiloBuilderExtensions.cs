@@ -155,6 +155,7 @@ public static class GeoSiloBuilderExtensions
         var warnings = new RecentWarnings(TimeProvider.System);
         silo.Services.AddSingleton<ILoggerProvider>(warnings);
         silo.Services.AddSingleton(services => WithHost(options(services), services, warnings));
+        silo.Services.AddSingleton(static services => services.GetRequiredService<GeoNodeOptions>().Node.Memory!);
         silo.Services.AddSingleton(new NodeOnSilo(node.Region));
         silo.Services.AddSingleton<LocalNode>();
         silo.Services.AddSingleton<SiloDirectory>();
@@ -205,8 +206,16 @@ public static class GeoSiloBuilderExtensions
             Disk = new TemporaryFolder(settings.Data ?? Path.GetTempPath(), Math.Max(2 * options.Node.FreeDiskBytesMin, 1L << 30)),
             NodeBytesMax = (long)settings.SpillDiskMb << 20,
         };
-        var node = options.Node with { Process = process, Spilling = spilling };
+        var node = options.Node with { Process = process, Spilling = spilling, Memory = MemoryOf(settings) };
         return options with { Log = services.GetRequiredService<IRequestLog>(), Node = node };
+    }
+
+    // Half of --memory-mb is for the heap. A node without that option may share its machine.
+    private static NodeMemory MemoryOf(GeoNodeSettings settings)
+    {
+        var heapBytesMax = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+        var heapBytes = ((long?)settings.MemoryMb << 20) / 2 ?? NodeMemory.DefaultHeapBytes;
+        return NodeMemory.ForHeap(Math.Min(heapBytes, heapBytesMax), new HeapWatch(heapBytesMax, TimeProvider.System).IsFull);
     }
 
     // The supervisor restarts the process. Nothing is lost, because the node's votes and acknowledged writes are on disk.

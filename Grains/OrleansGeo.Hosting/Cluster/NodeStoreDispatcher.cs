@@ -230,6 +230,11 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
                 var store = caller.Guard?.Invoke(dispatcher.Gateway) ?? dispatcher.Gateway;
                 answered(await request.AnswerAsync(store, IsBulk ? dispatcher.Scheduler.RunBesideAsync : null));
             }
+            catch (OutOfMemoryException)
+            {
+                // An answer that is too large to encode is no reason to stop the node.
+                answered(null);
+            }
             catch (Exception bug)
             {
                 answered(null);

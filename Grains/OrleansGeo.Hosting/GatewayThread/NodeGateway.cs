@@ -14,7 +14,7 @@ internal sealed class NodeGateway
     {
         Scheduler = parts.GatewayScheduler ?? parts.Scheduler;
         _visits = parts.GatewayScheduler is null ? null : new(Scheduler, parts.Scheduler);
-        Gateway = new(_visits is null ? node : new VisitedNode(node, Scheduler, _visits));
+        Gateway = new(_visits is null ? node : new VisitedNode(node, Scheduler, _visits), node.Options.Memory);
         node.Gateway = _visits is null ? Gateway : new PostedGateway(Gateway, Scheduler, parts.Scheduler, node.Clock);
         Dispatcher = new(Gateway, Scheduler);
     }

@@ -13,9 +13,9 @@ internal sealed class GatewayServices
     private static readonly TimeSpan s_upgradeTimeout = TimeSpan.FromSeconds(10);
     private uint _agesBefore;
 
-    public GatewayServices(IGatewayHost host)
+    public GatewayServices(IGatewayHost host, NodeMemory? memory = null)
     {
-        Host = host;
+        (Host, Memory) = (host, memory ?? NodeMemory.ForHeap());
         Availability = new(host);
         TableUsage = new(host.Time);
         SpillQuota = new(host.Spilling);
@@ -63,6 +63,8 @@ internal sealed class GatewayServices
 
     /// <summary>The disk space of the statements of SQL that spill.</summary>
     public SpillQuota SpillQuota { get; }
+
+    public NodeMemory Memory { get; }
 
     public RequestHomes Homes { get; }
 

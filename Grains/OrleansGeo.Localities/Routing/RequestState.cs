@@ -415,13 +415,7 @@ internal sealed class RequestState
     public void AddRowsRead(RangeId range, RangeOutcome? outcome) => AddRowsRead(IsAhead || range == SystemKeys.RangeId ? null : outcome);
 
     /// <summary>Does the same for an answer from a table.</summary>
-    public void AddRowsRead(RangeOutcome? outcome) => _whole.RowsRead += outcome switch
-    {
-        RangeOutcome.Found found => CountOf(found.Values),
-        RangeOutcome.Scanned scanned => CountOf(scanned.Rows) + (scanned.Result?.UnlistedRows ?? 0),
-        RangeOutcome.TransactionalRows read => CountOf(read.Rows) + (read.Result?.UnlistedRows ?? 0),
-        _ => 0,
-    };
+    public void AddRowsRead(RangeOutcome? outcome) => _whole.AddRowsRead(outcome);
 
     /// <summary>Counts that a statement, transaction or commit begins again.</summary>
     public void AddRetry() => _whole.Retries++;
@@ -473,16 +467,5 @@ internal sealed class RequestState
         {
             Route = Route,
         };
-    }
-
-    private static int CountOf(ImmutableArray<FoundValue> found)
-    {
-        var count = 0;
-        foreach (var one in found)
-        {
-            count += one.Value is null ? 0 : 1;
-        }
-
-        return count;
     }
 }

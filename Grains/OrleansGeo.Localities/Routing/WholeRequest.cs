@@ -53,7 +53,13 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
 
     public TimeSpan Pauses { get; set; }
 
-    public long RowsRead { get; set; }
+    public long RowsRead { get; private set; }
+
+    /// <summary>The number and the size of the rows that replicas have sent.</summary>
+    public (long Rows, long Bytes) Received { get; private set; }
+
+    /// <summary>The memory of its open transaction that has a share of its own, and so is not charged to the statements.</summary>
+    public long TransactionBytesCounted { get; set; }
 
     public int Retries { get; set; }
 
@@ -75,6 +81,31 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
     {
         IsCancelled = true;
         _cancelled?.Cancel();
+    }
+
+    /// <summary>Counts the rows that a replica has read for an answer from a table.</summary>
+    public void AddRowsRead(RangeOutcome? outcome)
+    {
+        var (listed, result) = outcome switch
+        {
+            RangeOutcome.Found found => (found.Values, null),
+            RangeOutcome.Scanned scanned => (scanned.Rows, scanned.Result),
+            RangeOutcome.TransactionalRows read => (read.Rows, read.Result),
+            _ => (ImmutableArray<FoundValue>.Empty, null),
+        };
+        var (rows, bytes) = (0L, 0L);
+        foreach (var row in listed)
+        {
+            (rows, bytes) = (rows + (row.Value is null ? 0 : 1), bytes + (row.Value?.Length ?? 0));
+        }
+
+        RowsRead += rows + (result?.UnlistedRows ?? 0);
+        foreach (var batch in result?.Batches ?? [])
+        {
+            (rows, bytes) = (rows + batch.Count, bytes + batch.Bytes.Length);
+        }
+
+        Received = (Received.Rows + rows, Received.Bytes + bytes);
     }
 
     /// <inheritdoc cref="RequestState.SetSubject"/>

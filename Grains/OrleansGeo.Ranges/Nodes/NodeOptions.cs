@@ -147,6 +147,9 @@ public sealed record NodeOptions
     /// <summary>The disk for the rows that statements of SQL cannot hold in memory.</summary>
     internal SpillSettings Spilling { get; init; } = SpillSettings.Default;
 
+    /// <summary>The memory budget that the node shares with its ports; null for one of the default size.</summary>
+    internal NodeMemory? Memory { get; init; }
+
     /// <summary>The process of the node, for its reports; null if the host describes none.</summary>
     internal INodeProcess? Process { get; init; }
 

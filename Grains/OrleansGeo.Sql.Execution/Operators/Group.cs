@@ -61,6 +61,7 @@ internal sealed class Group
             }
 
             result[_key.Length + i] = _states[i].Result();
+            memory.Run.CountValue(aggregates[i], result[_key.Length + i].Bytes);
         }
 
         memory.Add(-_bytes);

@@ -30,6 +30,7 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
     private IQueryHost _host = null!;
     private PendingChanges? _changes;
     private SpillSpace? _space;
+    private ValuesInFlight? _inFlight;
     private long _sliceEnd;
     private long _pauseAt;
 
@@ -77,7 +78,7 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
     {
         var changes = _changes;
         (Context, _source, Sink, _host) = (null!, null!, null!, null!);
-        (_changes, _space, Outer, Progress) = (null, null, [], null);
+        (_changes, _space, _inFlight, Outer, Progress) = (null, null, null, [], null);
         _kept.Clear();
         _states.ForEach(static state => state.Reset());
         return changes;
@@ -97,6 +98,15 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
     public bool Spend(long workBytes = RowWorkBytes) => (Context.WorkBytes += workBytes) >= _pauseAt;
 
     public ValueTask SpendAsync(long workBytes = RowWorkBytes) => Spend(workBytes) ? YieldAsync() : default;
+
+    /// <summary>Counts a value that an expression or an aggregate has made. See <see cref="ValuesInFlight"/>.</summary>
+    public void CountValue(object source, long bytes)
+    {
+        if (bytes > ValuesInFlight.SmallBytesMax)
+        {
+            (_inFlight ??= new()).Add(source, bytes);
+        }
+    }
 
     /// <summary>Lets other work run, and spills rows if memory is short.</summary>
     public ValueTask YieldAsync() => _space is null ? YieldToHostAsync() : SpillAndYieldAsync(_space);
@@ -135,7 +145,10 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
     private ValueTask YieldToHostAsync()
     {
         _pauseAt = _sliceEnd = Context.WorkBytes + SliceWorkBytes;
-        return _host.YieldAsync(Memory.UsedBytes + (_space?.HeldBytes ?? 0) + (_changes?.Bytes ?? 0));
+
+        // The batches of small values on their way through the operators count as one slice.
+        var inFlightBytes = SliceWorkBytes + (_inFlight?.Bytes ?? 0);
+        return _host.YieldAsync(inFlightBytes + Memory.UsedBytes + (_space?.HeldBytes ?? 0) + (_changes?.Bytes ?? 0));
     }
 
     private async ValueTask SpillAndYieldAsync(SpillSpace space)
@@ -170,9 +183,19 @@ internal sealed record Frame(
     /// <summary>Returns the frame for a result that all outer rows share. Its reads must not wait for those of other outer rows.</summary>
     public Frame Detach() => this with { Source = Run };
 
+    /// <summary>Evaluates an expression of an operator. A large result is counted here, so no function needs to count its own.</summary>
     public SqlValue Evaluate(Evaluator evaluator, SqlValue[] row)
     {
         Run.Outer = Outer;
-        return evaluator(row, Run.Context);
+        var before = Run.Context.WorkBytes;
+        var value = evaluator(row, Run.Context);
+
+        // Each call spends the size of its result. So an expression that has spent little only passes on a value that exists.
+        if (Run.Context.WorkBytes - before > ValuesInFlight.SmallBytesMax)
+        {
+            Run.CountValue(evaluator, value.Bytes);
+        }
+
+        return value;
     }
 }

@@ -88,7 +88,7 @@ internal sealed class OpenBlocks(SqlServices sql)
         {
             entry = new(this, id, new(sql, request.Database, scope.Began), step, sql.Core.Host) { Origin = OriginOf(scope) };
             entry.Block.OnUsed = entry.NoteUsed;
-            if (_registry.TryAdd(entry, step.CallerOpenMax) is { } refused)
+            if (_registry.TryAdd(scope, entry, step.CallerOpenMax) is { } refused)
             {
                 return Ended(refused);
             }
@@ -202,7 +202,7 @@ internal sealed class OpenBlocks(SqlServices sql)
         {
             var part = scope.Fork(cancellation.Token);
             step = CommitSettings.Apply(block, step, sql.Core.View.Version);
-            var full = step.Request.Statements.IsEmpty ? null : _registry.CheckGrowth(entry);
+            var full = step.Request.Statements.IsEmpty ? null : _registry.CheckGrowth(scope, entry);
             answer = await block.StepAsync(part, step, full);
             scope.Join([part]);
 

@@ -185,7 +185,8 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
         return known;
     }
 
-    private void Register(Entry open) => StepErrors.Require(_core.Transactions.TryAdd(open, request.Whole.Sql.CallerOpenMax));
+    private void Register(Entry open) =>
+        StepErrors.Require(_core.Transactions.TryAdd(request.Scope, open, request.Whole.Sql.CallerOpenMax));
 
     // The pieces run in their order, so only the first one that leaves a record needs a look. A setval leaves none.
     private async Task<bool> HasBegunInPiecesAsync(RequestState scope, Func<ScriptPart, RequestName> nameOf)
@@ -295,7 +296,7 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
 
         var step = new SqlStep([], Number: 1, _core.Host.Self.Id.Value, end) { MayOutlastCall = part is null && end == SqlStepEnd.None };
         var (own, sent) = (scope.Fork(time), new StepSqlBlock(Database, part is null ? [] : [request.Whole.Sql], step));
-        var full = part is null ? null : registry.CheckGrowth(open);
+        var full = part is null ? null : registry.CheckGrowth(request.Scope, open);
         var answer = await block.StepAsync(own, new(sent, part is null ? [] : [part], MayLeave: false), full);
         registry.NoteUsed(open);
         scope.Join([own]);

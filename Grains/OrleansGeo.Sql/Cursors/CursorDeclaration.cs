@@ -40,7 +40,9 @@ internal sealed class CursorDeclaration(SqlServices sql, ExecuteSqlBatch request
             var last = await transaction.DefineAsync(part => CollectAsync(part, query.Results[0], pages));
             var cursors = (OpenCursors)(link.Cursors ??= new OpenCursors());
             var settings = new CursorSettings(last.Subject, state.Changed);
-            cursors.Add(new(facts, last.Columns, pages) { Settings = settings, Savepoints = state.Block.Savepoints.Length });
+            var cursor = new OpenCursor(facts, last.Columns, pages) { Settings = settings, Savepoints = state.Block.Savepoints.Length };
+            StepErrors.Require(link.KeptMemory?.Grow(cursor.Bytes));
+            cursors.Add(cursor);
             cursors.UsedBlockAt = sql.Core.Host.Time.GetTimestamp();
             return query with { Results = [new([], []) { Command = CursorSyntax.Tag, Warnings = last.Warnings }] };
         }

@@ -7,7 +7,7 @@ namespace OrleansGeo.Sql;
 /// inserts a key or a unique value finds out whether it is free. Index entries are collected over many chunks and sorted together, so that
 /// their runs are dense. Errors are thrown.
 /// </summary>
-internal sealed class PlainInserts(PrivateTables tables, PartRun run, LargeWriteProgress progress, SharedLimit.Share memory)
+internal sealed class PlainInserts(PrivateTables tables, PartRun run, LargeWriteProgress progress, MemoryShare memory)
 {
     // The entries leave this much of the node's memory to statements, which are refused without it.
     private const long FreeBytesMin = 128L << 20;
@@ -79,7 +79,7 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, LargeWrite
         }
 
         _entries.Clear();
-        memory.Set(_entryBytes = 0);
+        memory.Record(_entryBytes = 0);
     }
 
     // Null if two rows have the same key.
@@ -135,7 +135,7 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, LargeWrite
         _entries.AddRange(entries);
         (_table, _entryBytes) = (table, _entryBytes + bytes);
         var isFull = _entryBytes >= LargeWriteRules.EntryBytesMaxOf(run.Request) || memory.Set(_entryBytes + FreeBytesMin) is not null;
-        memory.Set(_entryBytes);
+        memory.Record(_entryBytes);
         await (isFull ? StoreEntriesAsync() : Task.CompletedTask);
     }
 

@@ -30,7 +30,7 @@ internal sealed class PlanningThreads(IGatewayHost host)
     /// <param name="work">It may run twice, and may continue for a moment after the request has ended.</param>
     /// <param name="timeout">The setting statement_timeout, if the deadline of the request may be later; else null.</param>
     /// <param name="textLength">The length of the statements, if it is known. A long text gets no first attempt.</param>
-    /// <exception cref="StoreFailedException">The deadline has passed, or the request was cancelled.</exception>
+    /// <exception cref="StoreFailedException">The deadline has passed, the request was cancelled, or memory has run out.</exception>
     public async Task<T> RunAsync<T>(RequestState scope, Func<T> work, TimeSpan? timeout = null, int textLength = 0)
     {
         if (textLength <= KeptScripts.CharsMax && await host.ScanBesideAsync(() => TryBriefly(work)) is (true, var result))
@@ -47,7 +47,7 @@ internal sealed class PlanningThreads(IGatewayHost host)
         var turn = await TakeTurnAsync(scope);
         using var stop = new CancellationTokenSource();
         var token = stop.Token;
-        var running = host.RunOnOwnThreadAsync(() => (Interrupts.TryRun(work, _ => token.IsCancellationRequested, out var value), value));
+        var running = host.RunOnOwnThreadAsync(() => TryRun(work, _ => token.IsCancellationRequested));
         host.StartShared(turn, own => EndTurnAsync(own, running));
 
         // The request does not wait until the work has noticed the signal, because one call of a function can take a second.
@@ -57,15 +57,25 @@ internal sealed class PlanningThreads(IGatewayHost host)
             throw new StoreFailedException(s_outOfTime);
         }
 
-        return (await running).value!;
+        return (await running).Result!;
+    }
+
+    private static (bool IsDone, T? Result) TryRun<T>(Func<T> work, Func<long, bool> mustStop)
+    {
+        try
+        {
+            return (Interrupts.TryRun(work, mustStop, out var result), result);
+        }
+        catch (OutOfMemoryException)
+        {
+            throw new StoreFailedException(NodeMemory.AllocationFailed);
+        }
     }
 
     private (bool IsDone, T? Result) TryBriefly<T>(Func<T> work)
     {
         var (time, began) = (host.Time, host.Time.GetTimestamp());
-        var isDone = Interrupts.TryRun(
-            work, steps => steps > Interrupts.BriefSteps || time.GetElapsedTime(began) > s_briefTimeMax, out var result);
-        return (isDone, result);
+        return TryRun(work, steps => steps > Interrupts.BriefSteps || time.GetElapsedTime(began) > s_briefTimeMax);
     }
 
     private async Task<Turn> TakeTurnAsync(RequestState scope)

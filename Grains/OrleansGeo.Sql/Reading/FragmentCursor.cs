@@ -45,7 +45,7 @@ internal sealed class FragmentCursor
 
         var scan = new FragmentScan(plan.Layout.Table, partitions, read.Order == ReadOrder.Backward, read.LimitHint);
         var cursor = new FragmentCursor(read, plan, scan, thread, reads, context);
-        return await thread.OnGatewayAsync(() => cursor.TryBeginAsync(scans[0], isOnlyCall)) ? cursor : null;
+        return await thread.ReadAsync(() => cursor.TryBeginAsync(scans[0], isOnlyCall)) ? cursor : null;
     }
 
     /// <inheritdoc cref="IRowCursor.NextAsync"/>
@@ -72,7 +72,7 @@ internal sealed class FragmentCursor
 
         // The scan is long, even if it finds few rows. Only beside the gateway's thread does its progress prolong the deadline.
         await _thread.LeaveGatewayAsync();
-        return await _thread.OnGatewayAsync(async () =>
+        return await _thread.ReadAsync(async () =>
         {
             await _reads.ContinueAsync(_scan);
             return Array.Empty<SqlValue[]>();
@@ -140,7 +140,7 @@ internal sealed class FragmentCursor
     {
         if (_found.Count == 0 && TakeEntries() is { Rows.Length: > 0 } entries)
         {
-            await _thread.OnGatewayAsync(() => LookUpAsync(entries));
+            await _thread.ReadAsync(() => LookUpAsync(entries));
         }
 
         if (!_found.TryDequeue(out var found))

@@ -27,7 +27,7 @@ internal sealed class KeyCursor(TableRead read, RowIndex? index, QueryThread thr
         }
 
         _hasEnded = true;
-        var found = await thread.OnGatewayAsync((reads, search), static call => call.reads.FindAsync(call.search));
+        var found = await thread.ReadAsync((reads, search), static call => call.reads.FindAsync(call.search));
         if (found?.Value is not { } value)
         {
             return null;

@@ -31,7 +31,7 @@ internal sealed class ManyKeysCursor(TableRead read, QueryThread thread, IFragme
             return null;
         }
 
-        var found = await thread.OnGatewayAsync(() => reads.FindAllAsync(_layout.Table, searches));
+        var found = await thread.ReadAsync(() => reads.FindAllAsync(_layout.Table, searches));
         var bytes = found.Sum(static row => (long)(row?.Value?.Length ?? 0));
         context.WorkBytes += bytes + ((long)searches.Count * StatementRun.RowWorkBytes);
         _atOnce = StoreCursor.NextCallSize(searches.Count, bytes, StoreCursor.KeysMax);

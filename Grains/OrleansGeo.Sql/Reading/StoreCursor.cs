@@ -160,13 +160,13 @@ internal sealed class StoreCursor : IRowCursor
     private async Task ReadKeysAsync(List<(int? Span, ScanRequest Scan)> asked)
     {
         ImmutableArray<ImmutableArray<Datum>> keys = [.. asked.Select(static one => one.Scan.Prefix)];
-        _pages.Enqueue(await _thread.OnGatewayAsync(() => _reads.ReadAsync(_table, keys, _isOnlyCall)));
+        _pages.Enqueue(await _thread.ReadAsync(() => _reads.ReadAsync(_table, keys, _isOnlyCall)));
     }
 
     private async Task ScanAsync(List<(int? Span, ScanRequest Scan)> asked)
     {
         var scans = asked.ConvertAll(static one => one.Scan);
-        var pages = await _thread.OnGatewayAsync(() => _reads.ScanAsync(_table, scans, _isOnlyCall));
+        var pages = await _thread.ReadAsync(() => _reads.ScanAsync(_table, scans, _isOnlyCall));
         var limitMax = Math.Min(BatchRows, 4 * BatchRows / asked.Count);
         foreach (var ((span, scan), page) in asked.Zip(pages))
         {

@@ -142,7 +142,11 @@ internal sealed class CodeHost : ICodeHost
         _site.Transaction?.Savepoints.RemoveAll(one => one.Name == savepoint);
     }
 
-    public async ValueTask YieldAsync() => StepErrors.Require(await _site.Thread.OnGatewayAsync(() => Task.FromResult(_site.Obstacle())));
+    public async ValueTask YieldAsync()
+    {
+        StepErrors.Require(_site.ChargeMemory());
+        StepErrors.Require(await _site.Thread.OnGatewayAsync(() => Task.FromResult(_site.Obstacle())));
+    }
 
     private async ValueTask<CodeRows> ExecuteAsync(CodeStatement statement, InnerStatement inner)
     {

@@ -12,11 +12,11 @@ internal sealed class DoRun : ICallSite
     private static readonly ScriptPart s_empty = Script.ParsePart("SELECT")[0];
 
     private readonly BlockStatement _statement;
-    private readonly SharedLimit.Share _memory;
+    private readonly MemoryShare _memory;
     private readonly HlcTimestamp _began;
     private readonly List<SqlSettingChange> _settings = [];
 
-    private DoRun(SqlServices sql, BlockStatement statement, PartRequest request, CallStack stack, SharedLimit.Share memory)
+    private DoRun(SqlServices sql, BlockStatement statement, PartRequest request, CallStack stack, MemoryShare memory)
     {
         (Sql, _statement, Request, Stack, _memory) = (sql, statement, request, stack, memory);
         (Thread, _began) = (new(sql.Core.Host, isLight: false), request.StatementBegan!.Value);
@@ -62,7 +62,9 @@ internal sealed class DoRun : ICallSite
         return request.Part.Inner is null ? stack.Finish(result) : result;
     }
 
-    public GeoError? Obstacle() => Request.Scope.IsOver ? SqlErrors.OutOfTime : _memory.Set(Stack.Code.Bytes);
+    public GeoError? Obstacle() => Request.Scope.IsOver ? SqlErrors.OutOfTime : ChargeMemory();
+
+    public GeoError? ChargeMemory() => _memory.Set(Stack.Code.Bytes, isLasting: Stack.HasWaited);
 
     public void CheckBeside(PartPlan plan)
     {

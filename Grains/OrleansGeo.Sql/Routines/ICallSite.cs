@@ -35,4 +35,7 @@ internal interface ICallSite
 
     /// <inheritdoc cref="RequestRun.Obstacle"/>
     GeoError? Obstacle();
+
+    /// <inheritdoc cref="RequestRun.ChargeMemory"/>
+    GeoError? ChargeMemory();
 }

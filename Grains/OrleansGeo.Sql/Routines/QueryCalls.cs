@@ -141,6 +141,8 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
 
     public GeoError? Obstacle() => outer.Obstacle();
 
+    public GeoError? ChargeMemory() => outer.ChargeMemory();
+
     public async Task<SqlResult> ExecuteAsync(SqlText text, ScriptPart part)
     {
         FollowLocks();

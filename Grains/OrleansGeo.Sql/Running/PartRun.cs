@@ -5,7 +5,7 @@ namespace OrleansGeo.Sql;
 /// <param name="Request">The request.</param>
 /// <param name="Prepared">Its plans.</param>
 /// <param name="Memory">Its share of the node's memory.</param>
-internal sealed record PartRun(SqlServices Sql, PartRequest Request, PreparedPart Prepared, SharedLimit.Share Memory)
+internal sealed record PartRun(SqlServices Sql, PartRequest Request, PreparedPart Prepared, MemoryShare Memory)
 {
     /// <summary>Whether an attempt may end with a <see cref="RowsElsewhereException"/>.</summary>
     public bool MayLeave { get; init; }

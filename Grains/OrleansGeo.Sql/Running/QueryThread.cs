@@ -20,25 +20,48 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
 
     private interface IGatewayCall
     {
+        bool HasFailed { get; }
+
         ValueTask RunAsync();
     }
 
     /// <summary>The request whose deadline follows the progress of the query beside the gateway's thread; null for none.</summary>
     public RequestState? Prolonged { get; init; }
 
+    /// <summary>Measures each <see cref="ReadAsync{T}"/>; null if the query reads no rows itself.</summary>
+    public IReadMeter? Meter { get; set; }
+
     /// <summary>Runs a query to its end. Call it on the gateway's thread.</summary>
+    /// <exception cref="StoreFailedException">An allocation of the query has failed.</exception>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<T> RunAsync<TState, T>(TState state, Func<TState, ValueTask<T>> query)
     {
         var running = _staysOnGateway ? Begin(state, query) : await BeginBesideAsync(state, query);
-        for (var call = _call; call is not null; call = _staysOnGateway ? RunPiece() : await host.ScanBesideAsync(RunPiece))
+        for (var call = _call; call is not null; call = _call)
         {
             await call.RunAsync();
             (_staysOnGateway ? null : Prolonged)?.Prolong();
+            if (_staysOnGateway)
+            {
+                RunPiece();
+            }
+            else
+            {
+                // A query that was refused memory must release it now. The queries before it in the queue would allocate more.
+                await (call.HasFailed ? host.RunBesideAsync(RunPiece) : host.ScanBesideAsync(RunPiece));
+            }
         }
 
         Invariant.Holds(running.IsCompleted);
-        return await running;
+        try
+        {
+            return await running;
+        }
+        catch (OutOfMemoryException)
+        {
+            // No query commits, so its transaction can fail as after any other error.
+            throw new StoreFailedException(NodeMemory.AllocationFailed);
+        }
     }
 
     /// <summary>Runs work on the gateway's thread. The query must await the result before it calls again.</summary>
@@ -64,6 +87,14 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
         }
     }
 
+    /// <summary>Reads rows on the gateway's thread. They are charged to the query before they wait for its next piece.</summary>
+    public Task<T> ReadAsync<T>(Func<Task<T>> read) =>
+        CallAsync((Meter, read), static call => MeasureAsync(call.Meter, call.read, static read => new ValueTask<T>(read())));
+
+    /// <summary>Does the same, and does not end the piece if it need not.</summary>
+    public ValueTask<T> ReadAsync<TState, T>(TState state, Func<TState, ValueTask<T>> read) =>
+        OnGatewayAsync((Meter, state, read), static call => MeasureAsync(call.Meter, call.state, call.read));
+
     /// <summary>Continues beside the gateway's thread, because the query is more work than its plan has shown.</summary>
     public Task LeaveGatewayAsync() =>
         _staysOnGateway ? OnGatewayAsync(() => Task.FromResult(_staysOnGateway = false)) : Task.CompletedTask;
@@ -71,6 +102,15 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
     public override void Post(SendOrPostCallback d, object? state) => (_continuations ??= new()).Enqueue((d, state));
 
     public override SynchronizationContext CreateCopy() => this;
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private static async ValueTask<T> MeasureAsync<TState, T>(IReadMeter? meter, TState state, Func<TState, ValueTask<T>> read)
+    {
+        meter?.BeginRead();
+        var rows = await read(state);
+        meter?.EndRead();
+        return rows;
+    }
 
     private Task<T> CallAsync<TState, T>(TState state, Func<TState, ValueTask<T>> work)
     {
@@ -132,16 +172,20 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
     {
         private T? _result;
 
+        public bool HasFailed { get; private set; }
+
         [AsyncMethodBuilder(typeof(PooledBuilder))]
         public async ValueTask RunAsync()
         {
             try
             {
                 _result = await work(state);
+                HasFailed = _result is GeoError;
                 thread.Post(static call => ((GatewayCall<TState, T>)call!).Complete(), this);
             }
             catch (Exception failure)
             {
+                HasFailed = true;
                 thread.Post(failure => SetException((Exception)failure!), failure);
             }
         }

@@ -7,7 +7,7 @@ using OrleansGeo.Sql.Planning.Explaining;
 namespace OrleansGeo.Sql;
 
 /// <summary>One execution of the statements of a transaction, which collects their rows.</summary>
-internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, IQueryHost, IOwnRowVersion
+internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, IQueryHost, IOwnRowVersion, IReadMeter
 {
     /// <summary>The maximum size of all results of a request.</summary>
     public const long ResultBytesMax = 16L << 20;
@@ -25,6 +25,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     private readonly SqlTransaction? _transaction = reads as SqlTransaction;
     private GatewayCalls? _calls;
     private QueryCalls? _routines;
+    private StatementMemory _memory;
     private long _heldBytes;
     private bool _isMemoryScarce;
 
@@ -46,7 +47,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     ITriggerHost IQueryHost.Triggers => _routines!.Triggers!;
 
     // The memory that it shares with the statements of its routines.
-    private long SharedBytes => (_transaction?.Bytes ?? 0) + (_routines?.Stack.Code.Bytes ?? 0);
+    private long SharedBytes =>
+        Math.Max(0, (_transaction?.Bytes ?? 0) - run.Scope.Whole.TransactionBytesCounted) + (_routines?.Stack.Code.Bytes ?? 0);
 
     private SpillSettings Spilling => run.Core.SpillQuota.Settings;
 
@@ -59,6 +61,10 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     public ValueTask<SqlResults> RunAsync()
     {
         run.Request.Part.Inner?.Begin(run.Prepared.Plan);
+        _thread.Meter = this;
+
+        // The parameters of an inner statement are variables, which its code has counted.
+        _memory.CountParameters(run.Request.Part.Inner is null ? _context.Parameters : []);
         return _thread.RunAsync(this, static self => self.CollectAllAsync());
     }
 
@@ -66,8 +72,22 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     public void ShowWritesOfCalls() => _routines?.ShowWrites();
 
     /// <summary>Returns the reason why the statements must end, such as their deadline; or null. Call it on the gateway's thread.</summary>
-    public GeoError? Obstacle() => run.Scope.IsOver ? SqlErrors.OutOfTime
-        : run.Memory.Set(_heldBytes + ResultBytes + (run.Request.Part.IsWithinStatement ? 0 : SharedBytes));
+    public GeoError? Obstacle() => run.Scope.IsOver ? SqlErrors.OutOfTime : ChargeMemory();
+
+    /// <summary>
+    /// Updates the share of the statements in the node's memory, and returns an error if they do not fit. A piece of the query may call it
+    /// too. It should do so after it has grown, because other queries allocate while it waits for the gateway.
+    /// </summary>
+    public GeoError? ChargeMemory()
+    {
+        var bytes = _heldBytes + _memory.Bytes + ResultBytes + (run.Request.Part.IsWithinStatement ? 0 : SharedBytes);
+        return run.Memory.Set(bytes, _memory.IsLasting(_context))
+            ?? (_context.WorkBytes > 2 * NodeMemory.SmallBytesMax ? run.Core.Memory.CheckHeap() : null);
+    }
+
+    void IReadMeter.BeginRead() => _memory.BeginRead(run.Scope.Whole);
+
+    void IReadMeter.EndRead() => StepErrors.Require(_memory.EndRead(run.Scope.Whole) ? ChargeMemory() : null);
 
     uint IOwnRowVersion.Show() => _transaction!.ShowRowVersion(_context.Random);
 
@@ -83,6 +103,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     async ValueTask IQueryHost.YieldAsync(long heldBytes)
     {
         _heldBytes = heldBytes;
+        StepErrors.Require(ChargeMemory());
         await _thread.LeaveGatewayAsync();
         StepErrors.Require(await _thread.OnGatewayAsync(() => Task.FromResult(ReportMemory())));
     }
@@ -96,6 +117,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     async ValueTask<SqlValue> IQueryHost.CallAsync(GatewayFunction function, SqlValue[] arguments) =>
         await _thread.OnGatewayAsync(async () =>
         {
+            StepErrors.Require(ChargeMemory());
             var value = await (_calls ??= new(run)).CallAsync(function, arguments);
             (function is AdvisoryFunction ? Stack : null)?.Cursors.ForEach(static cursor => cursor.Work.NoteLock());
             Stack?.HasWaited |= function is AdvisoryFunction { Unlocks: false } or { Name: GatewayFunction.Sleep };
@@ -201,6 +223,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     private async ValueTask<SqlResult> CollectAsync(PreparedQuery query, ResultShape shape)
     {
         shape.CheckDescribed(run.Request.Whole.Sql.Connection);
+        _memory.MayWait = query.MayWait;
         var meter = new WorkMeter(run.Core, run.Scope);
         var rows = query.ReturnsRows ? RowsOf(query, shape) : null;
         var cursor = run.Request.Part.Inner?.Cursor?.Rows;
@@ -227,6 +250,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
                     cursor.WritePage();
                 }
             }
+
+            StepErrors.Require(ResultBytes < MemoryShare.UnitBytes ? null : ChargeMemory());
         }
 
         if (_routines is not null)
@@ -282,6 +307,10 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         ResultBytes = 0;
     }
 
-    private async Task EmitAsync(SqlResult piece) =>
-        ResultBytes = await _thread.OnGatewayAsync(() => run.Emit!(piece)) is { } error ? throw new StoreFailedException(error) : 0;
+    private async Task EmitAsync(SqlResult piece)
+    {
+        StepErrors.Require(ChargeMemory());
+        StepErrors.Require(await _thread.OnGatewayAsync(() => run.Emit!(piece)));
+        ResultBytes = 0;
+    }
 }

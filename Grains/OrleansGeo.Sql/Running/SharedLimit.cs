@@ -19,9 +19,6 @@ internal sealed class SharedLimit(long max, long callerMax, Func<long, string> d
 
     public static SharedLimit OfRequests() => new(4 * RequestsOfCallerMax, RequestsOfCallerMax, static count => $"{count} requests of SQL");
 
-    /// <summary>A node has a quarter of the heap that the chart gives it by default.</summary>
-    public static SharedLimit OfMemory() => new(512L << 20, 384L << 20, static bytes => $"{bytes >> 20} MiB for statements of SQL");
-
     public static SharedLimit OfStreams() => new(32, 24, static count => $"{count} large results");
 
     public Share Open(RequestState scope) => new(this, scope.Options.Source?.Caller);
@@ -42,8 +39,6 @@ internal sealed class SharedLimit(long max, long callerMax, Func<long, string> d
             : null;
     }
 
-    private bool IsHalfUsed(object? caller) => _all > max / 2 || _byCaller.GetValueOrDefault(caller ?? this) > callerMax / 2;
-
     private GeoError Refusal(string code, string callers, long limit) =>
         new(GeoErrorKind.Overloaded, code, $"this node allows {callers} {describe(limit)} at once; wait until some end", RetryAfterMs: 200);
 
@@ -51,9 +46,6 @@ internal sealed class SharedLimit(long max, long callerMax, Func<long, string> d
     internal sealed class Share(SharedLimit limit, object? caller) : IDisposable
     {
         private long _amount;
-
-        /// <summary>True if the node, or the caller of the request, has used more than half of its limit.</summary>
-        public bool IsScarce => limit.IsHalfUsed(caller);
 
         /// <summary>Records how much the request holds now. Returns an error if it has grown beyond a limit.</summary>
         public GeoError? Set(long amount)

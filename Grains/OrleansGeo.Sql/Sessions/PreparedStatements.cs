@@ -10,7 +10,7 @@ namespace OrleansGeo.Sql;
 internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
 {
     private const int CountMax = 10_000;
-    private const int ColumnChars = 32;
+    private const int ColumnBytes = 64;
     private const int CharsMax = 4 << 20;
 
     private SqlSession Session => machine.State.Session;
@@ -30,18 +30,19 @@ internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
     {
         if (result.Command is "DISCARD ALL" or "DEALLOCATE ALL")
         {
-            Session.Link!.Prepared = null;
+            (Session.Link!.Prepared, Session.Link.PreparedBytes) = (null, 0);
         }
-        else if (result.Subject is { } name)
+        else if (result.Subject is { } name && Session.Link!.Prepared!.Remove(name, out var removed))
         {
-            Session.Link!.Prepared!.Remove(name);
+            Session.Link.PreparedBytes -= BytesOf(removed);
         }
 
         machine.Completed(result);
     }
 
     // A short text with * can have many columns, which take memory too.
-    private static int CharsOf(SqlPreparedStatement one) => one.Text.Length + (ColumnChars * one.Description.Columns.Length);
+    private static int BytesOf(SqlPreparedStatement one) =>
+        (sizeof(char) * one.Text.Length) + (ColumnBytes * one.Description.Columns.Length);
 
     private static int OidOf(TypeSyntax type, StoreCatalog catalog)
     {
@@ -66,14 +67,21 @@ internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
             ?? throw new StoreFailedException(SqlErrors.InText(described.Error!, request.Whole.Sql.Text, prepare.Start));
         var all = link.Prepared ??= new(StringComparer.Ordinal);
         var prepared = new SqlPreparedStatement(prepare.Text, description);
-        if (all.Count >= CountMax || all.Values.Sum(CharsOf) + CharsOf(prepared) > CharsMax)
+        if (all.Count >= CountMax || link.PreparedBytes + BytesOf(prepared) > sizeof(char) * CharsMax)
         {
             throw new SqlException(
                 SqlStates.LimitExceeded, $"a connection can prepare {CountMax} statements of {CharsMax} characters; deallocate some");
         }
 
-        machine.Completed(all.TryAdd(prepare.Name.Text, prepared) ? new([], []) { Command = prepare.Tag }
-            : throw new SqlException(SqlStates.DuplicateStatement, $"prepared statement \"{prepare.Name.Text}\" already exists"));
+        if (all.ContainsKey(prepare.Name.Text))
+        {
+            throw new SqlException(SqlStates.DuplicateStatement, $"prepared statement \"{prepare.Name.Text}\" already exists");
+        }
+
+        StepErrors.Require(link.KeptMemory?.Grow(BytesOf(prepared)));
+        all.Add(prepare.Name.Text, prepared);
+        link.PreparedBytes += BytesOf(prepared);
+        machine.Completed(new([], []) { Command = prepare.Tag });
     }
 
     private async Task BindAsync(PartRequest request, SessionStatement.Execute execute)

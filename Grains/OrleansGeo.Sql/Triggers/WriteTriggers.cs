@@ -118,7 +118,7 @@ internal sealed class WriteTriggers : ITriggerRun
         }
     }
 
-    private async Task<(PartRun, SqlTransaction, TriggerQueue)> PrepareAsync(SharedLimit.Share memory)
+    private async Task<(PartRun, SqlTransaction, TriggerQueue)> PrepareAsync(MemoryShare memory)
     {
         var run = new PartRun(_sql, _request, await _sql.Preparer.PrepareAsync(_request), memory);
         var stack = new CallStack(run.Prepared.Context) { View = run.Scope.View, MayWrite = true, MayDefine = false };

@@ -80,6 +80,22 @@ public sealed class CallerLimitTests : IDisposable
         Assert.Equal(200, (await SendAsync(api, s_greedy, "/read", new byte[600], isLengthDeclared)).StatusCode);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Bodies_count_against_the_memory_of_the_node_also_without_limits_for_callers(bool isLengthDeclared)
+    {
+        var (memory, body) = (new NodeMemory(1 << 20), new byte[150_000]);
+        await using var api = await StartAsync(CallerLimits.None, memory: memory);
+        var held = SendAsync(api, s_greedy, "/held", body, isLengthDeclared);
+        await _arrived.Task;
+        Assert.Equal(429, (await SendAsync(api, s_modest, "/read", body, isLengthDeclared)).StatusCode);
+        Assert.Equal(200, (await SendAsync(api, s_greedy, "/read", new byte[300], isLengthDeclared)).StatusCode);
+        _end.SetResult();
+        await held;
+        await Eventually.HoldsAsync("the memory is free", () => memory.UsedBytes == 0);
+    }
+
     [Fact]
     public async Task Running_response_is_never_rejected_but_counts_for_the_next_request()
     {
@@ -165,8 +181,9 @@ public sealed class CallerLimitTests : IDisposable
             }
         })).Response;
 
-    private Task<ApiFixture> StartAsync(CallerLimits limits, string? key = null) => ApiFixture.StartAsync(
-        key is null ? null : _keys.Path, key, services: services => services.AddSingleton(limits), map: app =>
+    private Task<ApiFixture> StartAsync(CallerLimits limits, string? key = null, NodeMemory? memory = null) => ApiFixture.StartAsync(
+        key is null ? null : _keys.Path, key,
+        services: services => services.AddSingleton(limits).AddSingleton(memory ?? NodeMemory.ForHeap()), map: app =>
         {
             app.Map("/held", async (HttpContext http) =>
             {

@@ -84,17 +84,6 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
     }
 
     [Fact]
-    public async Task Announced_message_counts_for_the_memory_of_its_caller()
-    {
-        await using var host = await PostgresHost.StartAsync(
-            shop, static services => services.AddSingleton(new CallerLimits { BytesMax = 1 << 20 }));
-        await using var client = await host.ConnectAsync();
-        Assert.Equal("FATAL 53000, closed", await client.Bytes('Q', 2 << 20).ReadAsync());
-        await using var next = await host.ConnectAsync();
-        Assert.Equal("empty, ready I", await next.Query("").ReadAsync());
-    }
-
-    [Fact]
     public async Task Password_is_asked_only_inside_TLS_and_must_allow_the_database()
     {
         var (reader, stranger) = (_keys.Add("reader", "read:shop"), _keys.Add("stranger", "admin:other"));
@@ -178,7 +167,7 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
     public async Task Large_result_counts_only_with_its_current_piece_and_can_be_cancelled()
     {
         await using var host = await PostgresHost.StartAsync(
-            shop, static services => services.AddSingleton(new CallerLimits { BytesMax = 8 << 20 }));
+            shop, static services => services.AddSingleton(new NodeMemory(8 << 20)));
         await using var reader = await host.ConnectAsync();
         await using var other = await host.ConnectAsync();
         var (pieces, answered) = (0, "");
@@ -186,7 +175,7 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
         {
             if (request is FetchSqlRows && ++pieces == 12)
             {
-                answered = await other.Query("").ReadAsync();
+                answered = await other.Query(new string(' ', 100_000)).ReadAsync();
             }
 
             return null;

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http.Features;
+using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Resources;
 
 namespace OrleansGeo.Api.Access.Callers;
@@ -10,13 +11,21 @@ namespace OrleansGeo.Api.Access.Callers;
 /// </summary>
 internal sealed class CountedRequest : IDisposable, IRequestBodyPipeFeature
 {
+    // The bytes of a body, its parsed JSON, and its strings with two bytes for each character.
+    private const int BodyCopies = 4;
+
+    // The bytes of a response, and the rows from which they were written.
+    private const int ResponseCopies = 3;
+
     private readonly CallerUsage _usage;
     private readonly CallerId _caller;
     private readonly KeyRates? _rates;
     private readonly HttpContext _http;
     private readonly IRequestBodyPipeFeature? _body;
     private PipeReader? _reader;
+    private MemoryShare? _share;
     private long _bytes;
+    private long _memoryBytes;
     private bool _hasEnded;
 
     private CountedRequest(CallerUsage usage, CallerId caller, KeyRates? rates, HttpContext http, long bytes, bool isCountedAsRead)
@@ -36,7 +45,7 @@ internal sealed class CountedRequest : IDisposable, IRequestBodyPipeFeature
                 var request = (CountedRequest)state;
                 if (!request._hasEnded)
                 {
-                    request.Grow(request._http.Response.ContentLength ?? 0);
+                    request.CountResponse(request._http.Response.ContentLength ?? 0);
                 }
 
                 return Task.CompletedTask;
@@ -46,8 +55,10 @@ internal sealed class CountedRequest : IDisposable, IRequestBodyPipeFeature
 
     public PipeReader Reader => _reader ??= new CountingReader(_body!.Reader, this);
 
+    private NodeMemory Memory { get; init; } = null!;
+
     /// <summary>Starts counting a request. Returns null and an error if it is rejected.</summary>
-    public static CountedRequest? Begin(CallerUsage usage, Credential? key, HttpContext http, out GeoError? error)
+    public static CountedRequest? Begin(CallerUsage usage, NodeMemory memory, Credential? key, HttpContext http, out GeoError? error)
     {
         // A compressed body uses more memory than its declared length, and a body may have no declared length.
         var declared = http.Request.ContentLength;
@@ -72,13 +83,51 @@ internal sealed class CountedRequest : IDisposable, IRequestBodyPipeFeature
             return null;
         }
 
-        return new(usage, caller, rates, http, bytes, isCountedAsRead && !isFile);
+        var request = new CountedRequest(usage, caller, rates, http, bytes, isCountedAsRead && !isFile) { Memory = memory };
+        error = request.Charge(isFile ? bytes : BodyCopies * bytes, isLasting: isFile);
+        if (error is null)
+        {
+            return request;
+        }
+
+        request.Dispose();
+        return null;
+    }
+
+    /// <summary>Refuses a large response to a GET, which has changed nothing, if the node has no memory for it.</summary>
+    /// <exception cref="CallerLimitException">It does not fit.</exception>
+    public static void CheckResponse(HttpContext http, long bytes)
+    {
+        if (bytes < MemoryShare.UnitBytes || !HttpMethods.IsGet(http.Request.Method))
+        {
+            return;
+        }
+
+        using var share = http.RequestServices.GetRequiredService<NodeMemory>().OpenBrief(GeoRequest.SourceOf(http).Caller);
+        if (share.Set(ResponseCopies * bytes) is { } refusal)
+        {
+            throw new CallerLimitException(refusal);
+        }
     }
 
     public void Dispose()
     {
         _hasEnded = true;
         _usage.End(_caller, _bytes);
+        _share?.Dispose();
+    }
+
+    // A small request opens no share.
+    private MemoryShare? ShareAfter(long bytes) => (_memoryBytes += bytes) < MemoryShare.UnitBytes
+        ? null
+        : _share ??= Memory.OpenBrief(GeoRequest.SourceOf(_http).Caller);
+
+    private GeoError? Charge(long bytes, bool isLasting = false) => ShareAfter(bytes)?.Set(_memoryBytes, isLasting);
+
+    private void CountResponse(long bytes)
+    {
+        Grow(bytes);
+        ShareAfter(ResponseCopies * bytes)?.Record(_memoryBytes);
     }
 
     private GeoError? Grow(long bytes)
@@ -121,7 +170,7 @@ internal sealed class CountedRequest : IDisposable, IRequestBodyPipeFeature
             if (more > 0)
             {
                 _counted += more;
-                if (request.Grow(more) is { } error)
+                if ((request.Grow(more) ?? request.Charge(BodyCopies * more)) is { } error)
                 {
                     throw new CallerLimitException(error);
                 }
@@ -132,7 +181,7 @@ internal sealed class CountedRequest : IDisposable, IRequestBodyPipeFeature
     }
 }
 
-/// <summary>The body that is being read exceeds its caller's limit. The request was not executed.</summary>
+/// <summary>A body or a response exceeds a limit of memory. The request has changed nothing.</summary>
 internal sealed class CallerLimitException(GeoError error) : Exception(error.Detail)
 {
     /// <summary>The error to return.</summary>

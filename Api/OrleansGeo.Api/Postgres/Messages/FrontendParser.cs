@@ -21,6 +21,9 @@ internal static class FrontendParser
         _ => null,
     };
 
+    /// <inheritdoc cref="Invalid.IsSimple"/>
+    public static bool IsSimple(byte type) => (char)type is 'Q' or 'F' or 'S';
+
     /// <summary>Parses the content of a message. The result keeps no reference to the bytes.</summary>
     public static FrontendMessage Read(byte type, ReadOnlySpan<byte> bytes, ClientEncoding? encoding = null)
     {
@@ -42,7 +45,7 @@ internal static class FrontendParser
             'X' => new Terminate(),
             _ => RefuseFunctionCall(ref body),
         };
-        return body.Finish() is { } error ? new Invalid(error, (char)type is 'Q' or 'F' or 'S') : message;
+        return body.Finish() is { } error ? new Invalid(error, IsSimple(type)) : message;
     }
 
     private static Sync RefuseFunctionCall(ref MessageBody body)

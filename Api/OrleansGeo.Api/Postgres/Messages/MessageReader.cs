@@ -16,11 +16,19 @@ internal sealed class MessageReader(PipeReader input)
 
     private ReadOnlySequence<byte> _buffer;
     private (byte Type, ReadOnlySequence<byte> Body) _last;
+    private byte _type;
+    private int _unskippedBytes;
     private bool _hasBuffer;
     private bool _isCompleted;
 
     /// <summary>The length of the message that <see cref="Read"/> has returned or waits for; 0 if it is not known.</summary>
     public int MessageBytes { get; private set; }
+
+    /// <summary>True if that message has a text of SQL, parameters or data.</summary>
+    public bool HasContent => MessageBytes > 0 && FrontendParser.BytesMaxOf(_type) == PostgresLimits.MessageBytesMax;
+
+    /// <summary>True if that message is CopyData.</summary>
+    public bool IsCopyData => _type == 'd';
 
     /// <summary>The encoding of the next texts; null for UTF-8.</summary>
     public ClientEncoding? ClientEncoding { get; set; }
@@ -76,6 +84,12 @@ internal sealed class MessageReader(PipeReader input)
     public FrontendMessage? Read(int bytesMax = PostgresLimits.MessageBytesMax)
     {
         MessageBytes = 0;
+        if (_unskippedBytes > 0)
+        {
+            var skipped = (int)Math.Min(_unskippedBytes, _buffer.Length);
+            (_buffer, _unskippedBytes) = (_buffer.Slice(skipped), _unskippedBytes - skipped);
+        }
+
         if (_buffer.Length < HeaderBytes)
         {
             return null;
@@ -84,14 +98,28 @@ internal sealed class MessageReader(PipeReader input)
         Span<byte> header = stackalloc byte[HeaderBytes];
         _buffer.Slice(0, HeaderBytes).CopyTo(header);
         var length = CheckHeader(header[0], BinaryPrimitives.ReadInt32BigEndian(header[1..]), bytesMax);
-        MessageBytes = HeaderBytes + length;
+        (_type, MessageBytes) = (header[0], HeaderBytes + length);
         if (_buffer.Length < MessageBytes)
         {
             return null;
         }
 
         _last = (header[0], Take(HeaderBytes, length));
-        return ReadLast();
+        try
+        {
+            return ReadLast();
+        }
+        catch (OutOfMemoryException) when (!IsCopyData)
+        {
+            return Refuse(NodeMemory.AllocationFailed, hasArrived: true);
+        }
+    }
+
+    /// <summary>Replaces the message that <see cref="Read"/> has returned or waits for. The rest of it is dropped as it arrives.</summary>
+    public FrontendMessage.Invalid Refuse(GeoError error, bool hasArrived)
+    {
+        (_unskippedBytes, _last) = (hasArrived ? 0 : MessageBytes, (_type, ReadOnlySequence<byte>.Empty));
+        return new(error, FrontendParser.IsSimple(_type));
     }
 
     /// <summary>Returns the last message in the present encoding. Call it before <see cref="FillAsync"/>.</summary>

@@ -28,21 +28,26 @@ internal sealed class MessageWriter(PipeWriter output, CancellationToken abandon
     public ClientEncoding? ClientEncoding { get; set; }
 
     /// <summary>Writes a whole message.</summary>
-    public void Write(char type, ReadOnlySpan<byte> content = default)
-    {
-        // Each call of the pipe takes a lock, and most messages fit into its buffer.
-        var buffer = output.GetSpan(HeaderBytes);
-        var fitting = Math.Min(content.Length, buffer.Length - HeaderBytes);
-        buffer[0] = (byte)type;
-        BinaryPrimitives.WriteInt32BigEndian(buffer[1..], content.Length + sizeof(int));
-        content[..fitting].CopyTo(buffer[HeaderBytes..]);
-        output.Advance(HeaderBytes + fitting);
-        if (fitting < content.Length)
-        {
-            output.Write(content[fitting..]);
-        }
+    public void Write(char type, ReadOnlySpan<byte> content = default) => Write(type, content, content.Length);
 
-        _unflushedBytes += HeaderBytes + content.Length;
+    /// <summary>
+    /// Writes the beginning of a message and returns the rest, so that a large message is never copied as a whole. If there is a rest,
+    /// <see cref="IsFull"/> is true.
+    /// </summary>
+    public ReadOnlyMemory<byte> WriteStart(char type, ReadOnlyMemory<byte> content)
+    {
+        var length = Math.Min(content.Length, UnflushedBytesMax);
+        Write(type, content.Span[..length], content.Length);
+        return content[length..];
+    }
+
+    /// <summary>Continues such a message in the same way.</summary>
+    public ReadOnlyMemory<byte> WriteRest(ReadOnlyMemory<byte> rest)
+    {
+        var length = Math.Min(rest.Length, UnflushedBytesMax);
+        output.Write(rest.Span[..length]);
+        _unflushedBytes += length;
+        return rest[length..];
     }
 
     /// <summary>Writes the answer to a request for encryption, which has no type and no length.</summary>
@@ -113,5 +118,22 @@ internal sealed class MessageWriter(PipeWriter output, CancellationToken abandon
             // No error may follow a part of an answer, because its statement may have committed.
             throw new IOException("The client does not read.", cancelled);
         }
+    }
+
+    private void Write(char type, ReadOnlySpan<byte> content, int wholeLength)
+    {
+        // Each call of the pipe takes a lock, and most messages fit into its buffer.
+        var buffer = output.GetSpan(HeaderBytes);
+        var fitting = Math.Min(content.Length, buffer.Length - HeaderBytes);
+        buffer[0] = (byte)type;
+        BinaryPrimitives.WriteInt32BigEndian(buffer[1..], wholeLength + sizeof(int));
+        content[..fitting].CopyTo(buffer[HeaderBytes..]);
+        output.Advance(HeaderBytes + fitting);
+        if (fitting < content.Length)
+        {
+            output.Write(content[fitting..]);
+        }
+
+        _unflushedBytes += HeaderBytes + content.Length;
     }
 }

@@ -46,7 +46,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         var transaction = new OpenTransaction(new(core.Host.Self.Id, _incarnation.Value, id), database, begin);
         var source = scope.Options.Source is { } client ? client with { Span = null } : null;
         var entry = new Entry(transaction, begin.Caller, core) { Origin = scope.Origin, Source = source };
-        if (_registry.TryAdd(entry, begin.CallerOpenMax) is { } refused)
+        if (_registry.TryAdd(scope, entry, begin.CallerOpenMax) is { } refused)
         {
             return scope.Fail<TransactionBegun>(refused);
         }
@@ -108,7 +108,8 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         }
 
         // Other steps are always allowed, because they let the transaction end, which frees memory.
-        if (step is TransactionStep.Read or TransactionStep.Scan or TransactionStep.Write && _registry.CheckGrowth(entry) is { } refused)
+        if (step is TransactionStep.Read or TransactionStep.Scan or TransactionStep.Write
+            && _registry.CheckGrowth(scope, entry) is { } refused)
         {
             return scope.Fail<TransactionAnswer>(refused);
         }

@@ -29,6 +29,12 @@ internal abstract class RegisteredTransaction(Key id, string database, string? c
     /// <summary>The share of the quota that it uses now.</summary>
     public (int Open, long Bytes) Counted { get; set; }
 
+    /// <summary>Its share of the node's memory; null while it is too small to count.</summary>
+    public MemoryShare? Memory { get; set; }
+
+    /// <summary>The <see cref="RequestSource.Caller"/> to which that share is charged.</summary>
+    public object? MemoryCaller { get; set; }
+
     /// <summary>The share that it needs. One that has ended is not open, but may be kept to answer repeated steps.</summary>
     public abstract (int Open, long Bytes) Needed { get; }
 
@@ -66,13 +72,14 @@ internal sealed class TransactionRegistry(GatewayServices core)
     public bool AreAnyIn(long database) => _byId.Values.Any(one => one.DatabaseId == database && one.Counted.Open > 0 && !IsAbandoned(one));
 
     /// <summary>Adds a transaction, or returns the limit that forbids it. Its caller may have a lower limit than others.</summary>
-    public GeoError? TryAdd(RegisteredTransaction transaction, int? callerOpenMax)
+    public GeoError? TryAdd(RequestState scope, RegisteredTransaction transaction, int? callerOpenMax)
     {
         var refusal = _quota.Check(transaction.Caller, core.Host.OpenTransactionBytesMax, callerOpenMax);
         if (refusal is null)
         {
             _byId.Add(transaction.Id, transaction);
             transaction.DatabaseId = core.DatabaseUse.IdOf(transaction.Database);
+            transaction.MemoryCaller = scope.Options.Source?.Caller;
             NoteUsed(transaction);
             transaction.AddedAt = transaction.UsedAt;
             _ = _isSweeping ? Task.CompletedTask : SweepAsync();
@@ -81,9 +88,13 @@ internal sealed class TransactionRegistry(GatewayServices core)
         return refusal;
     }
 
-    /// <summary>Returns null if a transaction may read or write more.</summary>
-    public GeoError? CheckGrowth(RegisteredTransaction transaction) =>
-        _quota.CheckGrowth(transaction.Caller, core.Host.OpenTransactionBytesMax);
+    /// <summary>Returns null if a transaction may read or write more in a request.</summary>
+    public GeoError? CheckGrowth(RequestState scope, RegisteredTransaction transaction)
+    {
+        scope.Whole.TransactionBytesCounted = transaction.Counted.Bytes;
+        return transaction.Memory?.Set(transaction.Counted.Bytes)
+            ?? _quota.CheckGrowth(transaction.Caller, core.Host.OpenTransactionBytesMax);
+    }
 
     /// <summary>Restarts the idle time of a transaction, and counts its present size.</summary>
     public void NoteUsed(RegisteredTransaction transaction)
@@ -115,6 +126,12 @@ internal sealed class TransactionRegistry(GatewayServices core)
     {
         _quota.Add(transaction.Caller, share.Open - transaction.Counted.Open, share.Bytes - transaction.Counted.Bytes);
         transaction.Counted = share;
+        if (share.Bytes >= MemoryShare.KeptUnitBytes)
+        {
+            transaction.Memory ??= core.Memory.OpenKept(transaction.MemoryCaller);
+        }
+
+        transaction.Memory?.Record(share.Bytes);
     }
 
     // Runs only while there are transactions.

@@ -132,6 +132,10 @@ public sealed class RawClient(Stream stream) : IAsyncDisposable
         return string.Join(", ", answers);
     }
 
+    /// <summary>Reads only the status of a response of HTTP, for a client that leaves the rest unread.</summary>
+    public async Task<string> ReadHttpStatusAsync() =>
+        await ReadBytesAsync("HTTP/1.1 200".Length) is { } line ? Encoding.ASCII.GetString(line.AsSpan(^3..)) : "closed";
+
     public ValueTask DisposeAsync() => _stream.DisposeAsync();
 
     private async Task<byte[]?> ReadBytesAsync(int count)

@@ -1,0 +1,10 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>Charges the rows that a query reads to its share of the node's memory. Used on the gateway's thread.</summary>
+internal interface IReadMeter
+{
+    void BeginRead();
+
+    /// <exception cref="StoreFailedException">The node has no memory for the rows.</exception>
+    void EndRead();
+}

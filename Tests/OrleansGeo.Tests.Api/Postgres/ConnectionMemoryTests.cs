@@ -1,0 +1,65 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace OrleansGeo.Tests.Api.Postgres;
+
+/// <summary>What a connection receives and keeps counts against the memory of its node. A refusal does not end the connection.</summary>
+public sealed class ConnectionMemoryTests(ShopCluster shop) : IClassFixture<ShopCluster>
+{
+    private readonly NodeMemory _memory = new(1 << 20);
+
+    [Fact]
+    public async Task Message_that_does_not_fit_is_skipped()
+    {
+        var large = new string('x', 400_000);
+        await using var host = await StartAsync();
+        await using var client = await host.ConnectAsync();
+        Assert.Equal("ERROR 53200, ready I", await client.Query($"SELECT '{large}'").ReadAsync());
+        Assert.Equal("BEGIN, ready T", await client.Query("BEGIN").ReadAsync());
+        Assert.Equal("parsed, ERROR 53200, ready E", await client.Run("SELECT $1::text", large).Sync().ReadAsync());
+        Assert.Equal("ROLLBACK, ready I", await client.Query("ROLLBACK").ReadAsync());
+
+        Assert.Equal("copy in", await client.Query($"COPY {await shop.NewTableAsync()} FROM STDIN").ReadAsync());
+        Assert.Equal("ERROR 53200, ready I", await client.Message('d', large).Message('d', large).Message('c').ReadAsync());
+        Assert.Equal("empty, ready I", await client.Query("").ReadAsync());
+    }
+
+    [Fact]
+    public async Task Announced_message_counts_until_its_connection_ends()
+    {
+        await using var host = await StartAsync();
+        await using var other = await host.ConnectAsync();
+        await using (var slow = await host.ConnectAsync())
+        {
+            await slow.Bytes('Q', 270_000).SendAsync();
+            await Eventually.HoldsAsync("the message counts", () => _memory.UsedBytes > 0);
+            Assert.Equal("ERROR 53200, ready I", await other.Query(new string(' ', 100_000)).ReadAsync());
+            Assert.Equal("empty, ready I", await other.Query("").ReadAsync());
+        }
+
+        await Eventually.HoldsAsync("the memory is free", () => _memory.UsedBytes == 0);
+    }
+
+    [Theory]
+    [InlineData(null, "DEALLOCATE ALL")]
+    [InlineData("PREPARE {0} AS {1}", "DEALLOCATE ALL")]
+    [InlineData("DECLARE {0} CURSOR WITH HOLD FOR {1}", "CLOSE ALL")]
+    public async Task Prepared_statements_and_cursors_count_until_they_are_closed(string? form, string closing)
+    {
+        var query = $"SELECT '{new string('x', 20_000)}'";
+        await using var host = await StartAsync();
+        await using var client = await host.ConnectAsync();
+        var answers = "";
+        for (var i = 0; i < 30 && !answers.Contains("ERROR", StringComparison.Ordinal); i++)
+        {
+            var sent = form is null ? client.Parse(query, $"s{i}").Sync() : client.Query(string.Format(null, form, $"s{i}", query));
+            answers = await sent.ReadAsync();
+        }
+
+        Assert.Equal("ERROR 53200, ready I", answers);
+        Assert.EndsWith("SELECT 1, ready I", await client.Run("SELECT 1").Sync().ReadAsync(), StringComparison.Ordinal);
+        await client.Query(closing).ReadAsync();
+        await Eventually.HoldsAsync("the memory is free", () => _memory.UsedBytes == 0);
+    }
+
+    private Task<PostgresHost> StartAsync() => PostgresHost.StartAsync(shop, services => services.AddSingleton(_memory));
+}

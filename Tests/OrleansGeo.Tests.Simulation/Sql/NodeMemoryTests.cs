@@ -1,0 +1,102 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Simulation.Cluster;
+using OrleansGeo.Simulation.Scenarios;
+
+namespace OrleansGeo.Tests.Simulation.Sql;
+
+/// <summary>All memory of statements and transactions counts against one budget of their node.</summary>
+public sealed class NodeMemoryTests
+{
+    // One caller gets 8 MiB for statements that wait, so two of 3 to 4 MiB fit.
+    private const long BudgetBytes = 16 << 20;
+    private const int Clients = 6;
+
+    private readonly NodeMemory _memory;
+    private readonly ScenarioHost _host;
+    private Func<bool> _isHeapFull = static () => false;
+
+    public NodeMemoryTests()
+    {
+        _memory = new(BudgetBytes, () => _isHeapFull());
+        _host = new(880_101, options => options with { Memory = _memory }, 200);
+        _host.CreateItems("regional");
+        Assert.Null(Ask("modest", "INSERT INTO items (id, n, region) VALUES (1, 0, ''), (2, 0, repeat('x', 900000))").State);
+    }
+
+    [Fact]
+    public void Statements_beyond_the_budget_get_53200_and_small_ones_are_served()
+    {
+        string[] statements =
+        [
+            Holding("repeat('x', 1100000 + g)"),
+            Holding("array_fill(g, ARRAY[140000])"),
+            Holding("(SELECT string_agg(repeat('x', 5000), '') FROM generate_series(g, 220))"),
+            "SELECT pg_sleep(1), region < 'a' FROM items WHERE id = 2",
+            "SELECT pg_sleep(1), region < 'a' FROM items WHERE id > 1",
+            "DO $$ DECLARE s text := repeat('x', 1500000); BEGIN PERFORM pg_sleep(1); END $$",
+            $"SELECT pg_sleep(1), 0 IN ({string.Join(',', Enumerable.Range(1, 4_000))})",
+        ];
+        Assert.All(statements, sql =>
+        {
+            var states = new List<string?>();
+            for (var i = 0; i < 2 * Clients; i++)
+            {
+                _host.Begin(async () => states.Add((await Connect("greedy").QueryAsync(sql)).State));
+                _host.RunFor(20);
+            }
+
+            Assert.InRange(_memory.UsedBytes, 1, BudgetBytes);
+            Assert.Null(Ask("greedy", "UPDATE items SET n = n + 1 WHERE id = 1").State);
+            Assert.Null(Ask("modest", "SELECT length(repeat('x', 600000 + id::int)) FROM items WHERE id = 1").State);
+            _host.RunUntil(() => states.Count == 2 * Clients, 60_000, "the statements have not ended");
+            Assert.Equal([null, "53200"], states.Distinct().Order(StringComparer.Ordinal));
+            Assert.Equal(0, _memory.UsedBytes);
+        });
+    }
+
+    [Fact]
+    public void Open_transactions_count_until_they_end()
+    {
+        var (connections, id) = (Enumerable.Range(0, Clients).Select(_ => Connect("greedy")).ToList(), 10);
+        var states = connections.ConvertAll(connection => Enumerable.Range(0, 10)
+            .Select(_ => Ask(connection, $"BEGIN; INSERT INTO items (id, region) VALUES ({id++}, repeat('x', 300000))").State)
+            .FirstOrDefault(static state => state is not null));
+
+        Assert.Equal([null, "53200"], states.Distinct());
+        Assert.InRange(_memory.UsedBytes, BudgetBytes / 4, BudgetBytes);
+        Assert.All(connections, connection => Assert.Null(Ask(connection, "ROLLBACK").State));
+        Assert.Equal(0, _memory.UsedBytes);
+    }
+
+    [Fact]
+    public void Full_heap_and_failed_allocation_end_only_the_large_statement()
+    {
+        const string Large = "SELECT length(repeat('x', 1500000 + id::int)) FROM items WHERE id = 1";
+        var connection = Connect("greedy");
+
+        _isHeapFull = static () => true;
+        Assert.Equal("53200", Ask(connection, Large).State);
+        Assert.Null(Ask(connection, "UPDATE items SET n = n + 1 WHERE id = 1").State);
+
+        // The statement asks in the middle of its work, as it allocates.
+        _isHeapFull = static () => throw new InsufficientMemoryException();
+        Assert.Equal("53200", Ask(connection, Large).State);
+        Assert.Equal("53200", _host.Query(1, Large).State());
+
+        _isHeapFull = static () => false;
+        Assert.Equal("1500001", Ask(connection, Large).Text);
+        Assert.Equal(0, _memory.UsedBytes);
+    }
+
+    private static string Holding(string value) =>
+        $"SELECT pg_sleep(1), v IS NULL FROM (SELECT {value} AS v FROM generate_series(1, 1) g OFFSET 0) s";
+
+    private SimSqlConnection Connect(string caller) => new(_host.StoreOf(new(1))!, SqlHost.Database)
+    {
+        Options = new(TimeSpan.FromSeconds(30)) { Source = new RequestSource(caller, null, null, null) },
+    };
+
+    private SimSqlAnswer Ask(string caller, string sql) => Ask(Connect(caller), sql);
+
+    private SimSqlAnswer Ask(SimSqlConnection connection, string sql) => _host.Ask(1, _ => connection.QueryAsync(sql));
+}
