@@ -42,6 +42,9 @@ internal readonly record struct NodeFacts(
 
     /// <inheritdoc cref="PartRequest.IndexedAt"/>
     public HlcTimestamp? IndexedAt { get; init; }
+
+    /// <inheritdoc cref="RequestOptions.SignedIn"/>
+    public string? SignedIn { get; init; }
 }
 
 /// <summary>Binds the statements of a transaction to the tables and the parameters of one request. Pure.</summary>
@@ -84,7 +87,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
 
     private TimeSettings Times => SessionTimes.Of(request.Sql.Connection);
 
-    private string User => request.Sql.Connection?.User ?? EvaluationContext.DefaultUser;
+    private string User => node.SignedIn ?? request.Sql.Connection?.User ?? EvaluationContext.DefaultUser;
 
     public UInt128? NextRowId() => node.RowIds is var (source, clock, id) ? source.Next(clock, id, node.Random) : null;
 

@@ -184,6 +184,7 @@ internal sealed class Preparer(
             BlockBegan = request.Now,
             StatementBegan = request.StatementBegan,
             IndexedAt = request.IndexedAt,
+            SignedIn = scope.Options.SignedIn,
         };
         return new(whole, part, node);
     }

@@ -11,7 +11,8 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private static readonly StatementFingerprint s_commit = StatementFingerprint.Of("COMMIT");
     private static readonly SqlResult s_committed = new([], []);
 
-    private readonly BatchMachine _machine = new(request.Batch, sql.Core.Host.Self.Region) { Version = sql.Core.View.Version };
+    private readonly BatchMachine _machine =
+        new(request.Batch, sql.Core.Host.Self.Region, scope.Options.SignedIn) { Version = sql.Core.View.Version };
     private AdvisoryBatch? _advisory;
 
     private SessionTransaction Transaction => field ??= new(sql, scope, request, _machine.State);
