@@ -54,6 +54,9 @@ internal sealed class TransactionCoordinator(
     /// <summary>Test builds only: the locks of rows that are not written are checked before the intents are written.</summary>
     public const string BugChecksLocksEarly = "locks.checks-before-intents";
 
+    /// <summary>Test builds only: a transaction that has been open for longer than versions are kept cannot commit.</summary>
+    public const string BugKeepsOldAge = "transactions.keeps-old-age";
+
     private const int ConflictsMax = 2;
 
     private static readonly Refreshed s_holds = new(Holds: true, MayHoldLater: true, Error: null);
@@ -64,6 +67,7 @@ internal sealed class TransactionCoordinator(
     private HlcTimestamp _atLeast;
     private bool _wasTriedInOneRange;
     private bool _isHeavy;
+    private bool _hasRestartedAge;
 
     /// <summary>The timestamp and the recorded answer of an earlier attempt that has committed; null if none was found.</summary>
     public (HlcTimestamp At, ImmutableArray<byte> Answer)? Earlier { get; private set; }
@@ -422,6 +426,12 @@ internal sealed class TransactionCoordinator(
                 return Refused(refused);
             case RangeOutcome.Moved or RangeOutcome.TooHeavy:
                 return null;
+            case RangeOutcome.TooOld when !_hasRestartedAge && !PlantedBug.Is(BugKeepsOldAge):
+                // The age of an attempt is also the lower bound of its versions, and a transaction may be open for longer than versions
+                // are kept. Its reads may still be recent.
+                scope.RestartAge();
+                (_priority, _hasRestartedAge) = (scope.Began, true);
+                return null;
             case RangeOutcome.TooOld:
                 return Fail(GatewayServices.Deadline("the write took longer than old versions are kept; nothing was written"));
             case RangeOutcome.RowsLocked locked:
@@ -453,20 +463,11 @@ internal sealed class TransactionCoordinator(
             return Ok(new(at, [], []));
         }
 
-        var (here, _) = await transactionReads.ReadAtAsync(scope, body.ReadOnlyKeys, at);
-        var (before, _) = await transactionReads.ReadAtAsync(scope, body.Plan.Keys, at.Previous);
-        if (here is null || before is null)
-        {
-            // The transaction is committed, so the error must not say that it is not.
-            return Fail(TransactionRefusals.CommittedWithoutResult(at));
-        }
-
-        foreach (var (key, found) in before)
-        {
-            here[key] = found;
-        }
-
-        return Ok(body.Result(at, here, [.. body.Plan.Keys.Select(key => here[key].Value is null)]));
+        // The transaction is committed, so the error must not say that it is not.
+        var found = await transactionReads.ReadInputsAsync(scope, body, at);
+        return found is null
+            ? Fail(TransactionRefusals.CommittedWithoutResult(at))
+            : Ok(body.Result(at, found, [.. body.Plan.Keys.Select(key => found[key].Value is null)]));
     }
 
     private Key Anchor => body.Plan.Keys[0];

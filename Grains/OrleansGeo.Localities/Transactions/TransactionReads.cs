@@ -184,6 +184,24 @@ internal sealed class TransactionReads(GatewayServices core)
         return new(holds, mayHoldLater, error, cause?.Changed, cause is null ? default : new(cause.ChangedAt, cause.ChangedBy));
     }
 
+    /// <summary>Reads the rows as a transaction that has committed at a timestamp found them. Returns null if that fails.</summary>
+    public async Task<Dictionary<Key, FoundValue>?> ReadInputsAsync(RequestState scope, ITransactionBody body, HlcTimestamp committedAt)
+    {
+        var (read, _) = await ReadAtAsync(scope, body.ReadOnlyKeys, committedAt);
+        var (replaced, _) = await ReadAtAsync(scope, body.Plan.Keys, committedAt.Previous);
+        if (read is null || replaced is null)
+        {
+            return null;
+        }
+
+        foreach (var (key, found) in replaced)
+        {
+            read[key] = found;
+        }
+
+        return read;
+    }
+
     /// <summary>
     /// Reads rows at a past timestamp. Later changes of their tables do not matter, because the result shows what was done then.
     /// </summary>
