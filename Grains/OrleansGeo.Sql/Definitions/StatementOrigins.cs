@@ -30,6 +30,9 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
     /// <summary>Test builds only: a repeated statement is planned on the present catalog.</summary>
     public const string BugPlansAgain = "sql.plans-definition-again";
 
+    /// <summary>Test builds only: a statement does not wait for a commit of DDL of which its node has not heard yet.</summary>
+    public const string BugTrustsView = "sql.definition-trusts-view";
+
     // Follows the region in the mark of a statement that may use a draft.
     private const char DraftSuffix = '\0';
 
@@ -44,15 +47,16 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
 
     public async Task<StatementOrigin> FindAsync(DefinitionStatement statement, string database, bool mayDraft)
     {
+        // The client may have read rows of a transaction whose definitions are not published yet, and this node may not know of it.
+        StepErrors.Require(PlantedBug.Is(BugTrustsView) ? null : await core.RefreshSystemAsync(_scope));
+        StepErrors.Require(await TableWait.AwaitPublicationAsync(core, _scope, database));
         StatementOrigin origin;
         if (request.IdempotencyKey is { } key && !PlantedBug.Is(BugPlansAgain))
         {
-            StepErrors.Require(await TableWait.AwaitPublicationAsync(core, _scope, database));
             origin = await RecallAsync(database, key, statement.Text, mayDraft);
         }
         else
         {
-            StepErrors.Require(await core.RefreshSystemAsync(_scope) ?? await TableWait.AwaitPublicationAsync(core, _scope, database));
             origin = Present(database, core.Host.WallTime, core.Host.Self.Region) with { MayDraft = mayDraft };
         }
 

@@ -1,3 +1,4 @@
+using OrleansGeo.Consensus;
 using OrleansGeo.Localities;
 using OrleansGeo.Schema;
 using OrleansGeo.Schema.Backups;
@@ -128,6 +129,30 @@ public sealed class DraftCommitTests
     }
 
     [Fact]
+    [ShowsPlantedBug(StatementOrigins.BugTrustsView, Part)]
+    public void DDL_with_an_idempotency_key_waits_for_a_commit_of_which_its_node_has_not_heard()
+    {
+        // Writes of the catalog do not wait for this node.
+        const int Behind = 9;
+        var block = _story.Begin(Owner, Serializable, Migration);
+        Host.Cluster.Net.Delays = static message =>
+            message is Message { Kind: MessageKind.Append or MessageKind.SnapshotOffer, To.Value: Behind } sent
+            && sent.Range == SystemKeys.RangeId ? 3_000_000 : 0;
+        LosePublication();
+        _story.Start(block, "COMMIT");
+        Host.RunFor(1_500);
+        Assert.Equal((true, null), (IsAnnounced, Host.NodeOf(new(Behind)).System.AnnouncedDraftIn(SqlHost.Database)));
+
+        var (store, options) = (Host.StoreOf(new(Behind))!, SqlHost.Patient with { IdempotencyKey = "key" });
+        var answer = _story.Start(
+            () => store.ExecuteSqlAsync(SqlHost.Database, new("ALTER TABLE fresh ADD extra int", []), ReadBound.Strong, options, default));
+        Host.RunFor(4_000);
+        (Host.Cluster.Net.Loses, Host.Cluster.Net.Delays) = (null, null);
+
+        Assert.True(_story.Finish(answer).IsOk, Part);
+    }
+
+    [Fact]
     public void A_committed_table_hides_one_that_is_later_on_the_search_path()
     {
         Ok(Host.Define("CREATE SCHEMA later; CREATE TABLE later.fresh (id int PRIMARY KEY)"));
@@ -233,11 +258,13 @@ public sealed class DraftCommitTests
     private HlcTimestamp CommitWithoutPublication()
     {
         var block = _story.Begin(Owner, Serializable, Migration);
-        Host.Cluster.Net.Loses = (envelope, message) => envelope.From.Value == Owner && IsAnnounced
-            && message is RangeRequest { Operation.Unwrapped: RangeOperation.Write } write && write.Range == SystemKeys.RangeId;
+        LosePublication();
         Assert.Equal(("", true), (_story.Send(block, "COMMIT"), IsAnnounced));
         return Host.Query(1, "TABLE zonal").Meta.ReadTimestamp!.Value;
     }
+
+    private void LosePublication() => Host.Cluster.Net.Loses = (envelope, message) => envelope.From.Value == Owner && IsAnnounced
+        && message is RangeRequest { Operation.Unwrapped: RangeOperation.Write } write && write.Range == SystemKeys.RangeId;
 
     private void Publish()
     {
