@@ -183,7 +183,7 @@ internal sealed class VisitedNode : IGatewayHost, INodeReporter
             var left = TimeSpan.FromMicroseconds(call.Deadline.MicrosSince(call.Node.Clock.Mono()));
             return left > TimeSpan.Zero
                 ? call.Node.Calls.CallAsync(call.To, call.Range, call.Operation, left, call.Parent, call.Cancellation)
-                : Task.FromResult(new CallResult(null, call.To, null, CallFailure.NotSent));
+                : Task.FromResult(new CallResult(null, call.To, null, CallFailure.TooLate));
         }
     }
 }

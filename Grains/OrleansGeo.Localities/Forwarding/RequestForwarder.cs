@@ -120,7 +120,7 @@ internal sealed class RequestForwarder(GatewayServices core)
         if (call.Outcome is not RangeOutcome.Executed executed)
         {
             core.Router.Forget(home.Range, home.Node);
-            return new(null, call is { Outcome: null, Failure: not CallFailure.NotSent });
+            return new(null, call is { Outcome: null, Failure: not (CallFailure.NotSent or CallFailure.TooLate) });
         }
 
         // Without this hint, requests would keep going to a node that the lease has left.

@@ -113,7 +113,7 @@ internal sealed class FixedTimestampReads(GatewayServices core)
         }
 
         return bound.LocalOnly
-            ? (default, TooFresh(newest))
+            ? (default, NotServedHere(scope, newest))
             : (new(HlcTimestamp.Later(now, scope.Session), false, consistency, 0, now.WallMillis, AtLeaseholder: true), null);
     }
 
@@ -175,7 +175,8 @@ internal sealed class FixedTimestampReads(GatewayServices core)
 
             if (pin.LocalOnly)
             {
-                return new(null, TooFresh(core.Host.LocalReplica(range.Id) is { } own ? HlcTimestamp.Later(newest, own.Resolved) : newest));
+                var own = core.Host.LocalReplica(range.Id)?.Resolved ?? HlcTimestamp.Zero;
+                return new(null, NotServedHere(scope, HlcTimestamp.Later(newest, own)));
             }
         }
         else if (pin.LocalOnly)
@@ -245,6 +246,12 @@ internal sealed class FixedTimestampReads(GatewayServices core)
 
         return result;
     }
+
+    // The replicas of this region may have the timestamp, although the request had no time left for their answers.
+    private GeoError NotServedHere(RequestState scope, HlcTimestamp newest) =>
+        scope.IsOver
+            ? GatewayServices.Deadline($"the deadline passed before a replica in {core.Host.Self.Region} answered")
+            : TooFresh(newest);
 
     private bool WasSilent(NodeId node) =>
         _silentSince.TryGetValue(node, out var since) && core.Host.Time.GetElapsedTime(since) < 2 * core.Host.SupportDuration;

@@ -206,7 +206,7 @@ internal sealed class RangeRequestSender
         }
 
         _silent = (target, failure);
-        if (failure != CallFailure.NotSent)
+        if (failure is not (CallFailure.NotSent or CallFailure.TooLate))
         {
             _mayBeReceived = true;
             _hasOpenAttempt |= _isWrite;
@@ -477,7 +477,7 @@ internal sealed class RangeRequestSender
         }
 
         // A node whose heartbeats arrive may only be busy. Its silence does not show that it cannot be reached.
-        if (!_anyAnswer && _silent.Node.IsSome && (_silent.Failure == CallFailure.NotSent || !Host.IsLive(_silent.Node)))
+        if (!_anyAnswer && _silent.Node.IsSome && (_silent.Failure == CallFailure.NotSent || !Host.MayBeLive(_silent.Node)))
         {
             return new(null, WithEffect(_core.Availability.Unreachable(range, "the leaseholder")));
         }

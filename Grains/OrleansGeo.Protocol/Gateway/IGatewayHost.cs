@@ -156,6 +156,9 @@ internal enum CallFailure : byte
 
     /// <summary>No answer arrived in time. The operation may have been executed, or may still be.</summary>
     NoAnswer = 2,
+
+    /// <summary>The timeout passed before the operation was sent. It was not executed, and the target may be healthy.</summary>
+    TooLate = 3,
 }
 
 /// <summary>The outcome of a call, and its hops between regions.</summary>

@@ -47,9 +47,12 @@ internal sealed class SessionQueries(GatewayServices core, NodePoll nodes)
         var (pid, session) = (request.Pid, await FindAsync(request.Pid));
         if (MissingNodeOf(pid) is { } missing)
         {
-            return scope.Fail<SessionReport>(missing.Gap == ReportGap.UpgradeNeeded
-                ? ClusterVersions.Refusal($"{missing.Node} must end a session", core.Host.OlderNodes(), "pid")
-                : new(GeoErrorKind.RegionUnavailable, "region-unavailable", $"{missing.Node} has session {pid}, and does not answer"));
+            return scope.Fail<SessionReport>(missing.Gap switch
+            {
+                ReportGap.UpgradeNeeded => ClusterVersions.Refusal($"{missing.Node} must end a session", core.Host.OlderNodes(), "pid"),
+                ReportGap.NoAnswer when scope.IsOver => GatewayServices.Deadline($"the deadline passed before {missing.Node} answered"),
+                _ => new(GeoErrorKind.RegionUnavailable, "region-unavailable", $"{missing.Node} has session {pid}, and does not answer"),
+            });
         }
 
         var isVisible = session is not null && (request.Database ?? session.Database) == session.Database;

@@ -109,7 +109,7 @@ public sealed class GatewayThreadTests
             },
             5_000_000);
 
-        Assert.Equal((null, CallFailure.NotSent), (result.Outcome, result.Failure));
+        Assert.Equal((null, CallFailure.TooLate), (result.Outcome, result.Failure));
     }
 
     [Fact]

@@ -14,6 +14,8 @@ internal sealed record FakeAnswer(RangeOutcome? Outcome, CallFailure Failure = C
 
     public static FakeAnswer NotSent { get; } = new(null, CallFailure.NotSent);
 
+    public static FakeAnswer TooLate { get; } = new(null, CallFailure.TooLate);
+
     public static implicit operator FakeAnswer(RangeOutcome outcome) => new(outcome);
 }
 
@@ -170,7 +172,7 @@ internal sealed class FakeCluster : IGatewayHost
 
         if (answer.Outcome is null || delay > timeout)
         {
-            return new(null, NodeId.None, null, CallFailure.NoAnswer);
+            return new(null, NodeId.None, null, answer.Failure == CallFailure.TooLate ? CallFailure.TooLate : CallFailure.NoAnswer);
         }
 
         var path = answer.Path ?? (RegionOf(to) == Self.Region ? null : WanPath.Add(WanPath.Add(null, Self.Id, to), to, Self.Id));

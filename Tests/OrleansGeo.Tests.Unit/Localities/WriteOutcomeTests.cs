@@ -108,6 +108,15 @@ public sealed class WriteOutcomeTests
     }
 
     [Fact]
+    public void A_deadline_that_passes_before_an_attempt_is_sent_is_no_outage()
+    {
+        var cluster = WithTable();
+        cluster.Script = call => call.Operation is RangeOperation.Write ? FakeAnswer.TooLate : null;
+        var result = cluster.Write(Put("a", 1), new(TimeSpan.FromMilliseconds(100)));
+        Assert.Equal(GeoErrorKind.DeadlineExceeded, result.Error!.Kind);
+    }
+
+    [Fact]
     public void An_overloaded_range_is_reported_unless_an_attempt_is_open()
     {
         var cluster = WithTable();

@@ -24,7 +24,9 @@ internal sealed class PeerStore(GatewayServices core, RequestState scope, NodeId
         }
 
         // The node is still heard, so only the time was too short.
-        if (result.Error?.Kind == GeoErrorKind.RegionUnavailable && scope.IsOver && core.Host.IsLive(node))
+        if (peer.Failure == CallFailure.TooLate
+            || (result.Error?.Kind == GeoErrorKind.RegionUnavailable && peer.Failure == CallFailure.NoAnswer && scope.IsOver
+                && core.Host.MayBeLive(node)))
         {
             return scope.Fail<T>(GatewayServices.Deadline($"the deadline passed before node {core.View.NameOf(node)} answered"));
         }
