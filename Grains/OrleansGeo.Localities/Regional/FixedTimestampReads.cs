@@ -102,7 +102,7 @@ internal sealed class FixedTimestampReads(GatewayServices core)
         for (var i = 0; i < count; i++)
         {
             var (resolved, age) = await LocalFreshnessAsync(ranges[i], bound, scope);
-            newest = HlcTimestamp.Earlier(newest, resolved);
+            newest = HlcTimestamp.Earlier(newest, HlcTimestamp.Earlier(resolved, LockedTableReads.NewestWithoutWait(core, ranges[i])));
             ageMicros = Math.Max(ageMicros, age);
         }
 
@@ -140,7 +140,13 @@ internal sealed class FixedTimestampReads(GatewayServices core)
     /// Reads from a range at a fixed timestamp. Asks this node's replica first, then others in this region. Unless the read is local-only,
     /// it then asks other replicas that must have resolved the timestamp, and the leaseholder.
     /// </summary>
-    public async Task<CallEnd> AskAsync(RequestState scope, Key route, bool before, FixedReadTimestamp pin, RangeOperation operation)
+    public Task<CallEnd> AskAsync(RequestState scope, Key route, bool before, FixedReadTimestamp pin, RangeOperation operation) =>
+        LockedTableReads.FindLocked(core, scope, route, before) is { } locked
+            ? new LockedTableReads(core, locked, pin).ReadAsync(scope, part => AskReplicasAsync(part, route, before, pin, operation))
+            : AskReplicasAsync(scope, route, before, pin, operation);
+
+    private async Task<CallEnd> AskReplicasAsync(
+        RequestState scope, Key route, bool before, FixedReadTimestamp pin, RangeOperation operation)
     {
         if (core.Router.Find(core.View, route, before) is { } range)
         {

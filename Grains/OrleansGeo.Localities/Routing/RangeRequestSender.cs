@@ -233,6 +233,8 @@ internal sealed class RangeRequestSender
                 _noReplicaThisRound++;
                 MarkTried(range, target);
                 return null;
+            case RangeOutcome.Expired { LostRange.Value: not 0 } blocked when _core.Availability.KnownLoss(blocked.LostRange) is { } loss:
+                return new(null, loss);
             case RangeOutcome.Expired expired:
                 _hasOpenAttempt |= expired.Ambiguous && _isWrite;
                 MarkTried(range, target);

@@ -36,7 +36,11 @@ internal sealed class RangeAvailability(IGatewayHost host)
         _ => Unreachable(range, "a majority of its voters"),
     };
 
-    /// <summary>Returns the same as <see cref="KnownLoss"/>, but without a message.</summary>
+    /// <summary>Does the same for the range with an id; null also if the catalog does not have it.</summary>
+    public GeoError? KnownLoss(RangeId id) =>
+        host.System.RangesByStart.Values.FirstOrDefault(range => range.Id == id) is { } known ? KnownLoss(known) : null;
+
+    /// <summary>Returns the same as <see cref="KnownLoss(RangeDescriptor)"/>, but without a message.</summary>
     public RangeLoss LossOf(Configuration configuration)
     {
         var (lost, dead) = Count(configuration.Voters);

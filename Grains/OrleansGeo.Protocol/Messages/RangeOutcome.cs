@@ -129,7 +129,12 @@ internal abstract partial record RangeOutcome
 
     /// <summary>The deadline passed at the range. <paramref name="Ambiguous"/> as for <see cref="NotLeaseholder"/>.</summary>
     [Encoded(11)]
-    public sealed record Expired(bool Ambiguous) : RangeOutcome;
+    public sealed record Expired(bool Ambiguous) : RangeOutcome
+    {
+        /// <summary>The range without a quorum that must decide an intent before a read of the past has a result; else none.</summary>
+        [Since(4)]
+        internal RangeId LostRange { get; init; }
+    }
 
     /// <summary>Descriptors after an administrative operation, and the leader.</summary>
     [Encoded(12)]

@@ -262,6 +262,9 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
                 replica.Announced.DetachCleanup(request);
                 sequencer.AwaitLock((PendingChange)request, wait.Key);
                 break;
+            case NextStep.AwaitIntent wait when replica.Transactions.RefusalOf((PendingRead)request, wait.Intent) is { } refusal:
+                sequencer.Finish(request, refusal);
+                break;
             case NextStep.AwaitIntent wait:
                 sequencer.AwaitIntent((PendingRead)request, wait.Intent);
                 break;

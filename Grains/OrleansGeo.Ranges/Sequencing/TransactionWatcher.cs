@@ -5,6 +5,9 @@ namespace OrleansGeo.Ranges;
 /// <summary>Resolves the intents that requests wait for, and ends the transactions that are abandoned or must give way.</summary>
 internal sealed class TransactionWatcher(Node node, RangeReplica replica)
 {
+    /// <summary>Test builds only: a stale read waits for a transaction that cannot be decided without a lost quorum.</summary>
+    public const string BugAwaitsLostRange = "reads.await-lost-range";
+
     public const long WatchTimeoutMs = 3_000;
 
     private const long WatchDelayMs = 20;
@@ -19,6 +22,9 @@ internal sealed class TransactionWatcher(Node node, RangeReplica replica)
     private readonly HashSet<TransactionId> _ending = [];
     private readonly HashSet<TransactionId> _checked = [];
     private readonly HashSet<TransactionId> _resolving = [];
+
+    // The watched transactions that cannot be decided, each with a range that it needs and that has no quorum.
+    private readonly Dictionary<TransactionId, RangeId> _undecidable = [];
 
     /// <inheritdoc cref="IRequestRunner.Watch"/>
     public void Watch(TransactionTag tag, bool mustEnd)
@@ -36,6 +42,13 @@ internal sealed class TransactionWatcher(Node node, RangeReplica replica)
 
     /// <inheritdoc cref="IRequestRunner.Push"/>
     public void Push(TransactionTag tag) => _ = node.Supervisor.WatchAsync(replica, PushAsync(tag));
+
+    /// <summary>Returns null if a read should wait for an intent. A read of the past does not wait for the end of an outage.</summary>
+    public RangeOutcome.Expired? RefusalOf(PendingRead read, Intent intent) =>
+        _undecidable.TryGetValue(intent.By.Id, out var lost) && !PlantedBug.Is(BugAwaitsLostRange)
+        && read.Operation is RangeOperation.Get { At: not null } or RangeOperation.Scan { At: not null }
+            ? new(Ambiguous: false) { LostRange = lost }
+            : null;
 
     // Watches intents that hold back the timestamps that followers may serve, although no request waits for them.
     public void WatchAbandoned()
@@ -73,15 +86,17 @@ internal sealed class TransactionWatcher(Node node, RangeReplica replica)
                     patienceMs = waitedMs + LongestLockMs;
                 }
 
-                await ResolveTransactionAsync(
+                var record = await ResolveTransactionAsync(
                     tag, !node.IsLive(tag.Coordinator) || waitedMs > patienceMs
                         || (waitedMs > WoundWait.AfterMs && replica.Sequencer.IsWounded(tag)));
+                NoteLostRange(tag, record);
                 delayMs = Math.Min(WatchDelayMsMax, delayMs * 2);
             }
         }
         finally
         {
             _watched.Remove(tag.Id);
+            _undecidable.Remove(tag.Id);
         }
     }
 
@@ -121,8 +136,32 @@ internal sealed class TransactionWatcher(Node node, RangeReplica replica)
         }
     }
 
-    private async Task ResolveTransactionAsync(TransactionTag tag, bool mustEnd) =>
-        ResolveHere(await node.Recovery.DecideAsync(tag, mustEnd, TimeSpan.FromMilliseconds(WatchTimeoutMs)));
+    private async Task<TransactionRecord?> ResolveTransactionAsync(TransactionTag tag, bool mustEnd)
+    {
+        var record = await node.Recovery.DecideAsync(tag, mustEnd, TimeSpan.FromMilliseconds(WatchTimeoutMs));
+        ResolveHere(record);
+        return record;
+    }
+
+    // A decision needs the range of the record, and for a staged record the ranges of all its intents.
+    private void NoteLostRange(TransactionTag tag, TransactionRecord? record)
+    {
+        _undecidable.Remove(tag.Id);
+        if (record is { Status: not TransactionStatus.Staging } || node.System.Version < ClusterVersion.Fourth
+            || node.System.Nodes.Keys.All(node.IsLive))
+        {
+            return;
+        }
+
+        var (keys, counted) = CountedSpan.Divide(record?.Keys ?? [tag.Anchor]);
+        var availability = new RangeAvailability(node);
+        var lost = node.System.RangesByStart.Values.FirstOrDefault(range => availability.LossOf(range.Configuration) != RangeLoss.None
+            && (keys.Any(range.Span.Contains) || counted.Any(one => !one.Span.Intersect(range.Span).IsEmpty)));
+        if (lost is not null)
+        {
+            _undecidable[tag.Id] = lost.Id;
+        }
+    }
 
     private void ResolveHere(TransactionRecord? record)
     {

@@ -87,7 +87,13 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
             core.SmallStatements.Note(request.Whole, part.IsLight && request.IsWholeText);
         }
 
-        if ((request.RefusalOf(part.Plan) ?? (isRepeated ? await AwaitOpenAsync(request, part.Plan) : null)) is { } refusal)
+        var refusal = request.RefusalOf(part.Plan);
+        if (refusal is null && isRepeated && part.Bound is ReadBound.StrongRead)
+        {
+            refusal = await AwaitOpenAsync(request, part.Plan);
+        }
+
+        if (refusal is not null)
         {
             return request.Scope.Fail<SqlResults>(refusal);
         }
