@@ -8,6 +8,9 @@ internal sealed class AdvisorySessions(GatewayServices core)
 {
     public const int LocksMax = 100_000;
 
+    /// <summary>Test builds only: the search for deadlocks ends at a session that runs DDL outside of a transaction.</summary>
+    public const string BugHidesDefinition = "advisory.hides-definition";
+
     private static readonly TimeSpan s_leaseKept = TimeSpan.FromMinutes(1);
 
     private readonly SortedDictionary<long, AdvisorySession> _byId = [];
@@ -83,7 +86,7 @@ internal sealed class AdvisorySessions(GatewayServices core)
     public LockOwner AddEntry(AdvisorySession session)
     {
         var owner = new LockOwner(TransactionId.Draw(core.Host.Prng), core.Host.Self.Id);
-        core.Locks.Proxies.Add(owner.Id, () => new(LockHolders.SessionKey, new(ProxyOf(session.Id), session.RunsOn)));
+        core.Locks.Proxies.Add(owner.Id, () => NextStepFrom(session));
         EntryCount++;
         return owner;
     }
@@ -124,6 +127,17 @@ internal sealed class AdvisorySessions(GatewayServices core)
         }
 
         return taken;
+    }
+
+    // A change of the schema outside of a transaction has no proxy. It runs on this node, and waits only for tables.
+    private RowLock? NextStepFrom(AdvisorySession session)
+    {
+        if (session.RunsOn != core.Host.Self.Id || core.Locks.Proxies.ContainsKey(ProxyOf(session.Id)) || PlantedBug.Is(BugHidesDefinition))
+        {
+            return new(LockHolders.SessionKey, new(ProxyOf(session.Id), session.RunsOn));
+        }
+
+        return core.Requests.TableWaits.FirstOrDefault(wait => wait.Origin.Pid == session.Link.Pid)?.Obstacle.Lock;
     }
 
     private async Task<(AdvisoryLease? Lease, GeoError? Error)> TakeLeaseAsync(RequestState scope, string database)

@@ -1,4 +1,5 @@
 using OrleansGeo.Placement;
+using OrleansGeo.Schema.Operations;
 
 namespace OrleansGeo.Schema.Drafts;
 
@@ -63,7 +64,7 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
             return null;
         }
 
-        var error = await new TableWait(core, draft.Holder).RunAsync(scope, () => new(wanted.Select(FindObstacle).FirstOrDefault(IsSome)))
+        var error = await new TableWait(core, draft.Holder).RunAsync(scope, () => FindObstacleAsync(scope, wanted))
             ?? await WriteAsync(scope, view => Task.FromResult(PlanHolds(view, wanted)));
         foreach (var table in error is null ? wanted : [])
         {
@@ -71,8 +72,6 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
         }
 
         return error;
-
-        static bool IsSome(TableObstacle? obstacle) => obstacle is not null;
     }
 
     /// <summary>Makes those of some tables exclusive that the draft has. New ones get their ranges, and others are closed.</summary>
@@ -211,15 +210,27 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
         return draft.FindLoss() ?? end.Error ?? CatalogReader.Unexpected(end.Outcome);
     }
 
-    private TableObstacle? FindObstacle(TableInfo planned)
+    private async ValueTask<TableObstacle?> FindObstacleAsync(RequestState scope, TableInfo[] wanted)
     {
-        if (core.View.Dropped.ContainsKey(planned.Id) || core.View.TableOf(planned.Id)?.Info is not { } table)
+        foreach (var planned in wanted)
         {
-            return null;
+            if (core.View.Dropped.ContainsKey(planned.Id) || core.View.TableOf(planned.Id)?.Info is not { } table)
+            {
+                continue;
+            }
+
+            if (table.Hold is not null)
+            {
+                return TableObstacle.OfHold(core.View, table);
+            }
+
+            if (!IsSettled(table, core.View.Databases.GetValueOrDefault(table.Database)?.Spec))
+            {
+                return await new JobWaits(core, draft.Holder).FindAsync(scope, table);
+            }
         }
 
-        var isSettled = IsSettled(table, core.View.Databases.GetValueOrDefault(table.Database)?.Spec);
-        return table.Hold is not null ? TableObstacle.OfHold(core.View, table) : isSettled ? null : new(table.Id, Lock: null);
+        return null;
     }
 
     private (CatalogPlan? Plan, GeoError? Error) PlanHolds(SystemView view, TableInfo[] wanted)

@@ -87,7 +87,10 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
             var part = core.Host.NewRequest(s_stepTimeout);
             part.ReliesOnSchema = true;
             part.AddTable(table);
-            if (await backfill.FillAsync(part, table, index, job, MustStop) is var (next, isAtEnd))
+            draft.Holder.AwaitedWork = part;
+            var filled = await backfill.FillAsync(part, table, index, job, MustStop);
+            draft.Holder.AwaitedWork = null;
+            if (filled is var (next, isAtEnd))
             {
                 (job, failingSince) = (next, null);
                 if (isAtEnd || job.Failure is not null)

@@ -1,5 +1,6 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Schema.Drafts;
+using OrleansGeo.Schema.Operations;
 
 namespace OrleansGeo.Sql;
 
@@ -148,6 +149,13 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
     // Reading an operation from the store needs a right for the whole cluster. The caller has begun this one, so it may see its end.
     private async Task<SqlException?> AwaitEndAsync(DefinitionStep.Operation step, OperationInfo begun)
     {
+        // The operation may wait for a transaction that waits for a lock of this session. The loop below reports the end of the request.
+        if (_scope.Options.Link is { HasAdvisoryLocks: true })
+        {
+            var jobs = new JobWaits(_core, waiter: null);
+            await new TableWait(_core, holder: null).RunAsync(_scope, () => jobs.FindAsync(_scope, begun.Id));
+        }
+
         while (_core.View.Operations.GetValueOrDefault(begun.Id) is { } operation)
         {
             if (operation.HasEnded)

@@ -11,6 +11,9 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
     /// <summary>Test builds only: a statement keeps its locks in a deadlock that their release would end.</summary>
     public const string BugNeverYields = "locks.statement-never-yields";
 
+    /// <summary>Test builds only: the search for deadlocks ends at a transaction whose index build waits for a row lock.</summary>
+    public const string BugHidesWork = "locks.hides-awaited-work";
+
     private static readonly TimeSpan s_unlockTimeout = TimeSpan.FromSeconds(2);
 
     private readonly SortedSet<NodeId> _nodes = [];
@@ -62,7 +65,14 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
     /// <summary>The locks that keep it waiting, the oldest first.</summary>
     public ImmutableArray<RowLock> Obstacles { get; private set; } = [];
 
-    public LockOwnerState State => new(Owner!.Id, began, IsRepeatable, _waitsFor) { Wants = _wants };
+    /// <summary>A request with locks of its own for which it waits, such as a step of an index build; null for none.</summary>
+    public RequestState? AwaitedWork { get; set; }
+
+    /// <summary>Its state in the search for deadlocks. Behind <see cref="AwaitedWork"/> it does not search, so it is no victim.</summary>
+    public LockOwnerState State => _waitsFor is null && AwaitedWork?.Whole.Turns?.Find(static one => one.IsWaiting) is { } turn
+        && !PlantedBug.Is(BugHidesWork)
+        ? turn.State with { Id = Owner!.Id, Began = HlcTimestamp.Zero, IsRepeatable = false }
+        : new(Owner!.Id, began, IsRepeatable, _waitsFor) { Wants = _wants };
 
     /// <summary>True if the last deadlock that it has found ends when its statement releases its locks.</summary>
     public bool MayYield { get; set; }

@@ -20,6 +20,12 @@ internal sealed class WriteTurn(GatewayServices core, HlcTimestamp began)
     private readonly LockHolder _holder = new(core, began) { IsRepeatable = true };
     private int _uses;
 
+    /// <summary>True while it waits for a row lock.</summary>
+    public bool IsWaiting => _holder.Waiter is not null;
+
+    /// <summary>Its state in the search for deadlocks, while it waits.</summary>
+    public LockOwnerState State => _holder.State;
+
     /// <summary>Returns the locks of a request. It begins a turn if the request has none, and else continues it.</summary>
     public static LockHolder HolderOf(GatewayServices core, RequestState scope)
     {

@@ -14,6 +14,9 @@ internal sealed record TableObstacle(long Table, RowLock? Lock)
     /// <summary>True if the request only wants to read or write the table.</summary>
     public bool IsOfUse { get; init; }
 
+    /// <summary>True if a job is in the way that cannot end before the waiting transaction does.</summary>
+    public bool WaitsForWaiter { get; init; }
+
     /// <summary>Returns the key that stands for the use or the hold of a table in the search for deadlocks. No row has it.</summary>
     public static Key KeyOf(long table, bool isHold) => isHold ? TableKeys.Prefix(table).Successor : TableKeys.Prefix(table);
 
@@ -149,8 +152,13 @@ internal sealed class TableWait(GatewayServices core, LockHolder? holder)
             return LockErrors.TableTimedOut(table);
         }
 
-        var isVictim = holder is not null && obstacle.Lock is { } awaited && !PlantedBug.Is(BugFindsNoDeadlock)
-            && await core.Locks.IsVictimAsync(holder, awaited, awaited.Owner.Node);
+        if (holder is null || PlantedBug.Is(BugFindsNoDeadlock))
+        {
+            return null;
+        }
+
+        var isVictim = obstacle.WaitsForWaiter
+            || (obstacle.Lock is { } awaited && await core.Locks.IsVictimAsync(holder, awaited, awaited.Owner.Node));
         return isVictim ? LockErrors.TableDeadlock(table) : null;
     }
 }

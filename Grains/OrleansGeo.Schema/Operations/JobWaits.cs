@@ -1,0 +1,89 @@
+namespace OrleansGeo.Schema.Operations;
+
+/// <summary>
+/// Finds the transactions for which the jobs that change a table may be waiting. Whoever waits for such a job waits for these
+/// transactions, so the search for deadlocks passes through the job, and a job is never the victim. The records of the catalog show what
+/// a job needs, so the result does not depend on the node that runs it, or on the moment of its next step.
+/// </summary>
+/// <param name="core">The services of the gateway.</param>
+/// <param name="waiter">The locks of the transaction that waits for the jobs; null for a statement outside of a transaction.</param>
+internal sealed class JobWaits(GatewayServices core, LockHolder? waiter)
+{
+    /// <summary>Test builds only: the search for deadlocks ends at a job.</summary>
+    public const string BugHidesWaits = "jobs.hide-their-waits";
+
+    /// <summary>Returns the obstacle for a table that jobs are changing.</summary>
+    public async ValueTask<TableObstacle> FindAsync(RequestState scope, TableInfo table)
+    {
+        var obstacle = new TableObstacle(table.Id, Lock: null);
+        if (PlantedBug.Is(BugHidesWaits))
+        {
+            return obstacle;
+        }
+
+        var needs = NeedsOf(core.View, table);
+        var blockers = needs.UnlockedTables.Select(id => core.View.TableOf(id)?.Info).Where(static other => other is { Hold.IsClosed: true })
+            .Select(locked => TableObstacle.OfHold(core.View, locked!).Lock).OfType<RowLock>().ToList();
+        if (blockers.Exists(IsOfWaiter) || IsWaiterInTheWay(table, needs))
+        {
+            return obstacle with { WaitsForWaiter = true };
+        }
+
+        // Nodes do not report row locks, so each user of the table may have one.
+        var fences = needs.LocksRows ? needs.Fences.Add(new(table.Id, int.MaxValue)) : needs.Fences;
+        if (!fences.IsEmpty)
+        {
+            blockers.AddRange((await core.TableUsers.FindWaitingAsync(scope.Fork(), fences)).Where(use => !IsOfWaiter(use)));
+        }
+
+        // A transaction waits for one other at a time, so each round follows any of them.
+        return blockers.Count == 0 ? obstacle : obstacle with { Lock = blockers[core.Host.Prng.Below(blockers.Count)] };
+    }
+
+    /// <summary>Returns the obstacle for the end of an operation; null if it has ended, or if it changes no single table.</summary>
+    public async ValueTask<TableObstacle?> FindAsync(RequestState scope, string operation)
+    {
+        if (core.View.Operations.GetValueOrDefault(operation) is not { HasEnded: false, Table: { } name } running
+            || core.View.FindTable(new(running.Database, name)) is not { } table)
+        {
+            return null;
+        }
+
+        return await FindAsync(scope, table.Info);
+    }
+
+    private static Needs NeedsOf(SystemView view, TableInfo table)
+    {
+        var changesIndex = table.IndexStates.Any(static index => index.Phase != IndexPhase.Ready);
+        var writesRows = table.Becomes is not null;
+        var parents = new List<TableInfo>();
+        foreach (var operation in view.Operations.Values.Where(static one => one is { HasEnded: false, Job: not null }))
+        {
+            if (NewConstraint.Of(view, table, operation.Id) is { } constraint)
+            {
+                // Once a validation has its timestamp, it reads the past of the parents.
+                var hasTimestamp = ValidationState.Decode(operation.Job!.Data).At != HlcTimestamp.Zero;
+                parents.AddRange(hasTimestamp ? [] : constraint.OtherTables);
+                writesRows |= constraint.RewritesValues;
+            }
+        }
+
+        var fenced = changesIndex ? parents.Append(table) : parents;
+        return new(
+            [.. fenced.Select(static one => new TableFence(one.Id, one.MinSchemaVersion))],
+            [.. parents.Select(static parent => parent.Id), .. writesRows ? TableWait.LinkedTo(table) : []],
+            LocksRows: changesIndex || writesRows);
+    }
+
+    private bool IsOfWaiter(RowLock one) => one.Owner == waiter?.Owner;
+
+    private bool IsWaiterInTheWay(TableInfo table, Needs needs) => waiter is not null
+        && (needs.Fences.Any(fence => waiter.Tables?.Find(fence.Table)?.VersionInRequests < fence.Fence)
+            || (needs.LocksRows && waiter.Locks.All.Any(one => table.HomeOf(TableKeys.TableOf(one.Key.Span)) is not null)));
+
+    /// <summary>What the jobs of a table need before they can end.</summary>
+    /// <param name="Fences">No transaction may use an older version of these tables.</param>
+    /// <param name="UnlockedTables">No transaction may have an exclusive lock on these tables.</param>
+    /// <param name="LocksRows">True if they write rows or index entries of the table, and so wait for its row locks.</param>
+    private sealed record Needs(ImmutableArray<TableFence> Fences, ImmutableArray<long> UnlockedTables, bool LocksRows);
+}
