@@ -34,7 +34,7 @@ internal sealed class CheckPlan(CoverageMap map, IReadOnlyDictionary<string, str
         return [.. changedFiles.Where(testFiles.ContainsKey).Select(file => testFiles[file]).Union(inTurn)];
     }
 
-    /// <summary>Returns the first classes that fit into a processor time. A slow class does not keep out the faster ones after it.</summary>
+    /// <summary>Returns the first classes that fit into a processor time. A slow class does not keep out faster ones after it.</summary>
     public List<string> Fit(IEnumerable<string> classes, double seconds)
     {
         var (chosen, started) = (new List<string>(), new HashSet<string>());
