@@ -12,7 +12,12 @@ public sealed record DroppedDatabase(string Name, DatabaseInfo Database, HlcTime
 /// <param name="Table">The table.</param>
 /// <param name="ForeignKeys">The foreign keys that it had, and those of other tables that its drop removed.</param>
 [Encoded]
-public sealed record UndroppedTable([EncodedAs("TableWithHistory")] TableInfo Table, ImmutableArray<UndroppedForeignKey> ForeignKeys);
+public sealed record UndroppedTable([EncodedAs("TableWithHistory")] TableInfo Table, ImmutableArray<UndroppedForeignKey> ForeignKeys)
+{
+    /// <summary>The triggers and defaults that it has lost because it has another name, such as "trigger audit".</summary>
+    [Since(4)]
+    public ImmutableArray<string> LeftOut { get; init; } = [];
+}
 
 /// <summary>A foreign key from or to a table that was brought back.</summary>
 /// <param name="Table">The table of the key.</param>
@@ -35,6 +40,9 @@ public enum ForeignKeyOutcome : byte
 
     /// <summary>The key is lost, because its other table was changed so that the key no longer fits.</summary>
     TableChanged = 4,
+
+    /// <summary>The key is lost, because the table has come back under another name, and so must not act on the tables in use.</summary>
+    OtherName = 5,
 }
 
 /// <summary>A foreign key that was removed so that its referenced table could be dropped.</summary>

@@ -213,6 +213,10 @@ internal sealed record TableView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<UndroppedKeyView>? LostForeignKeys { get; init; }
 
+    /// <summary>Only in the answer to an undo: the triggers and defaults that the table has lost under another name.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ImmutableArray<string>? LeftOut { get; init; }
+
     /// <summary>Left out unless a restore or copy is still filling the table.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UnfinishedTableView? Unfinished { get; init; }

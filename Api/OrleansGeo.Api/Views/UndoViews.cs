@@ -23,7 +23,7 @@ internal sealed record DroppedTablesView(ImmutableArray<DroppedTableView> Tables
 /// <summary>A foreign key of <c>Table</c>, after the undo of a drop.</summary>
 internal sealed record UndroppedKeyView(string Table, ForeignKeyBody ForeignKey)
 {
-    /// <summary>The reason why the key is lost: table-dropped, name-taken or table-changed. Left out if it is restored.</summary>
+    /// <summary>Why the key is lost: table-dropped, name-taken, table-changed or other-name. Left out if it is restored.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Reason { get; init; }
 
@@ -32,6 +32,7 @@ internal sealed record UndroppedKeyView(string Table, ForeignKeyBody ForeignKey)
     {
         RestoredForeignKeys = [.. undropped.ForeignKeys.Select(Of).Where(static key => key.Reason is null)],
         LostForeignKeys = [.. undropped.ForeignKeys.Select(Of).Where(static key => key.Reason is not null)],
+        LeftOut = undropped.LeftOut,
     };
 
     private static UndroppedKeyView Of(UndroppedForeignKey key) => new(key.Table, ForeignKeyBody.Of(key.Key))
@@ -41,6 +42,7 @@ internal sealed record UndroppedKeyView(string Table, ForeignKeyBody ForeignKey)
             ForeignKeyOutcome.Restored => null,
             ForeignKeyOutcome.TableDropped => "table-dropped",
             ForeignKeyOutcome.NameTaken => "name-taken",
+            ForeignKeyOutcome.OtherName => "other-name",
             _ => "table-changed",
         },
     };

@@ -31,6 +31,10 @@ internal static class DroppedTableCommands
         TableCommands.Print(output, table);
         TextTable.AppendItems(output, table.Items("restoredForeignKeys"), [new("restored foreign key", NameOf), "table"]);
         TextTable.AppendItems(output, table.Items("lostForeignKeys"), [new("lost foreign key", NameOf), "table", "reason"]);
+        foreach (var part in table.Items("leftOut"))
+        {
+            output.WriteLine($"Left out: {part.GetString()}");
+        }
 
         static string NameOf(JsonElement key) => key.GetProperty("foreignKey").Text("name");
     }

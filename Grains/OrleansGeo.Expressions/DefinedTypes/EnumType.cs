@@ -6,6 +6,12 @@ internal sealed class EnumType(TypeIdentity identity, ImmutableArray<string> lab
 {
     public ImmutableArray<string> Labels => labels;
 
+    /// <summary>
+    /// The origins of the values that were renamed, or that took the former label of another value. Any other value has its label as its
+    /// origin. Origins are unique and never change, so they tell whether a label in an older copy of the type still means the same value.
+    /// </summary>
+    public ImmutableArray<(string Label, string Origin)> Origins { get; init; } = [];
+
     public override SqlType Type => field ??= new(TypeKind.Enum) { Definition = this };
 
     public override string Declaration => field ??= $"text {Clause}";
@@ -16,7 +22,8 @@ internal sealed class EnumType(TypeIdentity identity, ImmutableArray<string> lab
 
     public TypeBehavior ArrayBehavior => field ??= new ArrayBehavior(Type.ToArray(), Behavior);
 
-    private string Clause => $"ENUM {Identity.Declaration} ({string.Join(", ", labels.Select(Identifiers.QuoteText))})";
+    private string Clause => $"ENUM {Identity.Declaration} ({string.Join(", ", labels.Select(Identifiers.QuoteText))})"
+        + string.Concat(Origins.Select(static one => $" VALUE {Identifiers.QuoteText(one.Label)} WAS {Identifiers.QuoteText(one.Origin)}"));
 
     /// <summary>Returns a type that can only decode and print the values of an enum, or of an array of one.</summary>
     public static SqlType ForOutput(int oid)
@@ -38,8 +45,33 @@ internal sealed class EnumType(TypeIdentity identity, ImmutableArray<string> lab
         writer.WriteList(labels, static (w, label) => w.WriteString(label));
     }
 
-    /// <summary>True if it has all labels of another enum, in the same order.</summary>
-    public bool Extends(EnumType other) => labels.Intersect(other.Labels, StringComparer.Ordinal).SequenceEqual(other.Labels);
+    /// <summary>True if it has all labels of another enum, in the same order and for the same values.</summary>
+    public bool Extends(EnumType other) => labels.Intersect(other.Labels, StringComparer.Ordinal).SequenceEqual(other.Labels)
+        && Origins.All(one => other.LabelFrom(one.Origin) is not { } earlier || earlier == one.Label);
 
-    public override DefinedType With(TypeIdentity other) => new EnumType(other, labels);
+    public override DefinedType With(TypeIdentity other) => new EnumType(other, labels) { Origins = Origins };
+
+    /// <summary>Returns the type with a new value.</summary>
+    public EnumType Insert(int position, string label)
+    {
+        var origin = label;
+        while (LabelFrom(origin) is not null)
+        {
+            origin += "+";
+        }
+
+        return new(Identity, labels.Insert(position, label)) { Origins = origin == label ? Origins : Origins.Add((label, origin)) };
+    }
+
+    /// <summary>Returns the type with another label for a value.</summary>
+    public EnumType Rename(int position, string label) => new(Identity, labels.SetItem(position, label))
+    {
+        Origins = Origins.RemoveAll(one => one.Label == labels[position]).Add((label, OriginOf(labels[position]))),
+    };
+
+    private string OriginOf(string label) => Origins.FirstOrDefault(one => one.Label == label).Origin ?? label;
+
+    // Returns null if no value has the origin.
+    private string? LabelFrom(string origin) => Origins.FirstOrDefault(one => one.Origin == origin).Label
+        ?? (labels.Contains(origin) && OriginOf(origin) == origin ? origin : null);
 }

@@ -13,7 +13,10 @@ internal static class TypeDeclarations
     {
         if (tokens.Accept("enum"))
         {
-            var element = new EnumType(ParseIdentity(tokens), TypeStatementParser.ParseLabels(tokens)).Type;
+            var element = new EnumType(ParseIdentity(tokens), TypeStatementParser.ParseLabels(tokens))
+            {
+                Origins = ParseOrigins(tokens),
+            }.Type;
             type = type.Element is null ? element : element.ToArray();
         }
 
@@ -47,6 +50,19 @@ internal static class TypeDeclarations
         var name = tokens.TakeLabel().Text;
         tokens.Expect("oid");
         return new(schema, name, int.CreateSaturating(ColumnParser.ParseInteger(tokens)));
+    }
+
+    private static ImmutableArray<(string Label, string Origin)> ParseOrigins(TokenCursor tokens)
+    {
+        var origins = ImmutableArray.CreateBuilder<(string, string)>();
+        while (tokens.Accept("value"))
+        {
+            var label = TypeStatementParser.ParseString(tokens);
+            tokens.Expect("was");
+            origins.Add((label, TypeStatementParser.ParseString(tokens)));
+        }
+
+        return origins.DrainToImmutable();
     }
 
     private static DomainRules ParseRules(TokenCursor tokens, SqlType baseType)

@@ -151,13 +151,14 @@ public sealed class SequenceObjectTests
 
     [Long]
     [Fact]
-    public void A_copy_of_a_table_shares_its_sequence_without_owning_it()
+    public void A_copy_of_a_table_neither_uses_nor_owns_its_sequence()
     {
         Ok(Host.Define($"{Create}; ALTER SEQUENCE s OWNED BY t.id; {Insert}"));
 
         _story.End(_story.Do((store, options) => store.CopyTableAsync(s_table, "copy", null, options, default)));
 
-        Assert.Equal("2; 3", Host.Define($"INSERT INTO copy DEFAULT VALUES RETURNING id; DROP TABLE copy; {Insert}").Text());
+        Assert.Equal("23502", Host.Define("INSERT INTO copy DEFAULT VALUES").State());
+        Assert.Equal("2", Host.Define($"DROP TABLE copy; {Insert}").Text());
     }
 
     [Long]

@@ -19,12 +19,12 @@ public sealed class ForeignKeyUndoTests
     {
         Ok(_host.Define("DROP TABLE teams CASCADE; ALTER TABLE players RENAME team TO club"));
 
-        Assert.Equal("players.up Restored", Undrop("teams", "clubs"));
+        Assert.Equal("players.up Restored", Undrop("teams"));
 
         Assert.Equal("23503", _host.Run("geo", "INSERT INTO players VALUES (2, 99)", 7));
         _host.RunUntil(() => _host.TableOf("players").Spec.ForeignKeys[0].Valid, 30_000, "the key does not become valid");
-        Assert.Equal("0", _host.Run("geo", "DELETE FROM clubs; SELECT count(*) FROM players"));
-        Assert.Equal("players.up Restored", Undrop("teams", "clubs"));
+        Assert.Equal("0", _host.Run("geo", "DELETE FROM teams; SELECT count(*) FROM players"));
+        Assert.Equal("players.up Restored", Undrop("teams"));
     }
 
     [Fact]
@@ -54,10 +54,10 @@ public sealed class ForeignKeyUndoTests
     }
 
     // With one idempotency key, a second call is a repeat.
-    private string Undrop(string table, string? name = null)
+    private string Undrop(string table)
     {
         var options = SqlHost.Patient with { IdempotencyKey = "undo" };
-        var undropped = Ok(_host.Ask(1, store => store.UndropTableWithReportAsync(new("geo", table), name, options, default)));
+        var undropped = Ok(_host.Ask(1, store => store.UndropTableWithReportAsync(new("geo", table), null, options, default)));
         return string.Join("; ", undropped.ForeignKeys.Select(static one => $"{one.Table}.{one.Key.Name} {one.Outcome}"));
     }
 }

@@ -13,11 +13,11 @@ namespace OrleansGeo.Schema.Backups;
 /// <param name="Sequences">The counters that are still to be written, or null.</param>
 /// <param name="SequencesOf">The id of the table whose counters a copy still has to read, or null.</param>
 /// <param name="Schemas">The schemas that the database gets besides those of the tables, or null.</param>
+/// <param name="Functions">The <see cref="IndexedFunctions.HashOf"/> of the new tables when they were planned.</param>
 internal sealed record RestoreState(
     HlcTimestamp At, ImmutableArray<string> Tables, ImmutableArray<RestoredPart> Parts, string? Location = null,
     string? Folder = null, long? NewDatabase = null, long[]? Originals = null, SavedSequence[]? Sequences = null,
-    long? SequencesOf = null,
-    string[]? Schemas = null);
+    long? SequencesOf = null, string[]? Schemas = null, string? Functions = null);
 
 /// <summary>Work on one partition of a new table: rows from files, rows from another partition, or else index entries.</summary>
 /// <param name="Table">The position of the table.</param>
@@ -191,6 +191,12 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
             .. named.Select(static table => new KeyWrite(
                 WriteKind.Put, SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(table), Precondition.Absent)),
         ];
+
+        if (state.Functions is not null
+            && state.Functions != IndexedFunctions.HashOf(named, ObjectGraph.Of(core.View, database.Spec.Name)))
+        {
+            return new(job with { Failure = "a function that an index calls was changed or dropped in the meantime; start it again" });
+        }
 
         // A sequence that was not restored may have another name by now.
         writes = SequenceLinks.Follow(core.View, writes).Plan?.Writes ?? writes;

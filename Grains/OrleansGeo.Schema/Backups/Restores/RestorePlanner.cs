@@ -51,11 +51,11 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         };
         var entries = saved.ToDictionary(static one => one.Record.Id, static one => one.Entry);
         var chosen = saved.Where(one => spec.Tables.IsEmpty || spec.Tables.ContainsKey(one.Entry.Name)).Select(static one => one.Record);
-        foreach (var record in uses.Complete(chosen))
+        foreach (var record in Complete(plan, [.. chosen], one => NameOf(one) != entries[one.Id].Name, out error))
         {
             var table = entries[record.Id];
             var original = WithRows(record, partition => table.Parts.Any(part => part.Partition == partition && part.Rows > 0));
-            var name = spec.Tables.GetValueOrDefault(table.Name, table.Name);
+            var name = NameOf(record);
             plan.Sequences.AddRange((table.Sequences ?? []).Select(one => one with { Table = plan.Tables.Count }));
             error ??= await AddAsync(scope, plan, original, name, HomesOf(manifest, table, regions), (partition, pattern, isShared) =>
                 table.Parts.Where(part => part.Partition == partition.Id).SelectMany(part => Passes(part, pattern, isShared)));
@@ -73,6 +73,8 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         return error is null
             ? (plan.Finish(RestoreJob.Restore, what, manifest.Backup.At, spec.Backup.Location, manifest.Backup.Folder), null)
             : (null, error);
+
+        string NameOf(TableInfo record) => spec.Tables.GetValueOrDefault(entries[record.Id].Name, entries[record.Id].Name);
     }
 
     public async Task<(PlannedOperation? Planned, GeoError? Error)> PlanCopyAsync(
@@ -101,16 +103,24 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             return (null, BackupCatalog.NoTable(name.Table, schema));
         }
 
-        (original, error) = KeptAtHome(WithRows(original, static _ => true), database.Spec);
+        Func<long, TableInfo?> findFormer = identity => schema.Tables.FirstOrDefault(one => one.Identity == identity);
+        if (ReferenceEquals(original, dropped?.Info))
+        {
+            (findFormer, error) = await IndexedFunctions.ReadBeforeDropAsync(core, scope, dropped);
+        }
+
+        (original, var leaving) = KeptAtHome(WithRows(original, static _ => true), database.Spec);
+        error ??= leaving;
 
         // A copy is one table, so it gets only objects that the database has.
         var uses = new RestoredUses(core.View, database.Spec, saved: [], isSameDatabase: true);
-        original = uses.Complete([original])[0];
         var plan = new Plan(id, database, false, nextId, RegionMapping.None, database.Spec.Regions, uses)
         {
             SequencesOf = SavedSequences.HasAny(original) ? original.Id : null,
             IsSameDatabase = true,
         };
+        var outdated = IndexedFunctions.FindOutdated(original.Spec, findFormer, ObjectGraph.Of(core.View, name.Database).FindRecord);
+        original = uses.Complete([plan.LeftOut.RemoveIndexes(plan.LeftOut.Detach(original, along: []), outdated)])[0];
         error ??= RowlessObjects.CheckIsTable(original.Spec) ?? await AddAsync(
             scope, plan, original, copy.Name, [], (partition, pattern, _) => [pattern with { Original = partition.Id }]);
         error ??= uses.Check(plan.Records);
@@ -121,6 +131,16 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
 
         var planned = plan.Finish(RestoreJob.Copy, $"copy {name.Table} as of {schema.At} to {copy.Name}", schema.At);
         return (planned with { Table = name.Table, Job = planned.Job.WithMoment(schema.At, core.View.Version) }, null);
+    }
+
+    // Under its own name a table is for use, so it must not lose an index. Under another name it is a copy.
+    private static List<TableInfo> Complete(Plan plan, List<TableInfo> chosen, Func<TableInfo, bool> isCopy, out GeoError? error)
+    {
+        var along = chosen.Select(static one => one.Id).ToHashSet();
+        var records = plan.Uses.Complete(chosen.ConvertAll(one => isCopy(one) ? plan.LeftOut.Detach(one, along) : one));
+        error = records.Where(one => !isCopy(one))
+            .SelectMany(plan.Uses.FindOutdatedIndexes, static (one, index) => IndexedFunctions.Refusal(one.Spec, index)).FirstOrDefault();
+        return records.ConvertAll(one => plan.LeftOut.RemoveIndexes(one, plan.Uses.FindOutdatedIndexes(one)));
     }
 
     // A partition without a region was emptied when its table stopped being regional by row.
@@ -250,6 +270,8 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
 
         public List<SavedSequence> Sequences { get; } = [];
 
+        public LeftOutParts LeftOut { get; } = new();
+
         public long? SequencesOf { get; init; }
 
         public string[]? Schemas { get; init; }
@@ -259,14 +281,14 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         public PlannedOperation Finish(string kind, string what, HlcTimestamp at, string? location = null, string? folder = null)
         {
             long[]? originals = folder is null ? [.. Parts.Select(static part => part.Original).OfType<long>()] : null;
+            var (tables, lostKeys) = RestoredForeignKeys.Link(RestoredSequences.Link(Uses.Link(Records), IsSameDatabase), Regions);
             var state = new RestoreState(
                 at, [.. Tables], [.. Parts], location, folder, IsNew ? Database.Id : null, originals,
-                Sequences.Count == 0 ? null : [.. Sequences], SequencesOf, Schemas);
+                Sequences.Count == 0 ? null : [.. Sequences], SequencesOf, Schemas, Uses.HashOfFunctions(tables));
             var owner = CatalogChanges.Touch(Database);
-            var (tables, leftOut) = RestoredForeignKeys.Link(RestoredSequences.Link(Uses.Link(Records), IsSameDatabase), Regions);
             var records = tables.Select(static table => new KeyWrite(
                 WriteKind.Put, SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(table), Precondition.Absent));
-            what += leftOut.Count == 0 ? "" : $", without the foreign keys to other tables ({string.Join(", ", leftOut.Take(10))})";
+            what += LeftOut.Describe(lostKeys);
             return new(Database.Spec.Name, new(kind, what, BackupJson.Encode(state)) { Ranges = Parts.Count })
             {
                 Writes = [IsNew ? owner with { Precondition = Precondition.Absent } : owner, .. records, .. Writes],

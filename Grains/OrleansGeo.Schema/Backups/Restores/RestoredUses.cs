@@ -29,6 +29,10 @@ internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnum
         DefinedType Next(DefinedType type) => type is EnumType old && ofRegions.Contains(old.Identity.Oid) ? WithRegions(old) : type;
     }
 
+    /// <summary>Returns the indexes of one of the completed records whose functions the database has with other bodies.</summary>
+    public IndexSpec[] FindOutdatedIndexes(TableInfo record) =>
+        IndexedFunctions.FindOutdated(record.Spec, FindSaved, identity => _present.GetValueOrDefault(identity) ?? FindSaved(identity));
+
     /// <summary>Returns null if each of these records will have what it needs.</summary>
     public GeoError? Check(List<RestoredTable> tables)
     {
@@ -48,6 +52,9 @@ internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnum
         return Link(tables).Select(static one => one.Table with { Spec = one.Table.Spec with { Name = one.Name } })
             .Select(table => TypeLinks.Check(table, _objects.FindRecord, out _)).FirstOrDefault(static error => error is not null);
     }
+
+    /// <inheritdoc cref="IndexedFunctions.HashOf"/>
+    public string? HashOfFunctions(IEnumerable<TableInfo> linked) => IndexedFunctions.HashOf(linked, _objects);
 
     /// <summary>Returns the records with their new references.</summary>
     public List<RestoredTable> Link(List<RestoredTable> tables)
@@ -69,9 +76,11 @@ internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnum
     private static int? TriggerFunctionIn(TableSpec record) =>
         StoredRoutines.In(record).FirstOrDefault(static one => one.Syntax.Result is { IsTrigger: true })?.Id;
 
+    private TableInfo? FindSaved(long identity) => _saved[identity].FirstOrDefault();
+
     private TableInfo? Resolve(long identity)
     {
-        var original = _saved[identity].FirstOrDefault();
+        var original = FindSaved(identity);
         var namesake = original is null ? null : view.Tables.GetValueOrDefault((database.Name, original.Spec.Name))?.Info;
         if (((isSameDatabase ? _objects.FindRecord(identity) : null)
             ?? (namesake is not null && CanReplace(namesake.Spec, original!.Spec) ? namesake : null)) is not { } present)
@@ -86,9 +95,9 @@ internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnum
     // The database may have other regions than the original had. A restored enum gets them, and one that is present must have them.
     private EnumType WithRegions(EnumType type)
     {
-        var labels = _present.GetValueOrDefault(TypeRecords.IdOf(type)) is { } present
-            ? (TypeRecords.Of(present) as EnumType ?? type).Labels
-            : type.Labels.AddRange(database.Regions.Except(type.Labels));
-        return new EnumType(type.Identity, labels) is var next && next.Extends(type) ? next : type;
+        var next = _present.GetValueOrDefault(TypeRecords.IdOf(type)) is { } present
+            ? (EnumType)(TypeRecords.Of(present) as EnumType ?? type).With(type.Identity)
+            : database.Regions.Except(type.Labels).Aggregate(type, static (wider, region) => wider.Insert(wider.Labels.Length, region));
+        return next.Extends(type) ? next : type;
     }
 }

@@ -32,6 +32,13 @@ internal static class DefinitionErrors
             error = await core.RequireVersionAsync(scope, ClusterVersion.Third, $"an index has {element}", null);
         }
 
+        var renamed = table.Columns.FirstOrDefault(
+            static column => TypeRecords.Parse(column.SqlType)?.WithoutDomain.Definition is EnumType { Origins.IsEmpty: false });
+        if (error is null && renamed is not null)
+        {
+            error = await core.RequireVersionAsync(scope, ClusterVersion.Fourth, $"the enum of {renamed.Name} has a renamed value", null);
+        }
+
         var deferrable = table.ForeignKeys.FirstOrDefault(static key => key.IsDeferrable || key.IsChildDisabled || key.IsParentDisabled);
         if (error is null && deferrable is not null)
         {

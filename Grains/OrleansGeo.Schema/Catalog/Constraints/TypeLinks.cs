@@ -73,6 +73,6 @@ internal static class TypeLinks
     /// <summary>Returns the error for a column whose values may not fit its type any more. A statement can be planned again.</summary>
     public static GeoError Changed(TableInfo table, ColumnSpec column) => DefinitionErrors.Of(
         SqlStates.SerializationFailure, "type-changed",
-        $"the type of column {column.Name} of {RowlessObjects.Describe(table.Spec)} has lost a label or got a constraint; "
+        $"the type of column {column.Name} of {RowlessObjects.Describe(table.Spec)} has lost or renamed a label, or got a constraint; "
         + "change the type back first", column.Name);
 }

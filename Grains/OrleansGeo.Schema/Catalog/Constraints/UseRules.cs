@@ -51,6 +51,11 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
             "object-in-use",
             $"the {ObjectUses.DescribeUser(user, use)} needs the {RowlessObjects.Describe(needed.Spec)} under its former name", "table");
 
+    // The id of a dropped routine can be given to another overload.
+    private static bool LacksTriggerFunction(ObjectUse use, TableInfo needed) =>
+        use.User == UserKind.Trigger && needed.Spec.Kind == RecordKind.Routines
+        && StoredRoutines.In(needed.Spec).Any(one => one.Id == use.Part && one.Syntax.Result is not { IsTrigger: true });
+
     // The declaration of a column may follow a change of a type that it uses.
     private bool IsRetyped(TableInfo table, int column, ColumnSpec then, ColumnSpec now) =>
         table.PendingType?.ColumnId == column || ((then.Type, then.SqlType) != (now.Type, now.SqlType)
@@ -67,7 +72,7 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
 
     private GeoError? CheckNew(TableInfo user, ObjectUse use)
     {
-        if (After(use.Record) is not { } needed || !ObjectUses.HasPart(needed, use.Part))
+        if (After(use.Record) is not { } needed || !ObjectUses.HasPart(needed, use.Part) || LacksTriggerFunction(use, needed))
         {
             return DefinitionErrors.Of(
                 SqlStates.UndefinedObject, "needed-object-missing",

@@ -67,7 +67,10 @@ internal sealed class DroppedTableRequests(
 
         var kept = SystemRecords.DecodeTable(record, default).Info;
         await fences.TryRaiseAsync(scope, [.. ForeignKey.To(core.View, table).Select(static one => one.Child)]);
-        return scope.Ok(new UndroppedTable(table, ForeignKeyUndo.Report(core.View, kept, table)));
+        return scope.Ok(new UndroppedTable(table, ForeignKeyUndo.Report(core.View, kept, table))
+        {
+            LeftOut = [.. DetachedTables.LeftOut(kept.Spec, table.Spec)],
+        });
     }
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanUndropAsync(RequestState scope, TableRef dropped, TableRef target)
@@ -103,17 +106,37 @@ internal sealed class DroppedTableRequests(
             return (null, unreached ?? NotKept(dropped));
         }
 
+        var (functions, unknown) = await IndexedFunctions.ReadBeforeDropAsync(core, scope, kept);
+        if (unknown is not null)
+        {
+            return (null, unknown);
+        }
+
+        var (plan, refusal) = await PlanReturnAsync(scope, kept, target, enforced, (database, counter));
+
+        // This comes after all waits, because the write requires the functions only to be as the view has them then.
+        var present = ObjectGraph.Of(core.View, target.Database);
+        return plan is not null && IndexedFunctions.FindOutdated(kept.Info.Spec, functions, present.FindRecord) is [var outdated, ..]
+            ? (null, IndexedFunctions.Refusal(kept.Info.Spec, outdated))
+            : (plan, refusal);
+    }
+
+    private Task<(CatalogPlan? Plan, GeoError? Error)> PlanReturnAsync(
+        RequestState scope, TableRecord kept, TableRef target, int enforcedVersion, (FoundValue Database, FoundValue Counter) read)
+    {
         var table = DroppedTables.WithoutDrop(UnfinishedWork.Abandon(kept.Info));
-        var version = Math.Max(table.SchemaVersion, enforced);
-        var spec = new IndexNames(core.View, target.Database).Take(
-            table.Spec with { Name = target.Table }, keepsIndexes: DroppedTables.PlainName(table.Spec.Name) == target.Table);
+        var version = Math.Max(table.SchemaVersion, enforcedVersion);
+        var keepsName = DroppedTables.PlainName(table.Spec.Name) == target.Table;
+        table = keepsName ? table : ForeignKeyUndo.WithOnlyOwnKeys(DetachedTables.Detach(table, along: []));
+        var spec = new IndexNames(core.View, target.Database).Take(table.Spec with { Name = target.Table }, keepsIndexes: keepsName);
         spec = SequenceLinks.WithoutTakenSequences(ObjectGraph.Of(core.View, target.Database), spec);
         table = table with { Spec = spec, SchemaVersion = version, MinSchemaVersion = version + 1 };
         (table, var validation) = ForeignKeyValidations.OfUndropped(core, table);
         var removal = new KeyWrite(WriteKind.Delete, SystemKeys.Dropped(table.Id), default, Precondition.VersionIs(kept.Version));
-        var referrers = ForeignKeyUndo.Restore(core, kept.Info.RemovedForeignKeys, table);
-        return await placement.PlanReturnAsync(
-            scope, table, database, counter, [removal, .. UnfinishedWork.DropLeavingIndexes(core, table), .. validation, .. referrers]);
+        var referrers = ForeignKeyUndo.Restore(core, keepsName ? kept.Info.RemovedForeignKeys : [], table);
+        return placement.PlanReturnAsync(
+            scope, table, read.Database, read.Counter,
+            [removal, .. UnfinishedWork.DropLeavingIndexes(core, table), .. validation, .. referrers]);
     }
 
     // Its successor needs it unchanged, for reads of the past and for change feeds.

@@ -26,12 +26,22 @@ internal static class ForeignKeyUndo
         return writes;
     }
 
+    /// <summary>Returns a table without its keys to other tables. See <see cref="DetachedTables"/>.</summary>
+    public static TableInfo WithOnlyOwnKeys(TableInfo table) =>
+        ForeignKeyStates.With(table, table.Spec.ForeignKeys.Where(key => key.Link!.Parent == table.Id));
+
     /// <summary>Compares the keys of a dropped table, and those that referred to it, with the keys after its undo.</summary>
-    public static ImmutableArray<UndroppedForeignKey> Report(SystemView view, TableInfo kept, TableInfo table) =>
-    [
-        .. kept.Spec.ForeignKeys.Where(static key => !key.IsTentative).Select(key => ReportOwn(view, key, table)),
-        .. kept.RemovedForeignKeys.Select(removed => ReportReferrer(view, removed, table)),
-    ];
+    public static ImmutableArray<UndroppedForeignKey> Report(SystemView view, TableInfo kept, TableInfo table)
+    {
+        var keys = kept.Spec.ForeignKeys.Where(static key => !key.IsTentative).Select(key => ReportOwn(view, key, table))
+            .Concat(kept.RemovedForeignKeys.Select(removed => ReportReferrer(view, removed, table)));
+        var keepsName = DroppedTables.PlainName(kept.Spec.Name) == table.Spec.Name;
+        return
+        [
+            .. keys.Select(key =>
+                keepsName || key.Outcome == ForeignKeyOutcome.Restored ? key : key with { Outcome = ForeignKeyOutcome.OtherName }),
+        ];
+    }
 
     private static UndroppedForeignKey ReportOwn(SystemView view, ForeignKeySpec key, TableInfo table)
     {

@@ -123,7 +123,7 @@ public sealed class SequenceLinkTests
         AssertLost(story, "alone");
         Assert.Equal("nextval('r'::regclass); 2", story.Host.Define($"{Default}; {Insert}", "both").Text());
         story.Host.Expect("ok DROP TABLE t\n42P01 SELECT nextval('r')", "both");
-        Assert.Equal("2; 3", story.Host.Define($"{Insert}; INSERT INTO again DEFAULT VALUES RETURNING id").Text());
+        Assert.Equal(("23502", "2"), (story.Host.Define("INSERT INTO again DEFAULT VALUES").State(), story.Host.Define(Insert).Text()));
 
         void Restore(string database, params (string, string)[] tables) => story.End(story.Do((store, options) =>
             store.RestoreBackupAsync(new(new("main", "full"), database) { Tables = BackupStory.Pairs(tables) }, options, default)));
@@ -135,12 +135,12 @@ public sealed class SequenceLinkTests
         var story = new BackupStory(880_062);
         Ok(story.Host.Define($"CREATE SEQUENCE s; {Create}"));
         story.BackUp(BackupStory.Spec("full"));
-        Ok(story.Host.Define("ALTER SEQUENCE s RENAME TO r; CREATE SEQUENCE s"));
-        var restore = new RestoreSpec(new("main", "full"), SqlHost.Database) { Tables = BackupStory.Pairs(("t", "again")) };
+        Ok(story.Host.Define("DROP TABLE t; ALTER SEQUENCE s RENAME TO r; CREATE SEQUENCE s"));
+        var restore = new RestoreSpec(new("main", "full"), SqlHost.Database) { Tables = BackupStory.Pairs(("t", "t")) };
 
         story.End(story.Do((store, options) => store.RestoreBackupAsync(restore, options, default)));
 
-        Assert.Contains("nextval('public.r'::regclass)", story.Host.Define("SHOW CREATE TABLE again").Text(), StringComparison.Ordinal);
+        Assert.Contains("nextval('public.r'::regclass)", story.Host.Define("SHOW CREATE TABLE t").Text(), StringComparison.Ordinal);
     }
 
     [Fact]

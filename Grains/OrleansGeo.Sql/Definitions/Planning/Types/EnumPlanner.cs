@@ -25,12 +25,15 @@ internal sealed class EnumPlanner(TypeSteps steps)
         }
 
         var position = add.Neighbor is null ? type.Labels.Length : PositionOf(type, add.Neighbor) + (add.IsBefore ? 0 : 1);
-        steps.Redefine(record, new EnumType(type.Identity, type.Labels.Insert(position, add.Label)));
+        steps.Redefine(record, type.Insert(position, add.Label));
     }
 
     public void RenameLabel(TableInfo record, EnumType type, TypeAction.RenameLabel rename)
     {
-        var next = new EnumType(type.Identity, type.Labels.SetItem(PositionOf(type, rename.Label), rename.Next));
+        var next = type.Rename(PositionOf(type, rename.Label), rename.Next);
+
+        // Older nodes cannot read origins.
+        next = steps.Catalog.Version >= ClusterVersion.Fourth ? next : new(next.Identity, next.Labels);
         steps.Redefine(record, type.Labels.Contains(rename.Next) ? throw Exists(rename.Next) : next);
         new LabelRewrites(steps, type, next, rename).Add(record);
     }

@@ -1,0 +1,32 @@
+namespace OrleansGeo.Schema.Backups;
+
+/// <summary>Removes the parts that the tables of a restore or copy do not get, and names them for the operation. Pure.</summary>
+internal sealed class LeftOutParts
+{
+    private const int NamedMax = 20;
+
+    private readonly List<string> _names = [];
+
+    /// <inheritdoc cref="DetachedTables.Detach"/>
+    public TableInfo Detach(TableInfo table, IReadOnlyCollection<long> along)
+    {
+        var detached = DetachedTables.Detach(table, along);
+        _names.AddRange(DetachedTables.LeftOut(table.Spec, detached.Spec));
+        return detached;
+    }
+
+    /// <summary>Returns a table without some of its indexes.</summary>
+    public TableInfo RemoveIndexes(TableInfo table, IndexSpec[] indexes)
+    {
+        _names.AddRange(indexes.Select(static index => $"index {index.Name}"));
+        return indexes.Select(index => table.IndexStates[table.Spec.Indexes.IndexOf(index)].Id).Aggregate(table, IndexSteps.Removed);
+    }
+
+    /// <summary>Returns the end of the description of the operation.</summary>
+    public string Describe(List<string> foreignKeys) =>
+        (foreignKeys.Count == 0 ? "" : $", without the foreign keys to other tables ({ListOf(foreignKeys)})")
+        + (_names.Count == 0 ? "" : $", without {ListOf(_names)}");
+
+    private static string ListOf(List<string> names) =>
+        string.Join(", ", names.Take(NamedMax)) + (names.Count > NamedMax ? $" and {names.Count - NamedMax} more" : "");
+}

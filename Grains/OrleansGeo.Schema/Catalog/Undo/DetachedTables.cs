@@ -1,0 +1,32 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// A table that is copied, restored or brought back under another name stands beside the tables in use, and must not act on them. So it
+/// loses its triggers, and its links to sequences that do not come with it. The callers leave out its foreign keys. Pure.
+/// </summary>
+internal static class DetachedTables
+{
+    /// <summary>Test builds only: a table keeps its triggers and sequences under another name.</summary>
+    public const string BugKeepsLinks = "undo.copy-keeps-links";
+
+    /// <summary>Returns a table without these parts.</summary>
+    /// <param name="table">The table.</param>
+    /// <param name="along">The ids of the records that are restored with it.</param>
+    public static TableInfo Detach(TableInfo table, IReadOnlyCollection<long> along)
+    {
+        var spec = table.Spec.Triggers.Aggregate(table.Spec, static (rest, one) => ObjectUses.Without(rest, UserKind.Trigger, one.Id));
+        return PlantedBug.Is(BugKeepsLinks) ? table : table with { Spec = spec with { Columns = [.. spec.Columns.Select(Detached)] } };
+
+        ColumnSpec Detached(ColumnSpec column) => column.UsedSequence is { } sequence && !along.Contains(sequence)
+            ? column with { OwnedSequence = null, UsedSequence = null, DefaultFunction = null }
+            : column with { OwnedSequence = null };
+    }
+
+    /// <summary>Names the triggers and defaults that a table has lost, such as "trigger audit".</summary>
+    public static IEnumerable<string> LeftOut(TableSpec before, TableSpec after) =>
+        before.Triggers.ExceptBy(after.Triggers.Select(static one => one.Id), static one => one.Id)
+            .Select(static one => $"trigger {one.Name}")
+            .Concat(before.Columns.Zip(after.Columns)
+                .Where(static pair => pair is { First.UsedSequence: not null, Second.UsedSequence: null })
+                .Select(static pair => $"default of column {pair.First.Name}"));
+}

@@ -1,0 +1,156 @@
+using OrleansGeo.Schema;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Backups;
+using OrleansGeo.Tests.Simulation.Seeds;
+using OrleansGeo.Tests.Simulation.Sql;
+using static OrleansGeo.Tests.Simulation.Backups.BackupStory;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+
+namespace OrleansGeo.Tests.Simulation.Undo;
+
+/// <summary>Tests that a recovered table neither acts on the tables in use, nor comes back with another meaning.</summary>
+public sealed class RecoveredTableTests
+{
+    private const string LeftOut = "without trigger unbook, default of column n";
+    private const string Plain = "CREATE OR REPLACE FUNCTION plain(s text) RETURNS text LANGUAGE sql IMMUTABLE AS";
+    private const string Cars = $"""
+        {Plain} 'SELECT lower(s)'; CREATE TABLE t (id int PRIMARY KEY, plate text); CREATE UNIQUE INDEX by_plate ON t (plain(plate));
+        INSERT INTO t VALUES (1, 'B 1')
+        """;
+
+    private const string Entries = """
+        CREATE TABLE accounts (id int PRIMARY KEY, total int); INSERT INTO accounts VALUES (1, 10); CREATE SEQUENCE s;
+        CREATE TABLE t (id int PRIMARY KEY, account int REFERENCES accounts, n bigint DEFAULT nextval('s')); INSERT INTO t VALUES (1, 1);
+        CREATE TABLE notes (entry int REFERENCES t ON DELETE CASCADE); INSERT INTO notes VALUES (1);
+        CREATE FUNCTION unbook() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN UPDATE accounts SET total = 0; RETURN NULL; END';
+        CREATE TRIGGER unbook AFTER DELETE ON t FOR EACH ROW EXECUTE FUNCTION unbook()
+        """;
+
+    private static readonly TableRef s_table = new(Database, "t");
+
+    private readonly BackupStory _story = new(880_101);
+
+    private ScenarioHost Host => _story.Host;
+
+    [Fact]
+    [ShowsPlantedBug(DetachedTables.BugKeepsLinks, "Expected: 10 1 2")]
+    public void A_copy_does_not_act_on_the_tables_in_use()
+    {
+        Ok(Host.Define(Entries));
+
+        var copy = _story.End(Ok(Copy(s_table, at: null)));
+
+        AssertDetached();
+        Assert.EndsWith(LeftOut, copy.What, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Long]
+    public void A_table_that_is_restored_under_another_name_does_not_act_on_the_tables_in_use()
+    {
+        Ok(Host.Define(Entries));
+        _story.BackUp(Spec("b"));
+
+        var restore = _story.End(Ok(Restore("old")));
+
+        AssertDetached();
+        Assert.EndsWith(LeftOut, restore.What, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_table_that_comes_back_under_another_name_does_not_act_on_the_tables_in_use()
+    {
+        Ok(Host.Define(Entries));
+        Ok(Host.Define("DROP TABLE t CASCADE"));
+
+        var back = Ok(Undrop("old"));
+
+        AssertDetached();
+        Assert.Equal(["trigger unbook", "default of column n"], back.LeftOut);
+        Assert.Equal([ForeignKeyOutcome.OtherName, ForeignKeyOutcome.OtherName], back.ForeignKeys.Select(static key => key.Outcome));
+    }
+
+    [Fact]
+    [Long]
+    public void A_table_that_comes_back_under_its_own_name_keeps_its_triggers_and_keys()
+    {
+        Ok(Host.Define(Entries));
+        Ok(Host.Define("DROP TABLE t CASCADE"));
+
+        Assert.Empty(Ok(Undrop(name: null)).LeftOut);
+
+        Assert.Equal("0 0", Host.Define("DELETE FROM t; SELECT total, (SELECT count(*) FROM notes) FROM accounts").Text());
+    }
+
+    [Fact]
+    [ShowsPlantedBug(IndexedFunctions.BugKeepsOldBodies, "function-changed")]
+    public void An_index_does_not_come_back_with_the_former_body_of_its_function()
+    {
+        Ok(Host.Define(Cars));
+        var dropped = s_table with { Table = $"t@{Host.TableOf("t").Id}" };
+        Ok(Host.Define($"DROP TABLE t; {Plain} 'SELECT upper(s)'"));
+
+        Assert.Equal("function-changed", Undrop(name: null).Error?.Code);
+        Assert.EndsWith("without index by_plate", _story.End(Ok(Copy(dropped, at: null))).What, StringComparison.Ordinal);
+
+        Ok(Host.Define($"{Plain} 'SELECT lower(s)'"));
+        Ok(Undrop(name: null));
+        Host.Expect("23505 INSERT INTO t VALUES (2, 'b 1')\nok INSERT INTO old VALUES (2, 'b 1')");
+    }
+
+    [Fact]
+    [Long]
+    public void An_index_of_a_backup_or_of_the_past_is_not_restored_with_the_former_body_of_its_function()
+    {
+        Ok(Host.Define(Cars));
+        var backup = _story.BackUp(Spec("b"));
+        Ok(Host.Define($"DROP INDEX by_plate; {Plain} 'SELECT upper(s)'"));
+
+        Assert.EndsWith("without index by_plate", _story.End(Ok(Copy(s_table, backup.At))).What, StringComparison.Ordinal);
+        Assert.EndsWith("without index by_plate", _story.End(Ok(Restore("restored"))).What, StringComparison.Ordinal);
+        Ok(Host.Define("DROP TABLE t"));
+        Assert.Equal("function-changed", Restore("t").Error?.Code);
+    }
+
+    [Fact]
+    [Long]
+    public void A_copy_fails_if_the_function_of_an_index_changes_before_its_end()
+    {
+        Ok(Host.Define(Cars));
+        var id = Ok(Copy(s_table, at: null)).Id;
+
+        Ok(Host.Define($"DROP INDEX by_plate; {Plain} 'SELECT upper(s)'"));
+
+        Host.RunUntil(() => Host.Cluster.View.Operations[id].HasEnded, 60_000, "the copy does not end");
+        Assert.Equal(OperationState.Failed, Host.Cluster.View.Operations[id].State);
+    }
+
+    [Fact]
+    public void Rows_do_not_come_back_with_a_label_that_means_another_value()
+    {
+        Ok(Host.Define("CREATE TYPE plan AS ENUM ('free', 'pro'); CREATE TABLE t (p plan[]); INSERT INTO t VALUES ('{pro}')"));
+        var dropped = s_table with { Table = $"t@{Host.TableOf("t").Id}" };
+        Ok(Host.Define("DROP TABLE t; ALTER TYPE plan RENAME VALUE 'pro' TO 'legacy'; ALTER TYPE plan ADD VALUE 'pro'"));
+
+        Assert.Equal(("type-changed", "type-changed"), (Undrop(name: null).Error?.Code, Copy(dropped, at: null).Error?.Code));
+
+        Ok(Host.Define("ALTER TYPE plan RENAME VALUE 'pro' TO 'new'; ALTER TYPE plan RENAME VALUE 'legacy' TO 'pro'"));
+        Ok(Undrop(name: null));
+        Assert.Equal("{legacy}", Host.Define("ALTER TYPE plan RENAME VALUE 'pro' TO 'legacy'; SELECT p::text FROM t").Text());
+    }
+
+    private void AssertDetached()
+    {
+        Ok(Host.Define("INSERT INTO old VALUES (2, 2); DELETE FROM old"));
+        Assert.Equal("10 1 2", Host.Define("SELECT total, (SELECT count(*) FROM notes), nextval('s') FROM accounts").Text());
+    }
+
+    private GeoResult<OperationInfo> Copy(TableRef table, HlcTimestamp? at) =>
+        _story.Try((store, options) => store.CopyTableAsync(table, "old", at, options, default));
+
+    private GeoResult<UndroppedTable> Undrop(string? name) =>
+        _story.Try((store, options) => store.UndropTableWithReportAsync(s_table, name, options, default));
+
+    private GeoResult<OperationInfo> Restore(string name) => _story.Try((store, options) =>
+        store.RestoreBackupAsync(new(new("main", "b"), Database) { Tables = Pairs(("t", name)) }, options, default));
+}
