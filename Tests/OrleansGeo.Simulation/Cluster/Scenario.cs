@@ -176,13 +176,18 @@ internal sealed class Scenario
         "hot-rows", "many connections update the same rows, while ranges and nodes change", SwarmFeatures.DrawHotRows,
         HotCounters.Pipelined);
 
+    /// <summary>Large writes and sequences beside the features that disturb ranges and nodes.</summary>
+    public static Scenario Loads { get; } = OfTables(
+        "loads", "tables are imported, loaded and truncated, while ranges and nodes change", SwarmFeatures.DrawLoads,
+        [.. new AtomicImports().Events, .. new NewTableLoads().Events, .. new LargeTruncations().Events, .. new NamedSequences().Events]);
+
     /// <summary>All scenarios.</summary>
     public static ImmutableArray<Scenario> All { get; } =
     [
         Rows, Transactions, Global, GlobalTransactions, ByRow, ByRowTransactions, SuperRegions, Witness, WitnessTransactions, Indexes,
         ChangingIndexes, ChangingColumns, Busy, Operations, LostRegions, Fleet, Sleeps, RepeatedRequests, CatchUp, Overtaken,
         ChangeFeeds, MillionChanges,
-        FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges, Growth, Swarm, HotRows,
+        FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges, Growth, Swarm, HotRows, Loads,
     ];
 
     /// <summary>Its name on the command line.</summary>

@@ -75,6 +75,9 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
     /// <summary>Called with the key and the value of every pair that a node writes to its disk.</summary>
     internal Action<EmbeddedNode, ReadOnlySpan<byte>, ReadOnlySpan<byte>> Writing { get; set; }
 
+    /// <summary>The number of pairs that nodes have written with <see cref="WriteBatch.PutInBulk"/>.</summary>
+    public long BulkPuts { get; private set; }
+
     /// <summary>The sum of all jumps of wall clocks so far, in either direction.</summary>
     public long ClockJumpsMs { get; private set; }
 
@@ -174,7 +177,7 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
     public IStorageEngine OpenStorage(NodeId node) =>
         new ObservedStorage(
             _disks[node].Open(_machines[node].Process!.Time), (key, value) => Writing(Cluster.Nodes[node], key, value),
-            (key, end) => Residency.CheckDeleted(Cluster.Nodes[node], key, end));
+            (key, end) => Residency.CheckDeleted(Cluster.Nodes[node], key, end), pairs => BulkPuts += pairs);
 
     /// <inheritdoc />
     public void CrashStorage(NodeId node) => _disks[node].Crash(_prng);

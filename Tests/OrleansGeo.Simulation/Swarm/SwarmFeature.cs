@@ -1,6 +1,7 @@
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
 using OrleansGeo.Requests;
+using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Sql;
 
 namespace OrleansGeo.Simulation.Swarm;
@@ -144,6 +145,11 @@ internal abstract class SwarmFeature
     /// <summary>Does the same for statements of SQL. With the key of an earlier request, it repeats that one.</summary>
     protected Task<GeoResult<SqlResults>> AskSqlAsync(string database, SqlText sql, string? key = null) =>
         AskAsync((store, options) => store.ExecuteSqlAsync(database, sql, ReadBound.Strong, options, default), key);
+
+    /// <summary>Connects to a random node. Returns null if that is down, or if the cluster is too old for DDL in transactions.</summary>
+    protected SimSqlConnection? ConnectForThirdVersion(string database) =>
+        Cluster.View.Version < ClusterVersion.Third || Pick([.. Cluster.Cluster.Nodes.Values]).Store is not { } store ? null
+        : new(store, database) { Options = new(TimeSpan.FromSeconds(8)) };
 
     /// <summary>True after success. Any error that a full disk or collected versions do not explain fails the run.</summary>
     protected bool IsSqlDone(GeoResult<SqlResults> answer, string request)

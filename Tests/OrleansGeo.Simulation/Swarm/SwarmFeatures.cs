@@ -23,7 +23,7 @@ internal static class SwarmFeatures
         new SessionCancellations(), new Loads(), new ChangedGroups(), new TemporaryLoads(), new SpillingStatements(), new DeclaredIndexes(),
         new HotCounters(), new BatchesOfColumns(), new ComputedSums(),
         new FiredTriggers(), new ChangingTypes(), new ReplacedViews(),
-        new LongOutages(),
+        new LongOutages(), new AtomicImports(), new NewTableLoads(), new LargeRows(), new LargeTruncations(), new NamedSequences(),
         new LateUpgrade(), new Settling(),
     ];
 
@@ -42,11 +42,22 @@ internal static class SwarmFeatures
         _ => 0,
     });
 
+    /// <summary>The options of a seed whose features load, replace and number rows, beside those that disturb ranges and nodes.</summary>
+    public static SimRunOptions DrawLoads(ulong seed) => Draw(seed, static feature => feature switch
+    {
+        AtomicImports or NewTableLoads or LargeTruncations or NamedSequences => 0.6,
+        LargeRows or LongOutages or Witnesses => 0.25,
+        ShortRetention or RangeChanges or Merges or CarriedRequests or OvertakenMessages or FailingReplicas or WrongClock or DeadNodes
+            or JoiningNodes or DividedTransactions or HeavyRows or LostCleanups or LateUpgrade or Settling => feature.Chance,
+        _ => 0,
+    });
+
     /// <summary>Lists what a seed drew; null for a run of another scenario.</summary>
     public static string? Describe(SimRunOptions options) => options.Features.IsEmpty ? null
         : $"features: {string.Join(", ", options.Features.Select(static feature => feature.Name))}\n"
             + $"settings: {(options.ThreeRegions ? "three regions" : "one region")}, {options.Locality.GetType().Name} tables, "
-            + $"{options.Clients} clients, {options.Transactions?.Invoke().Name ?? "single rows"}, logs of {options.LogKeepBytes} bytes";
+            + $"{options.Clients} clients, {options.Transactions?.Invoke().Name ?? "single rows"}, logs of {options.LogKeepBytes} bytes, "
+            + $"first version {(int)options.FirstVersion}";
 
     private static SimRunOptions Draw(ulong seed, Func<SwarmFeature, double> chanceOf)
     {

@@ -6,9 +6,10 @@ namespace OrleansGeo.Simulation;
 /// <param name="inner">The engine.</param>
 /// <param name="observe">Gets the key and the value of every pair.</param>
 /// <param name="observeDelete">Gets every deleted key, or the bounds of a deleted span.</param>
+/// <param name="observeBulk">Gets the number of bulk puts, if a batch has any.</param>
 internal sealed class ObservedStorage(
     IStorageEngine inner, Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> observe,
-    Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> observeDelete) : IStorageEngine
+    Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> observeDelete, Action<int> observeBulk) : IStorageEngine
 {
     public Exception? Failure => inner.Failure;
 
@@ -26,6 +27,11 @@ internal sealed class ObservedStorage(
             {
                 observeDelete(operation.Key, operation.Value);
             }
+        }
+
+        foreach (var span in batch.BulkSpans)
+        {
+            observeBulk(span.Count);
         }
 
         inner.Write(batch);

@@ -45,6 +45,7 @@ public sealed partial class SeedTests(ITestOutputHelper output)
         ("lost-merges", 1, 6),
         ("swarm", 1, 120),
         ("hot-rows", 1, 40),
+        ("loads", 1, 24),
     ];
 
     public static TheoryData<string, int, int> Series => [.. s_series];
