@@ -17,8 +17,8 @@ internal static partial class GeoCli
     // Keys and values may begin with '@', which would otherwise name a file with arguments.
     private static readonly ParserConfiguration s_parser = new() { ResponseFileTokenReplacer = null };
 
-    // The rest of a URL that may have a password.
-    [GeneratedRegex("(?<=postgres(ql)?://).*(?=')", RegexOptions.ExplicitCapture, 1_000)]
+    // The rest of a URL or a connection string that may have a password.
+    [GeneratedRegex("(?<=postgres(ql)?://|password *=).*(?=')", RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase, 1_000)]
     private static partial Regex Secret { get; }
 
     /// <summary>Creates all commands.</summary>

@@ -22,6 +22,7 @@ public sealed class MoveInputTests : IDisposable
     [InlineData("a host and a database", "postgres://ann:secret@127.0.0.1", "shop")]
     [InlineData("sslmode must be", Source + "?sslmode=on", "shop")]
     [InlineData("Unrecognized", "a", "b", Source)]
+    [InlineData("Unrecognized", "a", "b", "Host=h;Password=secret")]
     [InlineData("name of a database", Source, Source)]
     [InlineData("only one of", Source, "shop", "--check", "--finish")]
     [InlineData("--jobs must be", Source, "shop", "--jobs", "0")]
