@@ -50,19 +50,20 @@ internal static class KeysByRange
                 return (parts, null);
             }
 
-            if (localOnly || scope.IsOver)
+            if (localOnly)
             {
-                return (null, localOnly ? null : GatewayServices.Deadline("a range was not found in time"));
+                return (null, null);
             }
 
-            if (await core.RefreshSystemAsync(scope) is { } error)
+            if (await MissingRanges.AwaitAsync(core, scope, FirstWithoutRange(core, keys, wanted)) is { } error)
             {
                 return (null, error);
             }
-
-            await core.BackOffAsync(scope, 0);
         }
     }
+
+    private static Key FirstWithoutRange(GatewayServices core, IReadOnlyList<Key> keys, int[] positions) =>
+        positions.Select(position => keys[position]).First(key => core.Router.Find(core.View, key) is null);
 
     /// <summary>
     /// Asks every range about its keys, and passes each answer on with its group. Returns null when all have answered, else the first
@@ -90,7 +91,8 @@ internal static class KeysByRange
                 var (divided, missing) = await ByRangeAsync(core, scope, keys, group);
                 if (divided is null)
                 {
-                    return missing;
+                    // The caller may take a removed table for proof that nothing was written.
+                    return mayBeWritten is null ? missing : MissingRanges.NotFoundInTime;
                 }
 
                 parts.AddRange(large is null ? divided : divided.SelectMany(large.Divide));

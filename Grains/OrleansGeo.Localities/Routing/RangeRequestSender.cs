@@ -442,13 +442,7 @@ internal sealed class RangeRequestSender
             return null;
         }
 
-        // The request has found the table by its name in an older view. That name may have another table now.
-        if (error is null && _scope.NamesFrom is { } tables && !ReferenceEquals(tables, _core.View.Tables))
-        {
-            return GatewayServices.Outdated;
-        }
-
-        return error ?? new(GeoErrorKind.NotFound, TableDropped, "no range holds the key any more: the table was dropped");
+        return error ?? MissingRanges.ErrorOfRemoved(_core, _scope);
     }
 
     private CallEnd AtDeadline(RangeDescriptor? range)

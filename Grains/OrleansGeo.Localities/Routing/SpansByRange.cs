@@ -10,17 +10,11 @@ internal static class SpansByRange
         List<RangeDescriptor> ranges;
         while (!core.Router.TryCover(core.View, span, out ranges))
         {
-            if (scope.IsOver)
-            {
-                return (ranges, GatewayServices.Deadline("a range was not found in time"));
-            }
-
-            if (await core.RefreshSystemAsync(scope) is { } error)
+            var uncovered = ranges.Count == 0 ? span.Start : ranges[^1].Span.End;
+            if (await MissingRanges.AwaitAsync(core, scope, uncovered) is { } error)
             {
                 return (ranges, error);
             }
-
-            await core.BackOffAsync(scope, 0);
         }
 
         return (ranges, null);

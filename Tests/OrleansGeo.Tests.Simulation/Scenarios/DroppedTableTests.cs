@@ -1,4 +1,5 @@
 using OrleansGeo.Hosting;
+using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
 using OrleansGeo.Schema;
 using OrleansGeo.Simulation.Scenarios;
@@ -29,6 +30,31 @@ public sealed class DroppedTableTests
         Host.RunUntil(() => View.Dropped.IsEmpty, 40_000, "the table was not removed");
         Assert.DoesNotContain(View.RangesByStart.Values, range => range.PartitionId == DroppedTables.IdIn(kept.Table));
         Assert.Equal("dropped-table-not-found", Undrop(kept).Error?.Code);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [ShowsPlantedBug(MissingRanges.BugAwaitsRemovedTable, "deadline-exceeded", false)]
+    public void A_request_does_not_wait_for_the_ranges_of_a_purged_table(bool hasSpan)
+    {
+        var (node, span) = (Host.NodeOf(new(1)), Host.RangeOf(TransactionStory.Near).Span);
+        Ok(Host.Ask(1, store => store.PurgeTableAsync(TransactionStory.Near, s_patient, default)));
+        Host.RunUntil(() => !View.RangesByStart.ContainsKey(span.Start), 30_000, "the table was not removed");
+
+        var error = Host.World.RunTask(Host.Cluster.Cluster.Nodes[node.Id].Scheduler!, GroupAsync, 60_000_000);
+        Assert.Equal(RangeRequestSender.TableDropped, error?.Code);
+
+        async Task<GeoError?> GroupAsync()
+        {
+            var (core, scope) = (new GatewayServices(node), new RequestState(node, s_patient, default, default));
+            if (hasSpan)
+            {
+                return (await SpansByRange.CoverAsync(core, scope, span)).Error;
+            }
+
+            return (await KeysByRange.ByRangeAsync(core, scope, [span.Start], [0])).Error;
+        }
     }
 
     [Fact]
