@@ -50,7 +50,7 @@ internal static class Binder
             ChangesSequences = binding.ChangesSequences,
             SetsSequences = binding.SetsSequences,
             LocksRows = binding.LocksRows,
-            Routines = binding.Routines,
+            Routines = [.. binding.Routines],
             ViewWrites = binding.ViewWrites,
             ReadsDefinitions = binding.Resolver.UsedTraits.HasFlag(FunctionTraits.ReadsDefinitions),
         };

@@ -48,7 +48,7 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
     public bool LocksRows { get; set; }
 
     /// <summary>The routines that the statement calls.</summary>
-    public ImmutableArray<BoundRoutine> Routines { get; set; } = [];
+    public List<BoundRoutine> Routines => field ??= [];
 
     /// <inheritdoc cref="BoundQuery.ViewWrites"/>
     public ImmutableArray<TriggeredWrite> ViewWrites { get; set; } = [];

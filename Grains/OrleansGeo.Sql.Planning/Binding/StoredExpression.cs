@@ -1,5 +1,6 @@
 using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
@@ -9,6 +10,10 @@ internal sealed class StoredExpression
 {
     // Text that reads as the current time, such as 'now', gives other constants at these two moments.
     private const long OtherMomentMicros = (400 * Calendar.Day) + Calendar.Second;
+
+    // An ordinary expression has fewer nodes than characters, but the name of the table stands for all its columns.
+    private const int NodesPerCharMax = 8;
+    private const int FreeNodes = 1_024;
 
     private static readonly string[] s_relativeTimes = ["now", "today", "tomorrow", "yesterday"];
 
@@ -116,6 +121,21 @@ internal sealed class StoredExpression
         {
             if (tokens.AtQueryInParentheses)
                 throw new SqlException(SqlStates.FeatureNotSupported, $"cannot use subquery in {place}", offset ?? tokens.Offset);
+        }
+    }
+
+    /// <summary>
+    /// Refuses a new expression that is far larger than its text, as nested BETWEENs are. Each node binds it again on a thread that all
+    /// requests share, and there only the length of the text is limited.
+    /// </summary>
+    /// <exception cref="SqlException">It is too large.</exception>
+    public static void CheckSize(WrittenExpression written, Expression bound)
+    {
+        var max = FreeNodes + (NodesPerCharMax * written.Text.Length);
+        if (!bound.HasAtMostNodes(max))
+        {
+            throw new SqlException(
+                SqlStates.TooComplex, $"the expression expands to more than {max} parts; nest it less deeply", written.Syntax.Offset);
         }
     }
 

@@ -1,3 +1,5 @@
+using OrleansGeo.Tests.Sql.Execution;
+
 namespace OrleansGeo.Tests.Sql.Growth;
 
 /// <summary>Measures parsing, binding and planning at the usual size of each shape and at ten times that, in steps and in bytes.</summary>
@@ -62,6 +64,22 @@ public sealed class PlanningGrowthTests
     [InlineData("SELECT repeat('ab', 10000) ~ 'a{250}b{250}c'")]
     [InlineData("SELECT a FROM t WHERE repeat('ab', 10000) ~ 'a{250}b{250}c'")]
     public void A_slow_constant_is_stopped(string text) => Assert.False(Interrupts.TryRunBriefly(() => _catalog.Plan(text), out _));
+
+    [Theory]
+    [InlineData("CREATE TABLE t (b bool CHECK (#))")]
+    [InlineData("CREATE TABLE t (b bool DEFAULT (#))")]
+    [InlineData("CREATE TABLE t (b bool GENERATED ALWAYS AS (#) STORED)")]
+    [InlineData("CREATE TABLE t (b bool); CREATE INDEX ON t (b) WHERE #")]
+    [InlineData("CREATE DOMAIN d AS bool CHECK (#)")]
+    public void A_stored_expression_cannot_be_far_larger_than_its_text(string definition)
+    {
+        var catalog = new MemoryCatalog();
+        catalog.After(WithLevels(4));
+        Assert.Equal(SqlStates.TooComplex, Assert.Throws<SqlException>(() => catalog.After(WithLevels(10))).State);
+
+        string WithLevels(int count) =>
+            definition.Replace("#", $"{new string('(', count)}true{string.Concat(Enumerable.Repeat(" BETWEEN false AND true)", count))}");
+    }
 
     [Fact]
     public void Work_that_was_stopped_leaves_no_signal_for_later_work()

@@ -17,7 +17,7 @@ internal static class FoldBinder
         // The columns of the functions are not those of the statement, and a view does not record them.
         var inner = new BindingContext(scope.Statement.Catalog, [], new());
         var fold = Bind(routine.Syntax.Aggregate!, call.Target.ParameterTypes.Insert(0, state), inner);
-        scope.Statement.Routines = scope.Statement.Routines.AddRange(inner.Routines);
+        scope.Statement.Routines.AddRange(inner.Routines);
         var collects = syntax with { Name = CollectedArguments.Function.Name };
         var rows = syntax.Over is { } over ? WindowBinder.Bind(collects, over, call.Arguments, scope)
             : AggregateBinder.Bind(collects, call.Arguments, scope);

@@ -30,7 +30,7 @@ internal sealed class IndexedCalls(string table, IReadOnlyList<SqlColumn> column
         {
             text = Replace(text, start, offset);
             if (text.Length > CharsMax)
-                throw new SqlException(SqlStates.LimitExceeded, $"the calls in an index can expand to {CharsMax} characters", offset);
+                throw TooLong(offset);
         }
 
         return new(SchemaExpressions.Parse(text), text);
@@ -70,8 +70,12 @@ internal sealed class IndexedCalls(string table, IReadOnlyList<SqlColumn> column
         var arguments = tokens.Accept("(", ")") ? ImmutableArray<string>.Empty
             : tokens.TakeListInParentheses(static one => ColumnParser.ParseWritten(one, ExpressionParser.Parse).Text);
         Routines.Add(target.Routine);
-        return $"{text[..start]} {function.TextFor(arguments)} {text[tokens.TakenEnd..]}".Trim();
+        var inlined = function.TextFor(arguments, CharsMax) ?? throw TooLong(offset);
+        return $"{text[..start]} {inlined} {text[tokens.TakenEnd..]}".Trim();
     }
+
+    private static SqlException TooLong(int offset) =>
+        new(SqlStates.LimitExceeded, $"the calls in an index can expand to {CharsMax} characters", offset);
 
     private static TokenCursor CursorAt(string text, int offset)
     {

@@ -40,12 +40,18 @@ internal sealed class InlinedFunction
             : last.Function;
     }
 
-    /// <summary>Returns the text of the expression for the texts of some arguments.</summary>
-    public string TextFor(ImmutableArray<string> arguments) => _body.ReplaceColumns((name, _, _) =>
+    /// <summary>Returns the text of the expression for the texts of some arguments; null if their copies exceed a length.</summary>
+    public string? TextFor(ImmutableArray<string> arguments, int charsMax)
     {
-        var position = _parameters.FindIndex(one => one.Name == name);
-        return $" {CastOf(arguments[position], _parameters[position].Type)} ";
-    });
+        var chars = 0L;
+        var text = _body.ReplaceColumns((name, _, _) =>
+        {
+            var position = _parameters.FindIndex(one => one.Name == name);
+            chars += arguments[position].Length;
+            return chars > charsMax ? null : $" {CastOf(arguments[position], _parameters[position].Type)} ";
+        });
+        return chars > charsMax ? null : text;
+    }
 
     private static InlinedFunction? TryParse(BoundRoutine target)
     {

@@ -122,7 +122,7 @@ internal static class RoutineBinder
             .. syntax.Parameters.Index().Where(static one => one.Item.IsInput)
                 .Select(one => scope.Resolver.Cast(ArgumentOf(one.Index), types[one.Index], CastContext.Assignment)),
         ];
-        scope.Statement.Routines = scope.Statement.Routines.Add(target);
+        scope.Statement.Routines.Add(target);
         return new(target, inputs, syntax.ReturnsSet ? SqlType.Record.ToArray() : result);
 
         Expression ArgumentOf(int parameter)

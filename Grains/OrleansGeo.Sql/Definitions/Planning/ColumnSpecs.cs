@@ -90,6 +90,7 @@ internal static class ColumnSpecs
         }
 
         var bound = SchemaExpressions.BindDefault(written.Syntax, type.Sql, context, TypeResolution.In(table.Catalog));
+        StoredExpression.CheckSize(written, bound);
 
         // A cast such as that from date to timestamptz takes the zone of the session that inserts.
         var (isImmutable, usesSettings) = (IsImmutable(bound), bound.Contains(static node => TimeUses.Of(node) != TimeUse.None));

@@ -24,6 +24,7 @@ internal static class GeneratedColumnSteps
         StoredExpression.RefuseSubqueries(written.Text, "column generation expression", written.Syntax.Offset);
         written = StoredTypeNames.Qualify(written, table);
         var bound = Bind(written.Syntax, table.Context);
+        StoredExpression.CheckSize(written, bound);
         table.SetColumn(column with { GeneratedAs = StoredLiterals.Fix(written, bound, table.Context, Bind) });
 
         Expression Bind(ExpressionSyntax syntax, EvaluationContext context) => GeneratedColumns.Bind(syntax, column, table.Spec, context);

@@ -74,6 +74,7 @@ internal sealed class IndexElements(TableDraft table, EvaluationContext written)
         StoredExpression.RefuseSubqueries(expression.Text, isPredicate ? "index predicate" : "index expression", expression.Syntax.Offset);
         expression = StoredTypeNames.Qualify(InlineCalls(expression), table);
         var bound = Bind(expression.Syntax, written);
+        StoredExpression.CheckSize(expression, bound);
         var text = written.Times.Changed == TimeUse.None ? expression.Text : StoredLiterals.Fix(expression, bound, written, Bind);
         return (text, bound);
 

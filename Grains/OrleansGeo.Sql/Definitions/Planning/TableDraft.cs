@@ -106,6 +106,7 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
 
         syntax = syntax with { Condition = StoredTypeNames.Qualify(syntax.Condition, this) };
         var condition = Bind(syntax.Condition.Syntax, written);
+        StoredExpression.CheckSize(syntax.Condition, condition);
         if (!ColumnSpecs.IsImmutable(condition))
         {
             throw SqlException.Unsupported("a check whose result can change while the row stays the same", syntax.Offset);

@@ -90,6 +90,8 @@ internal sealed class DomainPlanner(TypeSteps steps)
     {
         StoredExpression.RefuseSubqueries(written.Text, place, written.Syntax.Offset);
         written = StoredTypeNames.Qualify(written, steps.Catalog, [type]);
-        return StoredLiterals.Fix(written, bind(written.Syntax, steps.Context), steps.Context, bind);
+        var bound = bind(written.Syntax, steps.Context);
+        StoredExpression.CheckSize(written, bound);
+        return StoredLiterals.Fix(written, bound, steps.Context, bind);
     }
 }
