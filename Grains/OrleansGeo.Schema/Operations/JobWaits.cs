@@ -22,7 +22,8 @@ internal sealed class JobWaits(GatewayServices core, LockHolder? waiter)
         }
 
         var needs = NeedsOf(core.View, table);
-        var blockers = needs.UnlockedTables.Select(id => core.View.TableOf(id)?.Info).Where(static other => other is { Hold.IsClosed: true })
+        var blockers = needs.UnlockedTables.Select(id => core.View.TableOf(id)?.Info)
+            .Where(static other => other is { Hold.IsClosed: true })
             .Select(locked => TableObstacle.OfHold(core.View, locked!).Lock).OfType<RowLock>().ToList();
         if (blockers.Exists(IsOfWaiter) || IsWaiterInTheWay(table, needs))
         {
