@@ -63,7 +63,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
         using var memoryOfEntries = sql.Memory.Open(_scope);
         _run = new(sql, request, prepared, memory);
         _run.Taken.Import(unused);
-        (OfBlock, _inserts) = (new(_run, block.State), new(_tables, _run, Progress, memoryOfEntries));
+        (OfBlock, _inserts) = (new(_run, block.State), new(_tables, _run, memoryOfEntries));
         await _reads.BeginAsync(_scope, draft, prepared.Plan);
         var result = request.Whole.Sql.Connection!.CopyData?.Rows is { } imported
             ? await new LargeImport(this, _run, TablesWrittenBy(prepared.Plan)[0]).RunAsync(imported)

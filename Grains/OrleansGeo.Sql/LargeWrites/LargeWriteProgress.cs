@@ -5,7 +5,4 @@ internal sealed class LargeWriteProgress
 {
     /// <summary>True once a chunk has not met the foreign keys of a table to itself. All its rows are then tested at the end.</summary>
     public bool PostponesOwnReferences { get; set; }
-
-    /// <summary>The last rowid that <see cref="PlainInserts"/> has given to a row.</summary>
-    public UInt128? LastRowId { get; set; }
 }

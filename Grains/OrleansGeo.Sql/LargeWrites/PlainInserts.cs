@@ -7,7 +7,7 @@ namespace OrleansGeo.Sql;
 /// inserts a key or a unique value finds out whether it is free. Index entries are collected over many chunks and sorted together, so that
 /// their runs are dense. Errors are thrown.
 /// </summary>
-internal sealed class PlainInserts(PrivateTables tables, PartRun run, LargeWriteProgress progress, MemoryShare memory)
+internal sealed class PlainInserts(PrivateTables tables, PartRun run, MemoryShare memory)
 {
     // The entries leave this much of the node's memory to statements, which are refused without it.
     private const long FreeBytesMin = 128L << 20;
@@ -32,7 +32,6 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, LargeWrite
     /// </summary>
     public Task<bool> TryStoreAsync(TableInfo table, IReadOnlyList<RowChange> changes, QueryThread thread)
     {
-        NumberRows(table, changes);
         var mapping = new TableWrites(changes[0].Table, table, run.Prepared, isDivided: true);
         mapping.Add([.. changes.Index()], [], []);
         return TryStoreAsync(table, mapping.InOrder(), thread);
@@ -137,17 +136,6 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, LargeWrite
         var isFull = _entryBytes >= LargeWriteRules.EntryBytesMaxOf(run.Request) || memory.Set(_entryBytes + FreeBytesMin) is not null;
         memory.Record(_entryBytes);
         await (isFull ? StoreEntriesAsync() : Task.CompletedTask);
-    }
-
-    // Random keys would scatter a load over its table. So only the first generated rowid is random, and the others count on from it.
-    private void NumberRows(TableInfo table, IReadOnlyList<RowChange> changes)
-    {
-        var position = PrimaryKeys.HasRowId(table.Spec) ? RowLayout.Of(table).KeyPositions[0] : -1;
-        foreach (var insert in changes.Cast<RowChange.Insert>().Where(one => !one.IsReturned && one.RandomColumns.Contains(position)))
-        {
-            progress.LastRowId = progress.LastRowId + 1 ?? insert.Values[position].AsUuid;
-            insert.Values[position] = SqlValue.Uuid(progress.LastRowId.Value);
-        }
     }
 
     // An entry may have its values only in a folded form, so this reads its row.
