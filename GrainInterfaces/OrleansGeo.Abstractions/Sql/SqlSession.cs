@@ -77,7 +77,7 @@ internal sealed record SqlSession(string User, ImmutableSortedDictionary<string,
 internal sealed record MergedSettings(object Start, object Set, object Local, ImmutableSortedDictionary<string, string> All);
 
 /// <summary>The statements from BEGIN to COMMIT, or those of a batch without BEGIN.</summary>
-/// <param name="BeganUnixMs">The result of now().</param>
+/// <param name="BeganUnixMs">The whole milliseconds of now().</param>
 /// <param name="SettingsBefore">The settings to which a rollback returns.</param>
 [Encoded]
 internal sealed record SqlBlock(long BeganUnixMs, ImmutableSortedDictionary<string, string> SettingsBefore)
@@ -141,6 +141,18 @@ internal sealed record SqlBlock(long BeganUnixMs, ImmutableSortedDictionary<stri
 
     /// <summary>Null unless it has executed LOCK TABLE.</summary>
     public SqlTableLocks? TableLocks { get; init; }
+
+    /// <summary>The microseconds of now() after <see cref="BeganUnixMs"/>. Zero in a session without a link, which is encoded.</summary>
+    [NotEncoded]
+    public int BeganMicros { get; init; }
+
+    /// <summary>Returns what a statement of a command needs of its connection.</summary>
+    public SqlConnection ConnectionFor(SqlCommand command, string user, ImmutableSortedDictionary<string, string> settings) =>
+        new(user, settings, BeganUnixMs, command.ParameterTypes, command.BinaryColumns)
+        {
+            ResultTypes = command.ResultTypes,
+            NowMicros = BeganMicros,
+        };
 
     /// <summary>
     /// Returns an error with a SQLSTATE as the client must see it. Clients repeat the whole block after a conflict, a limit, a lock or a

@@ -5,7 +5,7 @@ namespace OrleansGeo.Sql;
 /// <summary>The properties of a connection that a statement needs on any node.</summary>
 /// <param name="User">See <see cref="SqlSession.User"/>.</param>
 /// <param name="Settings">The settings that differ from their defaults.</param>
-/// <param name="NowUnixMs">The result of now().</param>
+/// <param name="NowUnixMs">The whole milliseconds of now().</param>
 /// <param name="ParameterTypes">See <see cref="SqlCommand.ParameterTypes"/>.</param>
 /// <param name="BinaryColumns">See <see cref="SqlCommand.BinaryColumns"/>.</param>
 [Encoded]
@@ -26,6 +26,13 @@ internal sealed record SqlConnection(
     /// <summary>Null unless the session has advisory locks, or the statement calls their functions. From cluster version 3.</summary>
     [NotEncoded]
     public SqlAdvisoryClaim? Advisory { get; init; }
+
+    /// <summary>The microseconds of now() after <see cref="NowUnixMs"/>. From cluster version 4.</summary>
+    [NotEncoded]
+    public int NowMicros { get; init; }
+
+    /// <summary>The result of now(), in microseconds since 1970.</summary>
+    public long NowUnixMicros => (NowUnixMs * 1_000) + NowMicros;
 }
 
 /// <summary>Identifies the open transaction of a block.</summary>

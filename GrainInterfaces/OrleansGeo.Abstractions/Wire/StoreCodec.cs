@@ -29,6 +29,9 @@ internal static partial class StoreCodec
     private const byte WithCurrentValues = 2;
     private const byte WithAdvisoryClaim = 7;
 
+    // The flag before the microseconds of now(). One of the other forms of a connection follows. Older builds refuse it.
+    private const byte WithMicros = 8;
+
     private const byte GlobalEverywhere = 3;
     private const byte GlobalExcept = 4;
 
@@ -130,6 +133,12 @@ internal static partial class StoreCodec
 
     public static void WriteOptionalConnection(CodecWriter writer, SqlConnection? connection)
     {
+        if (connection is { NowMicros: not 0 })
+        {
+            writer.WriteByte(WithMicros);
+            writer.WriteInt32(connection.NowMicros);
+        }
+
         if (connection?.Advisory is { } claim)
         {
             writer.WriteByte(WithAdvisoryClaim);
@@ -150,7 +159,19 @@ internal static partial class StoreCodec
         Write(writer, values);
     }
 
-    public static SqlConnection? ReadOptionalConnection(ref CodecReader reader) => reader.ReadByte() switch
+    public static SqlConnection? ReadOptionalConnection(ref CodecReader reader)
+    {
+        var form = reader.ReadByte();
+        if (form != WithMicros)
+        {
+            return ReadConnectionOfForm(ref reader, form);
+        }
+
+        var micros = reader.ReadInt32();
+        return ReadConnectionOfForm(ref reader, reader.ReadByte()) is { } connection ? connection with { NowMicros = micros } : null;
+    }
+
+    private static SqlConnection? ReadConnectionOfForm(ref CodecReader reader, byte form) => form switch
     {
         0 => null,
         1 => ReadSqlConnection(ref reader),

@@ -17,6 +17,9 @@ internal sealed class GeneratedDefaults(GatewayServices core)
     // No single write of a batch has this position, and neither have its runs.
     private const int BatchPosition = -2;
 
+    /// <summary>The source of now() in defaults and in statements.</summary>
+    public StatementClock Clock { get; } = new(core);
+
     /// <summary>True if a write lacks values that must be generated.</summary>
     public static bool AreMissing(TableInfo table, RowWrite write) => RowLayout.Of(table).Defaults.MissingIn(write).Length > 0;
 
@@ -147,7 +150,7 @@ internal sealed class GeneratedDefaults(GatewayServices core)
         var error = taken.Select(static one => one.Error).FirstOrDefault(static error => error is not null);
         var numbers = numbered.Zip(taken).Where(static one => one.Second.Values is not null)
             .ToImmutableSortedDictionary(one => table.ColumnIds[one.First.Key], static one => one.Second.Values!);
-        var own = new DefaultsNote(core.Host.WallTime, scope.Region ?? core.Host.Self.Region, numbers);
+        var own = new DefaultsNote(Clock.Read(), scope.Region ?? core.Host.Self.Region, numbers);
         if (name is null || error is { Kind: not (GeoErrorKind.Unprocessable or GeoErrorKind.StorageFull) })
         {
             return (error is null ? own : null, error);

@@ -134,7 +134,7 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
     private async Task<GeoResult<SqlResults>?> AttemptAsync(
         RequestState scope, Func<ScriptPart, RequestName> nameOf, Func<Entry, Task<GeoResult<SqlResults>>> execute)
     {
-        var open = new Entry(new(sql, Database, scope.Began) { Now = _core.Host.WallTime }, scope.Began, request.Whole.Sql.Caller)
+        var open = new Entry(new(sql, Database, scope.Began) { Now = _core.Defaults.Clock.Read() }, scope.Began, request.Whole.Sql.Caller)
         {
             Origin = scope.Origin,
         };

@@ -41,11 +41,15 @@ internal sealed class DefinitionRunner(SqlServices sql)
         return own;
     }
 
+    /// <summary>Returns the result of now() in a definition: that of its transaction, or without a connection the given time.</summary>
+    public static HlcTimestamp NowOf(SqlConnection? connection, HlcTimestamp otherwise) =>
+        connection is { NowUnixMs: > 0 } ? WallTimes.Of(connection.NowUnixMicros) : otherwise;
+
     /// <summary>Returns the context in which the expressions of a definition are evaluated.</summary>
     public static EvaluationContext ContextOf(
         HlcTimestamp now, string region, TimeSettings times, Prng? random = null, ImmutableArray<byte>? secret = null) => new()
         {
-            NowUnixMicroseconds = now.WallMillis * 1_000,
+            NowUnixMicroseconds = WallTimes.UnixMicrosOf(now),
             Times = times,
             GatewayRegion = region,
             Random = random ?? new(0),
@@ -82,7 +86,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
         var hasDrafts = statement is not DatabaseStatement && await sql.HasDraftsAsync(request.Scope);
         var origin = await new StatementOrigins(core, request).FindAsync(statement, DatabaseOf(request, statement), hasDrafts);
         TemporarySchema.CheckKept(core.View, request.Database, statement is DatabaseStatement ? null : request.Connection);
-        var context = ContextOf(origin.At, origin.Region, SessionTimes.Of(request.Connection));
+        var context = ContextOf(NowOf(request.Connection, origin.At), origin.Region, SessionTimes.Of(request.Connection));
         var version = origin.MayDraft || core.View.Version < ClusterVersion.Third ? core.View.Version : ClusterVersion.TaggedFields;
         var plan = await sql.Planning.RunAsync(
             request.Scope, () => DefinitionPlanner.Plan(statement, origin.Database, origin.View, context, version, request.Connection));

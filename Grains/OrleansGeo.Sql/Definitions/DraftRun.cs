@@ -16,6 +16,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
     private readonly GatewayServices _core = sql.Core;
     private readonly DraftHolds _holds = new(sql.Core, sql.Drafts, draft);
     private TimeSettings _times = SessionTimes.Default;
+    private HlcTimestamp _now;
 
     /// <summary>The steps of the last plan, as the audit log names them.</summary>
     public ImmutableArray<AuditName> Changes { get; private set; } = [];
@@ -58,11 +59,12 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             var view = draft.View;
             var plan = await sql.Planning.RunAsync(scope, () => makePlan(view));
             (Changes, _times) = ([.. plan.Steps.Select(static step => step.Audited)], plan.Times);
+            _now = plan.Now ?? _core.Defaults.Clock.Read();
             DraftPlacement.ReplaceMoves(plan, view, draft);
 
             var (firstId, error) = await _holds.TakeIdsAsync(scope, plan.Steps.Sum(step => step.Edit.IdsIn(draft.Database.Spec)));
             StepErrors.Require(error);
-            var inputs = new DefaultInputs(_core.Host.WallTime, scope.Region ?? _core.Host.Self.Region, 0);
+            var inputs = new DefaultInputs(_now, scope.Region ?? _core.Host.Self.Region, 0);
             var edits = new CatalogEdits(view, draft.Database.Spec, firstId, inputs, _core.Host.Prng.Fork(0));
             var causes = await _core.Host.ScanBesideAsync(() => Apply(plan, edits));
             var deferred = PendingDefinitions.Follow(draft.Transaction.Writes.Deferred, plan, view, edits);
@@ -124,7 +126,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
     // Tables that are closed one after the other can each wait for a transaction that waits for the other.
     private Task<GeoError?> ReplaceAsync(RequestState scope, RowWork.Replace work, CatalogEdits edits)
     {
-        var (now, region) = (_core.Host.WallTime, scope.Region ?? _core.Host.Self.Region);
+        var (now, region) = (_now, scope.Region ?? _core.Host.Self.Region);
         var along = IsLastStatement ? edits.Changed.Keys
             : edits.Work.OfType<RowWork.Replace>().Where(static other => !other.CopiesRows).Select(static other => other.Former.Id);
         ImmutableArray<byte> secret = [.. _core.RandomId(), .. _core.Host.TokenSecret.Span];

@@ -41,7 +41,7 @@ internal sealed class LookupBatches(SqlServices sql)
 
         var now = _core.Host.WallTime.WallMillis;
         var connection = sql.Connections.Begin(scope, request, state, now);
-        state.Enter(run.Kept.Part.Statements[0], now);
+        state.Enter(run.Kept.Part.Statements[0], now * 1_000);
         (scope.OmitsToken, scope.NamesFrom) = (!request.Batch.NeedsToken, run.View.Tables);
         var (found, error) = (default(FoundValue), default(GeoError));
         try

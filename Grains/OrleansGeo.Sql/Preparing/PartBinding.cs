@@ -11,7 +11,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>The state of the node that a request uses. It is captured on the gateway's thread, and read on another thread.</summary>
 /// <param name="View">The catalog.</param>
-/// <param name="Now">The result of now().</param>
+/// <param name="Now">The result of now(); see <see cref="WallTimes"/>.</param>
 /// <param name="Random">The source of random().</param>
 /// <param name="UuidSecret">See <see cref="EvaluationContext.UuidSecret"/>.</param>
 /// <param name="GatewayRegion">The region of the called node.</param>
@@ -284,8 +284,8 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     {
         var context = new EvaluationContext
         {
-            NowUnixMicroseconds = (request.Sql.Connection?.NowUnixMs ?? (node.BlockBegan ?? node.Now).WallMillis) * 1_000,
-            StatementUnixMicroseconds = node.Block == BlockKind.None ? null : (node.StatementBegan ?? node.Now).WallMillis * 1_000,
+            NowUnixMicroseconds = request.Sql.Connection?.NowUnixMicros ?? WallTimes.UnixMicrosOf(node.BlockBegan ?? node.Now),
+            StatementUnixMicroseconds = node.Block == BlockKind.None ? null : WallTimes.UnixMicrosOf(node.StatementBegan ?? node.Now),
             Random = node.Random,
             UuidSecret = node.UuidSecret,
             Times = Times,

@@ -173,8 +173,8 @@ internal sealed class Preparer(
         var (scope, whole, part, _) = request;
         TemporarySchema.CheckKept(core.View, whole.Database, whole.Sql.Connection);
         scope.NamesFrom ??= core.View.Tables;
-        var called = whole.Sql.GatewayRegion ?? core.Host.Self.Region;
-        var node = new NodeFacts(scope.View, core.Host.WallTime, core.Host.Prng.Fork(0), DrawUuidSecret(), called, scope.Region ?? called)
+        var (called, now) = (whole.Sql.GatewayRegion ?? core.Host.Self.Region, core.Defaults.Clock.Read());
+        var node = new NodeFacts(scope.View, now, core.Host.Prng.Fork(0), DrawUuidSecret(), called, scope.Region ?? called)
         {
             Clock = core.Host.Time,
             Region = core.Host.Self.Region,

@@ -167,8 +167,9 @@ internal sealed class CodeHost : ICodeHost
     // A request of REST has no settings of its own.
     private SqlConnection WithPath(string path)
     {
+        var (ms, micros) = Math.DivRem(State.Context.NowUnixMicroseconds, 1_000);
         var connection = _site.Request.Whole.Sql.Connection
-            ?? new(EvaluationContext.DefaultUser, SqlSession.NoSettings, State.Context.NowUnixMicroseconds / 1_000, [], []);
+            ?? new(EvaluationContext.DefaultUser, SqlSession.NoSettings, ms, [], []) { NowMicros = (int)micros };
         return connection with { Settings = connection.Settings.SetItem(SearchPath.Setting, path) };
     }
 

@@ -40,7 +40,7 @@ internal sealed class DoRun : ICallSite
     public static async Task<SqlResult> RunAsync(SqlServices sql, BlockStatement statement, PartRequest request, DoStatement code)
     {
         var routine = await sql.Planning.RunAsync(request.Scope, () => RoutineRunner.Of(code));
-        request = request with { StatementBegan = request.StatementBegan ?? sql.Core.Host.WallTime };
+        request = request with { StatementBegan = request.StatementBegan ?? sql.Core.Defaults.Clock.Read() };
         var stack = request.Part.Inner?.Caller.Site.Stack ?? new((await sql.Preparer.PrepareAsync(request with { Part = s_empty })).Context)
         {
             View = request.Scope.View,

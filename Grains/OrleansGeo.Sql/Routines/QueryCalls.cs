@@ -150,7 +150,7 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
         // Only the first rows show where a transaction on tables that are regional by row belongs.
         var mayLeave = run.MayLeave && Transaction is { Rows.Count: 0, Scans: 0, Writes.Count: 0 };
         var context = run.Prepared.Context;
-        var began = HlcTimestamp.FromMillis((context.StatementUnixMicroseconds ?? context.NowUnixMicroseconds) / 1_000);
+        var began = WallTimes.Of(context.StatementUnixMicroseconds ?? context.NowUnixMicroseconds);
         if (run.Statement is { } caller)
         {
             var statement = new BlockStatement(Sql, caller.Block, run.Scope, text) { Began = began, MayLeave = mayLeave };
@@ -161,7 +161,7 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
         {
             Whole = Request.Whole with { Sql = text, Bound = run.Prepared.Bound },
             Part = part,
-            Now = HlcTimestamp.FromMillis(context.NowUnixMicroseconds / 1_000),
+            Now = WallTimes.Of(context.NowUnixMicroseconds),
             StatementBegan = began,
             Kept = null,
         };

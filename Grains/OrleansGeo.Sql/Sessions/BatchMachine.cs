@@ -42,13 +42,13 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
     private bool HasStatement => !_results.HasEnded && !_at.IsAtEnd;
 
     /// <summary>Returns the next action; null when the batch has ended.</summary>
-    public SessionAction? Next(long nowUnixMs)
+    public SessionAction? Next(long nowUnixMicros)
     {
         while (HasStatement || _ending is not null)
         {
             try
             {
-                if (Step(nowUnixMs) is { } action)
+                if (Step(nowUnixMicros) is { } action)
                 {
                     return action;
                 }
@@ -176,11 +176,11 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
     public SqlBatchAnswer ToAnswer(int node) => _results.ToAnswer(State, node);
 
     // Returns null if it has made progress without an action.
-    private SessionAction? Step(long nowUnixMs)
+    private SessionAction? Step(long nowUnixMicros)
     {
         if (_ending is { } isCommitted)
         {
-            return EndBlock(isCommitted, nowUnixMs);
+            return EndBlock(isCommitted, nowUnixMicros);
         }
 
         if (_failure is { } error)
@@ -198,7 +198,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
             return Pause();
         }
 
-        State.Enter(_at.Statement, nowUnixMs);
+        State.Enter(_at.Statement, nowUnixMicros);
         OpenCursors.Of(State.Session)?.Follow(State.Changed);
         return _at.Statement switch
         {
@@ -408,7 +408,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
         return new SessionAction.ReleaseTables(locks);
     }
 
-    private SessionAction? EndBlock(bool isCommitted, long nowUnixMs)
+    private SessionAction? EndBlock(bool isCommitted, long nowUnixMicros)
     {
         if (Release() is { } release)
         {
@@ -416,7 +416,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
         }
 
         var result = State.ResultOfEnd(isCommitted);
-        ChainedBlocks.End(HasStatement ? _at.Statement : null, State, isCommitted, nowUnixMs);
+        ChainedBlocks.End(HasStatement ? _at.Statement : null, State, isCommitted, nowUnixMicros);
         _ending = null;
         return _results.HasEnded ? null : Complete(result);
     }
@@ -490,11 +490,6 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
         Caller = batch.Caller,
         CallerOpenMax = batch.CallerOpenMax,
         GatewayRegion = region,
-        Connection = new(
-            State.Session.User, CursorTable.SettingsFor(State, text), Block.BeganUnixMs, _at.Command.ParameterTypes,
-            _at.Command.BinaryColumns)
-        {
-            ResultTypes = _at.Command.ResultTypes,
-        },
+        Connection = Block.ConnectionFor(_at.Command, State.Session.User, CursorTable.SettingsFor(State, text)),
     };
 }

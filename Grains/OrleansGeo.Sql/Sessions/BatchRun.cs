@@ -26,12 +26,12 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             return scope.Fail<SqlBatchAnswer>(SqlErrors.WithState(refusal));
         }
 
-        var now = sql.Core.Host.WallTime.WallMillis;
-        var connection = sql.Connections.Begin(scope, request, _machine.State, now);
+        var now = sql.Core.Defaults.Clock.ReadMicros();
+        var connection = sql.Connections.Begin(scope, request, _machine.State, now / 1_000);
         _advisory = request.Batch.Session.Link is { HasAdvisoryLocks: true } or { Ending: not null } ? NewAdvisory() : null;
         try
         {
-            for (; Next(now) is { } action; now = sql.Core.Host.WallTime.WallMillis)
+            for (; Next(now) is { } action; now = sql.Core.Defaults.Clock.ReadMicros())
             {
                 try
                 {
@@ -48,7 +48,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         }
         finally
         {
-            connection?.End(now);
+            connection?.End(now / 1_000);
         }
 
         // Only a failed statement leaves such rows. An error of their removal would replace the answer with the session.
@@ -70,10 +70,10 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     }
 
     // An earlier statement may have created a trigger.
-    private SessionAction? Next(long nowUnixMs)
+    private SessionAction? Next(long nowUnixMicros)
     {
         _machine.Triggered = (request.Database, sql.Core.View.TriggeredNames);
-        return _machine.Next(nowUnixMs);
+        return _machine.Next(nowUnixMicros);
     }
 
     private async Task<GeoError?> RefusalOfStartAsync()

@@ -21,7 +21,7 @@ internal static class ChainedBlocks
 
     /// <summary>Ends the block, and begins the next one if the statement asks for it.</summary>
     /// <param name="control">The statement that ends the block; null if an error does.</param>
-    public static void End(SqlStatement? control, SessionState state, bool isCommitted, long nowUnixMs)
+    public static void End(SqlStatement? control, SessionState state, bool isCommitted, long nowUnixMicros)
     {
         var begin = control is TransactionStatement { Chains: true } chained
             ? chained with { Command = TransactionCommand.Begin, Modes = new(state[SessionSettings.Isolation], state.IsReadOnly) }
@@ -29,7 +29,7 @@ internal static class ChainedBlocks
         state.End(isCommitted);
         if (begin is not null)
         {
-            state.Enter(begin, nowUnixMs);
+            state.Enter(begin, nowUnixMicros);
             state.Begin(begin);
         }
     }

@@ -90,7 +90,7 @@ internal sealed class Descriptions(SqlServices sql)
         }
 
         var state = new SessionState(request.Session);
-        state.Enter(statement, nowUnixMs: 0);
+        state.Enter(statement, nowUnixMicros: 0);
         return statement switch
         {
             SessionStatement.Show show => Of(SessionState.ColumnsOf(show)),

@@ -90,11 +90,11 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
 
     /// <summary>Prepares for a statement. Without BEGIN, the statements of a batch are an implicit block.</summary>
     /// <exception cref="SqlException">The block has failed, and the statement does not end it.</exception>
-    public void Enter(SqlStatement statement, long nowUnixMs)
+    public void Enter(SqlStatement statement, long nowUnixMicros)
     {
         if (Session.Block is null)
         {
-            Block = new(nowUnixMs, Session.Settings);
+            Block = new(nowUnixMicros / 1_000, Session.Settings) { BeganMicros = Session.Link is null ? 0 : (int)(nowUnixMicros % 1_000) };
         }
 
         if (Block.HasFailed

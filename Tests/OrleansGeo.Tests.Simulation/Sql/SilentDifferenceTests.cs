@@ -78,6 +78,31 @@ public sealed class SilentDifferenceTests
     }
 
     [Fact]
+    public void Now_has_microseconds_and_is_the_same_in_a_whole_transaction_on_any_node()
+    {
+        const string Insert = "INSERT INTO visits (seen) VALUES (now())";
+        var session = new SqlClientSession(_host, LockStory.Europe);
+        _host.Expect("""
+            ok CREATE TABLE visits (seen timestamptz, made timestamptz DEFAULT current_timestamp)
+            ok CREATE FUNCTION visit() RETURNS timestamptz LANGUAGE plpgsql SET search_path = public AS 'BEGIN RETURN now(); END'
+            """);
+        string HasMicroseconds(string column) =>
+            _host.Query(1, $"SELECT bool_or(extract(microseconds FROM {column}) % 1000 > 0)::text FROM visits").Text();
+
+        var began = session.Query("BEGIN; SELECT now()").Text;
+        Assert.Null(session.Query($"{Insert}; ALTER TABLE visits ADD added timestamptz DEFAULT now(); {Insert}").Error);
+        Assert.Equal($"{began} {began} {began} {began}", session.Query("SELECT DISTINCT *, visit() FROM visits; COMMIT").Text);
+        Assert.Equal("true", HasMicroseconds("seen"));
+
+        _host.Expect("ok DELETE FROM visits; INSERT INTO visits (seen, made) VALUES (visit(), now())");
+        Assert.Equal(("true", "1"), (HasMicroseconds("seen"), _host.Query(1, "SELECT count(*) FROM visits WHERE seen = made").Text()));
+
+        _host.Expect("ok DELETE FROM visits");
+        _host.Fill(1, "visits", [new(WriteKind.Insert, [Datum.Null], [], Precondition.None)]);
+        Assert.Equal("true", HasMicroseconds("made"));
+    }
+
+    [Fact]
     public void A_literal_beside_json_is_a_string_except_in_an_expression_that_is_stored_already()
     {
         const string Merged = """body || '{"b": 2}'""";

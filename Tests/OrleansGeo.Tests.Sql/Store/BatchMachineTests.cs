@@ -138,7 +138,7 @@ public sealed class BatchMachineTests
         var batch = new SqlBatch(_session, [new(text, [], []) { IsSimple = true }]) { EndsImplicitBlock = true, MayPause = true };
         var machine = new BatchMachine(batch, "eu");
         var actions = new List<string?>();
-        while (machine.Next(nowUnixMs: 0) is { } action)
+        while (machine.Next(nowUnixMicros: 0) is { } action)
         {
             actions.Add(Perform(machine, action));
         }

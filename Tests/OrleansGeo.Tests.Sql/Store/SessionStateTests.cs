@@ -114,7 +114,7 @@ public sealed class SessionStateTests
                 break;
             default:
                 var statement = SqlParser.Parse(input)[0];
-                _state.Enter(statement, nowUnixMs: 0);
+                _state.Enter(statement, nowUnixMicros: 0);
                 _ = statement is TransactionStatement begin ? _state.Begin(begin) : _state.Execute((SessionStatement)statement);
                 break;
         }

@@ -4,7 +4,7 @@ using OrleansGeo.Sql.Planning.Binding;
 namespace OrleansGeo.Protocol;
 
 /// <summary>The inputs of the expressions of defaults.</summary>
-/// <param name="Now">The result of now().</param>
+/// <param name="Now">The result of now(); see <see cref="WallTimes"/>.</param>
 /// <param name="Region">The result of gateway_region().</param>
 /// <param name="Seed">The seed of random values.</param>
 internal readonly record struct DefaultInputs(HlcTimestamp Now, string Region, ulong Seed)
@@ -50,7 +50,7 @@ internal sealed class RowDefaults
     public static Datum Evaluate(Expression expression, StoredType type, DefaultInputs inputs) =>
         type.Store(ExpressionCompiler.Evaluate(expression, new()
         {
-            NowUnixMicroseconds = inputs.Now.WallMillis * 1_000,
+            NowUnixMicroseconds = WallTimes.UnixMicrosOf(inputs.Now),
             GatewayRegion = inputs.Region,
             Random = new(inputs.Seed),
 

@@ -25,6 +25,9 @@ internal sealed class DefinitionPlan
     /// <summary>The settings with which a rewrite computes its rows.</summary>
     public TimeSettings Times { get; init; } = SessionTimes.Default;
 
+    /// <summary>The result of now() for the rows that it changes; null for the time at which it runs.</summary>
+    public HlcTimestamp? Now { get; init; }
+
     /// <summary>True if it rewrites the rows wherever a new type may round a value.</summary>
     public bool PrefersRewrite { get; init; }
 

@@ -16,7 +16,8 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         DefinitionStatement statement, DatabaseRecord? database, SystemView view, EvaluationContext context, ClusterVersion version,
         SqlConnection? connection, bool prefersRewrite = false)
     {
-        var plan = new DefinitionPlan { Offset = statement.Offset, PrefersRewrite = prefersRewrite, Times = context.Times };
+        var now = WallTimes.Of(context.NowUnixMicroseconds);
+        var plan = new DefinitionPlan { Offset = statement.Offset, PrefersRewrite = prefersRewrite, Times = context.Times, Now = now };
         if (statement is DatabaseStatement ofDatabase)
         {
             new DatabasePlanner(database, view, plan).Add(ofDatabase, context.GatewayRegion);
