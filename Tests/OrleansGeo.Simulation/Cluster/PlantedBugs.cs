@@ -102,6 +102,8 @@ internal static class PlantedBugs
         new(Sql.Snapshot.BugReadsAtManyTimestamps, Scenario.Swarm, 3),
         new(Sql.SqlTransaction.BugLeavesExpiredRows, Scenario.Swarm, 8),
         new(RangeLocks.BugFindsNoLoss, Scenario.Swarm, 12),
+        new(Schema.Operations.JobWaits.BugHidesWaits, Scenario.Swarm),
+        new(Localities.LockedTableReads.BugWaits, Scenario.Swarm),
         new(Localities.RandomKeys.BugTrustsShown, Scenario.Swarm, 2),
         new(Sql.SnapshotReads.BugLastUpdaterWins, Scenario.Swarm),
         new(Sql.BlockSnapshot.BugRenews, Scenario.Swarm),

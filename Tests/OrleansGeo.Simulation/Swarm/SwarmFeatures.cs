@@ -22,7 +22,7 @@ internal static class SwarmFeatures
         new SqlAggregates(), new Migrations(), new Rewrites(), new SchemaMoves(), new SnapshotLists(), new AdvisoryBookings(),
         new SessionCancellations(), new Loads(), new ChangedGroups(), new TemporaryLoads(), new SpillingStatements(), new DeclaredIndexes(),
         new HotCounters(), new BatchesOfColumns(), new ComputedSums(),
-        new FiredTriggers(), new ChangingTypes(), new ReplacedViews(), new DatabaseSettings(),
+        new FiredTriggers(), new ChangingTypes(), new ReplacedViews(), new CrossedWaits(), new DatabaseSettings(),
         new LongOutages(), new AtomicImports(), new NewTableLoads(), new LargeRows(), new LargeTruncations(), new NamedSequences(),
         new LateUpgrade(), new Settling(),
     ];
