@@ -164,12 +164,24 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
 
         using var listed = _core.Requests.Add(scope, request);
         GeoResult<T> result;
-        do
+        if (request is Requests.ReadRow or Requests.ReadRows or Requests.Scan)
         {
-            result = await execute(scope, request);
-            result = scope.RowsToRemove is null ? result : await _rows.Removal.RemoveBeforeAnswerAsync(scope, result);
+            scope.Whole.ChargeAnswers(_core.Memory, keepsAll: request is Requests.ReadRows);
         }
-        while (await _core.FollowSchemaAsync(scope, result.Error));
+
+        try
+        {
+            do
+            {
+                result = await execute(scope, request);
+                result = scope.RowsToRemove is null ? result : await _rows.Removal.RemoveBeforeAnswerAsync(scope, result);
+            }
+            while (await _core.FollowSchemaAsync(scope, result.Error));
+        }
+        finally
+        {
+            scope.Whole.ReleaseAnswers();
+        }
 
         // A read that finds no row has cost the same.
         if (result.Error is null or { Kind: GeoErrorKind.NotFound })

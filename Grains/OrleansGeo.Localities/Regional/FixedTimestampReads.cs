@@ -167,7 +167,7 @@ internal sealed class FixedTimestampReads(GatewayServices core)
                         scope.AddHops(result.Path);
                         scope.AddRowsRead(range.Id, result.Outcome);
                         scope.SetServer(result.ServedBy, core.Host.LeaderHint(range.Id));
-                        return new(result.Outcome, null);
+                        return scope.Whole.ChargeAnswer(new(result.Outcome, null));
                     case RangeOutcome.TooFresh fresh:
                         newest = HlcTimestamp.Later(newest, fresh.Newest);
                         break;

@@ -403,6 +403,7 @@ internal sealed class RequestState
     /// <summary>Records how and when a call to a range has ended, and returns its end.</summary>
     public CallEnd Ended(CallEnd end)
     {
+        end = _whole.ChargeAnswer(end);
         _whole.LastError = end.Error ?? _whole.LastError;
         Finish();
         return end;

@@ -6,6 +6,13 @@ namespace OrleansGeo.Localities;
 /// <summary>The state that all parts of a request share. <see cref="RequestState"/> describes it.</summary>
 internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, HlcTimestamp session, long started)
 {
+    /// <summary>The most that a read is charged for its decoded rows. With more, an idle node would refuse 32 large rows.</summary>
+    public const long DecodedBytesMax = 32L << 20;
+
+    private NodeMemory? _answerMemory;
+    private MemoryShare? _answerShare;
+    private long? _keptSinceBytes;
+    private long _lastAnswerBytes;
     private (HlcTimestamp Seen, string Text) _token;
     private TableInfo? _firstTable;
     private CallTimer _slowestCall;
@@ -105,7 +112,38 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
             (rows, bytes) = (rows + batch.Count, bytes + batch.Bytes.Length);
         }
 
-        Received = (Received.Rows + rows, Received.Bytes + bytes);
+        (Received, _lastAnswerBytes) = ((Received.Rows + rows, Received.Bytes + bytes), bytes);
+    }
+
+    /// <summary>Charges the answers of replicas to a budget, until <see cref="ReleaseAnswers"/>.</summary>
+    /// <param name="memory">The budget.</param>
+    /// <param name="keepsAll">False if each answer is dropped before the next, as when a scan filters its rows.</param>
+    public void ChargeAnswers(NodeMemory memory, bool keepsAll) =>
+        (_answerMemory, _keptSinceBytes) = (memory, keepsAll ? Received.Bytes : null);
+
+    /// <summary>
+    /// Returns the end of the call whose rows were just counted, or an error if the node has no memory for them. They must be dropped as
+    /// they arrive, because many answers would otherwise wait to be decoded.
+    /// </summary>
+    public CallEnd ChargeAnswer(CallEnd end)
+    {
+        // The strings of the last answer take two more bytes for each stored byte.
+        var bytes = (Received.Bytes - _keptSinceBytes ?? _lastAnswerBytes) + Math.Min(2 * _lastAnswerBytes, DecodedBytesMax);
+        if (_answerMemory is null || end.Outcome is not (RangeOutcome.Found or RangeOutcome.Scanned)
+            || bytes < Math.Max(MemoryShare.UnitBytes, _answerShare?.Bytes ?? 0))
+        {
+            return end;
+        }
+
+        _answerShare ??= _answerMemory.OpenBrief(options.Source?.Caller);
+        return _answerShare.Set(bytes) is { } refusal ? new(null, refusal) : end;
+    }
+
+    /// <summary>Releases that memory. Answers that arrive later are not charged.</summary>
+    public void ReleaseAnswers()
+    {
+        _answerMemory = null;
+        _answerShare?.Dispose();
     }
 
     /// <inheritdoc cref="RequestState.SetSubject"/>

@@ -5,6 +5,7 @@ internal interface IReadMeter
 {
     void BeginRead();
 
+    /// <summary>Charges the rows that have arrived since <see cref="BeginRead"/>.</summary>
     /// <exception cref="StoreFailedException">The node has no memory for the rows.</exception>
     void EndRead();
 }

@@ -107,9 +107,14 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
     private static async ValueTask<T> MeasureAsync<TState, T>(IReadMeter? meter, TState state, Func<TState, ValueTask<T>> read)
     {
         meter?.BeginRead();
-        var rows = await read(state);
-        meter?.EndRead();
-        return rows;
+        try
+        {
+            return await read(state);
+        }
+        finally
+        {
+            meter?.EndRead();
+        }
     }
 
     private Task<T> CallAsync<TState, T>(TState state, Func<TState, ValueTask<T>> work)

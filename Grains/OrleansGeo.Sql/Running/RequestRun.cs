@@ -85,9 +85,18 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             ?? (_context.WorkBytes > 2 * NodeMemory.SmallBytesMax ? run.Core.Memory.CheckHeap() : null);
     }
 
-    void IReadMeter.BeginRead() => _memory.BeginRead(run.Scope.Whole);
+    // A read of large rows has many answers, so they are charged one by one until it ends.
+    void IReadMeter.BeginRead()
+    {
+        _memory.BeginRead(run.Scope.Whole);
+        run.Scope.Whole.ChargeAnswers(run.Core.Memory, keepsAll: true);
+    }
 
-    void IReadMeter.EndRead() => StepErrors.Require(_memory.EndRead(run.Scope.Whole) ? ChargeMemory() : null);
+    void IReadMeter.EndRead()
+    {
+        run.Scope.Whole.ReleaseAnswers();
+        StepErrors.Require(_memory.EndRead(run.Scope.Whole) ? ChargeMemory() : null);
+    }
 
     uint IOwnRowVersion.Show() => _transaction!.ShowRowVersion(_context.Random);
 

@@ -36,7 +36,7 @@ internal struct StatementMemory
     public bool EndRead(WholeRequest request)
     {
         var (rows, stored) = (request.Received.Rows - _beforeRead.Rows, request.Received.Bytes - _beforeRead.Bytes);
-        var bytes = stored + (2 * stored * BatchRows / Math.Max(rows, BatchRows));
+        var bytes = stored + Math.Min(2 * stored * BatchRows / Math.Max(rows, BatchRows), WholeRequest.DecodedBytesMax);
         var isLargest = bytes > _readBytes;
         _readBytes = Math.Max(_readBytes, bytes);
         return isLargest;

@@ -69,6 +69,23 @@ public sealed class NodeMemoryTests
     }
 
     [Fact]
+    public void Large_answer_to_a_request_for_rows_is_refused_when_memory_is_full()
+    {
+        using (var others = _memory.OpenBrief("greedy"))
+        {
+            others.Record(BudgetBytes);
+            Assert.Equal(GeoErrorKind.Overloaded, Read(2));
+            Assert.Null(Read(1));
+        }
+
+        Assert.Null(Read(2));
+        Assert.Equal(0, _memory.UsedBytes);
+
+        GeoErrorKind? Read(long id) => _host.Ask(1, store => store.ReadRowAsync(
+            new(SqlHost.Database, "items"), [Datum.FromInt64(id)], ReadBound.Strong, SqlHost.Patient, default)).Error?.Kind;
+    }
+
+    [Fact]
     public void Full_heap_and_failed_allocation_end_only_the_large_statement()
     {
         const string Large = "SELECT length(repeat('x', 1500000 + id::int)) FROM items WHERE id = 1";
