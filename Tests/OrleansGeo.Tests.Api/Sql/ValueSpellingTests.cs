@@ -55,7 +55,7 @@ public sealed class ValueSpellingTests(EngineApi engine) : IClassFixture<EngineA
     public async Task The_operators_of_jsonb_work_on_json()
     {
         var rows = await SqlAsync("""
-            SELECT j @> '{"a":1}', j ? 'b', j || '{"c":3}', j - 'a', jsonb_typeof(j), (j -> 'a')::int, j['b'], j = '{"b":2,"a":1.0}',
+            SELECT j @> '{"a":1}', j ? 'b', j || '{"c":3}'::json, j - 'a', jsonb_typeof(j), (j -> 'a')::int, j['b'], j = '{"b":2,"a":1.0}',
                 '{"a":1}' -> 'a', (SELECT count(DISTINCT x) FROM (VALUES (j), ('{"b":2, "a":1}')) v (x))
             FROM (VALUES ('{"a":1,"b":2}'::json)) t (j)
             """);
