@@ -25,7 +25,7 @@ internal struct StatementMemory
     {
         for (var i = 0; i < parameters.Count; i++)
         {
-            _parameterBytes += parameters[i].Reference is string or byte[] ? 0 : parameters[i].Bytes;
+            _parameterBytes += parameters[i].Reference is (string or byte[]) ? 0 : parameters[i].Bytes;
         }
     }
 

@@ -104,6 +104,7 @@ internal static class PlantedBugs
         new(RangeLocks.BugFindsNoLoss, Scenario.Swarm, 12),
         new(Schema.Operations.JobWaits.BugHidesWaits, Scenario.Swarm),
         new(Localities.LockedTableReads.BugWaits, Scenario.Swarm),
+        new(Schema.Drafts.DraftRecovery.BugOmitsSettings, Scenario.Swarm, 2),
         new(Localities.RandomKeys.BugTrustsShown, Scenario.Swarm, 2),
         new(Sql.SnapshotReads.BugLastUpdaterWins, Scenario.Swarm),
         new(Sql.BlockSnapshot.BugRenews, Scenario.Swarm),

@@ -95,8 +95,8 @@ public sealed class NodeMemoryTests
         Assert.Equal("53200", Ask(connection, Large).State);
         Assert.Null(Ask(connection, "UPDATE items SET n = n + 1 WHERE id = 1").State);
 
-        // The statement asks in the middle of its work, as it allocates.
-        _isHeapFull = static () => throw new InsufficientMemoryException();
+        // The statement asks in the middle of its work, as it allocates. No array can have this length.
+        _isHeapFull = static () => GC.AllocateArray<byte>(int.MaxValue).Length > 0;
         Assert.Equal("53200", Ask(connection, Large).State);
         Assert.Equal("53200", _host.Query(1, Large).State());
 

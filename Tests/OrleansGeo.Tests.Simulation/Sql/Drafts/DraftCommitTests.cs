@@ -139,7 +139,7 @@ public sealed class DraftCommitTests
             message is Message { Kind: MessageKind.Append or MessageKind.SnapshotOffer, To.Value: Behind } sent
             && sent.Range == SystemKeys.RangeId ? 3_000_000 : 0;
         LosePublication();
-        _story.Start(block, "COMMIT");
+        _ = _story.Start(block, "COMMIT");
         Host.RunFor(1_500);
         Assert.Equal((true, null), (IsAnnounced, Host.NodeOf(new(Behind)).System.AnnouncedDraftIn(SqlHost.Database)));
 

@@ -56,7 +56,7 @@ public sealed class StaleReadWaitTests
         host.RunFor(3_000);
         var block = story.Begin(1, Serializable, $"{first}; INSERT INTO items (id) VALUES (5); INSERT INTO far VALUES (2, 5)");
         host.Crash([new(2), new(3)]);
-        story.Start(block, "COMMIT");
+        _ = story.Start(block, "COMMIT");
         host.RunFor(5_000);
 
         var reader = story.Connect(Europe, timeoutSeconds: 3);
@@ -85,7 +85,7 @@ public sealed class StaleReadWaitTests
             AssertRestReads(story.Host, node, new ReadBound.Bounded(1));
         }
 
-        story.StartWaiting(story.Connect(2), "SELECT count(*) FROM items");
+        _ = story.StartWaiting(story.Connect(2), "SELECT count(*) FROM items");
     }
 
     private static void AssertRestReads(ScenarioHost host, int node, ReadBound bound)
