@@ -1,6 +1,7 @@
 using OrleansGeo.Schema;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Backups;
+using OrleansGeo.Tests.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
 using OrleansGeo.Tests.Simulation.Sql;
 using static OrleansGeo.Tests.Simulation.Backups.BackupStory;
@@ -68,6 +69,35 @@ public sealed class RecoveredTableTests
         AssertDetached();
         Assert.Equal(["trigger unbook", "default of column n"], back.LeftOut);
         Assert.Equal([ForeignKeyOutcome.OtherName, ForeignKeyOutcome.OtherName], back.ForeignKeys.Select(static key => key.Outcome));
+    }
+
+    [Fact]
+    public void A_client_of_an_earlier_version_gets_only_reasons_that_it_can_decode()
+    {
+        Ok(Host.Define(Entries));
+        Ok(Host.Define("DROP TABLE t CASCADE"));
+
+        var back = _story.Do((store, options) =>
+            store.UndropTableWithReportAsync(s_table, "old", options with { FieldVersion = (byte)ClusterVersion.Third }, default));
+
+        Assert.Equal([ForeignKeyOutcome.TableChanged], back.ForeignKeys.Select(static key => key.Outcome).Distinct());
+    }
+
+    [Fact]
+    public void The_order_of_foreign_keys_is_restored_only_when_all_nodes_can_read_it()
+    {
+        Ok(Host.Define("""
+            CREATE TABLE parent (id int PRIMARY KEY); CREATE TABLE t (id int); CREATE TABLE newer (id int REFERENCES parent);
+            ALTER TABLE t ADD FOREIGN KEY (id) REFERENCES parent
+            """));
+        _story.BackUp(Spec("b"));
+        Host.Cluster.Net.Loses = static (_, message) => message is VersionReport;
+        OlderBuild.SetVersion(Host, ClusterVersion.Third);
+        Host.RunFor(2_000);
+
+        var restore = _story.Try(static (store, options) => store.RestoreBackupAsync(new(new("main", "b"), "copy"), options, default));
+
+        Assert.Equal("upgrade-needed", restore.Error?.Code);
     }
 
     [Fact]

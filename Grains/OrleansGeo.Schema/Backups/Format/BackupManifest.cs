@@ -25,12 +25,24 @@ internal sealed record BackupHeader(
     /// <summary>The same files, whose definitions or rows may need <see cref="ClusterVersion.Third"/>.</summary>
     public const int WithNewerValues = 2;
 
+    /// <summary>The same files, whose definitions need <see cref="ClusterVersion.Fourth"/>.</summary>
+    public const int WithFourthVersion = 3;
+
     [JsonIgnore]
     public string Folder => $"{Name}/{Id}";
 
     /// <summary>Returns the format of a new backup of some tables.</summary>
-    public static int FormatOf(SystemView view, DatabaseSpec database, IEnumerable<TableInfo> tables) =>
-        view.Version >= ClusterVersion.Third && (DatabaseSchemas.AreNewer(database) || tables.Any(IsNewer)) ? WithNewerValues : FirstFormat;
+    public static int FormatOf(SystemView view, DatabaseSpec database, IEnumerable<TableInfo> tables)
+    {
+        var all = tables.ToList();
+        if (all.Exists(static table => DefinitionErrors.FindNeedOfFourth(table.Spec) is not null))
+        {
+            return WithFourthVersion;
+        }
+
+        var isNewer = view.Version >= ClusterVersion.Third && (DatabaseSchemas.AreNewer(database) || all.Exists(IsNewer));
+        return isNewer ? WithNewerValues : FirstFormat;
+    }
 
     /// <summary>Returns the instance for new backups. Nodes of the first release would write the same manifest without it.</summary>
     public static string? InstanceOf(SystemView view) => view.Version >= ClusterVersion.TaggedFields ? view.InstanceId : null;

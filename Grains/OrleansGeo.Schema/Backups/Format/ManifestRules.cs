@@ -15,7 +15,7 @@ internal static class ManifestRules
     public static BackupHeader Checked(BackupHeader header, string folder)
     {
         Require(
-            header.Format is BackupHeader.FirstFormat or BackupHeader.WithNewerValues,
+            header.Format is >= BackupHeader.FirstFormat and <= BackupHeader.WithFourthVersion,
             $"this version does not know the format {header.Format}");
         Require(header.Folder == folder, $"they belong in the folder {header.Folder}");
         Require(header is { Cluster: not null, Database: not null }, "the cluster or the database is missing");

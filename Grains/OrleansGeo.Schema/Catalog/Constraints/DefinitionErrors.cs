@@ -32,11 +32,9 @@ internal static class DefinitionErrors
             error = await core.RequireVersionAsync(scope, ClusterVersion.Third, $"an index has {element}", null);
         }
 
-        var renamed = table.Columns.FirstOrDefault(
-            static column => TypeRecords.Parse(column.SqlType)?.WithoutDomain.Definition is EnumType { Origins.IsEmpty: false });
-        if (error is null && renamed is not null)
+        if (error is null && FindNeedOfFourth(table) is { } reason)
         {
-            error = await core.RequireVersionAsync(scope, ClusterVersion.Fourth, $"the enum of {renamed.Name} has a renamed value", null);
+            error = await core.RequireVersionAsync(scope, ClusterVersion.Fourth, reason, null);
         }
 
         var deferrable = table.ForeignKeys.FirstOrDefault(static key => key.IsDeferrable || key.IsChildDisabled || key.IsParentDisabled);
@@ -55,6 +53,19 @@ internal static class DefinitionErrors
             : ObjectNames.IsPlain(database.Name, isWide: false) ? null : $"the name {database.Name}";
         return need is null ? null
             : WithState(await core.RequireVersionAsync(scope, ClusterVersion.Third, $"the database has {need}", null));
+    }
+
+    /// <summary>Returns the reason why a table needs <see cref="ClusterVersion.Fourth"/>, or null.</summary>
+    public static string? FindNeedOfFourth(TableSpec table)
+    {
+        if (table.ForeignKeys.FirstOrDefault(static key => key.Rank != 0) is { } ranked)
+        {
+            return $"the foreign key {ranked.Name} acts after those of newer tables";
+        }
+
+        var renamed = table.Columns.FirstOrDefault(
+            static column => TypeRecords.Parse(column.SqlType)?.WithoutDomain.Definition is EnumType { Origins.IsEmpty: false });
+        return renamed is null ? null : $"the enum of {renamed.Name} has a renamed value";
     }
 
     private static GeoError? WithState(GeoError? error) =>

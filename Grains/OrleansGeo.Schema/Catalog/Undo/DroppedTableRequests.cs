@@ -67,7 +67,7 @@ internal sealed class DroppedTableRequests(
 
         var kept = SystemRecords.DecodeTable(record, default).Info;
         await fences.TryRaiseAsync(scope, [.. ForeignKey.To(core.View, table).Select(static one => one.Child)]);
-        return scope.Ok(new UndroppedTable(table, ForeignKeyUndo.Report(core.View, kept, table))
+        return scope.Ok(new UndroppedTable(table, ForeignKeyUndo.Report(core.View, kept, table, scope.Options.FieldVersion))
         {
             LeftOut = [.. DetachedTables.LeftOut(kept.Spec, table.Spec)],
         });

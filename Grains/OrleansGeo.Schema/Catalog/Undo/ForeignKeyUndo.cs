@@ -31,16 +31,14 @@ internal static class ForeignKeyUndo
         ForeignKeyStates.With(table, table.Spec.ForeignKeys.Where(key => key.Link!.Parent == table.Id));
 
     /// <summary>Compares the keys of a dropped table, and those that referred to it, with the keys after its undo.</summary>
-    public static ImmutableArray<UndroppedForeignKey> Report(SystemView view, TableInfo kept, TableInfo table)
+    /// <remarks>A client that reads only the fields of an earlier version could not decode the reason for another name.</remarks>
+    public static ImmutableArray<UndroppedForeignKey> Report(SystemView view, TableInfo kept, TableInfo table, byte fieldVersion)
     {
         var keys = kept.Spec.ForeignKeys.Where(static key => !key.IsTentative).Select(key => ReportOwn(view, key, table))
             .Concat(kept.RemovedForeignKeys.Select(removed => ReportReferrer(view, removed, table)));
         var keepsName = DroppedTables.PlainName(kept.Spec.Name) == table.Spec.Name;
-        return
-        [
-            .. keys.Select(key =>
-                keepsName || key.Outcome == ForeignKeyOutcome.Restored ? key : key with { Outcome = ForeignKeyOutcome.OtherName }),
-        ];
+        var otherName = fieldVersion >= (byte)ClusterVersion.Fourth ? ForeignKeyOutcome.OtherName : ForeignKeyOutcome.TableChanged;
+        return [.. keys.Select(key => keepsName || key.Outcome == ForeignKeyOutcome.Restored ? key : key with { Outcome = otherName })];
     }
 
     private static UndroppedForeignKey ReportOwn(SystemView view, ForeignKeySpec key, TableInfo table)
