@@ -29,7 +29,9 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
 
         var draft = await BeginAsync(statement);
         var now = DefinitionRunner.NowOf(text.Connection, block.Now ?? core.Defaults.Clock.Read());
-        var context = DefinitionRunner.ContextOf(now, text.GatewayRegion ?? core.Host.Self.Region, SessionTimes.Of(text.Connection));
+        var context = DefinitionRunner.ContextOf(
+            now, text.GatewayRegion ?? core.Host.Self.Region, SessionTimes.Of(text.Connection),
+            user: request.Scope.Options.SignedIn ?? text.Connection?.User);
         _run = new(sql, draft);
         var changed = DefinitionRunner.DatabaseOf(sql.DefinitionOf(request), statement);
         var (mayDefine, isAllowed) = (text.Rights.Include(block.Database, new(RightLevel.Admin, changed)), true);

@@ -47,8 +47,10 @@ internal sealed class DefinitionRunner(SqlServices sql)
 
     /// <summary>Returns the context in which the expressions of a definition are evaluated.</summary>
     public static EvaluationContext ContextOf(
-        HlcTimestamp now, string region, TimeSettings times, Prng? random = null, ImmutableArray<byte>? secret = null) => new()
+        HlcTimestamp now, string region, TimeSettings times, Prng? random = null, ImmutableArray<byte>? secret = null,
+        string? user = null) => new()
         {
+            User = user ?? EvaluationContext.DefaultUser,
             NowUnixMicroseconds = WallTimes.UnixMicrosOf(now),
             Times = times,
             GatewayRegion = region,
@@ -86,7 +88,8 @@ internal sealed class DefinitionRunner(SqlServices sql)
         var hasDrafts = statement is not DatabaseStatement && await sql.HasDraftsAsync(request.Scope);
         var origin = await new StatementOrigins(core, request).FindAsync(statement, DatabaseOf(request, statement), hasDrafts);
         TemporarySchema.CheckKept(core.View, request.Database, statement is DatabaseStatement ? null : request.Connection);
-        var context = ContextOf(NowOf(request.Connection, origin.At), origin.Region, SessionTimes.Of(request.Connection));
+        var user = request.Scope.Options.SignedIn ?? request.Connection?.User;
+        var context = ContextOf(NowOf(request.Connection, origin.At), origin.Region, SessionTimes.Of(request.Connection), user: user);
         var version = origin.MayDraft || core.View.Version < ClusterVersion.Third ? core.View.Version : ClusterVersion.TaggedFields;
         var plan = await sql.Planning.RunAsync(
             request.Scope, () => DefinitionPlanner.Plan(statement, origin.Database, origin.View, context, version, request.Connection));

@@ -57,6 +57,10 @@ public sealed class CallerTests
         Assert.Equal("orders", Request("SELECT usename FROM pg_stat_activity WHERE pid = pg_backend_pid()").Text());
     }
 
+    [Fact]
+    public void The_current_user_can_own_a_schema() => Ok(Host.Ask(Europe, static store => store.ExecuteSqlAsync(
+        SqlHost.Database, new("CREATE SCHEMA s AUTHORIZATION orders", []), ReadBound.Strong, s_signedIn, default)));
+
     private GeoResult<SqlResults> Request(string text) => Host.Ask(Europe, store =>
         store.ExecuteSqlAsync(SqlHost.Database, new(text, []) { Rights = s_write }, ReadBound.Strong, s_signedIn, default));
 

@@ -44,13 +44,14 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
 
     private void Create(CreateSchemaStatement create)
     {
+        // The name that the client has typed stands for $user in the search path. The context has the name of its key.
         var user = catalog.Connection?.User ?? EvaluationContext.DefaultUser;
-        if (create.Owner is { } owner && owner.Text != user)
+        if (create.Owner is { } owner && owner.Text != user && owner.Text != context.User)
         {
             throw SqlException.Unsupported("a schema of another role than the caller", owner.Offset);
         }
 
-        var name = create.Name ?? new Identifier(user, IsQuoted: true, create.Offset);
+        var name = create.Name ?? new Identifier(create.Owner?.Text ?? user, IsQuoted: true, create.Offset);
         CheckName(name);
         if (!Has(name))
         {
