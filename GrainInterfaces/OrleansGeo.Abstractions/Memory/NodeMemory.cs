@@ -53,6 +53,11 @@ internal sealed class NodeMemory(long bytesMax, Func<bool>? isHeapFull = null)
 
     public long UsedBytes => Volatile.Read(ref _usedBytes);
 
+    public long BytesMax => bytesMax;
+
+    /// <summary>True if an error says that a node had no memory for a request, and did nothing.</summary>
+    public static bool IsRefusal(GeoError error) => error.Facts?.GetValueOrDefault(SqlFacts.State) == OutOfMemoryState;
+
     /// <summary>Returns the budget for a heap. The rest is for caches, for replication, and for garbage.</summary>
     public static NodeMemory ForHeap(long heapBytes = DefaultHeapBytes, Func<bool>? isHeapFull = null) =>
         new(heapBytes / 8 * 3, isHeapFull);

@@ -9,8 +9,8 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class PlainInserts(PrivateTables tables, PartRun run, MemoryShare memory)
 {
-    // The entries leave this much of the node's memory to statements, which are refused without it.
-    private const long FreeBytesMin = 128L << 20;
+    // The entries leave one of this many parts of the node's budget to statements, which are refused without it.
+    private const int PartsOfBudget = 6;
 
     private readonly List<IndexEntry> _entries = [];
     private TableInfo? _table;
@@ -133,7 +133,8 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, MemoryShar
         await (table.Id == _table?.Id ? Task.CompletedTask : StoreEntriesAsync());
         _entries.AddRange(entries);
         (_table, _entryBytes) = (table, _entryBytes + bytes);
-        var isFull = _entryBytes >= LargeWriteRules.EntryBytesMaxOf(run.Request) || memory.Set(_entryBytes + FreeBytesMin) is not null;
+        var freeBytesMin = run.Core.Memory.BytesMax / PartsOfBudget;
+        var isFull = _entryBytes >= LargeWriteRules.EntryBytesMaxOf(run.Request) || memory.Set(_entryBytes + freeBytesMin) is not null;
         memory.Record(_entryBytes);
         await (isFull ? StoreEntriesAsync() : Task.CompletedTask);
     }

@@ -47,7 +47,7 @@ internal sealed class PlanningThreads(IGatewayHost host)
         var turn = await TakeTurnAsync(scope);
         using var stop = new CancellationTokenSource();
         var token = stop.Token;
-        var running = host.RunOnOwnThreadAsync(() => TryRun(work, _ => token.IsCancellationRequested));
+        var running = StartAsync(() => TryRun(work, _ => token.IsCancellationRequested));
         host.StartShared(turn, own => EndTurnAsync(own, running));
 
         // The request does not wait until the work has noticed the signal, because one call of a function can take a second.
@@ -58,6 +58,19 @@ internal sealed class PlanningThreads(IGatewayHost host)
         }
 
         return (await running).Result!;
+    }
+
+    // The system may refuse another thread. That must fail the task, so that the turn ends.
+    private async Task<T> StartAsync<T>(Func<T> work)
+    {
+        try
+        {
+            return await host.RunOnOwnThreadAsync(work);
+        }
+        catch (TaskSchedulerException)
+        {
+            throw new StoreFailedException(NodeMemory.AllocationFailed);
+        }
     }
 
     private static (bool IsDone, T? Result) TryRun<T>(Func<T> work, Func<long, bool> mustStop)

@@ -455,6 +455,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         [],
         sent.Error!.Kind == GeoErrorKind.OutcomeUnknown && !PlantedBug.Is(BugLostCommitIsRollback) ? BlockErrors.CommitUnknown
         : part.IsOver || sent.Error.Kind == GeoErrorKind.DeadlineExceeded ? SqlErrors.OutOfTime
+        : NodeMemory.IsRefusal(sent.Error) ? sent.Error
         : BlockErrors.Lost($"its node {_core.View.NameOf(node)} cannot be reached"),
         IsOpen: true);
 }
