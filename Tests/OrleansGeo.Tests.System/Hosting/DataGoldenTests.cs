@@ -12,7 +12,7 @@ namespace OrleansGeo.Tests.Hosting;
 /// </summary>
 public sealed class DataGoldenTests : IAsyncLifetime
 {
-    private const int FormatToday = 3;
+    private const int FormatToday = 4;
     private const string Found = "found.txt";
     private const int LogBlockBytes = 4_096;
     private const int TotalBytesMax = 200_000;

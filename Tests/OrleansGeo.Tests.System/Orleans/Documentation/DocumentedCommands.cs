@@ -44,6 +44,7 @@ public static partial class DocumentedCommands
         new("./geo bench", Long, BenchOptions, "usage: bench kv|bank|idle|scale"),
         new("./geo help", Builds, "OrleansGeo.Tests.Deployment/CommandTests.cs", "Commands_of_geo_and_their_options_are_in_its_help"),
         new("./geo test", "runs this test"),
+        new("./geo check", Builds),
         new("./geo verify", Builds),
         new("./geo packages", Installs),
         new("dotnet test", Builds),
