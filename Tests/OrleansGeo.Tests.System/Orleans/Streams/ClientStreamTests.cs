@@ -107,11 +107,15 @@ public sealed class ClientStreamTests : IDisposable
         var (stream, silo) = await dialer.OpenAsync(cluster.Gateways[2], greeting, client, Cancellation);
         Assert.Equal("us-east1-c", silo);
 
+        // The node stops as soon as its last client has left, perhaps before it has refused a request.
+        var (lastClient, _) = await dialer.OpenAsync(cluster.Gateways[2], greeting, new SlowClient(), Cancellation);
         var stop = cluster.StopAsync(silo);
         Assert.Equal(FrameKind.Leaving, (await client.NextAsync()).Kind);
         Assert.Equal((FrameKind.Response, 1), await AskAsync(1));
         stream.Write(FrameKind.Left, 0, []);
         Assert.Equal((FrameKind.Refused, 2), await AskAsync(2));
+        lastClient.Write(FrameKind.Left, 0, []);
+        lastClient.Flush();
         await stop;
         await lifetime.CancelAsync();
 
