@@ -66,7 +66,8 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         // This comes last, because the checks of the tables name a more exact reason.
         if (error is null && manifest.Backup.Format >= BackupHeader.WithNewerValues)
         {
-            error = await core.RequireVersionAsync(scope, ClusterVersion.Third, $"the backup has the format {manifest.Backup.Format}", null);
+            var reason = $"the backup has the format {manifest.Backup.Format}";
+            error = await core.RequireVersionAsync(scope, ClusterVersion.Third, reason, null);
         }
 
         var what = $"restore the backup {spec.Backup.Location}/{spec.Backup.Name} into {spec.Database}";
