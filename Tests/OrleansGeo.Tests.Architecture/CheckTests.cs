@@ -56,11 +56,18 @@ public sealed class CheckTests
     [Fact]
     public void The_recorded_map_knows_nearly_all_test_classes()
     {
-        var sources = CheckPlan.Projects.SelectMany(Checkout.SourcesOf).ToDictionary(static path => path, SourceTree.Read);
-        var classes = CheckRun.TestFiles(sources).Values.ToList();
+        var classes = TestFiles().Values.ToList();
         var unknown = classes.Except(CoverageMap.Load().Classes.Keys).Count();
         Assert.True(unknown <= classes.Count / 5, $"the map lacks {unknown} of {classes.Count} classes; run './geo check --record'");
     }
+
+    [Fact]
+    public void The_name_of_each_test_class_begins_with_its_project() => Expect.Nothing(TestFiles()
+        .Where(static file => CheckPlan.ProjectOf(file.Value) != file.Key.Split('/')[1])
+        .Select(static file => $"{file.Key} needs a namespace of its project"));
+
+    private static Dictionary<string, string> TestFiles() =>
+        CheckRun.TestFiles(CheckPlan.Projects.SelectMany(Checkout.SourcesOf).ToDictionary(static path => path, SourceTree.Read));
 
     private static CheckPlan Plan(params (string Path, string Class)[] testFiles) => new(s_map, testFiles.ToDictionary());
 }

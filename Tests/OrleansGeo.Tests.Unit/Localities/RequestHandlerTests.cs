@@ -1,4 +1,4 @@
-using OrleansGeo.Tests.Parsers;
+using OrleansGeo.Tests.Unit.Parsers;
 
 namespace OrleansGeo.Tests.Unit.Localities;
 

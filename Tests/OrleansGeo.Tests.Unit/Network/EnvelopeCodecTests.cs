@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using OrleansGeo.Consensus;
 using OrleansGeo.Protocol;
-using OrleansGeo.Tests.Parsers;
+using OrleansGeo.Tests.Unit.Parsers;
 
 namespace OrleansGeo.Tests.Unit.Network;
 

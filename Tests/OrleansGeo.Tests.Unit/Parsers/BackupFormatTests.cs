@@ -6,7 +6,7 @@ using OrleansGeo.Protocol;
 using OrleansGeo.Schema;
 using OrleansGeo.Schema.Backups;
 
-namespace OrleansGeo.Tests.Parsers;
+namespace OrleansGeo.Tests.Unit.Parsers;
 
 /// <summary>
 /// Tests changed files of a backup. Their checksums fit the changes, so that the parsers see them. See <see cref="ParserProperty"/>.

@@ -1,7 +1,7 @@
 using OrleansGeo.Protocol;
 using OrleansGeo.Wire;
 
-namespace OrleansGeo.Tests.Parsers;
+namespace OrleansGeo.Tests.Unit.Parsers;
 
 /// <summary>The binary formats of groups, paths and tests for null, and the checks of conditions that arrive in them.</summary>
 public sealed class ConditionFormatTests

@@ -1,7 +1,7 @@
 #pragma warning disable CS0618 // These tests keep obsolete members working.
 using OrleansGeo.Wire;
 
-namespace OrleansGeo.Tests.Parsers;
+namespace OrleansGeo.Tests.Unit.Parsers;
 
 public sealed class ObsoleteStoreMethodTests
 {

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 using OrleansGeo.Tests.Unit.Network;
 using OrleansGeo.Wire;
 
-namespace OrleansGeo.Tests.Parsers;
+namespace OrleansGeo.Tests.Unit.Parsers;
 
 /// <summary>
 /// The encoding of every store operation in version 1 of the format. Nodes and clients of different versions exchange these bytes. They

@@ -2,7 +2,7 @@ using System.Reflection;
 using OrleansGeo.Tests.Unit.Network;
 using OrleansGeo.Wire;
 
-namespace OrleansGeo.Tests.Parsers;
+namespace OrleansGeo.Tests.Unit.Parsers;
 
 /// <summary>Creates random requests to a store in another process, and its answers.</summary>
 internal static class StoreSamples

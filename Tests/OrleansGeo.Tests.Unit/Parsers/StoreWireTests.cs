@@ -1,7 +1,7 @@
 using System.Runtime.ExceptionServices;
 using OrleansGeo.Wire;
 
-namespace OrleansGeo.Tests.Parsers;
+namespace OrleansGeo.Tests.Unit.Parsers;
 
 /// <summary>Tests changed requests to a store in another process, and changed answers. See <see cref="ParserProperty"/>.</summary>
 public sealed class StoreWireTests

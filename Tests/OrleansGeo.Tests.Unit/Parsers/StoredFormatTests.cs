@@ -9,7 +9,7 @@ using OrleansGeo.Tests.Unit.Network;
 using OrleansGeo.Tests.Unit.Primitives;
 using OrleansGeo.Transactions;
 
-namespace OrleansGeo.Tests.Parsers;
+namespace OrleansGeo.Tests.Unit.Parsers;
 
 /// <summary>Tests changed data of the disk and the log of a node. See <see cref="ParserProperty"/>.</summary>
 public sealed class StoredFormatTests

@@ -2,7 +2,7 @@ using OrleansGeo.Consensus;
 using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
 
-namespace OrleansGeo.Tests.Parsers;
+namespace OrleansGeo.Tests.Unit.Parsers;
 
 /// <summary>The record of a recovery of system data, and the reports of survivors.</summary>
 public sealed class SystemRecoveryFormatTests

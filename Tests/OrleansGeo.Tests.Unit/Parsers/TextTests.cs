@@ -3,7 +3,7 @@ using OrleansGeo.Localities;
 using OrleansGeo.Tests.Unit.Network;
 using OrleansGeo.Tests.Unit.Primitives;
 
-namespace OrleansGeo.Tests.Parsers;
+namespace OrleansGeo.Tests.Unit.Parsers;
 
 /// <summary>
 /// Tests changed text of numbers, times and other values, and changed tokens of clients. See <see cref="ParserProperty"/>.

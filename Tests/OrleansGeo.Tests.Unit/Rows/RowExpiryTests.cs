@@ -1,6 +1,6 @@
 using OrleansGeo.Protocol;
 using OrleansGeo.Schema.Expiry;
-using OrleansGeo.Tests.Parsers;
+using OrleansGeo.Tests.Unit.Parsers;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Tests.Unit.Rows;
