@@ -58,7 +58,12 @@ internal sealed class LockedTableReads(GatewayServices core, TableRecord table, 
         }
 
         scope.AddHops(part.Path);
-        return error is null ? await read(scope) : new(null, error);
+        if (error is not null)
+        {
+            return new(null, error);
+        }
+
+        return await read(scope);
     }
 
     // Rows with a new definition commit after the write of the record that announces it.

@@ -97,7 +97,12 @@ internal sealed class PlanningThreads(IGatewayHost host)
         _waiting.Add(turn);
         StartNext();
         await scope.TryWaitAsync(turn.Task);
-        return _waiting.Remove(turn) ? throw new StoreFailedException(s_outOfTime) : turn;
+        if (_waiting.Remove(turn))
+        {
+            throw new StoreFailedException(s_outOfTime);
+        }
+
+        return turn;
     }
 
     private async Task EndTurnAsync(Turn turn, Task running)
