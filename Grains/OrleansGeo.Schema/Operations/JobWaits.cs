@@ -1,7 +1,7 @@
 namespace OrleansGeo.Schema.Operations;
 
 /// <summary>
-/// Finds the transactions for which the jobs that change a table may be waiting. Whoever waits for such a job waits for these
+/// Finds the transactions for which the jobs that change a table may be waiting. A waiter for such a job waits for these
 /// transactions, so the search for deadlocks passes through the job, and a job is never the victim. The records of the catalog show what
 /// a job needs, so the result does not depend on the node that runs it, or on the moment of its next step.
 /// </summary>
@@ -82,7 +82,7 @@ internal sealed class JobWaits(GatewayServices core, LockHolder? waiter)
         && (needs.Fences.Any(fence => waiter.Tables?.Find(fence.Table)?.VersionInRequests < fence.Fence)
             || (needs.LocksRows && waiter.Locks.All.Any(one => table.HomeOf(TableKeys.TableOf(one.Key.Span)) is not null)));
 
-    /// <summary>What the jobs of a table need before they can end.</summary>
+    /// <summary>The conditions under which the jobs of a table can end.</summary>
     /// <param name="Fences">No transaction may use an older version of these tables.</param>
     /// <param name="UnlockedTables">No transaction may have an exclusive lock on these tables.</param>
     /// <param name="LocksRows">True if they write rows or index entries of the table, and so wait for its row locks.</param>

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace OrleansGeo.Sql.Execution;
 
 /// <summary>
-/// Estimates the large values on their way from one operator to the next, which no operator has reserved. Nobody says when such a value
+/// Estimates the large values on their way from one operator to the next, which no operator has reserved. No code reports when a value
 /// is dropped. So each expression and aggregate is charged for its largest result until the statement ends.
 /// </summary>
 internal sealed class ValuesInFlight
