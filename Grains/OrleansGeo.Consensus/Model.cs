@@ -35,7 +35,7 @@ internal sealed record HardState(Term Term, NodeId Vote, NodeId FortifiedLeader,
 /// <param name="TruncatedTerm">The term of that entry.</param>
 /// <param name="Base">The configuration in effect at <paramref name="Truncated"/>; null if the replica waits for its first
 /// snapshot.</param>
-/// <param name="Entries">The log entries after <paramref name="Truncated"/>, without gaps.</param>
+/// <param name="Entries">The log entries after <paramref name="Truncated"/> and the unloaded ones, without gaps.</param>
 /// <param name="Applied">The last applied index; at least <paramref name="Truncated"/>.</param>
 internal sealed record RestoredReplica(
     HardState HardState,
@@ -50,7 +50,16 @@ internal sealed record RestoredReplica(
 
     /// <summary>True if the replica waits for its first snapshot, and its node has deleted no earlier log of the range.</summary>
     public bool HasNeverHadLog { get; init; }
+
+    /// <summary>The applied entries that stay in storage; null if the whole log is loaded.</summary>
+    public UnloadedEntries? Unloaded { get; init; }
+
+    /// <summary>Reads an entry that was unloaded. Only an engine that unloads entries needs it.</summary>
+    public Func<LogIndex, LogEntry>? ReadStored { get; init; }
 }
+
+/// <summary>The part of a log that is only in storage: the index and term of its last entry, and its configurations.</summary>
+internal sealed record UnloadedEntries(LogIndex Last, Term LastTerm, ImmutableList<LogEntry> Configurations);
 
 /// <summary>The point in the log that a snapshot replaces.</summary>
 internal sealed record SnapshotPoint(LogIndex Index, Term Term, Configuration Configuration);
@@ -135,7 +144,7 @@ internal sealed class Message
 
     /// <summary>
     /// In a rejected append: the last index at which the logs may agree. In an append to a witness: the index up to which it may truncate
-    /// its log. In the witness's reply: the first index of its log, if the log is too long.
+    /// its log.
     /// </summary>
     public LogIndex Hint { get; init; }
 

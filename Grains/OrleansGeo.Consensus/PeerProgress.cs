@@ -67,8 +67,8 @@ internal sealed class PeerProgress(NodeId peer, LogIndex next)
     /// <summary>True if the peer reported that it follows the log and stores no applied state.</summary>
     public bool IsLogOnly { get; set; }
 
-    /// <summary>True if the peer's log is too long and the peer may not truncate it.</summary>
-    public bool IsLogFull { get; set; }
+    /// <summary>For a witness, the index up to which the last append allowed it to truncate its log.</summary>
+    public LogIndex SentTruncateIndex { get; set; }
 
     /// <summary>
     /// When to check again that the peer gets or removes its applied state; <see cref="MonoTime.Forever"/> if the state is as configured.

@@ -170,7 +170,6 @@ internal sealed partial class Replica
         Index = match,
         Commit = _commit,
         NeedsSnapshot = IsLogOnly,
-        Hint = IsWitness && _log.Bytes > _settings.WitnessLogBytesMax ? _log.FirstIndex : default,
         Path = path,
     };
 

@@ -168,7 +168,8 @@ internal sealed partial class Replica
         }
 
         // While appends are in flight, the next one carries the commit index. Otherwise send the index alone, unless it may wait.
-        if (peer.State == ProgressState.Replicate && peer.Inflight == 0 && peer.SentCommit < LogIndex.Min(_commit, _announceUpTo))
+        if (peer.State == ProgressState.Replicate && peer.Inflight == 0
+            && (peer.SentCommit < LogIndex.Min(_commit, _announceUpTo) || IsTruncationDue(peer)))
         {
             SendAppend(peer, now, true);
         }

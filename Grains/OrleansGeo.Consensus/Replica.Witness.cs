@@ -14,9 +14,8 @@ namespace OrleansGeo.Consensus;
 /// needed to commit the entries before that.
 /// </para>
 /// <para>
-/// If too many voters are away for too long, the log of the witness grows. The witness then asks for permission to truncate. It gets it
-/// once the engine has reported that the range does not survive the failures that it should (<see cref="AllowWitnessTruncation"/>). No
-/// committed entry becomes wrong, because a majority still has it. But if those nodes are lost, the range stops until they return.
+/// While too many voters are away, the log of the witness grows, and only its end stays in memory (<see cref="UnloadWitnessLog"/>). So
+/// every committed entry is on the disks of a majority, however long the outage lasts.
 /// </para>
 /// <para>
 /// The configuration says which members should be witnesses. Each replica knows whether it has applied state, and says so in every reply. A
@@ -35,6 +34,12 @@ internal sealed partial class Replica
     /// <summary>Test builds only: an elected witness leads like a full voter.</summary>
     public const string BugLeads = "witness.leads";
 
+    /// <summary>Test builds only: the witness of an idle range keeps its log although the other voters have caught up.</summary>
+    public const string BugKeepsLog = "witness.keeps-log";
+
+    // An idle range sends a witness no message only to let it truncate fewer entries.
+    private const int IdleWitnessEntriesMax = 64;
+
     private LogIndex _maxWitnessTruncateIndex;
     private LogIndex _witnessTruncateIndex;
     private LogIndex _allowedTruncateIndex;
@@ -49,8 +54,8 @@ internal sealed partial class Replica
     /// <summary>True if this replica stores no applied state.</summary>
     public bool IsLogOnly { get; private set; }
 
-    /// <summary>At a leader: the log of a witness is too long, because too few other voters hold its entries.</summary>
-    public bool IsWitnessLogFull => IsLeader && _peers.Exists(peer => peer.IsLogFull) && QuorumHeldIndex() < _commit;
+    /// <summary>True if the oldest entries of the log are only in storage.</summary>
+    public bool HasUnloadedEntries => _log.Unloaded > _log.Truncated;
 
     /// <summary>At a leader: true if enough other voters hold all entries that a witness may have truncated.</summary>
     public bool IsWitnessLogCovered => IsLeader && QuorumHeldIndex() >= _maxWitnessTruncateIndex;
@@ -60,17 +65,12 @@ internal sealed partial class Replica
     // True for a member that became a full one and still waits for its state.
     private bool LacksState => IsLogOnly && !Configuration!.IsWitness(Self);
 
-    /// <summary>
-    /// Lets witnesses whose log is full truncate it, although too few other voters hold the entries. Call it only when it is already
-    /// reported that losing these voters would stop the range.
-    /// </summary>
-    public void AllowWitnessTruncation()
+    /// <summary>At a witness: releases the memory of the entries that are applied and durable, if the log is longer than a size.</summary>
+    public void UnloadWitnessLog(long bytesMax)
     {
-        if (IsWitnessLogFull)
+        if (IsWitness && _log.Bytes > bytesMax)
         {
-            _witnessTruncateIndex = _commit;
-            _maxWitnessTruncateIndex = LogIndex.Max(_maxWitnessTruncateIndex, _witnessTruncateIndex);
-            _peers.ForEach(peer => peer.IsLogFull = false);
+            _log.Unload(LogIndex.Min(_applied, _durable));
         }
     }
 
@@ -104,8 +104,13 @@ internal sealed partial class Replica
             _maxWitnessTruncateIndex = LogIndex.Max(_maxWitnessTruncateIndex, _witnessTruncateIndex);
         }
 
-        return _witnessTruncateIndex;
+        return peer.SentTruncateIndex = _witnessTruncateIndex;
     }
+
+    // The voters may catch up after the last write. Without a message, the witness would keep the log of the whole outage until the next.
+    private bool IsTruncationDue(PeerProgress peer) => peer.IsLogOnly
+        && _commit.Value - peer.SentTruncateIndex.Value > IdleWitnessEntriesMax && QuorumHeldIndex() == _commit
+        && !PlantedBug.Is(BugKeepsLog);
 
     // Under constant writes some voter is always slightly behind. So after a refusal, stop truncation until it has caught up.
     private bool HoldsTruncatedEntries(Configuration target, MonoTime now)
@@ -123,7 +128,6 @@ internal sealed partial class Replica
     private void RecordState(PeerProgress peer, Message reply, MonoTime now)
     {
         peer.IsLogOnly = reply.NeedsSnapshot;
-        peer.IsLogFull = reply.Hint > default(LogIndex);
         if (peer.IsLogOnly && peer.State != ProgressState.Replicate)
         {
             // The peer's log may begin here.

@@ -290,7 +290,7 @@ internal sealed partial class Replica
     public LogIndex CompactableIndex(long bytesMax, long snapshotBytesMax, LogIndex? neededFrom, MonoTime now, bool halves = false)
     {
         var (bytes, keptBytes) = (_log.Bytes, Math.Min(_log.Bytes, bytesMax) / 2);
-        if (bytes <= bytesMax && !halves)
+        if (bytes <= bytesMax && !halves && !HasUnloadedEntries)
         {
             return _log.Truncated;
         }
@@ -311,7 +311,7 @@ internal sealed partial class Replica
             }
         }
 
-        var upTo = _log.Truncated;
+        var upTo = LogIndex.Max(_log.Truncated, LogIndex.Min(limit, _log.Unloaded));
         while (upTo < limit && bytes > keptBytes)
         {
             upTo = upTo.Next;

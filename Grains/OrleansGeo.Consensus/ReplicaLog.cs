@@ -2,7 +2,7 @@ namespace OrleansGeo.Consensus;
 
 /// <summary>
 /// The stored part of a range's log, and the configurations in it. A configuration is in effect from when its entry is appended until that
-/// entry is truncated (Raft §6), so this class keeps both.
+/// entry is truncated (Raft §6), so this class keeps both. The oldest entries of a witness may be unloaded: they are only in storage.
 /// </summary>
 internal sealed class ReplicaLog
 {
@@ -11,15 +11,26 @@ internal sealed class ReplicaLog
 
     private readonly List<LogEntry> _entries = [];
     private readonly List<(LogIndex Index, Configuration Configuration)> _configurations = [];
+    private readonly Func<LogIndex, LogEntry>? _readStored;
+
+    // The term of the entry at Unloaded.
+    private Term _unloadedTerm;
 
     /// <summary>Starts from the durable log.</summary>
     public ReplicaLog(RestoredReplica restored)
     {
         Truncated = restored.Truncated;
         TruncatedTerm = restored.TruncatedTerm;
+        _readStored = restored.ReadStored;
+        (Unloaded, _unloadedTerm) = (restored.Unloaded?.Last ?? Truncated, restored.Unloaded?.LastTerm ?? TruncatedTerm);
         if (restored.Base is not null)
         {
             _configurations.Add((Truncated, restored.Base));
+        }
+
+        foreach (var entry in restored.Unloaded?.Configurations ?? [])
+        {
+            _configurations.Add((entry.Index, DecodeConfiguration(entry)));
         }
 
         foreach (var entry in restored.Entries)
@@ -34,16 +45,19 @@ internal sealed class ReplicaLog
     /// <summary>The term of the entry at <see cref="Truncated"/>.</summary>
     public Term TruncatedTerm { get; private set; }
 
+    /// <summary>The index of the last entry that is not in memory; at least <see cref="Truncated"/>.</summary>
+    public LogIndex Unloaded { get; private set; }
+
     /// <summary>The index of the first stored entry, if there is one.</summary>
     public LogIndex FirstIndex => Truncated.Next;
 
     /// <summary>The index of the last entry.</summary>
-    public LogIndex LastIndex => new(Truncated.Value + _entries.Count);
+    public LogIndex LastIndex => new(Unloaded.Value + _entries.Count);
 
     /// <summary>The term of the last entry.</summary>
-    public Term LastTerm => _entries.Count == 0 ? TruncatedTerm : _entries[^1].Term;
+    public Term LastTerm => _entries.Count == 0 ? _unloadedTerm : _entries[^1].Term;
 
-    /// <summary>The size of the stored entries in memory.</summary>
+    /// <summary>The size of the entries that are in memory.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>The newest configuration, or null before the first snapshot.</summary>
@@ -61,7 +75,7 @@ internal sealed class ReplicaLog
         get
         {
             Invariant.Holds(index > Truncated && index <= LastIndex);
-            return _entries[Offset(index)];
+            return index > Unloaded ? _entries[Offset(index)] : _readStored!(index);
         }
     }
 
@@ -74,7 +88,7 @@ internal sealed class ReplicaLog
             return false;
         }
 
-        term = index == Truncated ? TruncatedTerm : _entries[Offset(index)].Term;
+        term = index == Unloaded ? _unloadedTerm : index == Truncated ? TruncatedTerm : this[index].Term;
         return true;
     }
 
@@ -116,7 +130,7 @@ internal sealed class ReplicaLog
     /// <summary>Removes all entries from an index on.</summary>
     public void TruncateFrom(LogIndex from)
     {
-        Invariant.Holds(from > Truncated && from <= LastIndex);
+        Invariant.Holds(from > Unloaded && from <= LastIndex);
         for (var i = Offset(from); i < _entries.Count; i++)
         {
             Bytes -= SizeOf(_entries[i]);
@@ -138,13 +152,7 @@ internal sealed class ReplicaLog
         }
 
         Invariant.Holds(TryTermAt(upTo, out var term));
-        var count = (int)(upTo.Value - Truncated.Value);
-        for (var i = 0; i < count; i++)
-        {
-            Bytes -= SizeOf(_entries[i]);
-        }
-
-        _entries.RemoveRange(0, count);
+        Unload(upTo);
         (Truncated, TruncatedTerm) = (upTo, term);
         while (_configurations.Count > 1 && _configurations[1].Index <= upTo)
         {
@@ -152,12 +160,30 @@ internal sealed class ReplicaLog
         }
     }
 
+    /// <summary>Releases the memory of all entries up to an index. They must be committed, and stay in storage.</summary>
+    public void Unload(LogIndex upTo)
+    {
+        if (upTo <= Unloaded)
+        {
+            return;
+        }
+
+        var count = Offset(upTo) + 1;
+        for (var i = 0; i < count; i++)
+        {
+            Bytes -= SizeOf(_entries[i]);
+        }
+
+        (Unloaded, _unloadedTerm) = (upTo, _entries[count - 1].Term);
+        _entries.RemoveRange(0, count);
+    }
+
     /// <summary>Replaces the whole log by the point of a snapshot.</summary>
     public void Reset(SnapshotPoint point)
     {
         _entries.Clear();
         Bytes = 0;
-        (Truncated, TruncatedTerm) = (point.Index, point.Term);
+        (Truncated, TruncatedTerm) = (Unloaded, _unloadedTerm) = (point.Index, point.Term);
         _configurations.Clear();
         _configurations.Add((point.Index, point.Configuration));
     }
@@ -166,6 +192,11 @@ internal sealed class ReplicaLog
     public LogEntry[] Slice(LogIndex from, int entriesMax, long bytesMax)
     {
         Invariant.Holds(from > Truncated);
+        if (from <= Unloaded)
+        {
+            return SliceOfStored(from, entriesMax, bytesMax);
+        }
+
         var count = 0;
         long bytes = 0;
         for (var i = Offset(from); i < _entries.Count && count < entriesMax; i++)
@@ -189,7 +220,7 @@ internal sealed class ReplicaLog
     public LogIndex LastAtOrBelow(LogIndex index, Term term)
     {
         var at = LogIndex.Min(index, LastIndex);
-        while (at > Truncated && _entries[Offset(at)].Term > term)
+        while (at > Truncated && this[at].Term > term)
         {
             at = at.Previous;
         }
@@ -209,5 +240,23 @@ internal sealed class ReplicaLog
         return configuration;
     }
 
-    private int Offset(LogIndex index) => (int)(index.Value - Truncated.Value - 1);
+    private LogEntry[] SliceOfStored(LogIndex from, int entriesMax, long bytesMax)
+    {
+        var (slice, bytes) = (new List<LogEntry>(), 0L);
+        for (var index = from; index <= Unloaded && slice.Count < entriesMax; index = index.Next)
+        {
+            var entry = this[index];
+            bytes += entry.Payload.Length;
+            if (slice.Count > 0 && bytes > bytesMax)
+            {
+                break;
+            }
+
+            slice.Add(entry);
+        }
+
+        return [.. slice];
+    }
+
+    private int Offset(LogIndex index) => (int)(index.Value - Unloaded.Value - 1);
 }

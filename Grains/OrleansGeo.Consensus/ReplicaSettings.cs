@@ -27,9 +27,6 @@ internal sealed record ReplicaSettings(RangeId Range, NodeId Self)
     /// <summary>How long a witness waits to campaign, in addition to the wait for its rank.</summary>
     public long WitnessDelayMicros { get; init; } = 2_000_000;
 
-    /// <summary>The log size above which a witness asks for permission to truncate entries that too few other voters hold.</summary>
-    public long WitnessLogBytesMax { get; init; } = 4L << 20;
-
     /// <summary>How many entries a node may be behind the end of the log and still become a voter.</summary>
     public long MaxPromotionLag { get; init; } = 4096;
 }

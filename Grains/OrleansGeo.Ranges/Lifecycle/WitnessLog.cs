@@ -1,34 +1,19 @@
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// Limits the logs of a range's witnesses, at its leader.
-/// <para>
-/// A witness keeps the end of the log, and of the range only its descriptor. Replica.Witness.cs decides what that means for elections, and
-/// how long the log may become.
-/// </para>
-/// <para>
-/// A witness applies entries like all other replicas, but uses only those that change the descriptor: the members, the span, and what was
-/// declared. So it answers no read, and callers learn that there is no replica here.
-/// </para>
+/// Clears <see cref="RangeDescriptor.IsWitnessLogTruncated"/> at the leader of a range, once enough voters hold the truncated entries. Only
+/// data from before <see cref="ClusterVersion.Fourth"/> has that mark.
 /// </summary>
 internal sealed class WitnessLog(DurableLog log)
 {
-    private LogIndex _truncationDeclared;
+    private LogIndex _proposed;
 
-    // While too many voters are offline, the log of a witness must not grow without limit. Before any of it is truncated, the range records
-    // in its own log, and so in the directory, that it would not survive the failures that it should survive. It takes that back when
-    // enough voters hold the truncated entries.
-    public void Limit()
+    public void ClearMark()
     {
-        var isTruncated = log.Descriptor!.IsWitnessLogTruncated;
-        if (isTruncated && log.Core.IsWitnessLogFull)
+        if (log.Descriptor!.IsWitnessLogTruncated && log.Applied >= _proposed && log.Core.IsWitnessLogCovered
+            && log.TryPropose(RangeCommand.SetWitnessLogTruncated(false), out var index))
         {
-            log.Core.AllowWitnessTruncation();
-        }
-        else if (log.Applied >= _truncationDeclared && (isTruncated ? log.Core.IsWitnessLogCovered : log.Core.IsWitnessLogFull)
-            && log.TryPropose(RangeCommand.SetWitnessLogTruncated(!isTruncated), out var index))
-        {
-            _truncationDeclared = index;
+            _proposed = index;
         }
     }
 }

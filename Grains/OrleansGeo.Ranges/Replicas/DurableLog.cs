@@ -38,13 +38,14 @@ internal sealed class DurableLog
         {
             SupportMicros = host.Options.SupportMicros,
             StalledLeaderMicros = host.Options.StalledLeaderMicros,
-            WitnessLogBytesMax = 4 * host.Options.LogKeepBytes,
         };
         var restored = new RestoredReplica(
             stored.HardState, State.Truncated, State.TruncatedTerm, State.Base, stored.Log, LogIndex.Max(Applied, State.Truncated))
         {
             IsLogOnly = State.IsLogOnly,
             HasNeverHadLog = stored.HasNeverHadLog,
+            Unloaded = stored.Unloaded,
+            ReadStored = index => ReplicaStore.ReadEntry(host.Storage, Id, index),
         };
         Core = new(settings, restored, liveness, prng, host.Clock.Mono());
         LastStored = Core.LastIndex;
@@ -159,16 +160,13 @@ internal sealed class DurableLog
         var keepBytes = _host.Options.LogKeepBytes;
         var snapshotBytesMax = Math.Max(4 * keepBytes, _host.Options.SplitBytes);
         var upTo = LogIndex.Min(Applied, Core.CompactableIndex(keepBytes, snapshotBytesMax, neededFrom, _host.Clock.Mono(), MustHalve));
-        MustHalve = false;
-        if (upTo <= State.Truncated)
+        if (upTo > State.Truncated)
         {
-            return;
+            Truncate(upTo, turn);
         }
 
-        ReplicaStore.DeleteEntries(turn.Batch, Id, Core.FirstIndex, upTo);
-        RequireStoredIndex();
-        PutState(State with { Truncated = upTo, TruncatedTerm = Core.TermAt(upTo), Base = Core.ConfigurationAt(upTo) }, turn);
-        Core.Compact(upTo);
+        Core.UnloadWitnessLog(MustHalve ? 0 : 4 * keepBytes);
+        MustHalve = false;
     }
 
     /// <summary>Replaces the log up to a snapshot whose data is in the batch of this turn.</summary>
@@ -185,6 +183,14 @@ internal sealed class DurableLog
         turn.Batch.Delete(LocalKeys.Replica(Id, LocalKeys.RemovedKind));
         turn.NeedsSync();
         Core.SnapshotInstalled(last, _host.Clock.Mono());
+    }
+
+    private void Truncate(LogIndex upTo, GroupCommitBatch turn)
+    {
+        ReplicaStore.DeleteEntries(turn.Batch, Id, Core.FirstIndex, upTo);
+        RequireStoredIndex();
+        PutState(State with { Truncated = upTo, TruncatedTerm = Core.TermAt(upTo), Base = Core.ConfigurationAt(upTo) }, turn);
+        Core.Compact(upTo);
     }
 
     private static long HighestGenerationAfter(long generation, LogEntry entry) => entry.Kind switch

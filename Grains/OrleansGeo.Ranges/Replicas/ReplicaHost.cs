@@ -1,3 +1,5 @@
+using OrleansGeo.Storage;
+
 namespace OrleansGeo.Ranges;
 
 /// <summary>The services of a node for the parts of one replica that know nothing else of it.</summary>
@@ -8,6 +10,8 @@ internal interface IReplicaHost
     NodeClock Clock { get; }
 
     NodeCounters Counters { get; }
+
+    IOrderedReader Storage { get; }
 
     void Reply(Caller caller, RangeOutcome outcome);
 
@@ -41,6 +45,8 @@ internal sealed class ReplicaHost(Node node, RangeReplica replica) : IReplicaHos
     public NodeClock Clock => node.Clock;
 
     public NodeCounters Counters => node.Counters;
+
+    public IOrderedReader Storage => node.Storage;
 
     public void Reply(Caller caller, RangeOutcome outcome) => node.Reply(caller, outcome);
 

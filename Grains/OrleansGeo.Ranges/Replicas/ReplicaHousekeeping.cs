@@ -12,7 +12,7 @@ internal sealed class ReplicaHousekeeping(Node node, RangeReplica replica)
     public bool IsNeeded =>
         (replica.Leads && (!replica.IsPublished || replica.Merges.IsMerging || node.IsDraining(node.Id)))
         || replica.Data.Intents.Count > 0 || replica.RecordCleanup.HasWork() || replica.Requests.HasWaiting
-        || (replica.Leads && (replica.Core.IsWitnessLogFull || replica.Descriptor is { IsWitnessLogTruncated: true }))
+        || (replica.Leads && replica.Descriptor is { IsWitnessLogTruncated: true })
         || replica.Splits.MustSplit;
 
     /// <summary>Checks the size of the range and which node should lead it, and cleans up.</summary>
@@ -34,7 +34,7 @@ internal sealed class ReplicaHousekeeping(Node node, RangeReplica replica)
 
         replica.Splits.EstimateSize(descriptor);
         replica.Splits.RequestIfDue(descriptor);
-        _witnessLog.Limit();
+        _witnessLog.ClearMark();
         replica.Garbage.StartIfDue();
         replica.RecordCleanup.Run();
         replica.Transactions.WatchAbandoned();

@@ -35,7 +35,24 @@ internal sealed class StoredReplica(RangeId range)
     /// <summary>The threshold of versions up to which all garbage was removed here.</summary>
     public HlcTimestamp Swept { get; set; }
 
+    /// <summary>The entries after <see cref="Unloaded"/>.</summary>
     public List<LogEntry> Log { get; } = [];
+
+    /// <summary>The applied entries of a witness. After a long outage, they may not fit into memory.</summary>
+    public UnloadedEntries? Unloaded { get; private set; }
+
+    /// <summary>Adds the next entry of the log. <see cref="State"/> and <see cref="Applied"/> must be set.</summary>
+    public void Add(LogEntry entry)
+    {
+        if (State is not { IsLogOnly: true } || entry.Index > Applied)
+        {
+            Log.Add(entry);
+            return;
+        }
+
+        var earlier = Unloaded?.Configurations ?? [];
+        Unloaded = new(entry.Index, entry.Term, entry.Kind == EntryKind.Configuration ? earlier.Add(entry) : earlier);
+    }
 }
 
 /// <summary>Writes and reads a replica's own records. Each value begins with a format version.</summary>
@@ -43,6 +60,7 @@ internal static class ReplicaStore
 {
     // The state of a replica that holds no data.
     private const byte LogOnlyVersion = 2;
+    private const int SingleDeletesMax = 100_000;
 
     public static void PutHardState(WriteBatch batch, RangeId range, HardState state, CodecWriter buffer)
     {
@@ -120,11 +138,27 @@ internal static class ReplicaStore
         batch.Put(key, buffer.Written);
     }
 
+    /// <summary>Reads an entry that must exist.</summary>
+    public static LogEntry ReadEntry(IOrderedReader storage, RangeId range, LogIndex index)
+    {
+        Invariant.Holds(storage.TryGet(KeyOf(range, index), out var value));
+        var reader = new CodecReader(value);
+        reader.ReadVersion("a log entry", 1);
+        return ReadEntry(ref reader, index);
+    }
+
     /// <summary>
-    /// Removes entries one by one. A range tombstone in the busiest part of the store would slow down every read near it.
+    /// Removes entries. A range tombstone in the busiest part of the store would slow down every read near it, so only the log of a witness
+    /// after a long outage gets one.
     /// </summary>
     public static void DeleteEntries(WriteBatch batch, RangeId range, LogIndex first, LogIndex last)
     {
+        if (last.Value - first.Value >= SingleDeletesMax)
+        {
+            batch.DeleteRange(KeyOf(range, first), KeyOf(range, last.Next));
+            return;
+        }
+
         Span<byte> key = stackalloc byte[LocalKeys.LogKeyLength];
         for (var index = first; index <= last; index = index.Next)
         {
@@ -194,6 +228,16 @@ internal static class ReplicaStore
         return replicas;
     }
 
+    private static byte[] KeyOf(RangeId range, LogIndex index)
+    {
+        var key = new byte[LocalKeys.LogKeyLength];
+        LocalKeys.Log(key, range, index);
+        return key;
+    }
+
+    private static LogEntry ReadEntry(ref CodecReader reader, LogIndex index) =>
+        new(new(reader.ReadInt64()), index, reader.ReadEnum<EntryKind>("kind of log entry"), reader.ReadRaw(reader.Remaining).ToArray());
+
     private static void ReadInto(StoredReplica replica, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         var reader = new CodecReader(value);
@@ -218,9 +262,7 @@ internal static class ReplicaStore
                 replica.Applied = new(reader.ReadInt64());
                 break;
             case LocalKeys.LogKind:
-                var entryTerm = new Term(reader.ReadInt64());
-                var kind = reader.ReadEnum<EntryKind>("kind of log entry");
-                replica.Log.Add(new(entryTerm, LocalKeys.IndexOf(key), kind, reader.ReadRaw(reader.Remaining).ToArray()));
+                replica.Add(ReadEntry(ref reader, LocalKeys.IndexOf(key)));
                 break;
             case LocalKeys.SweptKind:
                 replica.Swept = reader.ReadTimestamp();

@@ -48,7 +48,7 @@ internal sealed class Scenario
     /// <summary>Rows in a database with two regions and a witness.</summary>
     public static Scenario Witness { get; } = OfTables(
         "witness", "as rows, in two regions with a witness in a third", seed => SimRunOptions.Draw(seed).WithWitness(),
-        SimWatch.HandedOverByWitness, SimWatch.WitnessLogsTruncated);
+        SimWatch.HandedOverByWitness, SimWatch.FromUnloadedWitness);
 
     /// <summary>Transactions in a database with two regions and a witness.</summary>
     public static Scenario WitnessTransactions { get; } = OfTables(

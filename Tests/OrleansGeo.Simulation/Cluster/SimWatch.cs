@@ -16,8 +16,8 @@ internal sealed class SimWatch
     /// <summary>Counts witnesses that were elected and transferred the lead to a full voter.</summary>
     public const string HandedOverByWitness = "handed over by a witness";
 
-    /// <summary>Counts how often the log of a witness was truncated or became complete again.</summary>
-    public const string WitnessLogsTruncated = "changes of a truncated witness log";
+    /// <summary>Counts the messages of witnesses whose oldest entries are only in storage.</summary>
+    public const string FromUnloadedWitness = "messages of a witness with unloaded entries";
 
     private const long PromiseCheckMicros = 100_000;
 
@@ -164,9 +164,9 @@ internal sealed class SimWatch
         {
             if (message.Kind != MessageKind.Append)
             {
-                var isByWitness = message.Kind == MessageKind.TimeoutNow
-                    && _cluster.Cluster.Nodes[message.From].Node?.Replicas.GetValueOrDefault(message.Range)?.Core.IsLogOnly == true;
-                _cluster.World.Count(HandedOverByWitness, isByWitness ? 1 : 0);
+                var sender = _cluster.Cluster.Nodes[message.From].Node?.Replicas.GetValueOrDefault(message.Range)?.Core;
+                _cluster.World.Count(HandedOverByWitness, message.Kind == MessageKind.TimeoutNow && sender is { IsLogOnly: true } ? 1 : 0);
+                _cluster.World.Count(FromUnloadedWitness, sender is { HasUnloadedEntries: true } ? 1 : 0);
                 continue;
             }
 
@@ -184,7 +184,6 @@ internal sealed class SimWatch
                 {
                     CheckNewVoters(message.Range, entry);
                     _cluster.World.Count(MergeChurn.Proposed, IsOfKind(entry, CommandKind.Merge) ? 1 : 0);
-                    _cluster.World.Count(WitnessLogsTruncated, IsOfKind(entry, CommandKind.SetWitnessLogTruncated) ? 1 : 0);
                 }
                 else if (_entries[(message.Range, entry.Index, entry.Term)] != digest)
                 {

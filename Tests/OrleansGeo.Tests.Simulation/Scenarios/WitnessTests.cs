@@ -1,7 +1,9 @@
+using OrleansGeo.Consensus;
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Checkers;
 using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Seeds;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 
@@ -13,6 +15,8 @@ public sealed class WitnessTests
 {
     private const string Other = "europe-west1";
     private const string Witness = "us-west1";
+    private const int LogKeepBytes = 4 << 10;
+    private const int OutageWrites = 400;
     private static readonly TableRef s_table = new("pair", "t");
 
     [Theory]
@@ -41,39 +45,60 @@ public sealed class WitnessTests
         host.RunUntil(() => SimWatch.FirstWitnessWithData(host.Cluster) is null, 60_000, "a witness holds data");
     }
 
-    [Fact]
-    public void A_truncated_witness_log_is_reported_until_the_voters_caught_up()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [ShowsPlantedBug(Replica.BugLetsGoEarly, "the returned region lacks a write", false)]
+    public void The_writes_of_a_long_outage_survive_the_loss_of_the_only_full_region_that_has_them(bool restartsWitness)
     {
-        var host = New(2, options => options with { LogKeepBytes = 4 << 10 });
-        host.Crash(ScenarioHost.NodesOf(Other));
-        host.RunFor(4_000);
-        for (var i = 0; i < 400; i++)
-        {
-            Assert.True(host.Write(1, s_table, $"k{i}", new string('x', 200)).IsOk);
-        }
+        var (host, witness) = AfterLongOutage();
+        Assert.InRange(host.LogBytesOf(s_table, witness), 0, 5 * LogKeepBytes);
 
-        host.RunFor(2_000);
-        var witness = host.RangeOf(s_table).Configuration.Witnesses[0];
-        Assert.InRange(host.LogBytesOf(s_table, witness), 0, 6 * (4 << 10));
-        Assert.True(host.RangeOf(s_table).IsWitnessLogTruncated);
-
-        // All nodes are back. But the survival goal is not met until the returned voters have caught up, and every node reports that.
-        host.Restart(ScenarioHost.NodesOf(Other));
-        host.RunUntil(() => Array.TrueForAll([.. host.Nodes], node => host.NodeOf(new(1)).IsLive(node)), 10_000, "not all are live");
-        if (host.RangeOf(s_table).IsWitnessLogTruncated)
-        {
-            AssertReported(host, isMet: false);
-        }
-
-        host.RunUntil(() => !host.RangeOf(s_table).IsWitnessLogTruncated, 60_000, "the witness log still counts as truncated");
-        host.RunFor(2_000);
-        AssertReported(host, isMet: true);
-
-        // Now the goal is met: the returned region and the witness have everything that was written during the outage.
         host.Crash(ScenarioHost.NodesOf(ScenarioHost.Home));
-        host.RunFor(6_000);
-        Assert.Equal(new string('x', 200), host.Read(7, s_table, "k399").Value?.Row["v"].AsString());
+        if (restartsWitness)
+        {
+            host.Crash(ScenarioHost.NodesOf(Witness));
+            host.Restart(ScenarioHost.NodesOf(Witness));
+            host.RunFor(1_000);
+            Assert.InRange(host.LogBytesOf(s_table, witness), 0, 5 * LogKeepBytes);
+        }
+
+        host.Restart(ScenarioHost.NodesOf(Other));
+        host.RunFor(15_000);
+
+        var lost = Enumerable.Range(0, OutageWrites).Count(i => i % 100 == 0 && !host.Read(7, s_table, $"k{i}").IsOk);
+        Assert.True(lost == 0 && host.Read(7, s_table, $"k{OutageWrites - 1}").IsOk, "the returned region lacks a write");
         Assert.True(host.Write(7, s_table, "after", "v").IsOk);
+    }
+
+    [Fact]
+    [ShowsPlantedBug(Replica.BugKeepsLog, "the witness keeps its log")]
+    public void A_witness_frees_its_disk_without_another_write_when_the_lost_region_has_caught_up()
+    {
+        var (host, witness) = AfterLongOutage();
+        var core = host.NodeOf(witness).Replicas[host.RangeOf(s_table).Id].Core;
+        Assert.InRange(core.LastIndex.Value - core.FirstIndex.Previous.Value, OutageWrites, long.MaxValue);
+
+        host.Restart(ScenarioHost.NodesOf(Other));
+
+        host.RunUntil(() => !core.HasUnloadedEntries, 20_000, "the witness keeps its log");
+        AssertGoalIsMet(host);
+    }
+
+    [Fact]
+    public void The_mark_of_a_log_that_an_earlier_version_has_truncated_is_cleared()
+    {
+        var host = New(5);
+        Assert.True(host.Write(1, s_table, "k", "v").IsOk);
+        var leader = host.Nodes.Select(node => host.NodeOf(node).Replicas.GetValueOrDefault(host.RangeOf(s_table).Id))
+            .Single(static replica => replica is { Leads: true })!;
+        var generation = leader.Descriptor!.Generation;
+
+        Assert.True(leader.Log.TryPropose(RangeCommand.SetWitnessLogTruncated(true), out _));
+        Assert.True(host.Write(1, s_table, "k", "w").IsOk);
+
+        host.RunUntil(() => host.RangeOf(s_table).Generation == generation + 2, 10_000, "the mark stays");
+        AssertGoalIsMet(host);
     }
 
     [Fact]
@@ -124,17 +149,32 @@ public sealed class WitnessTests
         return host;
     }
 
+    // One full region is down, and the other has written far more than a log keeps in memory.
+    private static (ScenarioHost Host, NodeId Witness) AfterLongOutage()
+    {
+        var host = New(2, options => options with { LogKeepBytes = LogKeepBytes });
+        host.Crash(ScenarioHost.NodesOf(Other));
+        host.RunFor(4_000);
+        for (var i = 0; i < OutageWrites; i++)
+        {
+            Assert.True(host.Write(1, s_table, $"k{i}", new string('x', 200)).IsOk);
+        }
+
+        return (host, host.RangeOf(s_table).Configuration.Witnesses[0]);
+    }
+
     private static void AwaitProgress(ScenarioHost host, HistoryClient[] clients, long timeoutMs)
     {
         int[] before = [.. clients.Select(client => client.Served)];
         host.RunUntil(() => !clients.Where((client, i) => client.Served == before[i]).Any(), timeoutMs, "a client is not served");
     }
 
-    private static void AssertReported(ScenarioHost host, bool isMet)
+    private static void AssertGoalIsMet(ScenarioHost host)
     {
+        host.RunFor(2_000);
         var listed = host.Ask(4, store => store.ListRangesAsync(s_table, RequestOptions.Default, CancellationToken.None)).Value!.Items[0];
-        Assert.Equal((isMet, isMet, isMet), (listed.GoalMet, listed.Shortfall is null, listed.Misplaced is null));
+        Assert.Equal((true, true, true), (listed.GoalMet, listed.Shortfall is null, listed.Misplaced is null));
         var survival = host.Ask(4, store => store.GetSurvivalAsync(RequestOptions.Default, CancellationToken.None)).Value!;
-        Assert.Equal(isMet, survival.Databases.Single(database => database.Name == "pair").GoalsMet);
+        Assert.True(survival.Databases.Single(database => database.Name == "pair").GoalsMet);
     }
 }

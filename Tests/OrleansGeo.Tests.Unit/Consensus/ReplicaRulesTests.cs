@@ -323,18 +323,16 @@ public sealed partial class ReplicaRulesTests
     }
 
     [Fact]
-    public void A_full_witness_truncates_its_log_only_after_permission()
+    public void A_witness_may_truncate_only_the_entries_that_a_majority_without_it_holds()
     {
         var replica = Leader(null, witness: 3);
         Serve(replica, by: 3);
-        Assert.Equal((new LogIndex(2), true, false), (replica.CommitIndex, replica.IsWitnessLogFull, replica.IsWitnessLogCovered));
+        Assert.Equal(new LogIndex(2), replica.CommitIndex);
         Assert.Equal(default, TellWitness(replica, 3));
-        replica.AllowWitnessTruncation();
-        Assert.Equal(new LogIndex(2), TellWitness(replica, 4));
-        Assert.False(replica.IsWitnessLogCovered);
 
-        replica.Receive(From(2, MessageKind.AppendReply, 3, index: 4), s_now);
-        Assert.True(replica.IsWitnessLogCovered);
+        replica.Receive(From(2, MessageKind.AppendReply, 3, index: 3), s_now);
+        Drain(replica);
+        Assert.Equal(new LogIndex(3), TellWitness(replica, 4));
     }
 
     [Fact]
@@ -405,7 +403,7 @@ public sealed partial class ReplicaRulesTests
     private static void Serve(Replica replica, int by = 2)
     {
         replica.Persisted(new(3), new(2), s_now);
-        replica.Receive(From(by, MessageKind.AppendReply, 3, index: 2, isFullWitness: by == 3), s_now);
+        replica.Receive(From(by, MessageKind.AppendReply, 3, index: 2, isWitness: by == 3), s_now);
         replica.Receive(From(by, MessageKind.FortifyReply, 3, epoch: 1), s_now);
         replica.Applied(new(2), s_now);
         replica.Flush(s_now);
@@ -443,7 +441,7 @@ public sealed partial class ReplicaRulesTests
 
     private static Message From(
         int from, MessageKind kind, long term, long index = 0, long logTerm = 0, long epoch = 0, bool transfer = false,
-        bool isFullWitness = false, LogEntry[]? entries = null) => new()
+        bool isWitness = false, LogEntry[]? entries = null) => new()
         {
             Kind = kind,
             Range = s_range,
@@ -454,8 +452,7 @@ public sealed partial class ReplicaRulesTests
             LogTerm = new(logTerm),
             Epoch = new(epoch),
             Transfer = transfer,
-            NeedsSnapshot = isFullWitness,
-            Hint = new(isFullWitness ? 1 : 0),
+            NeedsSnapshot = isWitness,
             Entries = entries ?? [],
         };
 

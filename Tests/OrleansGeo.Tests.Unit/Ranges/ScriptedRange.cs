@@ -2,6 +2,7 @@ using System.Text;
 using OrleansGeo.Consensus;
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
+using OrleansGeo.Storage;
 using OrleansGeo.Storage.Memory;
 using OrleansGeo.Transactions;
 
@@ -18,7 +19,8 @@ internal sealed class ScriptedRange : IReplicaHost, ILease, IRangeView, IDisposa
         Clock = new(_time, HlcTimestamp.Zero);
         Clock.NoteReading(NodeId, Clock.RawWallMillis(), voters: 1);
         var options = new NodeOptions { Name = "n1", Region = "r", Zone = "z", NewestVersionsBytes = 1 };
-        Data = new(new(new MemoryDisk().Open(_time), options, Clock.Mono));
+        var storage = new MemoryDisk().Open(_time);
+        (Storage, Data) = (storage, new(new(storage, options, Clock.Mono)));
         Start = Clock.Now();
         Bound = Start.AddMillis(60_000);
     }
@@ -27,6 +29,8 @@ internal sealed class ScriptedRange : IReplicaHost, ILease, IRangeView, IDisposa
     public HlcTimestamp Start { get; }
 
     public RangeData Data { get; }
+
+    public IOrderedReader Storage { get; }
 
     public NodeOptions Options { get; } = new() { Name = "n1", Region = "r", Zone = "a", LatchWaitersMax = 3, ParkedMax = 2 };
 
