@@ -9,8 +9,12 @@ internal static class TableSuccession
     /// <summary>The most predecessors of one table that are kept.</summary>
     public const int KeptMax = 32;
 
-    // Each costs a write with an idempotency key one more round trip.
-    private const int SearchedMax = 4;
+    /// <summary>Test builds only: a predecessor is removed although a retry may need an outcome that is recorded in it.</summary>
+    public const string BugRemovesOutcomes = "rewrites.removes-outcomes";
+
+    // Each searched predecessor costs a write with an idempotency key one more round trip. Nearly all retries come within minutes.
+    private const int SearchedLongMax = 4;
+    private const long SearchedMsMin = 3_600_000;
 
     // No publication takes as long, so this is after the replacement.
     private const long PublicationMsMax = 60_000;
@@ -90,15 +94,27 @@ internal static class TableSuccession
     public static IEnumerable<TableInfo> WithOutcomes(TableInfo table) => table.Earlier.Select(static earlier => earlier.Table)
         .Where(then => then.Id != table.Id).Reverse().DistinctBy(static then => then.Id);
 
+    /// <summary>True for a predecessor in which the outcomes of requests are still looked up.</summary>
+    public static bool IsSearched(SystemView view, TableInfo table) => table.Successor != 0 && !PlantedBug.Is(BugRemovesOutcomes)
+        && TodayOf(view, table) is { } today && WithOutcomes(today).Any(then => then.Id == table.Id);
+
     /// <summary>Returns the <see cref="TableInfo.Earlier"/> of a successor. Its predecessor must be closed.</summary>
     public static ImmutableArray<EarlierTable> EarlierAfter(TableInfo predecessor, HlcTimestamp now)
     {
-        var searched = WithOutcomes(predecessor).Take(SearchedMax - 1).Append(predecessor).Select(static then => then.Id).ToHashSet();
-        return
+        ImmutableArray<EarlierTable> all =
         [
-            .. predecessor.Earlier.Where(earlier => searched.Contains(earlier.Table.Id))
-                .Select(earlier => earlier.LeftAt == HlcTimestamp.Zero ? earlier with { LeftAt = now } : earlier),
+            .. predecessor.Earlier.Select(earlier => earlier.LeftAt == HlcTimestamp.Zero ? earlier with { LeftAt = now } : earlier),
             new(predecessor with { Earlier = [] }, now),
         ];
+        return StillSearched(all, today: 0, now);
+    }
+
+    /// <summary>Returns the earlier versions of a table, without the predecessors that are too many and too old to be searched.</summary>
+    public static ImmutableArray<EarlierTable> StillSearched(ImmutableArray<EarlierTable> earlier, long today, HlcTimestamp now)
+    {
+        var predecessors = earlier.Where(one => one.Table.Id != today).Reverse().DistinctBy(static one => one.Table.Id).Take(KeptMax);
+        var searched = predecessors.Where((one, later) => later < SearchedLongMax || now <= one.LeftAt.AddMillis(SearchedMsMin))
+            .Select(static one => one.Table.Id).Append(today).ToHashSet();
+        return earlier.RemoveAll(one => !searched.Contains(one.Table.Id));
     }
 }

@@ -51,11 +51,16 @@ internal static class TableHistory
 
         ImmutableArray<EarlierTable> kept =
         [
-            .. table.Earlier.Where(one => one.LeftAt == HlcTimestamp.Zero || now <= one.LeftAt.AddMillis(s_lookupMs))
+            .. TableSuccession.StillSearched(table.Earlier, table.Id, now)
+                .Where(one => one.LeftAt == HlcTimestamp.Zero || now <= one.LeftAt.AddMillis(s_lookupMs))
                 .Select(one => one.LeftAt == HlcTimestamp.Zero ? one with { LeftAt = now } : one),
         ];
         return kept.SequenceEqual(table.Earlier) ? null : table with { Earlier = kept, SchemaVersion = table.SchemaVersion + 1 };
     }
+
+    /// <summary>Returns the end of the time of a dropped table. A predecessor stays while retries look for their outcomes in it.</summary>
+    public static HlcTimestamp KeptUntil(SystemView view, TableRecord dropped, long retentionMs) => DroppedTables.KeptUntil(
+        dropped, TableSuccession.IsSearched(view, dropped.Info) ? Math.Max(retentionMs, s_lookupMs) : retentionMs);
 
     // Marks closed partitions as open, so that requests from before they were closed are valid for this version. If the region is in the
     // key, the version from before is kept too.

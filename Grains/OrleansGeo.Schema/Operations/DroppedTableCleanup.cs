@@ -6,8 +6,9 @@ namespace OrleansGeo.Schema.Operations;
 /// Removes the ranges of dropped tables from the range directory. The leader of the system range runs it. The records determine the next
 /// step.
 /// <para>
-/// A dropped table is first kept for as long as old versions of rows. Meanwhile its ranges only reject nodes that do not know of the drop.
-/// Its removal begins with a change of its record, after which it cannot be brought back.
+/// A dropped table is first kept for as long as old versions of rows, and a predecessor also while retries look for their outcomes in it.
+/// Meanwhile its ranges only reject nodes that do not know of the drop. Its removal begins with a change of its record, after which it
+/// cannot be brought back.
 /// </para>
 /// <para>
 /// The outcome of a transaction is recorded next to the first row that it writes. Rows of other tables may stay locked until a node has
@@ -47,7 +48,9 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
     private bool HasDatabase(string name) => core.View.DatabaseOrDropped(name) is not null;
 
     private bool IsKept(TableRecord table) => DroppedTables.MayBeKept(core.View, table.Info)
-        && (DroppedDatabases.WasInUse(table.Info) || core.Host.Clock < DroppedTables.KeptUntil(table, core.Host.VersionRetentionMs));
+        && (DroppedDatabases.WasInUse(table.Info) || core.Host.Clock < KeptUntil(table));
+
+    private HlcTimestamp KeptUntil(TableRecord table) => TableHistory.KeptUntil(core.View, table, core.Host.VersionRetentionMs);
 
     private async Task StepAsync(TableRecord table)
     {

@@ -287,6 +287,41 @@ public sealed class ReplacedTableTests
         };
     }
 
+    [Fact]
+    [ShowsPlantedBug(TableSuccession.BugRemovesOutcomes, "Expected: 1")]
+    public void A_retry_finds_its_outcome_in_a_predecessor_whose_versions_are_not_kept_any_more()
+    {
+        var host = new ScenarioHost(7, static options => options with { VersionRetentionMs = 2_000 }, syncMicros: 200);
+        Ok(host.Define("CREATE TABLE t (id int PRIMARY KEY, a int); INSERT INTO t VALUES (1, 0)"));
+        Ok(Increment());
+        Ok(host.Define("ALTER TABLE t ALTER a TYPE numeric USING a + 0"));
+
+        host.RunFor(30_000);
+        Increment();
+
+        Assert.Equal("1", host.Query(1, "SELECT a FROM t").Text());
+
+        GeoResult<SqlResults> Increment() => host.Ask(
+            1, store => store.ExecuteSqlAsync(SqlHost.Database, new("UPDATE t SET a = a + 1", []), ReadBound.Strong, s_named, default));
+    }
+
+    [Fact]
+    public void A_retry_finds_its_outcome_after_many_rewrites()
+    {
+        Ok(Execute(1, "UPDATE t SET n = n + 1"));
+        for (var i = 0; i < 6; i++)
+        {
+            Send(Rewrite);
+        }
+
+        Ok(Execute(1, "UPDATE t SET n = n + 1"));
+
+        Assert.Equal("2", Host.Query(1, "SELECT sum(n) FROM t").Text());
+        var table = Host.TableOf("t");
+        var later = TableSuccession.StillSearched(table.Earlier, table.Id, Now.AddMillis(2 * 3_600_000));
+        Assert.Equal(TableSuccession.WithOutcomes(table).Take(4), TableSuccession.WithOutcomes(table with { Earlier = later }));
+    }
+
     private void Send(string text) => Assert.Null(_story.Finish(_story.Start(_story.Connect(1), text)).Error);
 
     private GeoResult<SqlResults> Execute(int node, string text) =>
