@@ -26,7 +26,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
     private DefinitionPlace _place;
 
     /// <summary>The version of the cluster when the batch began.</summary>
-    public ClusterVersion Version { get; init; }
+    public ClusterVersion Version { get; set; }
 
     /// <summary>The database, and the names in the present catalog.</summary>
     public (string Database, TriggeredNames Names) Triggered { get; set; } = ("", TriggeredNames.Empty);

@@ -8,24 +8,36 @@ namespace OrleansGeo.Sql;
 /// <summary>Executes one batch of a connection on the called node, by performing the actions of its <see cref="BatchMachine"/>.</summary>
 internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBatch request)
 {
+    /// <summary>Test builds only: a node that has just joined runs a batch in the first cluster version.</summary>
+    public const string BugTrustsOldVersion = "sql.batch-trusts-old-version";
+
     private static readonly StatementFingerprint s_commit = StatementFingerprint.Of("COMMIT");
     private static readonly SqlResult s_committed = new([], []);
 
-    private readonly BatchMachine _machine =
-        new(request.Batch, sql.Core.Host.Self.Region, scope.Options.SignedIn) { Version = sql.Core.View.Version };
+    private readonly BatchMachine _machine = new(request.Batch, sql.Core.Host.Self.Region, scope.Options.SignedIn);
     private AdvisoryBatch? _advisory;
 
     private SessionTransaction Transaction => field ??= new(sql, scope, request, _machine.State);
+
+    // A node that has just joined has no catalog yet, and so the first cluster version.
+    private bool MayHaveOldVersion => sql.Core.View.Version < ClusterVersions.Newest
+        && !sql.Core.View.Databases.ContainsKey(request.Database) && !PlantedBug.Is(BugTrustsOldVersion);
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<GeoResult<SqlBatchAnswer>> RunAsync()
     {
         scope.OmitsToken = !request.Batch.NeedsToken;
+        if (MayHaveOldVersion && await sql.Core.RefreshOldVersionAsync(scope, ClusterVersions.Newest) is { } unknown)
+        {
+            return scope.Fail<SqlBatchAnswer>(SqlErrors.WithState(unknown));
+        }
+
         if (request.Batch.IsStart && await RefusalOfStartAsync() is { } refusal)
         {
             return scope.Fail<SqlBatchAnswer>(SqlErrors.WithState(refusal));
         }
 
+        _machine.Version = sql.Core.View.Version;
         var now = sql.Core.Defaults.Clock.ReadMicros();
         var connection = sql.Connections.Begin(scope, request, _machine.State, now / 1_000);
         _advisory = request.Batch.Session.Link is { HasAdvisoryLocks: true } or { Ending: not null } ? NewAdvisory() : null;

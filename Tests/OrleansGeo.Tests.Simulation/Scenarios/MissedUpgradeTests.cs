@@ -1,6 +1,8 @@
 using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
+using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Sql;
 using OrleansGeo.Tests.Simulation.Seeds;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
@@ -38,6 +40,27 @@ public sealed class MissedUpgradeTests
             _ => host.Ask(behind.Value, store => store.AlterTableAsync(ScenarioHost.Zonal, keep, s_patient, default)).Error,
         };
         Assert.True(error is null, error?.Code);
+    }
+
+    [Fact]
+    [ShowsPlantedBug(BatchRun.BugTrustsOldVersion, "0A000")]
+    public void A_node_that_knows_neither_the_upgrade_nor_the_database_learns_both_before_a_batch()
+    {
+        var (host, behind) = (new ScenarioHost(64, syncMicros: 200), new NodeId(9));
+        OlderBuild.StopForwarding(host);
+        host.Cluster.Net.Loses = null;
+        host.Cluster.Net.Delays = message =>
+            message is Consensus.Message sent && sent.To == behind && sent.Range == SystemKeys.RangeId ? 60_000_000 : 0;
+        host.RunUntil(() => host.NodeOf(new(4)).System.Version == ClusterVersions.Newest, 10_000, "the version does not rise");
+        var database = new DatabaseSpec("d", ScenarioHost.Home, [ScenarioHost.Home]);
+        var created = host.Ask(4, store => store.CreateDatabaseAsync(database, s_patient, default));
+        Assert.Equal(GeoErrorKind.OutcomeUnknown, created.Error?.Kind);
+        Assert.Equal(ClusterVersion.Initial, host.NodeOf(behind).System.Version);
+        host.Cluster.Net.Delays = null;
+
+        var connection = new SimSqlConnection(host.StoreOf(behind)!, "d") { Options = s_patient };
+
+        Assert.Equal("55000", host.Ask(behind.Value, _ => connection.QueryAsync("SELECT lastval()")).State);
     }
 
     [Fact]
