@@ -31,7 +31,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
 
     /// <summary>True if a statement changes the locality or the goal of a table.</summary>
     public static bool MovesTable(DefinitionStatement statement) =>
-        statement is AlterTableStatement alter && alter.Actions.Any(LocalityPlanner.IsPlacement);
+        statement is MoveTablesStatement || (statement is AlterTableStatement alter && alter.Actions.Any(LocalityPlanner.IsPlacement));
 
     /// <summary>Returns the state for a statement that continues when its request has ended.</summary>
     public static RequestState BeyondRequest(GatewayServices core, RequestState scope)

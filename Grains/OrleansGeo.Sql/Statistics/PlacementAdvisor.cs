@@ -120,12 +120,11 @@ internal sealed class PlacementAdvisor
             return null;
         }
 
-        var statements = tables.Select(
-            table => $"ALTER TABLE {Advisor.NameInStatement(table)} SET LOCALITY {TablePrinter.LocalityOf(locality)}");
+        var names = string.Join(", ", tables.Select(Advisor.NameInStatement));
         return new(
             isGlobal ? AdviceKind.GlobalTable : AdviceKind.HomeRegion, [.. tables.Select(static table => table.Spec.Name)],
             locality is TableLocality.Regional { Region: { } home } ? ReasonToMove(tables, home, uses) : ReasonForGlobal(tables[0], uses),
-            string.Join("; ", statements), saved - added, SavedRowsRead: 0);
+            $"ALTER TABLE {names} SET LOCALITY {TablePrinter.LocalityOf(locality)}", saved - added, SavedRowsRead: 0);
     }
 
     // The catalog would accept a change that takes the rows out of their super region, so that is checked here.

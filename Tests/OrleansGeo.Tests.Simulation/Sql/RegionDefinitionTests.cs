@@ -156,6 +156,22 @@ public sealed class RegionDefinitionTests
     }
 
     [Fact]
+    public void One_statement_moves_several_tables_after_it_has_checked_them_all()
+    {
+        _host.Expect("""
+            ok CREATE TABLE a (k int PRIMARY KEY); CREATE TABLE b (k int PRIMARY KEY)
+            42P01 ALTER TABLE a, missing SET LOCALITY GLOBAL
+            42601 ALTER TABLE a, b ADD n int
+            42601 ALTER VIEW a, b SET LOCALITY GLOBAL
+            25001 DELETE FROM a; ALTER TABLE a, b SET LOCALITY GLOBAL
+            """);
+        Assert.IsType<TableLocality.Regional>(_host.TableOf("a").Spec.Locality);
+
+        _host.Expect("notice ALTER TABLE IF EXISTS a, missing, public.a, b SET LOCALITY GLOBAL");
+        Assert.All((string[])["a", "b"], table => Assert.IsType<TableLocality.Global>(_host.TableOf(table).Spec.Locality));
+    }
+
+    [Fact]
     [Long]
     public void The_shown_statement_creates_an_equal_table()
     {

@@ -7,12 +7,23 @@ internal static class AlterTableParser
     {
         var ifExists = tokens.Accept("if", "exists");
         var table = DefinitionParser.ParseTableName(tokens);
+        if (tokens.Accept(","))
+            return ParseMoves(tokens, table, ifExists);
         ImmutableArray<TableAction> actions = tokens.At("set", "schema") ? [Placed(tokens, ParseSchema)]
             : tokens.At("rename") ? [Placed(tokens, ParseRename)]
             : tokens.TakeList(t => Placed(t, ParseAction));
         return actions is [TableAction.WithoutEffect { SetsOwner: true }]
             ? new AccessStatement("ALTER TABLE") { Relations = [table], Kind = AccessKind.AnyRelation, IfExists = ifExists }
             : new AlterTableStatement(table, ifExists, actions);
+    }
+
+    private static MoveTablesStatement ParseMoves(TokenCursor tokens, TableSyntax first, bool ifExists)
+    {
+        var tables = tokens.TakeList(DefinitionParser.ParseTableName).Insert(0, first);
+        var actions = tokens.TakeList(t => Placed(t, ParseAction));
+        if (actions.FirstOrDefault(static one => one is not (TableAction.SetLocality or TableAction.SetSurvival)) is { } other)
+            throw new SqlException(SqlStates.SyntaxError, "only SET LOCALITY and SURVIVE can alter several tables at once", other.Offset);
+        return new([.. tables.Select(table => new AlterTableStatement(table, ifExists, actions) { Offset = table.Offset })]);
     }
 
     private static TableAction Placed(TokenCursor tokens, Func<TokenCursor, TableAction> parse)

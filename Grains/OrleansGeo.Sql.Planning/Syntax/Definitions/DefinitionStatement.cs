@@ -61,6 +61,9 @@ internal sealed record CreateTableAsStatement(
 internal sealed record AlterTableStatement(TableSyntax Table, bool IfExists, ImmutableArray<TableAction> Actions)
     : DefinitionStatement("ALTER TABLE");
 
+/// <summary>ALTER TABLE with several tables, which get the same locality or goal.</summary>
+internal sealed record MoveTablesStatement(ImmutableArray<AlterTableStatement> Moves) : DefinitionStatement("ALTER TABLE");
+
 internal sealed record DropTableStatement(ImmutableArray<TableSyntax> Tables, bool IfExists, bool Cascades)
     : DefinitionStatement("DROP TABLE");
 

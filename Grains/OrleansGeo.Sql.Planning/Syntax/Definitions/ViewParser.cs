@@ -105,7 +105,8 @@ internal static class ViewParser
         return AlterTableParser.Parse(tokens) switch
         {
             AccessStatement owner => owner with { Command = "ALTER VIEW", Kind = AccessKind.View },
-            var statement => new AlterViewStatement((AlterTableStatement)statement),
+            AlterTableStatement statement => new AlterViewStatement(statement),
+            _ => throw new SqlException(SqlStates.SyntaxError, "ALTER VIEW takes one view", tokens.Offset),
         };
     }
 }

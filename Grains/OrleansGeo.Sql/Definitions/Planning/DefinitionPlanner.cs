@@ -77,6 +77,9 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             case CommentStatement comment:
                 plan.Add(new CommentPlanner(catalog, comment).Plan());
                 break;
+            case MoveTablesStatement several:
+                several.Moves.DistinctBy(move => NameOf(move.Table)).ToList().ForEach(Add);
+                break;
             case AlterTableStatement { Actions.Length: > ActionsMax }:
                 throw new SqlException(SqlStates.LimitExceeded, $"ALTER TABLE can have at most {ActionsMax} actions", statement.Offset);
             case AlterTableStatement { Actions: [TableAction.Rename rename] } alter when catalog.FindSerial(alter.Table) is not null:
@@ -112,6 +115,8 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         }
     }
 
+    private string NameOf(TableSyntax table) => catalog.Resolve(table) ?? $"{table.Schema?.Text}.{table.Name.Text}";
+
     private TableSteps StepsOf(TableSpec table) => new(new(catalog, table, context), plan);
 
     private void CreateTable(CreateTableStatement create)
@@ -140,7 +145,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
     public void DropTables(DropTableStatement drop)
     {
         var (tables, steps) = (new List<TableInfo>(), new Dictionary<long, DefinitionStep>());
-        foreach (var name in drop.Tables.DistinctBy(table => catalog.Resolve(table) ?? $"{table.Schema?.Text}.{table.Name.Text}"))
+        foreach (var name in drop.Tables.DistinctBy(NameOf))
         {
             var missing = catalog.CheckQualifier(name.Schema)
                 ?? new(SqlStates.UndefinedTable, $"table \"{name.Name.Text}\" does not exist", name.Offset);
