@@ -105,9 +105,10 @@ internal sealed partial class RequestLog(ILoggerFactory loggers, string node, in
         }
     }
 
+    // The sender chooses the target, so it comes last. Before other fields, a name could pose as them.
     [LoggerMessage(
         1, LogLevel.Information,
-        "{Operation} {Target}: {Outcome}, key={Key} address={Address} node={Node} request={RequestId}")]
+        "{Operation}: {Outcome}, key={Key} address={Address} node={Node} request={RequestId} target={Target}")]
     private static partial void LogChange(
         ILogger logger, string operation, string target, string outcome, string? key, string? address, string node, string? requestId);
 

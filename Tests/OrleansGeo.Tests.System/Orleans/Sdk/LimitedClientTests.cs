@@ -69,7 +69,7 @@ public sealed class LimitedClientTests(LimitedClientTests.Node node) : IClassFix
         Assert.Equal("This request needs the right write:shop; the certificate app has read:shop, observe.", refused.Error.Detail);
 
         await StoreOf(host).DropTableAsync(new("shop", "items"), s_options, Cancellation);
-        node.AssertLogged("dropTable shop/items: not-allowed, key=certificate:app address=");
+        node.AssertLogged("dropTable: not-allowed, key=certificate:app address=");
         Assert.False((await items.GetAsync("rum", cancellation: Cancellation)).Found);
     }
 
