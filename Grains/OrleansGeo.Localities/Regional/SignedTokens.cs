@@ -259,6 +259,9 @@ internal static class RequestIds
 
     public static ImmutableArray<byte> Hash(ReadOnlySpan<byte> bytes) => [.. SHA256.HashData(bytes).AsSpan(0, 16)];
 
+    /// <summary>Returns names as a part of such a text. No name has U+0000, so other names give another text.</summary>
+    public static string Names(params IEnumerable<string> names) => string.Join(' ', names.Select(static name => name.Replace(' ', '\0')));
+
     /// <summary>Returns an encoded value as a part of such a text.</summary>
     public static string Hex<T>(T value, ItemWriter<T> write) => Convert.ToHexStringLower(Encode(value, write));
 

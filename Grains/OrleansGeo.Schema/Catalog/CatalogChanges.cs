@@ -82,7 +82,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
     {
         var anchor = SystemKeys.Table(name.Database, name.Table);
         var added = change.AddColumns.IsDefault ? [] : change.AddColumns;
-        var body = RequestIds.Hash($"change table {name.Database} {name.Table} {string.Join(';', added.Select(Describe))}");
+        var names = RequestIds.Names(name.Database, name.Table);
+        var body = RequestIds.Hash($"change table {names} {string.Join(';', added.Select(Describe))}");
         var end = await commit.RunAsync(scope, new(name.Database, anchor, scope.IdempotencyKey, body), [anchor], async found =>
         {
             if (found[0].Value is not { } bytes)
@@ -111,7 +112,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
     public async Task<GeoResult<TableInfo>> DropTableAsync(RequestState scope, TableRef name, bool purge = false)
     {
         var (anchor, owner) = (SystemKeys.Table(name.Database, name.Table), SystemKeys.Database(name.Database));
-        var body = RequestIds.Hash($"{(purge ? "purge" : "drop")} table {name.Database} {name.Table}");
+        var body = RequestIds.Hash($"{(purge ? "purge" : "drop")} table {RequestIds.Names(name.Database, name.Table)}");
         var end = await commit.RunAsync(scope, new(name.Database, anchor, scope.IdempotencyKey, body), [anchor, owner], async found =>
         {
             if (found[0].Value is not { } bytes || AdvisoryTable.IsName(name.Table) || TemporaryNames.IsTable(name.Table)

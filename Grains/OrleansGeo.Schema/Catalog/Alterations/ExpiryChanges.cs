@@ -46,7 +46,7 @@ internal sealed class ExpiryChanges(GatewayServices core, CatalogReader catalog,
     public async Task<GeoResult<ExpiryInfo>> SetAsync(RequestState scope, TableRef name, TableExpiry? expiry)
     {
         var anchor = SystemKeys.Table(name.Database, name.Table);
-        var body = RequestIds.Hash($"set expiry {name.Database} {name.Table}{Describe(expiry)}");
+        var body = RequestIds.Hash($"set expiry {RequestIds.Names(name.Database, name.Table)}{Describe(expiry)}");
         var end = await commit.RunAsync(
             scope, new(name.Database, anchor, scope.IdempotencyKey, body, Everywhere: false), () => PlanAsync(scope, name, expiry));
         if (end.Error is { } failed)

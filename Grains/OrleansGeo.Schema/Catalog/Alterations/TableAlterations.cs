@@ -16,7 +16,8 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
             return scope.Fail<TableInfo>(badName);
         }
 
-        var body = RequestIds.Hash($"alter table {name.Database} {name.Table} {RequestIds.Hex(alteration, StoreCodec.Write)}");
+        var names = RequestIds.Names(name.Database, name.Table);
+        var body = RequestIds.Hash($"alter table {names} {RequestIds.Hex(alteration, StoreCodec.Write)}");
         var anchor = SystemKeys.Table(name.Database, newName);
         var end = await commit.RunAsync(scope, new(name.Database, anchor, scope.IdempotencyKey, body), () =>
             alteration is TableAlteration.Rename ? PlanRenameAsync(scope, name, newName) : PlanAsync(scope, name, alteration));

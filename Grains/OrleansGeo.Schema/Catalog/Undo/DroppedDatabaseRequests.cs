@@ -17,7 +17,7 @@ internal sealed class DroppedDatabaseRequests(GatewayServices core, CatalogChang
             return scope.Fail<DatabaseInfo>(badName);
         }
 
-        var body = RequestIds.Hash($"undrop database {dropped} {target}");
+        var body = RequestIds.Hash($"undrop database {RequestIds.Names(dropped, target)}");
         var request = new CatalogRequest(target, SystemKeys.Database(target), scope.IdempotencyKey, body);
         var end = await commit.RunAsync(scope, request, () => PlanUndropAsync(scope, dropped, target));
         if (end.Error is { } failed)

@@ -13,7 +13,7 @@ internal sealed class DroppedTableRequests(
         return record is null ? scope.Fail<Listing<DroppedTable>>(error!) : scope.Ok(new Listing<DroppedTable>([
             .. DroppedTables.KeptIn(core.View, database).Select(table => new DroppedTable(
                 DroppedTables.PlainName(table.Info.Spec.Name), table.Info, DroppedTables.DroppedAt(table),
-                DroppedTables.KeptUntil(table, core.Host.VersionRetentionMs))),
+                TableHistory.KeptUntil(core.View, table, core.Host.VersionRetentionMs))),
         ]));
     }
 
@@ -25,7 +25,7 @@ internal sealed class DroppedTableRequests(
             return scope.Fail<UndroppedTable>(badName);
         }
 
-        var body = RequestIds.Hash($"undrop table {dropped.Database} {dropped.Table} {target.Table}");
+        var body = RequestIds.Hash($"undrop table {RequestIds.Names(dropped.Database, dropped.Table, target.Table)}");
         var request = new CatalogRequest(target.Database, SystemKeys.Table(target.Database, target.Table), scope.IdempotencyKey, body);
         var end = await commit.RunAsync(scope, request, () => PlanUndropAsync(scope, dropped, target));
         var table = await fences.AnswerNamedAsync(scope, await fences.AnswerAsync(scope, end));
@@ -35,7 +35,7 @@ internal sealed class DroppedTableRequests(
     /// <summary>Begins the removal of a dropped table, whose name has its id.</summary>
     public async Task<GeoResult<TableInfo>> PurgeAsync(RequestState scope, TableRef dropped, long id)
     {
-        var body = RequestIds.Hash($"purge table {dropped.Database} {dropped.Table}");
+        var body = RequestIds.Hash($"purge table {RequestIds.Names(dropped.Database, dropped.Table)}");
         var end = await commit.RunAsync(scope, new(dropped.Database, SystemKeys.Dropped(id), scope.IdempotencyKey, body), async () =>
             await core.RefreshSystemAsync(scope) is { } late ? (null, late)
             : DroppedTables.Find(core.View, dropped) is { } table ? (new(Purge(table)), null)
