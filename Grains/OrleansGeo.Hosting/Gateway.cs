@@ -148,6 +148,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     private async ValueTask<GeoResult<T>> RunAsync<TRequest, T>(
         string operation, TRequest request, Func<RequestState, TRequest, ValueTask<GeoResult<T>>> execute, RequestOptions options,
         RowRequestUse? use, CancellationToken cancellation)
+        where TRequest : notnull
         where T : class
     {
         var isLong = options.Timeout > s_timeoutMax && request is ExecuteSql
@@ -164,17 +165,16 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
 
         using var listed = _core.Requests.Add(scope, request);
         GeoResult<T> result;
-        if (request is Requests.ReadRow or Requests.ReadRows or Requests.Scan)
-        {
-            scope.Whole.ChargeAnswers(_core.Memory, keepsAll: request is Requests.ReadRows);
-        }
-
+        scope.Whole.ChargeAnswersOf(request, _core.Memory);
         try
         {
             do
             {
                 result = await execute(scope, request);
-                result = scope.RowsToRemove is null ? result : await _rows.Removal.RemoveBeforeAnswerAsync(scope, result);
+                if (scope.RowsToRemove is not null)
+                {
+                    result = await _rows.Removal.RemoveBeforeAnswerAsync(scope, result);
+                }
             }
             while (await _core.FollowSchemaAsync(scope, result.Error));
         }

@@ -42,8 +42,21 @@ internal sealed class ForwardedRequest(
     {
         _scope = new(core.Host, options, forward.Session, cancellation) { Span = span, ForwardedAs = forward.Name };
         using var listed = core.Requests.Add(_scope, request);
-        var result = await handlers.Of(request).ExecuteAsync(_scope, request);
-        return _scope.RowsToRemove is null ? result : await removal.RemoveBeforeAnswerAsync(_scope, result);
+        _scope.Whole.ChargeAnswersOf(request, core.Memory);
+        try
+        {
+            var result = await handlers.Of(request).ExecuteAsync(_scope, request);
+            if (_scope.RowsToRemove is not null)
+            {
+                return await removal.RemoveBeforeAnswerAsync(_scope, result);
+            }
+
+            return result;
+        }
+        finally
+        {
+            _scope.Whole.ReleaseAnswers();
+        }
     }
 
     private bool IsKnown(ForwardedTable table) => core.View.FindTable(new(table.Database, table.Table))?.Version == table.Version;

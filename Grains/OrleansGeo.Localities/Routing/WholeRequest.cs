@@ -121,6 +121,20 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
     public void ChargeAnswers(NodeMemory memory, bool keepsAll) =>
         (_answerMemory, _keptSinceBytes) = (memory, keepsAll ? Received.Bytes : null);
 
+    /// <summary>Does the same if a request of REST or the SDK returns rows. A statement of SQL charges each of its reads itself.</summary>
+    public void ChargeAnswersOf(object request, NodeMemory memory)
+    {
+        if (request is Requests.ReadRow or Requests.Scan or Requests.StepTransaction { Step: TransactionStep.Scan })
+        {
+            ChargeAnswers(memory, keepsAll: false);
+        }
+        else if (request is Requests.ReadRows or Requests.Transact { Transaction.Reads.IsDefaultOrEmpty: false }
+            or Requests.StepTransaction { Step: TransactionStep.Read })
+        {
+            ChargeAnswers(memory, keepsAll: true);
+        }
+    }
+
     /// <summary>
     /// Returns the end of the call whose rows were just counted, or an error if the node has no memory for them. They must be dropped as
     /// they arrive, because many answers would otherwise wait to be decoded.
@@ -129,7 +143,7 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
     {
         // The strings of the last answer take two more bytes for each stored byte.
         var bytes = (Received.Bytes - _keptSinceBytes ?? _lastAnswerBytes) + Math.Min(2 * _lastAnswerBytes, DecodedBytesMax);
-        if (_answerMemory is null || end.Outcome is not (RangeOutcome.Found or RangeOutcome.Scanned)
+        if (_answerMemory is null || end.Outcome is not (RangeOutcome.Found or RangeOutcome.Scanned or RangeOutcome.TransactionalRows)
             || bytes < Math.Max(MemoryShare.UnitBytes, _answerShare?.Bytes ?? 0))
         {
             return end;

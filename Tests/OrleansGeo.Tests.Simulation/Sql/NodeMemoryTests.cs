@@ -85,6 +85,25 @@ public sealed class NodeMemoryTests
             new(SqlHost.Database, "items"), [Datum.FromInt64(id)], ReadBound.Strong, SqlHost.Patient, default)).Error?.Kind;
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(7)]
+    public void Large_read_of_a_transaction_is_refused_when_memory_is_full(int node)
+    {
+        TransactionRequest read = new(TransactionIsolation.Strict, [new("items", [Datum.FromInt64(2)])], [], []);
+        using (var others = _memory.OpenBrief("greedy"))
+        {
+            others.Record(BudgetBytes);
+            Assert.Equal(GeoErrorKind.Overloaded, Transact());
+        }
+
+        Assert.Null(Transact());
+        Assert.Equal(0, _memory.UsedBytes);
+
+        GeoErrorKind? Transact() =>
+            _host.Ask(node, store => store.TransactAsync(SqlHost.Database, read, SqlHost.Patient, default)).Error?.Kind;
+    }
+
     [Fact]
     public void Full_heap_and_failed_allocation_end_only_the_large_statement()
     {

@@ -31,6 +31,12 @@ public sealed class CappedNode : IAsyncLifetime
         await using var client = await ConnectAsync();
         await RunAsync(client, "CREATE TABLE notes (id int PRIMARY KEY, body text); CREATE TABLE large (id int PRIMARY KEY, body text)");
         await RunAsync(client, "INSERT INTO notes VALUES (0, '')");
+        await RunAsync(client, $"""
+            CREATE TABLE watched (id int PRIMARY KEY, body text);
+            CREATE FUNCTION wait() RETURNS trigger LANGUAGE plpgsql AS $$
+                BEGIN PERFORM pg_advisory_xact_lock_shared({LimitLoads.Gate}); RETURN NULL; END $$;
+            CREATE TRIGGER waits AFTER INSERT ON watched FOR EACH ROW EXECUTE FUNCTION wait()
+            """);
         for (var id = 1; id <= 32; id++)
         {
             await RunAsync(client, $"INSERT INTO large VALUES ({id}, repeat('x', 4000000))");

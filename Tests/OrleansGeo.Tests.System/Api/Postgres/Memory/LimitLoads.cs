@@ -2,7 +2,7 @@ using System.Text;
 
 namespace OrleansGeo.Tests.Api.Postgres;
 
-/// <summary>What many clients do at once to reach one limit of docs/limits.md.</summary>
+/// <summary>The work with which many clients reach one limit of docs/limits.md at once.</summary>
 /// <param name="Clients">Their number. Together they ask for more than the heap.</param>
 /// <param name="RunAsync">Takes a client and its number, and returns its last answers. The node keeps its memory until it leaves.</param>
 internal sealed record LimitLoad(int Clients, Func<RawClient, int, Task<string>> RunAsync)
@@ -22,6 +22,10 @@ internal static class LimitLoads
     // A caller may run 256 statements, and the bystander is the same caller.
     private const int Statements = 250;
 
+    private static readonly string s_largeIds = string.Join(',', Enumerable.Range(1, 32));
+    private static readonly string s_reads =
+        string.Join(',', Enumerable.Range(1, 32).Select(static id => $$"""{"table": "large", "key": [{{id}}]}"""));
+
     private static readonly byte[] s_data = Encoding.ASCII.GetBytes(new string('x', 16_000_000));
 
     public static IReadOnlyDictionary<string, LimitLoad> All { get; } = new SortedDictionary<string, LimitLoad>(StringComparer.Ordinal)
@@ -36,8 +40,7 @@ internal static class LimitLoads
         ["variables of functions"] = Query(
             $"DO $$ DECLARE a text := repeat('x', 16000000); b text := a || 'b'; c text := a || 'c'; BEGIN PERFORM {Wait}; END $$"),
         ["tokens of a text"] = Query($"SELECT {Wait}, max(n) FROM (VALUES {string.Join(',', Enumerable.Repeat("(1)", 62_000))}) v (n)"),
-        ["rows that are read by key"] = Query(
-            $"SELECT {Wait}, body < 'a' FROM large WHERE id IN ({string.Join(',', Enumerable.Range(1, 32))})"),
+        ["rows that are read by key"] = Query($"SELECT {Wait}, body < 'a' FROM large WHERE id IN ({s_largeIds})"),
         ["rows that are scanned"] = Query($"SELECT {Wait}, body < 'a' FROM large"),
         ["a result that is not read"] = new(
             Statements, static (client, _) => client.Query("SELECT repeat('x', 16000000 - g) FROM generate_series(1, 1) g").ReadAsync(1)),
@@ -50,6 +53,12 @@ internal static class LimitLoads
         ["changes of a statement"] = new(100, static (client, number) => client.Query(
             $"BEGIN; INSERT INTO notes SELECT {10_000 * number} + n, repeat('x', 30000) FROM generate_series(1, 1000) n")
             .ReadAsync()),
+        ["savepoints"] = new(50, static (client, number) => RepeatAsync(client, 99, round => client.Query(
+            $"BEGIN; SAVEPOINT s; INSERT INTO notes VALUES ({number + 1}, repeat('x', 1000000) || {round}) "
+            + "ON CONFLICT (id) DO UPDATE SET body = excluded.body"))),
+        ["rows that wait for AFTER triggers"] = new(100, static (client, number) => client.Query(
+            $"BEGIN; INSERT INTO watched SELECT {10_000 * number} + n, repeat('x', 30000) FROM generate_series(1, 1000) n").ReadAsync()),
+        ["rows that a transaction reads"] = Query($"BEGIN; SELECT {Wait}, body < 'a' FROM large WHERE id IN ({s_largeIds})"),
         ["prepared statements"] = new(100, static (client, _) => RepeatAsync(client, 100, round => client
             .Parse($"SELECT '{new string('x', 100_000)}'", $"s{round}").Sync())),
         ["statements of PREPARE"] = new(200, static (client, _) => RepeatAsync(client, 40, round => client
@@ -60,6 +69,7 @@ internal static class LimitLoads
             .Parse($"SELECT '{new string('x', 10_000)}'", $"s{round}").Sync())),
         ["body for /sql"] = new(100, PostAsync) { IsRest = true },
         ["results of a request of REST"] = Rest("POST", "sql", """{"sql": "SELECT repeat('x', 8000000)"}"""),
+        ["reads of a transaction"] = Rest("POST", "transactions", $$"""{"reads": [{{s_reads}}]}"""),
         ["bytes of a page"] = Rest("GET", "tables/large/rows", "") with { Clients = 1_000 },
     };
 
