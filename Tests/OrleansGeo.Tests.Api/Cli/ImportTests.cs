@@ -57,7 +57,9 @@ public sealed partial class ImportTests(VirtualNodes nodes) : IClassFixture<Virt
     public async Task Interrupted_import_that_is_repeated_counts_every_line_once()
     {
         await CreateAsync("counts", ["t", "id:int64", "n:int64=0"]);
-        var ids = Enumerable.Range(1, 2_500).ToArray();
+
+        // Four batches are sent at once. With fewer than six, all might be written before the interruption.
+        var ids = Enumerable.Range(1, 6_500).ToArray();
         await _geo.OkAsync("import", "counts.t", _geo.File("rows.csv", "id,n\n" + string.Concat(ids.Select(static id => $"{id},0\n"))));
         var more = _geo.File("more.csv", "id,n\n" + string.Concat(ids.Select(static id => $"{id},1\n")));
         string[] import = ["import", "counts.t", more, "--mode", "increment"];
@@ -72,7 +74,7 @@ public sealed partial class ImportTests(VirtualNodes nodes) : IClassFixture<Virt
         Assert.True(repeated.Code == 0, repeated.ToString());
         var counts = Regex.Match(repeated.Errors, "^([0-9,]+) rows were written[.]\n([0-9,]+) rows were written by an earlier import");
         var (written, earlier) = (Number(counts.Groups[1]), Number(counts.Groups[2]));
-        Assert.True(earlier >= 1_000 && written + earlier == ids.Length, repeated.Errors); // Several batches are sent at once.
+        Assert.True(earlier >= 1_000 && written + earlier == ids.Length, repeated.Errors);
         Assert.Equal(string.Concat(ids.Select(static id => $"{id},1\n")), await ExportAsync());
         await _geo.OkAsync([.. import, "--run", "2"]);
         Assert.Equal(string.Concat(ids.Select(static id => $"{id},2\n")), await ExportAsync());
