@@ -12,11 +12,11 @@ internal static partial class CheckRun
         var plan = new CheckPlan(CoverageMap.Load(), TestFiles(sources));
         var affected = plan.Affected([.. changedFiles.Union(changedFiles.SelectMany(file => ReadersOf(file, sources)))]);
         var chosen = plan.Fit(affected, seconds * Environment.ProcessorCount);
-        Console.WriteLine($"running the architecture tests, and the best {chosen.Count} of {affected.Count} test classes for this change");
+        Console.WriteLine($"running the architecture tests, and the best {chosen.Count} of {affected.Count} test groups for this change");
 
-        var commands = chosen.GroupBy(CheckPlan.ProjectOf)
-            .Select(classes => CommandOf(classes.Key, [.. classes]) with { TimeLimit = TimeSpan.FromSeconds(seconds) })
-            .Prepend(CommandOf(CheckPlan.Architecture, []));
+        var commands = chosen.GroupBy(TestGroup.ProjectOf)
+            .Select(groups => CommandOf(groups.Key, [.. groups]) with { TimeLimit = TimeSpan.FromSeconds(seconds) })
+            .Prepend(new(Checkout.AssemblyOf(CheckPlan.Architecture), [.. Selection.Default.Filter(CheckPlan.Architecture)]));
         var all = await Task.WhenAll(commands.Select(command => RunProjectAsync(command, stop)));
         return stop.IsCancellationRequested ? ExitCode.Interrupted : Summary.Print(all);
     }
@@ -40,12 +40,12 @@ internal static partial class CheckRun
         return sources.Where(source => path.IsMatch(source.Value)).Select(static source => source.Key);
     }
 
-    private static TestCommand CommandOf(string project, List<string> classes)
+    private static TestCommand CommandOf(string project, List<string> groups)
     {
-        var filters = classes.SelectMany(static name => new[] { "-class", name });
-        return new(Checkout.AssemblyOf(project), [.. Selection.Default.Filter(project), .. filters])
+        var order = string.Join(' ', groups.Select(TestGroup.ClassOf).Distinct());
+        return new(Checkout.AssemblyOf(project), [.. groups.SelectMany(static group => new[] { "-filter", TestGroup.QueryOf(group) })])
         {
-            Environment = ImmutableDictionary<string, string>.Empty.Add("GEO_CLASS_ORDER", string.Join(' ', classes)),
+            Environment = ImmutableDictionary<string, string>.Empty.Add("GEO_CLASS_ORDER", order),
         };
     }
 

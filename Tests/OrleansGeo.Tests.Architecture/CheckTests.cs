@@ -29,6 +29,16 @@ public sealed class CheckTests
     public void A_class_that_is_newer_than_the_map_runs_after_every_change_of_code() =>
         Assert.Equal([Rare, Added, Common, Slow], Plan(("Tests/T/AddedTests.cs", Added)).Affected(["Grains/P/A/One.cs"]));
 
+    [Fact]
+    public void A_fast_test_of_the_long_tier_is_chosen_without_the_slow_ones_of_its_class()
+    {
+        var map = CoverageMap.Of([new(Common, 1, [0]), new($"{Rare}/Fast", 1, [0, 1]), new($"{Rare}/Slow", 60, [0, 1])], ["A.cs", "A.cs"]);
+
+        Assert.Equal(
+            ["/*/OrleansGeo.Tests.Sql/RareTests/Fast", "/*/OrleansGeo.Tests.Sql/CommonTests/*[Tier!=long]"],
+            map.GroupsOf("A.cs").Select(TestGroup.QueryOf));
+    }
+
     [Theory]
     [InlineData(12, Rare, Common)]
     [InlineData(20, Rare, Other, Common)]
@@ -57,13 +67,13 @@ public sealed class CheckTests
     public void The_recorded_map_knows_nearly_all_test_classes()
     {
         var classes = TestFiles().Values.ToList();
-        var unknown = classes.Except(CoverageMap.Load().Classes.Keys).Count();
+        var unknown = classes.Except(CoverageMap.Load().Groups.Keys).Count();
         Assert.True(unknown <= classes.Count / 5, $"the map lacks {unknown} of {classes.Count} classes; run './geo check --record'");
     }
 
     [Fact]
     public void The_name_of_each_test_class_begins_with_its_project() => Expect.Nothing(TestFiles()
-        .Where(static file => CheckPlan.ProjectOf(file.Value) != file.Key.Split('/')[1])
+        .Where(static file => TestGroup.ProjectOf(file.Value) != file.Key.Split('/')[1])
         .Select(static file => $"{file.Key} needs a namespace of its project"));
 
     private static Dictionary<string, string> TestFiles() =>

@@ -2,9 +2,12 @@ using System.Text.Json;
 
 namespace OrleansGeo.TestRunner;
 
-/// <summary><c>./geo check --record</c>: runs the default tier with probes, and writes the <see cref="CoverageMap"/>.</summary>
+/// <summary><c>./geo check --record</c>: runs the tests with probes, and writes the <see cref="CoverageMap"/>.</summary>
 internal static class CoverageRun
 {
+    // Each of their tests runs many seeds, or repeats another test with a planted bug.
+    private static readonly string[] s_leftOut = ["*.Seeds.SeedTests.Seeds_break_no_promise", "*.Seeds.Kept*", "*.Seeds.Planted*"];
+
     private static readonly string s_folder = Path.Combine(Checkout.Root, "artifacts", "coverage");
 
     public static async Task<ExitCode> RunAsync(CancellationToken stop)
@@ -36,7 +39,7 @@ internal static class CoverageRun
         var map = CoverageMap.Of([.. projects.SelectMany(ReadReport)], weaver.Files);
         map.Save();
         Directory.Delete(s_folder, recursive: true);
-        Console.WriteLine($"{CoverageMap.FileName}: {map.Classes.Count} test classes cover {map.Files.Count} files");
+        Console.WriteLine($"{CoverageMap.FileName}: {map.Groups.Count} groups of tests cover {map.Files.Count} files");
         return ExitCode.Passed;
     }
 
@@ -70,7 +73,8 @@ internal static class CoverageRun
     {
         var results = new ProjectResults(Console.WriteLine);
         var assembly = Path.Combine(FolderOf(project), $"{project}.dll");
-        var command = new TestCommand(assembly, [.. Selection.Default.Filter(project), "-parallel", "none"])
+        var filters = s_leftOut.SelectMany(static name => new[] { "-method-", name });
+        var command = new TestCommand(assembly, [.. filters, "-parallel", "none"])
         {
             Environment = ImmutableDictionary<string, string>.Empty.Add("GEO_COVERAGE_REPORT", ReportOf(project)),
         };
@@ -81,9 +85,9 @@ internal static class CoverageRun
         return results.Failures.Count == failedTests;
     }
 
-    private static IEnumerable<ClassCoverage> ReadReport(string project) => File.ReadLines(ReportOf(project))
-        .Select(static line => JsonSerializer.Deserialize<ClassCoverage>(line)!)
-        .AggregateBy(static test => test.Class, static name => new ClassCoverage(name, 0, []), static (all, test) =>
+    private static IEnumerable<GroupCoverage> ReadReport(string project) => File.ReadLines(ReportOf(project))
+        .Select(static line => JsonSerializer.Deserialize<GroupCoverage>(line)!)
+        .AggregateBy(static test => test.Group, static name => new GroupCoverage(name, 0, []), static (all, test) =>
         {
             all.Probes.UnionWith(test.Probes);
             return all with { Seconds = all.Seconds + test.Seconds };

@@ -36,7 +36,8 @@ public sealed class RecordCoverageAttribute : BeforeAfterTestAttribute
 
         // The time of the processor does not depend on what else the machine is doing.
         var seconds = (Environment.CpuUsage.TotalTime - s_reportedTime).TotalSeconds;
-        var line = JsonSerializer.Serialize(new { Class = test.TestCase.TestClassName, Seconds = seconds, Probes = reached });
+        var group = test.TestCase.TestClassName + (test.Traits.ContainsKey("Tier") ? $"/{methodUnderTest.Name}" : "");
+        var line = JsonSerializer.Serialize(new { Group = group, Seconds = seconds, Probes = reached });
         File.AppendAllLines(s_report, [line]);
         s_reportedTime = Environment.CpuUsage.TotalTime;
     }
