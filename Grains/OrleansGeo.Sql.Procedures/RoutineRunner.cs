@@ -30,7 +30,11 @@ internal static class RoutineRunner
     public static async ValueTask<SqlValue> CallAsync(BoundRoutine call, SqlValue[] arguments, ICodeHost host)
     {
         var routine = call.Routine.Syntax;
-        var code = s_parsed.TryGetValue(call.Routine, out var parsed) ? parsed : await ParseAsync(call.Routine, host);
+        if (!s_parsed.TryGetValue(call.Routine, out var code))
+        {
+            code = await ParseAsync(call.Routine, host);
+        }
+
         if (routine.IsStrict && Array.Exists(arguments, static one => one.IsNull))
         {
             return SqlValue.Null;

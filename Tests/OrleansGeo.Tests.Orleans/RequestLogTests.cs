@@ -18,8 +18,8 @@ public sealed class RequestLogTests : ILoggerFactory
         var log = new RequestLog(this, "n1", 0, TimeProvider.System);
         log.Changed(new("dropTable", "shop/orders", "ok", new("admin", IPAddress.Loopback, null, "r1")));
         log.Changed(new("dropTable", new string('x', 10_000), "table-not-found", null));
-        Assert.Equal("dropTable shop/orders: ok, key=admin address=127.0.0.1 node=n1 request=r1", _log.Lines[0]);
-        Assert.Equal($"dropTable {new string('x', 256)}…: table-not-found, key= address= node=n1 request=", _log.Lines[1]);
+        Assert.Equal("dropTable: ok, key=admin address=127.0.0.1 node=n1 request=r1 target=shop/orders", _log.Lines[0]);
+        Assert.Equal($"dropTable: table-not-found, key= address= node=n1 request= target={new string('x', 256)}…", _log.Lines[1]);
     }
 
     [Fact]

@@ -16,7 +16,7 @@ internal sealed record SettingChange(long DatabaseId, string? Name, string? Valu
     }
 }
 
-/// <summary>What a transaction has changed in the records of databases. Pure.</summary>
+/// <summary>The changes that a transaction has made to the records of databases. Pure.</summary>
 /// <param name="Schemas">The changes of the schemas of its own database.</param>
 /// <param name="Settings">The changes of settings, in their order.</param>
 internal sealed record DatabaseEdits(ImmutableArray<SchemaChange> Schemas, ImmutableArray<SettingChange> Settings)

@@ -49,7 +49,9 @@ internal sealed class TokenCursor
             Interrupts.Check(_next - _checked);
             _checked = _next;
         }
-        return Current.Kind == TokenKind.End ? throw Unexpected() : _tokens[_next++];
+        if (Current.Kind == TokenKind.End)
+            throw Unexpected();
+        return _tokens[_next++];
     }
 
     /// <summary>Returns the text from the offset to the end of the token that was taken last.</summary>

@@ -48,7 +48,11 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
     public async Task<StatementOrigin> FindAsync(DefinitionStatement statement, string database, bool mayDraft)
     {
         // The client may have read rows of a transaction whose definitions are not published yet, and this node may not know of it.
-        StepErrors.Require(PlantedBug.Is(BugTrustsView) ? null : await core.RefreshSystemAsync(_scope));
+        if (!PlantedBug.Is(BugTrustsView))
+        {
+            StepErrors.Require(await core.RefreshSystemAsync(_scope));
+        }
+
         StepErrors.Require(await TableWait.AwaitPublicationAsync(core, _scope, database));
         StatementOrigin origin;
         if (request.IdempotencyKey is { } key && !PlantedBug.Is(BugPlansAgain))

@@ -82,16 +82,25 @@ internal sealed class KeptScripts(PlanningThreads threads)
     private async ValueTask<ImmutableArray<ScriptPart>> ParseAsync(
         RequestState scope, string text, bool isPart, LiteralTemplate template, List<Constant>? literals = null)
     {
-        var part = _templates.TryGet(template.Text, out var kept) ? kept : await AddAsync(scope, template.Text, text);
+        if (!_templates.TryGet(template.Text, out var part))
+        {
+            part = await AddAsync(scope, template.Text, text);
+        }
+
         if (part is { NeededLiterals.IsEmpty: false })
         {
             literals = [.. literals ?? [], .. template.ValuesAt(part.NeededLiterals)];
-            return await (LiteralTemplate.Of(text, literals) is { } narrower && narrower.Values.Length < template.Values.Length
-                ? ParseAsync(scope, text, isPart, narrower, literals)
-                : ParseWithLiteralsAsync(scope, text, isPart));
+            if (LiteralTemplate.Of(text, literals) is { } narrower && narrower.Values.Length < template.Values.Length)
+            {
+                return await ParseAsync(scope, text, isPart, narrower, literals);
+            }
+        }
+        else if (part is not null)
+        {
+            return [part with { Template = template }];
         }
 
-        return part is null ? await ParseWithLiteralsAsync(scope, text, isPart) : [part with { Template = template }];
+        return await ParseWithLiteralsAsync(scope, text, isPart);
     }
 
     private async Task<ScriptPart?> AddAsync(RequestState scope, string template, string text)

@@ -27,9 +27,16 @@ internal sealed class KeptEffects(GatewayServices core, PlanningThreads threads)
         scope = SessionSettings.StatementTimeoutOf(session.Changed) is { } timeout ? scope.Fork(timeout) : scope;
 
         // Only the node of the block knows the routines of its draft.
-        var effects = !part.CallsRoutines ? CodeEffects.None
-            : session.Session.MayHaveDraft && statement is not DoStatement ? Any
-            : await FindAsync(scope, Script.CallsOf(statement), database, catalog);
+        var effects = CodeEffects.None;
+        if (part.CallsRoutines && session.Session.MayHaveDraft && statement is not DoStatement)
+        {
+            effects = Any;
+        }
+        else if (part.CallsRoutines)
+        {
+            effects = await FindAsync(scope, Script.CallsOf(statement), database, catalog);
+        }
+
         effects |= (statement as DoStatement)?.Outline.Effects ?? CodeEffects.None;
         foreach (var table in WrittenBy(part, catalog).Where(static table => !table.Spec.Triggers.IsEmpty))
         {

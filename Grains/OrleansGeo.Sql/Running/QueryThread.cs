@@ -45,10 +45,14 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
             {
                 RunPiece();
             }
-            else
+            else if (call.HasFailed)
             {
                 // A query that was refused memory must release it now. The queries before it in the queue would allocate more.
-                await (call.HasFailed ? host.RunBesideAsync(RunPiece) : host.ScanBesideAsync(RunPiece));
+                await host.RunBesideAsync(RunPiece);
+            }
+            else
+            {
+                await host.ScanBesideAsync(RunPiece);
             }
         }
 

@@ -38,8 +38,13 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
         if (value is not { } given)
         {
             // Other nodes would continue with their cached values, which the sequence reaches again.
-            transaction!.Restart(counter, counter.Block == 1 ? counter.Sequence.Start : throw SqlException.Unsupported(
-                "RESTART IDENTITY for a table that is regional by row or a sequence with CACHE", run.Request.Part.Offset));
+            if (counter.Block > 1)
+            {
+                throw SqlException.Unsupported(
+                    "RESTART IDENTITY for a table that is regional by row or a sequence with CACHE", run.Request.Part.Offset);
+            }
+
+            transaction!.Restart(counter, counter.Sequence.Start);
             return true;
         }
 
@@ -47,8 +52,11 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
         {
             // The end of a draft gives its tables new versions anyway.
             var isCached = counter.Block > 1 && run.Scope.Draft?.Has(table.Id) != true;
-            Require(await run.Core.Sequences.SetAsync(run.Scope, table, column, given, isCalled)
-                ?? (isCached ? await SequenceCaches.DropAsync(run.Core, run.Scope, table) : null));
+            Require(await run.Core.Sequences.SetAsync(run.Scope, table, column, given, isCalled));
+            if (isCached)
+            {
+                Require(await SequenceCaches.DropAsync(run.Core, run.Scope, table));
+            }
         }
         else
         {

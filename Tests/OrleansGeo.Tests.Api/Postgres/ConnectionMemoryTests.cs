@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace OrleansGeo.Tests.Api.Postgres;
 
-/// <summary>What a connection receives and keeps counts against the memory of its node. A refusal does not end the connection.</summary>
+/// <summary>The messages and state of a connection are charged to the memory of its node. A refusal does not end it.</summary>
 public sealed class ConnectionMemoryTests(ShopCluster shop) : IClassFixture<ShopCluster>
 {
     private readonly NodeMemory _memory = new(1 << 20);
