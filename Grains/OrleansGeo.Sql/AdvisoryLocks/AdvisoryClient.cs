@@ -75,7 +75,7 @@ internal sealed class AdvisoryClient : IDisposable
             }
             finally
             {
-                Holder.NoteWaiting(null);
+                Holder.EndWaiting();
                 Holder.IsRepeatable = false;
             }
         }
@@ -139,7 +139,7 @@ internal sealed class AdvisoryClient : IDisposable
 
         // A waiter that only other waiters keep back is the preferred victim, because it can overtake them instead of failing.
         Holder.IsRepeatable = !blocker.IsGranted;
-        Holder.NoteWaiting(awaited);
+        Holder.NoteWaiting([awaited], LockStrength.Update);
         return await _core.Locks.IsVictimAsync(Holder, awaited, _core.Host.Self.Id) ? blocker : null;
     }
 

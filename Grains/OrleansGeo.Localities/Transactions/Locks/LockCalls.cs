@@ -257,7 +257,7 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
         }
         finally
         {
-            holder.NoteWaiting(null);
+            holder.EndWaiting();
         }
     }
 

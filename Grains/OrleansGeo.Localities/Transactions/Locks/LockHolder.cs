@@ -14,6 +14,9 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
     /// <summary>Test builds only: the search for deadlocks ends at a transaction whose index build waits for a row lock.</summary>
     public const string BugHidesWork = "locks.hides-awaited-work";
 
+    /// <summary>Test builds only: a transaction that waits for the users of a table seems not to wait, unless one of them does.</summary>
+    public const string BugHidesTableWait = "locks.hides-table-wait";
+
     private static readonly TimeSpan s_unlockTimeout = TimeSpan.FromSeconds(2);
 
     private readonly SortedSet<NodeId> _nodes = [];
@@ -21,6 +24,7 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
     private LockStrength _wants;
     private long _serial;
     private bool _keepsName;
+    private bool _waitsForTable;
 
     /// <summary>Its name in the ranges; null while it has no locks.</summary>
     public LockOwner? Owner { get; private set; }
@@ -52,8 +56,8 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
     /// <summary>The monotonic time at which it began to ask for its latest locks.</summary>
     public long AskedAt { get; set; }
 
-    /// <summary>Its name if it waits for a lock; else null.</summary>
-    public LockOwner? Waiter => _waitsFor is null ? null : Owner;
+    /// <summary>Its name if it waits for a lock or a table; else null.</summary>
+    public LockOwner? Waiter => Owner is not null && (_waitsForTable || State.WaitsFor is not null) ? Owner : null;
 
     /// <summary>True from an <see cref="Offer"/> until <see cref="ReleaseAll"/>. Others may have the offered lock too.</summary>
     public bool HasOffered { get; private set; }
@@ -92,8 +96,21 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
         return Owner ??= core.Locks.Add(this);
     }
 
-    /// <summary>Records the transaction for which it waits on a table, or with null the end of any wait.</summary>
-    public void NoteWaiting(RowLock? awaited) => NoteWaiting(awaited is null ? [] : [awaited], LockStrength.Update);
+    /// <summary>Records a wait for a table, and the transaction in its way if that one waits too.</summary>
+    public void NoteWaitingForTable(RowLock? awaited)
+    {
+        // Two transactions may wait for each other's use of a table. Neither names the other before one of them counts as a waiter.
+        Owner ??= core.Locks.Add(this);
+        NoteWaiting(awaited is null ? [] : [awaited], LockStrength.Update);
+        _waitsForTable = !PlantedBug.Is(BugHidesTableWait);
+    }
+
+    /// <summary>Records the end of any wait.</summary>
+    public void EndWaiting()
+    {
+        NoteWaiting([], LockStrength.Update);
+        _waitsForTable = false;
+    }
 
     /// <summary>Records its <see cref="Obstacles"/>. As in PostgreSQL, the search for deadlocks follows only the oldest.</summary>
     public void NoteWaiting(ImmutableArray<RowLock> obstacles, LockStrength wants)

@@ -113,7 +113,7 @@ internal sealed class TableWait(GatewayServices core, LockHolder? holder)
         {
             for (var round = 0; await findObstacle() is { } obstacle; round++)
             {
-                holder?.NoteWaiting(obstacle.Lock);
+                holder?.NoteWaitingForTable(obstacle.Lock);
                 listed = core.Requests.NoteWait(listed, scope, began, obstacle);
                 var error = await RefusalOfAsync(scope, obstacle, began);
                 if (error is null && core.Host.Time.GetElapsedTime(began) > checkAfter)
@@ -134,7 +134,7 @@ internal sealed class TableWait(GatewayServices core, LockHolder? holder)
         }
         finally
         {
-            holder?.NoteWaiting(null);
+            holder?.EndWaiting();
             core.Requests.EndWait(listed);
         }
     }
