@@ -58,8 +58,8 @@ internal sealed record RestoredReplica(
     public Func<LogIndex, LogEntry>? ReadStored { get; init; }
 }
 
-/// <summary>The part of a log that is only in storage: the index and term of its last entry, and its configurations.</summary>
-internal sealed record UnloadedEntries(LogIndex Last, Term LastTerm, ImmutableList<LogEntry> Configurations);
+/// <summary>The part of a log that is only in storage: its last index and term, its size, and its configurations.</summary>
+internal sealed record UnloadedEntries(LogIndex Last, Term LastTerm, long Bytes, ImmutableList<LogEntry> Configurations);
 
 /// <summary>The point in the log that a snapshot replaces.</summary>
 internal sealed record SnapshotPoint(LogIndex Index, Term Term, Configuration Configuration);
@@ -143,8 +143,8 @@ internal sealed class Message
     public bool Reject { get; init; }
 
     /// <summary>
-    /// In a rejected append: the last index at which the logs may agree. In an append to a witness: the index up to which it may truncate
-    /// its log.
+    /// In a rejected append: the last index at which the logs may agree. In an append of a range with a witness: the index up to which
+    /// the receiver may truncate its log.
     /// </summary>
     public LogIndex Hint { get; init; }
 

@@ -67,7 +67,7 @@ internal sealed class PeerProgress(NodeId peer, LogIndex next)
     /// <summary>True if the peer reported that it follows the log and stores no applied state.</summary>
     public bool IsLogOnly { get; set; }
 
-    /// <summary>For a witness, the index up to which the last append allowed it to truncate its log.</summary>
+    /// <summary>In a range with a witness, the index up to which the last append allowed the peer to truncate its log.</summary>
     public LogIndex SentTruncateIndex { get; set; }
 
     /// <summary>

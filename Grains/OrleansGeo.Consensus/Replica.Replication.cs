@@ -196,7 +196,7 @@ internal sealed partial class Replica
             Index = previous,
             LogTerm = previousTerm,
             Commit = _commit,
-            Hint = UpdateWitnessTruncateIndex(peer, now),
+            Hint = UpdateTruncateIndex(peer, now),
             Entries = entries,
         });
         peer.Sent(last, entries.Length > 0, LogIndex.Min(_commit, last), now, _support.RttMicros(peer.Peer));

@@ -14,8 +14,9 @@ namespace OrleansGeo.Consensus;
 /// needed to commit the entries before that.
 /// </para>
 /// <para>
-/// While too many voters are away, the log of the witness grows, and only its end stays in memory (<see cref="UnloadWitnessLog"/>). So
-/// every committed entry is on the disks of a majority, however long the outage lasts.
+/// While too many voters are away, the log of the witness grows, and only its end stays in memory (<see cref="UnloadLog"/>). The full
+/// replicas keep that log too, so that the voters catch up without a snapshot. A snapshot would skip the splits of the outage: it would
+/// remove the older rows of the new ranges from the voter, and let the witness truncate their writes, before their own snapshots arrive.
 /// </para>
 /// <para>
 /// The configuration says which members should be witnesses. Each replica knows whether it has applied state, and says so in every reply. A
@@ -34,11 +35,17 @@ internal sealed partial class Replica
     /// <summary>Test builds only: an elected witness leads like a full voter.</summary>
     public const string BugLeads = "witness.leads";
 
-    /// <summary>Test builds only: the witness of an idle range keeps its log although the other voters have caught up.</summary>
+    /// <summary>Test builds only: the replicas of an idle range keep their logs although all voters have caught up.</summary>
     public const string BugKeepsLog = "witness.keeps-log";
 
-    // An idle range sends a witness no message only to let it truncate fewer entries.
-    private const int IdleWitnessEntriesMax = 64;
+    /// <summary>Test builds only: the full replicas of a range with a witness truncate their logs like any others.</summary>
+    public const string BugVotersKeepNoLog = "witness.voters-keep-no-log";
+
+    // An idle range sends no message only to allow the truncation of fewer entries.
+    private const int IdleEntriesMax = 64;
+
+    // The voters of one region do not fail at exactly the same entry.
+    private const int LaggingEntriesMax = 4_096;
 
     private LogIndex _maxWitnessTruncateIndex;
     private LogIndex _witnessTruncateIndex;
@@ -54,6 +61,9 @@ internal sealed partial class Replica
     /// <summary>True if this replica stores no applied state.</summary>
     public bool IsLogOnly { get; private set; }
 
+    /// <summary>True if the leader decides how far this replica may truncate its log. That can change without a new entry.</summary>
+    public bool KeepsLogForVoters => IsWitness || (Configuration is { Witnesses.IsEmpty: false } && !PlantedBug.Is(BugVotersKeepNoLog));
+
     /// <summary>True if the oldest entries of the log are only in storage.</summary>
     public bool HasUnloadedEntries => _log.Unloaded > _log.Truncated;
 
@@ -65,10 +75,10 @@ internal sealed partial class Replica
     // True for a member that became a full one and still waits for its state.
     private bool LacksState => IsLogOnly && !Configuration!.IsWitness(Self);
 
-    /// <summary>At a witness: releases the memory of the entries that are applied and durable, if the log is longer than a size.</summary>
-    public void UnloadWitnessLog(long bytesMax)
+    /// <summary>In a range with a witness: releases the memory of the applied and durable entries, if the log is too long.</summary>
+    public void UnloadLog(long bytesMax)
     {
-        if (IsWitness && _log.Bytes > bytesMax)
+        if (KeepsLogForVoters && _log.Bytes > bytesMax)
         {
             _log.Unload(LogIndex.Min(_applied, _durable));
         }
@@ -90,10 +100,11 @@ internal sealed partial class Replica
     private LogIndex QuorumHeldIndex() =>
         LogIndex.Min(_commit, new(Quorum.Reached(Configuration!, new HeldValues(this, Configuration!))));
 
-    // The index up to which a witness may truncate its log.
-    private LogIndex UpdateWitnessTruncateIndex(PeerProgress peer, MonoTime now)
+    // The index up to which a peer may truncate its log; zero if that is its own decision.
+    private LogIndex UpdateTruncateIndex(PeerProgress peer, MonoTime now)
     {
-        if (!KeepsOnlyLog(peer.Peer, Configuration!))
+        var isWitness = KeepsOnlyLog(peer.Peer, Configuration!);
+        if (!isWitness && Configuration!.Witnesses.IsEmpty)
         {
             return default;
         }
@@ -104,12 +115,25 @@ internal sealed partial class Replica
             _maxWitnessTruncateIndex = LogIndex.Max(_maxWitnessTruncateIndex, _witnessTruncateIndex);
         }
 
-        return peer.SentTruncateIndex = _witnessTruncateIndex;
+        var forVoters = TruncateIndexOfVoters(_witnessTruncateIndex);
+        _allowedTruncateIndex = LogIndex.Max(_allowedTruncateIndex, forVoters);
+        return peer.SentTruncateIndex = isWitness ? _witnessTruncateIndex : forVoters;
     }
 
-    // The voters may catch up after the last write. Without a message, the witness would keep the log of the whole outage until the next.
-    private bool IsTruncationDue(PeerProgress peer) => peer.IsLogOnly
-        && _commit.Value - peer.SentTruncateIndex.Value > IdleWitnessEntriesMax && QuorumHeldIndex() == _commit
+    private LogIndex TruncateIndexOfVoters(LogIndex held)
+    {
+        var lowest = held;
+        foreach (var peer in _peers)
+        {
+            lowest = Configuration!.IsVoter(peer.Peer) ? LogIndex.Min(lowest, peer.Match) : lowest;
+        }
+
+        return new(Math.Max(lowest.Value, held.Value - LaggingEntriesMax));
+    }
+
+    // The voters may catch up after the last write. Without a message, a peer would keep the log of the whole outage until the next.
+    private bool IsTruncationDue(PeerProgress peer) => !Configuration!.Witnesses.IsEmpty && QuorumHeldIndex() == _commit
+        && (peer.IsLogOnly ? _commit : TruncateIndexOfVoters(_commit)).Value - peer.SentTruncateIndex.Value > IdleEntriesMax
         && !PlantedBug.Is(BugKeepsLog);
 
     // Under constant writes some voter is always slightly behind. So after a refusal, stop truncation until it has caught up.

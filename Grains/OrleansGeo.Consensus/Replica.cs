@@ -284,18 +284,18 @@ internal sealed partial class Replica
     /// The index up to which the engine may compact the log. A log of at most <paramref name="bytesMax"/> is not compacted; a longer one is
     /// compacted to half of that. A leader keeps the entries that a reachable peer still needs, up to four times the limit. Entries needed
     /// after a snapshot are kept up to <paramref name="snapshotBytesMax"/>: by the leader for its peers, and by a replica that receives a
-    /// snapshot and keeps its own log, from <paramref name="neededFrom"/> on. A witness keeps all entries that others may need.
+    /// snapshot and keeps its own log, from <paramref name="neededFrom"/> on. In a range with a witness, the leader sets a limit too.
     /// With <paramref name="halves"/>, a shorter log is compacted too, to half of its size.
     /// </summary>
     public LogIndex CompactableIndex(long bytesMax, long snapshotBytesMax, LogIndex? neededFrom, MonoTime now, bool halves = false)
     {
-        var (bytes, keptBytes) = (_log.Bytes, Math.Min(_log.Bytes, bytesMax) / 2);
-        if (bytes <= bytesMax && !halves && !HasUnloadedEntries)
+        var (bytes, keptBytes) = (_log.Bytes + _log.UnloadedBytes, Math.Min(_log.Bytes, bytesMax) / 2);
+        if (bytes <= bytesMax && !halves)
         {
             return _log.Truncated;
         }
 
-        var limit = IsWitness ? LogIndex.Min(_applied, _allowedTruncateIndex) : _applied;
+        var limit = KeepsLogForVoters ? LogIndex.Min(_applied, _allowedTruncateIndex) : _applied;
         if (neededFrom is { } needed && bytes <= snapshotBytesMax)
         {
             limit = LogIndex.Min(limit, needed.Previous);
@@ -312,6 +312,7 @@ internal sealed partial class Replica
         }
 
         var upTo = LogIndex.Max(_log.Truncated, LogIndex.Min(limit, _log.Unloaded));
+        bytes -= _log.UnloadedBytesUpTo(upTo);
         while (upTo < limit && bytes > keptBytes)
         {
             upTo = upTo.Next;

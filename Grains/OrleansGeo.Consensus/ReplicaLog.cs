@@ -2,7 +2,7 @@ namespace OrleansGeo.Consensus;
 
 /// <summary>
 /// The stored part of a range's log, and the configurations in it. A configuration is in effect from when its entry is appended until that
-/// entry is truncated (Raft §6), so this class keeps both. The oldest entries of a witness may be unloaded: they are only in storage.
+/// entry is truncated (Raft §6), so this class keeps both. The oldest entries may be unloaded: they are then only in storage.
 /// </summary>
 internal sealed class ReplicaLog
 {
@@ -21,7 +21,7 @@ internal sealed class ReplicaLog
     {
         Truncated = restored.Truncated;
         TruncatedTerm = restored.TruncatedTerm;
-        _readStored = restored.ReadStored;
+        (_readStored, UnloadedBytes) = (restored.ReadStored, restored.Unloaded?.Bytes ?? 0);
         (Unloaded, _unloadedTerm) = (restored.Unloaded?.Last ?? Truncated, restored.Unloaded?.LastTerm ?? TruncatedTerm);
         if (restored.Base is not null)
         {
@@ -59,6 +59,9 @@ internal sealed class ReplicaLog
 
     /// <summary>The size of the entries that are in memory.</summary>
     public long Bytes { get; private set; }
+
+    /// <summary>The approximate size of the entries that are only in storage.</summary>
+    public long UnloadedBytes { get; private set; }
 
     /// <summary>The newest configuration, or null before the first snapshot.</summary>
     public Configuration? Configuration => _configurations.Count == 0 ? null : _configurations[^1].Configuration;
@@ -153,6 +156,7 @@ internal sealed class ReplicaLog
 
         Invariant.Holds(TryTermAt(upTo, out var term));
         Unload(upTo);
+        UnloadedBytes -= UnloadedBytesUpTo(upTo);
         (Truncated, TruncatedTerm) = (upTo, term);
         while (_configurations.Count > 1 && _configurations[1].Index <= upTo)
         {
@@ -172,17 +176,22 @@ internal sealed class ReplicaLog
         for (var i = 0; i < count; i++)
         {
             Bytes -= SizeOf(_entries[i]);
+            UnloadedBytes += SizeOf(_entries[i]);
         }
 
         (Unloaded, _unloadedTerm) = (upTo, _entries[count - 1].Term);
         _entries.RemoveRange(0, count);
     }
 
+    /// <summary>Estimates the part of <see cref="UnloadedBytes"/> that belongs to the entries up to an index.</summary>
+    public long UnloadedBytesUpTo(LogIndex upTo) =>
+        upTo >= Unloaded ? UnloadedBytes : UnloadedBytes / (Unloaded.Value - Truncated.Value) * (upTo.Value - Truncated.Value);
+
     /// <summary>Replaces the whole log by the point of a snapshot.</summary>
     public void Reset(SnapshotPoint point)
     {
         _entries.Clear();
-        Bytes = 0;
+        (Bytes, UnloadedBytes) = (0, 0);
         (Truncated, TruncatedTerm) = (Unloaded, _unloadedTerm) = (point.Index, point.Term);
         _configurations.Clear();
         _configurations.Add((point.Index, point.Configuration));

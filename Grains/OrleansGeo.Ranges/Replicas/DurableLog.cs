@@ -165,7 +165,7 @@ internal sealed class DurableLog
             Truncate(upTo, turn);
         }
 
-        Core.UnloadWitnessLog(MustHalve ? 0 : 4 * keepBytes);
+        Core.UnloadLog(MustHalve ? 0 : 4 * keepBytes);
         MustHalve = false;
     }
 

@@ -231,7 +231,7 @@ internal sealed class RangeReplica
             return;
         }
 
-        if (Applied != before || Log.MustHalve || _core.HasUnloadedEntries)
+        if (Applied != before || Log.MustHalve || _core.KeepsLogForVoters)
         {
             Log.Compact(_core.IsLogOnly ? Snapshots.NeededFrom : null, turn);
             Log.StoreApplied(turn);

@@ -38,20 +38,20 @@ internal sealed class StoredReplica(RangeId range)
     /// <summary>The entries after <see cref="Unloaded"/>.</summary>
     public List<LogEntry> Log { get; } = [];
 
-    /// <summary>The applied entries of a witness. After a long outage, they may not fit into memory.</summary>
+    /// <summary>The applied entries in a range with a witness. After a long outage, they may not fit into memory.</summary>
     public UnloadedEntries? Unloaded { get; private set; }
 
     /// <summary>Adds the next entry of the log. <see cref="State"/> and <see cref="Applied"/> must be set.</summary>
     public void Add(LogEntry entry)
     {
-        if (State is not { IsLogOnly: true } || entry.Index > Applied)
+        if (State is not ({ IsLogOnly: true } or { Descriptor.Configuration.Witnesses.IsEmpty: false }) || entry.Index > Applied)
         {
             Log.Add(entry);
             return;
         }
 
-        var earlier = Unloaded?.Configurations ?? [];
-        Unloaded = new(entry.Index, entry.Term, entry.Kind == EntryKind.Configuration ? earlier.Add(entry) : earlier);
+        var (earlier, bytes) = (Unloaded?.Configurations ?? [], (Unloaded?.Bytes ?? 0) + ReplicaLog.SizeOf(entry));
+        Unloaded = new(entry.Index, entry.Term, bytes, entry.Kind == EntryKind.Configuration ? earlier.Add(entry) : earlier);
     }
 }
 
@@ -148,8 +148,8 @@ internal static class ReplicaStore
     }
 
     /// <summary>
-    /// Removes entries. A range tombstone in the busiest part of the store would slow down every read near it, so only the log of a witness
-    /// after a long outage gets one.
+    /// Removes entries. A range tombstone in the busiest part of the store would slow down every read near it, so only the log of a long
+    /// outage gets one.
     /// </summary>
     public static void DeleteEntries(WriteBatch batch, RangeId range, LogIndex first, LogIndex last)
     {

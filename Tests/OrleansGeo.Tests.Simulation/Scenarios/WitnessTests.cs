@@ -71,17 +71,56 @@ public sealed class WitnessTests
         Assert.True(host.Write(7, s_table, "after", "v").IsOk);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [ShowsPlantedBug(Replica.BugVotersKeepNoLog, "a row is lost", true)]
+    public void A_range_that_was_split_in_an_outage_survives_the_loss_of_the_other_region_during_the_catch_up(bool beginsToCatchUp)
+    {
+        var (host, _) = AfterLongOutage();
+        var left = host.RangeOf(s_table).Id;
+        var split = host.Ask(1, store => store.SplitRangeAsync(left.Value, [Datum.FromString("k2")], RequestOptions.Default, default));
+        Assert.Null(split.Error);
+        for (var i = 0; i < OutageWrites / 2; i++)
+        {
+            Assert.True(host.Write(1, s_table, $"a{i}", new string('x', 200)).IsOk);
+        }
+
+        if (beginsToCatchUp)
+        {
+            // Only the left half reaches the returned region.
+            var (last, returned) = (CoreOf(host, host.LeaseholderOf(s_table), left)!.LastIndex, ScenarioHost.NodesOf(Other));
+            host.Cluster.Net.Delays = message => message is Message sent && sent.Range != left && sent.Range != SystemKeys.RangeId
+                && returned.Contains(sent.To) ? 600_000_000 : 0;
+            host.Restart(returned);
+            host.RunUntil(() => returned.Count(node => CoreOf(host, node, left)?.CommitIndex >= last) == 2, 60_000, "no catch-up");
+            host.RunFor(2_000);
+        }
+
+        host.Crash(ScenarioHost.NodesOf(ScenarioHost.Home));
+        host.Cluster.Net.Delays = null;
+        host.Restart(beginsToCatchUp ? [] : ScenarioHost.NodesOf(Other));
+        host.RunFor(20_000);
+
+        Assert.True(Array.TrueForAll(["a0", "k1", "k399"], key => host.Read(7, s_table, key).IsOk), "a row is lost");
+    }
+
     [Fact]
-    [ShowsPlantedBug(Replica.BugKeepsLog, "the witness keeps its log")]
-    public void A_witness_frees_its_disk_without_another_write_when_the_lost_region_has_caught_up()
+    [ShowsPlantedBug(Replica.BugKeepsLog, "a replica keeps its log")]
+    public void The_replicas_free_their_disks_without_another_write_when_the_lost_region_has_caught_up()
     {
         var (host, witness) = AfterLongOutage();
-        var core = host.NodeOf(witness).Replicas[host.RangeOf(s_table).Id].Core;
+        var range = host.RangeOf(s_table);
+        var core = CoreOf(host, witness, range.Id)!;
         Assert.InRange(core.LastIndex.Value - core.FirstIndex.Previous.Value, OutageWrites, long.MaxValue);
 
         host.Restart(ScenarioHost.NodesOf(Other));
 
-        host.RunUntil(() => !core.HasUnloadedEntries, 20_000, "the witness keeps its log");
+        host.RunUntil(
+            () => range.Configuration.Voters.All(node => CoreOf(host, node, range.Id) is { } one
+                && one.LastIndex == core.LastIndex && one.LastIndex.Value - one.FirstIndex.Value < OutageWrites / 4),
+            20_000, "a replica keeps its log: ",
+            () => string.Join(", ", range.Configuration.Voters.Select(node => $"{node} from {CoreOf(host, node, range.Id)?.FirstIndex}")));
         AssertGoalIsMet(host);
     }
 
@@ -162,6 +201,9 @@ public sealed class WitnessTests
 
         return (host, host.RangeOf(s_table).Configuration.Witnesses[0]);
     }
+
+    private static Replica? CoreOf(ScenarioHost host, NodeId node, RangeId range) =>
+        host.Cluster.Cluster.Nodes[node].Node?.Replicas.GetValueOrDefault(range)?.Core;
 
     private static void AwaitProgress(ScenarioHost host, HistoryClient[] clients, long timeoutMs)
     {

@@ -107,10 +107,14 @@ internal sealed class DiskSpace(Node node)
             return false;
         }
 
+        var replica = node.Replicas.GetValueOrDefault(message.Range);
+        if (message.Kind == MessageKind.SnapshotOffer)
+        {
+            return !IsWitness(replica);
+        }
+
         // A node that has just started has not heard the other voters yet, so it cannot tell whether the majority needs it.
-        return message.Kind == MessageKind.SnapshotOffer || node.Clock.Mono() < _startGraceEnds
-            || !node.Replicas.TryGetValue(message.Range, out var replica) || replica.Descriptor is not { } descriptor
-            || HasRoom(descriptor.Configuration);
+        return node.Clock.Mono() < _startGraceEnds || replica?.Descriptor is not { } descriptor || HasRoom(descriptor.Configuration);
     }
 
     /// <summary>Handles a message that <see cref="MustIgnore"/> has excluded.</summary>
@@ -127,6 +131,7 @@ internal sealed class DiskSpace(Node node)
     /// only half of the space that was left: it may replace much more.
     /// </summary>
     public bool HasRoomForSnapshot(RangeReplica replica, long bytes, bool isOnDisk) => replica.Id == SystemKeys.RangeId
+        || (IsWitness(replica) && !isOnDisk)
         || (_shrinking.BytesMaxOf(replica) is { } bytesMax ? bytes <= bytesMax
             : isOnDisk ? FreeBytes >= Math.Min(bytes, LimitBytes / 4)
             : !_isFull);
@@ -140,6 +145,9 @@ internal sealed class DiskSpace(Node node)
 
     /// <summary>True unless a write only deletes or locks.</summary>
     public static bool AddsData(KeyWrite write) => write is { Kind: not WriteKind.Delete, IsSharedLock: false, Value.IsEmpty: false };
+
+    // The snapshot of a witness has no rows, and replaces its log. So it frees space.
+    private bool IsWitness(RangeReplica? replica) => replica?.Core.Configuration?.IsWitness(node.Id) == true;
 
     private bool HasRoom(Configuration configuration) =>
         HasRoom(configuration.Voters) && (!configuration.IsJoint || HasRoom(configuration.OutgoingVoters));
