@@ -10,6 +10,12 @@ internal static class JsonConcatenation
         && operands is [{ Type.Kind: TypeKind.Json }, { Type.Kind: TypeKind.Unknown }]
             or [{ Type.Kind: TypeKind.Unknown }, { Type.Kind: TypeKind.Json }];
 
+    /// <summary>True for a node of a stored expression that may merge values where a query would join strings.</summary>
+    public static bool MayMergeLiteral(Expression node) => node is Call
+    {
+        Function.Name: "||", Arguments: [{ Type.Kind: TypeKind.Json } left, { Type.Kind: TypeKind.Json } right],
+    } && (left is Constant || right is Constant);
+
     public static SqlException RefusalInDefinition() => new(
         SqlStates.FeatureNotSupported,
         "in a definition, a literal beside json needs a type: write 'a'::text || value to join strings, or use jsonb to merge values");

@@ -74,7 +74,8 @@ internal sealed class InlinedFunction
             }
 
             var body = StoredExpression.OfIndex(text, isPredicate: false, QualifiedNames.PartOf(syntax.Name), parameters);
-            return body.Bound.Type == target.Result.Plain && !body.Bound.Contains(IsTimeConstant) ? new(body, parameters) : null;
+            var mayDiffer = body.Bound.Contains(static node => IsTimeConstant(node) || JsonConcatenation.MayMergeLiteral(node));
+            return body.Bound.Type == target.Result.Plain && !mayDiffer ? new(body, parameters) : null;
         }
         catch (SqlException)
         {

@@ -6,6 +6,11 @@ INSERT INTO notes VALUES (1, '{"b": 2,  "a": [1]}');
 SELECT '7' || (body -> 'b') AS a, 'body: ' || body AS b, body || '{"c": 3}' AS c, body || NULL AS d, to_json(id) || '!' AS e FROM notes;
 > a: text | b: text | c: text | d: text | e: text
 > 72 | body: {"b": 2,  "a": [1]} | {"b": 2,  "a": [1]}{"c": 3} | NULL | 1!
+CREATE FUNCTION extended(j json) RETURNS text LANGUAGE sql IMMUTABLE AS $$ SELECT j || '2' $$;
+> CREATE FUNCTION
+SELECT extended(body) AS line FROM notes;
+> line: text
+> {"b": 2,  "a": [1]}2
 PREPARE joined AS SELECT $1 || body AS line FROM notes;
 > PREPARE
 EXECUTE joined('[]');
