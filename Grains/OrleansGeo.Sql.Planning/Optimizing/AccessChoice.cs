@@ -83,18 +83,21 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
             .OrderByDescending(static access => (access.IsOneRow, access.IsUniqueMatch, NarrownessOf(access.Path), access.Sorted)),
     ];
 
+    // Only some are tried, so those that need no other conjunct for their spans come first.
     private List<Planned> PlanUnions() =>
     [
-        .. conjuncts.OfType<Or>().Where(or => MayUnite(or) && or.Operands.All(MayNarrowSpans)).Take(TriedUnionsMax)
+        .. conjuncts.OfType<Or>().Where(or => MayUnite(or) && or.Operands.All(MayNarrowSpans))
+            .OrderBy(or => !or.Operands.All(branch => HasSpans(new(scan, Conjuncts.Of(branch))))).Take(TriedUnionsMax)
             .Select(PlanUnion).OfType<Planned>().Take(2),
     ];
+
+    private static bool HasSpans(AccessPaths paths) => paths.Find([]).Any(static one => !one.Path.IsFullScan);
 
     // It examines only the branch, and is true whenever NarrowsSpans is.
     private bool MayNarrowSpans(Expression branch)
     {
         var own = new AccessPaths(scan, Conjuncts.Of(branch));
-        return own.Find([]).Any(static one => !one.Path.IsFullScan) || own.Conditions.Any(condition =>
-            scan.Table.Indexes.Prepend(null).Any(index => scan.Table.KeyOf(index).Contains(condition.Column)));
+        return HasSpans(own) || own.Conditions.Any(condition => condition.IsOnKeyOf(scan));
     }
 
     // Each branch leaves out the rows of the earlier ones, so no row comes twice, and nothing is held in memory.
@@ -126,7 +129,7 @@ internal sealed class AccessChoice(PhysicalPlanner planner, ScanNode scan, List<
     private bool NarrowsSpans(List<Expression> branch, List<Expression> others)
     {
         var own = new AccessPaths(scan, branch);
-        return own.Find([]).Any(static one => !one.Path.IsFullScan)
+        return HasSpans(own)
             || (own.Conditions.Count > 0 && new AccessPaths(scan, [.. branch, .. others]).Find([])
                 .SelectMany(static one => one.Path.Prefix.Concat(one.Path.Bounds))
                 .Any(used => own.Conditions.Any(condition => condition.Column == used.Column)));

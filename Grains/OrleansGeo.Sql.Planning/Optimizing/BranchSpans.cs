@@ -21,7 +21,7 @@ internal sealed class BranchSpans
     /// <summary>Returns null unless a conjunct has too many branches for a union.</summary>
     public static BranchSpans? Find(ScanNode scan, List<Expression> conjuncts) =>
         conjuncts.OfType<Or>().FirstOrDefault(static or => !AccessChoice.MayUnite(or) && or.MayBeCopied()) is { } found
-            ? new(scan, found, SharedOf(new(scan), conjuncts.Where(item => !ReferenceEquals(item, found))))
+            ? new(scan, found, SharedOf(scan, new(scan), conjuncts.Where(item => !ReferenceEquals(item, found))))
             : null;
 
     /// <summary>Returns a way with the spans of the branches; null if they are no narrower.</summary>
@@ -45,10 +45,10 @@ internal sealed class BranchSpans
     }
 
     // Those that can narrow a span come first.
-    private static List<Expression> SharedOf(KeyConditions finder, IEnumerable<Expression> others) =>
+    private static List<Expression> SharedOf(ScanNode scan, KeyConditions finder, IEnumerable<Expression> others) =>
     [
         .. others.Where(static item => item.MayBeCopied() && item.HasAtMostNodes(SharedNodesMax))
-            .OrderBy(item => finder.Find(item).Count == 0).Take(SharedConditionsMax),
+            .OrderBy(item => !finder.Find(item).Any(condition => condition.IsOnKeyOf(scan))).Take(SharedConditionsMax),
     ];
 
     private static AccessPath Through(Lazy<AccessPaths> branch, Access shared) =>

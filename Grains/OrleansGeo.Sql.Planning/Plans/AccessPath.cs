@@ -45,6 +45,9 @@ internal sealed record KeyCondition(
 {
     public bool IsSingleValue => Comparison == KeyComparison.Equal && (Form == KeyForm.Values || MatchesNull) && Values.Length <= 1;
 
+    /// <summary>True if its column is a part of the primary key or of an index.</summary>
+    public bool IsOnKeyOf(ScanNode scan) => scan.Table.Indexes.Prepend(null).Any(index => scan.Table.KeyOf(index).Contains(Column));
+
     public bool MatchesNull => Form is KeyForm.Null or KeyForm.ValueOrNull;
 
     public KeyCondition Map(Func<Expression, Expression> map) => this with { Values = [.. Values.Select(map)] };

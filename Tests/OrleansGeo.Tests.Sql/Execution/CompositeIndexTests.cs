@@ -33,6 +33,11 @@ public sealed class CompositeIndexTests
     public Task The_branches_of_an_or_use_indexes_that_begin_with_a_shared_column(string condition) =>
         CheckAsync($"SELECT id FROM t WHERE {condition} ORDER BY id");
 
+    [Fact]
+    public Task An_or_with_indexes_is_found_behind_many_that_have_none() => CheckAsync(
+        $"SELECT id FROM t WHERE {string.Join(" AND ", Enumerable.Range(20, 9).Select(static n => $"day NOT BETWEEN {n} AND {n + 1}"))} "
+        + "AND (id = 5 OR ends = -5007) ORDER BY id + 0");
+
     [Theory]
     [InlineData("JOIN t ON t.tenant = o.tenant AND (t.author = o.reader OR t.reader = o.author)")]
     [InlineData("LEFT JOIN t ON t.tenant = o.tenant AND (t.author = o.id OR t.reader = o.author)")]
@@ -56,6 +61,18 @@ public sealed class CompositeIndexTests
     public Task Each_branch_of_a_long_or_has_its_own_span(string branch) => CheckAsync(
         $"SELECT id FROM t WHERE {string.Join(" OR ", Enumerable.Range(0, 9).Select(n => string.Join($"{n}", branch.Split('#'))))} "
         + "ORDER BY id + 0");
+
+    [Fact]
+    public async Task A_long_or_keeps_the_condition_on_its_index_beside_many_others()
+    {
+        var engine = CreateEngine([Index("by_author", 1, 3, 2)]);
+        var others = string.Join(" AND ", Enumerable.Range(1, 40).Select(static n => $"reader > -{n}"));
+        var pairs = string.Join(", ", Enumerable.Range(0, 10).Select(static n => $"({n}, {n % 2})"));
+
+        await engine.QueryAsync($"SELECT id FROM t WHERE {others} AND tenant = 1 AND (author, day) IN ({pairs})");
+
+        Assert.Equal(20, engine.Tables.RowsRead);
+    }
 
     [Theory]
     [InlineData("SELECT min(a), max(a) FROM (SELECT ends AS a, id / 2 FROM t) x")]
