@@ -153,6 +153,9 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
         return _answerShare.Set(bytes) is { } refusal ? new(null, refusal) : end;
     }
 
+    /// <summary>Notes that the answers so far were dropped, because their rows are read again.</summary>
+    public void DropAnswers() => _keptSinceBytes = _keptSinceBytes is null ? null : Received.Bytes;
+
     /// <summary>Releases that memory. Answers that arrive later are not charged.</summary>
     public void ReleaseAnswers()
     {

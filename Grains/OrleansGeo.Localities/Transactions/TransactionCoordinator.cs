@@ -96,6 +96,7 @@ internal sealed class TransactionCoordinator(
 
         for (var round = 0; !scope.IsOver; round++)
         {
+            scope.Whole.DropAnswers();
             var unlocked = await WriteTurn.AwaitChildrenAsync(core, scope, body.Plan.Writes);
             if ((unlocked is null ? await AttemptAsync() : Fail(unlocked)) is { } ended)
             {
@@ -464,6 +465,7 @@ internal sealed class TransactionCoordinator(
         }
 
         // The transaction is committed, so the error must not say that it is not.
+        scope.Whole.DropAnswers();
         var found = await transactionReads.ReadInputsAsync(scope, body, at);
         return found is null
             ? Fail(TransactionRefusals.CommittedWithoutResult(at))

@@ -29,6 +29,7 @@ internal sealed class TransactionReads(GatewayServices core)
         var upTo = HlcTimestamp.Max;
         for (var round = 0; round < (isStrict ? StrictRoundsMax : RoundsMax) && !scope.IsOver; round++)
         {
+            scope.Whole.DropAnswers();
             var read = await ReadRangesAsync(scope, keys, at, _ => upTo);
             if (read.Error is { } failed)
             {
