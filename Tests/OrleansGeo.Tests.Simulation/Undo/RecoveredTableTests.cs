@@ -14,6 +14,13 @@ public sealed class RecoveredTableTests
 {
     private const string LeftOut = "without trigger unbook, default of column n";
     private const string Plain = "CREATE OR REPLACE FUNCTION plain(s text) RETURNS text LANGUAGE sql IMMUTABLE AS";
+    private const string Changed = "function-changed";
+    private const string Relabel = "ALTER TYPE plan RENAME VALUE 'pro' TO 'legacy'; ALTER TYPE plan ADD VALUE 'pro'";
+    private const string Harmless = """
+        ALTER TYPE plan ADD VALUE 'gold'; ALTER TABLE k ALTER b TYPE text;
+        CREATE OR REPLACE FUNCTION f(x int) RETURNS text LANGUAGE sql AS 'SELECT x::text'
+        """;
+
     private const string Cars = $"""
         {Plain} 'SELECT lower(s)'; CREATE TABLE t (id int PRIMARY KEY, plate text); CREATE UNIQUE INDEX by_plate ON t (plain(plate));
         INSERT INTO t VALUES (1, 'B 1')
@@ -167,6 +174,46 @@ public sealed class RecoveredTableTests
         Ok(Host.Define("ALTER TYPE plan RENAME VALUE 'pro' TO 'new'; ALTER TYPE plan RENAME VALUE 'legacy' TO 'pro'"));
         Ok(Undrop(name: null));
         Assert.Equal("{legacy}", Host.Define("ALTER TYPE plan RENAME VALUE 'pro' TO 'legacy'; SELECT p::text FROM t").Text());
+    }
+
+    [Theory]
+    [InlineData("SELECT id FROM k WHERE p = 'pro'", Relabel, "type-changed")]
+    [InlineData("SELECT 'pro'::plan < 'free'", Relabel, "type-changed")]
+    [InlineData("SELECT a / 2 FROM k", "ALTER TABLE k ALTER a TYPE numeric", "type-changed")]
+    [InlineData("SELECT f(1)", "DROP FUNCTION f(int); CREATE FUNCTION f(x numeric) RETURNS int LANGUAGE sql AS 'SELECT 7'", Changed)]
+    [InlineData("SELECT f(a) FROM k WHERE p = 'pro'", Harmless, null)]
+    [ShowsPlantedBug(UsedObjects.BugIgnoresChanges, "Expected: type-changed", "SELECT 'pro'::plan < 'free'", Relabel, "type-changed")]
+    [Long]
+    public void A_view_does_not_come_back_with_another_meaning(string query, string change, string? refusal)
+    {
+        Ok(Host.Define($"""
+            CREATE TYPE plan AS ENUM ('free', 'pro'); CREATE TABLE k (id int PRIMARY KEY, a int, b int, p plan);
+            CREATE FUNCTION f(x text, y int) RETURNS text LANGUAGE sql AS 'SELECT x';
+            CREATE FUNCTION f(x int) RETURNS text LANGUAGE sql AS 'SELECT (x + 1)::text';
+            CREATE VIEW t AS {query}
+            """));
+        Ok(Host.Define("DROP VIEW t"));
+
+        Ok(Host.Define(change));
+
+        Assert.Equal(refusal, Undrop(name: null).Error?.Code);
+    }
+
+    [Fact]
+    [Long]
+    public void A_view_keeps_its_triggers_under_another_name()
+    {
+        Ok(Host.Define("""
+            CREATE TABLE k (id int PRIMARY KEY); INSERT INTO k VALUES (1); CREATE VIEW t AS TABLE k;
+            CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+            CREATE TRIGGER keep INSTEAD OF DELETE ON t FOR EACH ROW EXECUTE FUNCTION keep()
+            """));
+        Ok(Host.Define("DROP VIEW t"));
+
+        Ok(Undrop("old"));
+
+        Ok(Host.Define("DELETE FROM old"));
+        Assert.Equal("1", Host.Define("TABLE k").Text());
     }
 
     private void AssertDetached()

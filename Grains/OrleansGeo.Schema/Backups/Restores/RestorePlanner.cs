@@ -107,7 +107,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         Func<long, TableInfo?> findFormer = identity => schema.Tables.FirstOrDefault(one => one.Identity == identity);
         if (ReferenceEquals(original, dropped?.Info))
         {
-            (findFormer, error) = await IndexedFunctions.ReadBeforeDropAsync(core, scope, dropped);
+            (findFormer, error) = await UsedObjects.ReadBeforeDropAsync(core, scope, dropped);
         }
 
         (original, var leaving) = KeptAtHome(WithRows(original, static _ => true), database.Spec);

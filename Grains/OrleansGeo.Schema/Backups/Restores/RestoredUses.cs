@@ -49,7 +49,9 @@ internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnum
                 $"{user} needs an object that the database does not have; restore that with it, or the whole database", "tables");
         }
 
-        return Link(tables).Select(static one => one.Table with { Spec = one.Table.Spec with { Name = one.Name } })
+        var changed = tables.Select(one => UsedObjects.Check(one.Original, FindSaved, FindOriginal))
+            .FirstOrDefault(static error => error is not null);
+        return changed ?? Link(tables).Select(static one => one.Table with { Spec = one.Table.Spec with { Name = one.Name } })
             .Select(table => TypeLinks.Check(table, _objects.FindRecord, out _)).FirstOrDefault(static error => error is not null);
     }
 
@@ -77,6 +79,9 @@ internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnum
         StoredRoutines.In(record).FirstOrDefault(static one => one.Syntax.Result is { IsTrigger: true })?.Id;
 
     private TableInfo? FindSaved(long identity) => _saved[identity].FirstOrDefault();
+
+    private TableInfo? FindOriginal(long identity) =>
+        isSameDatabase && _present.GetValueOrDefault(identity) is { } present && present.Identity == identity ? present : null;
 
     private TableInfo? Resolve(long identity)
     {

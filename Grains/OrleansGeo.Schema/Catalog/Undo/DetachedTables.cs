@@ -14,6 +14,12 @@ internal static class DetachedTables
     /// <param name="along">The ids of the records that are restored with it.</param>
     public static TableInfo Detach(TableInfo table, IReadOnlyCollection<long> along)
     {
+        // A view has no rows of its own. Without its INSTEAD OF triggers, it would write those that they protect.
+        if (table.Spec.Kind == RecordKind.View)
+        {
+            return table;
+        }
+
         var spec = table.Spec.Triggers.Aggregate(table.Spec, static (rest, one) => ObjectUses.Without(rest, UserKind.Trigger, one.Id));
         return PlantedBug.Is(BugKeepsLinks) ? table : table with { Spec = spec with { Columns = [.. spec.Columns.Select(Detached)] } };
 

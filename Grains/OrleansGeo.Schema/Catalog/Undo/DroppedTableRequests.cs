@@ -106,7 +106,7 @@ internal sealed class DroppedTableRequests(
             return (null, unreached ?? NotKept(dropped));
         }
 
-        var (functions, unknown) = await IndexedFunctions.ReadBeforeDropAsync(core, scope, kept);
+        var (former, unknown) = await UsedObjects.ReadBeforeDropAsync(core, scope, kept);
         if (unknown is not null)
         {
             return (null, unknown);
@@ -114,11 +114,12 @@ internal sealed class DroppedTableRequests(
 
         var (plan, refusal) = await PlanReturnAsync(scope, kept, target, enforced, (database, counter));
 
-        // This comes after all waits, because the write requires the functions only to be as the view has them then.
+        // This comes after all waits, because the write requires the needed objects only to be as the view has them then.
         var present = ObjectGraph.Of(core.View, target.Database);
-        return plan is not null && IndexedFunctions.FindOutdated(kept.Info.Spec, functions, present.FindRecord) is [var outdated, ..]
-            ? (null, IndexedFunctions.Refusal(kept.Info.Spec, outdated))
-            : (plan, refusal);
+        refusal ??= IndexedFunctions.FindOutdated(kept.Info.Spec, former, present.FindRecord) is [var outdated, ..]
+            ? IndexedFunctions.Refusal(kept.Info.Spec, outdated)
+            : UsedObjects.Check(kept.Info, former, present.FindRecord);
+        return (refusal is null ? plan : null, refusal);
     }
 
     private Task<(CatalogPlan? Plan, GeoError? Error)> PlanReturnAsync(

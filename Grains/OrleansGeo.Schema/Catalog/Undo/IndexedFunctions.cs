@@ -33,24 +33,7 @@ internal static class IndexedFunctions
     public static GeoError Refusal(TableSpec table, IndexSpec index) => DefinitionErrors.Of(
         SqlStates.WrongObjectState, "function-changed",
         $"the index {index.Name} of {DroppedTables.PlainName(table.Name)} calls a function that was changed or dropped since; "
-        + "bring that function back first, or get the rows with a copy or with a restore under another name", "table");
-
-    /// <summary>Returns the records that a database had just before the drop of a table, if its indexes call functions.</summary>
-    public static async Task<(Func<long, TableInfo?> Find, GeoError? Error)> ReadBeforeDropAsync(
-        GatewayServices core, RequestState scope, TableRecord dropped)
-    {
-        var (view, at) = (core.View, DroppedTables.DroppedAt(dropped));
-        var records = dropped.Info.Spec.Indexes.SelectMany(static index => index.Functions).Select(use => view.TableOf(use.Record));
-        if (records.All(record => record is null || record.Version < at))
-        {
-            return (ObjectGraph.Of(view, dropped.Info.Database).FindRecord, null);
-        }
-
-        var (rows, error) = await new CatalogReader(core).ScanAsync(scope, SystemKeys.TablesOf(dropped.Info.Database), at.Previous);
-        var found = (error is null ? rows : []).Select(static row => SystemRecords.DecodeTable(row.Value, row.Version).Info)
-            .ToDictionary(static record => record.Identity);
-        return (found.GetValueOrDefault, error);
-    }
+        + "undo that change or undrop the function first, or get the rows with a copy or with a restore under another name", "table");
 
     private static string? TextOf(ObjectUse use, Func<long, TableInfo?> find) =>
         find(use.Record)?.Spec.Routines.FirstOrDefault(routine => routine.Id == use.Part)?.Text;
