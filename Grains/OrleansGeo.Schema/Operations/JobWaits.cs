@@ -41,17 +41,48 @@ internal sealed class JobWaits(GatewayServices core, LockHolder? waiter)
         return blockers.Count == 0 ? obstacle : obstacle with { Lock = blockers[core.Host.Prng.Below(blockers.Count)] };
     }
 
-    /// <summary>Returns the obstacle for the end of an operation; null if it has ended, or if it changes no single table.</summary>
-    public async ValueTask<TableObstacle?> FindAsync(RequestState scope, string operation)
+    /// <summary>Waits while an operation changes one table. Returns an error if transactions hold it up for too long, else null.</summary>
+    /// <param name="scope">The state of the request. If it ends first, the result is null too.</param>
+    /// <param name="operation">The id of the operation.</param>
+    /// <param name="lockTimeout">How long they may hold it up; null for no limit.</param>
+    public async Task<GeoError?> AwaitEndAsync(RequestState scope, string operation, TimeSpan? lockTimeout)
     {
-        if (core.View.Operations.GetValueOrDefault(operation) is not { HasEnded: false, Table: { } name } running
-            || core.View.FindTable(new(running.Database, name)) is not { } table)
+        var (time, freeAt, overdue) = (core.Host.Time, core.Host.Time.GetTimestamp(), default(GeoError));
+        await new TableWait(core, holder: null).RunAsync(scope, async () =>
         {
-            return null;
-        }
+            if (TableOf(operation) is not { } table)
+            {
+                return null;
+            }
 
-        return await FindAsync(scope, table.Info);
+            if (lockTimeout is null || !await IsHeldUpAsync(scope, table))
+            {
+                freeAt = time.GetTimestamp();
+            }
+            else if (time.GetElapsedTime(freeAt) >= lockTimeout)
+            {
+                overdue = LockErrors.TableTimedOut(table.Spec.Name);
+                return null;
+            }
+
+            return await FindAsync(scope, table);
+        });
+        return overdue;
     }
+
+    /// <summary>True if the jobs of a table cannot continue before an open transaction has ended.</summary>
+    public async Task<bool> IsHeldUpAsync(RequestState scope, TableInfo table)
+    {
+        var needs = NeedsOf(core.View, table);
+        return table.Hold is { IsClosed: true } || needs.UnlockedTables.Any(id => core.View.TableOf(id)?.Info.Hold is { IsClosed: true })
+            || (!needs.Fences.IsEmpty && (await core.TableUsers.FindAsync(scope.Fork(), needs.Fences)).Any());
+    }
+
+    /// <summary>Returns the table that an operation changes; null if it has ended, or if it changes no single table.</summary>
+    public TableInfo? TableOf(string operation) =>
+        core.View.Operations.GetValueOrDefault(operation) is { HasEnded: false, Table: { } name } running
+            ? core.View.FindTable(new(running.Database, name))?.Info
+            : null;
 
     private static Needs NeedsOf(SystemView view, TableInfo table)
     {

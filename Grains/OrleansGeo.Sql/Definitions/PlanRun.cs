@@ -15,22 +15,16 @@ namespace OrleansGeo.Sql;
 /// <param name="origin">The catalog on which it was planned. Each attempt has the same, so all take the same way.</param>
 internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, DefinitionPlan plan, StatementOrigin origin)
 {
-    private const string Partly = "the statement was executed in part";
+    /// <summary>The words of an error after which earlier steps of the statement stay in effect.</summary>
+    public const string Partly = "the statement was executed in part";
 
     private static readonly TimeSpan s_announceTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_cancelTimeout = TimeSpan.FromSeconds(2);
-
-    // An undoing that takes longer continues in the background.
-    private static readonly TimeSpan s_undoTime = TimeSpan.FromSeconds(10);
 
     private readonly GatewayServices _core = sql.Core;
     private readonly RequestState _scope = request.Scope;
     private readonly StoreCalls _calls = new(sql.Core, request);
     private bool _hasChanged;
     private bool _isInLastStep;
-
-    // A timeout, a closed connection or a stopping node leaves an operation running.
-    private bool IsCancelled => _scope.IsCancelled || (_scope.Options.Link is { IsCancelled: true } && _scope.IsOver);
 
     /// <summary>Returns the notices; null if nothing was done, and the statement must be planned again.</summary>
     public async Task<List<string>?> TryRunAsync()
@@ -69,7 +63,7 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
             }
             catch (StoreFailedException failure) when (_hasChanged && failure.Error.Kind != GeoErrorKind.OutcomeUnknown)
             {
-                throw IsCancelled ? new SqlException(SqlStates.QueryCanceled, $"{SessionErrors.Cancelled}; {Partly}")
+                throw OperationWait.IsCancelled(_scope) ? new SqlException(SqlStates.QueryCanceled, $"{SessionErrors.Cancelled}; {Partly}")
                     : StepErrors.Unknown($"{Partly}, and then a step ended with this error: {failure.Error.Detail}");
             }
 
@@ -115,15 +109,25 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
     {
         if (step is not DefinitionStep.Operation operation)
         {
+            await AwaitJobsAsync(step);
             _hasChanged |= step is DefinitionStep.OnTable table
                 ? await CallAsync(table.Call, step, name) is not null
                 : await CallAsync(((DefinitionStep.OnDatabase)step).Call, step, name) is not null;
         }
         else if (await CallAsync(operation.Call, step, name) is { } begun)
         {
-            var failure = await AwaitEndAsync(operation, begun);
-            await (failure is not null || _isInLastStep ? AnnounceAsync() : Task.CompletedTask);
-            _hasChanged = failure is null ? true : throw failure;
+            var failure = await new OperationWait(sql, request, operation, begun) { IsLastStep = _isInLastStep }.RunAsync();
+            if (failure is not null || _isInLastStep)
+            {
+                await AnnounceAsync();
+            }
+
+            if (failure is not null)
+            {
+                throw failure;
+            }
+
+            _hasChanged = true;
         }
     }
 
@@ -146,64 +150,21 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
         throw StepErrors.IsRefusal(result.Error) ? StepErrors.Of(result.Error, step.Offset) : new StoreFailedException(result.Error);
     }
 
-    // Reading an operation from the store needs a right for the whole cluster. The caller has begun this one, so it may see its end.
-    private async Task<SqlException?> AwaitEndAsync(DefinitionStep.Operation step, OperationInfo begun)
+    // Such a change is written at once, and then waits for the transactions that already hold up a job of its table.
+    private async Task AwaitJobsAsync(DefinitionStep step)
     {
-        // The operation may wait for a transaction that waits for a lock of this session. The loop below reports the end of the request.
-        if (_scope.Options.Link is { HasAdvisoryLocks: true })
+        if (request.LockTimeout is { } timeout && step.Request is ChangeTable add)
         {
             var jobs = new JobWaits(_core, waiter: null);
-            await new TableWait(_core, holder: null).RunAsync(_scope, () => jobs.FindAsync(_scope, begun.Id));
-        }
-
-        while (_core.View.Operations.GetValueOrDefault(begun.Id) is { } operation)
-        {
-            if (operation.HasEnded)
+            var wait = new TableWait(_core, holder: null) { Timeout = timeout };
+            StepErrors.Require(await wait.RunAsync(_scope, async () =>
             {
-                return step.ErrorOf(operation);
-            }
-
-            if (await _core.AwaitViewAsync(_scope, _core.View.Applied.Next) is not null)
-            {
-                // To undo the drop of an index would be to build it again.
-                return IsCancelled && step.Call is not WorkOnIndex { Work: IndexWork.Drop }
-                    ? await CancelAsync(step, begun)
-                    : throw Continues(begun);
-            }
+                var table = _core.View.FindTable(add.Table)?.Info;
+                var isHeldUp = table is not null && await jobs.IsHeldUpAsync(_scope, table);
+                return isHeldUp ? new(table!.Id, Lock: null) : null;
+            }));
         }
-
-        // The statement may have succeeded, and a later one may have removed its effect.
-        return begun.State == OperationState.Done || step.IsInEffect(_core.View) ? null : throw new SqlException(
-            SqlStates.WrongObjectState,
-            $"the result of the operation {begun.Id} ({begun.What}) is not kept any more, and the table does not have its change: it has "
-            + "failed, or the table was changed again; check the table, and send the missing statements with a new idempotency key",
-            step.Offset);
     }
-
-    // It waits for the end of the operation, so that the client can repeat its statement at once.
-    private async Task<SqlException?> CancelAsync(DefinitionStep.Operation step, OperationInfo begun)
-    {
-        var cancelled = await sql.CancelOperationAsync(begun.Id, new(s_cancelTimeout) { Source = _scope.Options.Source });
-        var isDecided = cancelled.IsOk || StepErrors.IsRefusal(cancelled.Error);
-        var own = _core.Host.NewRequest(isDecided && _scope.Options.Link?.Ending is null ? s_undoTime : TimeSpan.Zero);
-        do
-        {
-            if (_core.View.Operations.GetValueOrDefault(begun.Id) is { HasEnded: true } ended)
-            {
-                return step.ErrorOf(ended);
-            }
-        }
-        while (await _core.AwaitViewAsync(own, _core.View.Applied.Next) is null);
-
-        return cancelled.IsOk
-            ? new(SqlStates.QueryCanceled, $"{SessionErrors.Cancelled}; the operation {begun.Id} is being undone", step.Offset)
-            : throw Continues(begun);
-    }
-
-    private StoreFailedException Continues(OperationInfo begun) => StepErrors.Unknown(
-        $"the request has ended, but the operation {begun.Id} continues ({begun.What}); "
-        + (_isInLastStep ? "watch the operation" : $"{Partly}, and its later steps will not run; check the table")
-        + (_scope.IdempotencyKey is null ? "" : ", or repeat the request with the same idempotency key"), begun.Id);
 
     // The next request may go to another node, which must know the end of the operation too. A node that is late finds it out itself.
     private async Task AnnounceAsync()

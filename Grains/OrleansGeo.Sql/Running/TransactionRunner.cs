@@ -133,7 +133,9 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
         var settings = request.Whole.Sql.Connection?.Settings ?? SqlSession.NoSettings;
         var timeout = SessionSettings.DurationOf(settings, SessionSettings.LockTimeout);
         var wait = new TableWait(core, request.Advisory?.Holder) { Timeout = timeout };
-        long[] tables = [.. plan.Tables.Select(static table => table.Id)];
+        var tables = plan.FirstWritten is null
+            ? [.. plan.Tables.Select(static one => one.Id)]
+            : TableWait.WithLinked(core.View, plan.Tables);
         return wait.FindClosed(request.Scope, tables) is null ? null
             : await wait.AwaitOpenAsync(request.Scope, tables) ?? GatewayServices.Outdated;
     }

@@ -37,7 +37,11 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
         }
 
         var waitMax = statement.NoWait ? TimeSpan.Zero : SessionSettings.DurationOf(state.Changed, SessionSettings.LockTimeout);
-        var (closes, isFirst) = (await sql.HasDraftsAsync(scope), state.Block is { Transaction: null, Savepoints.IsEmpty: true });
+        var closes = await sql.HasDraftsAsync(scope);
+
+        // The wait for a record is not searched for deadlocks. So only a session that holds no other lock may wait for it without a limit.
+        var isFirst = state.Block is { Transaction: null, Savepoints.IsEmpty: true, TableLocks: null or { Held.IsEmpty: true } }
+            && state.Session.Link is not { HasAdvisoryLocks: true };
         await (closes ? StepAsync(action) : Task.CompletedTask);
         StepErrors.Require(await sql.Core.RefreshSystemAsync(scope));
 

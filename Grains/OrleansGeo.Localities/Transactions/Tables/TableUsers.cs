@@ -52,13 +52,17 @@ internal sealed class TableUsers(GatewayServices core)
         });
     }
 
-    /// <summary>Returns the uses by those of such transactions that wait for a lock, as far as their nodes answer.</summary>
-    public async Task<IEnumerable<RowLock>> FindWaitingAsync(RequestState scope, ImmutableArray<TableFence> fences)
+    /// <summary>Returns such transactions, as far as their nodes answer.</summary>
+    public async Task<IEnumerable<TableUser>> FindAsync(RequestState scope, ImmutableArray<TableFence> fences)
     {
         var found = await scope.InParallelAsync([.. core.View.Nodes.Keys], (part, node) => AskAsync(part, node, fences, needed: default));
-        return found.SelectMany(static some => some ?? []).Where(static user => user.Waiter is not null)
-            .Select(static user => new RowLock(TableObstacle.KeyOf(user.Table, isHold: false), user.Waiter!));
+        return found.SelectMany(static some => some ?? []);
     }
+
+    /// <summary>Returns the uses by those of them that wait for a lock.</summary>
+    public async Task<IEnumerable<RowLock>> FindWaitingAsync(RequestState scope, ImmutableArray<TableFence> fences) =>
+        (await FindAsync(scope, fences)).Where(static user => user.Waiter is not null)
+            .Select(static user => new RowLock(TableObstacle.KeyOf(user.Table, isHold: false), user.Waiter!));
 
     // A transaction waits for one other at a time, so the waiting users take turns.
     private static TableObstacle? ObstacleOf(TableUser[] users, int round)

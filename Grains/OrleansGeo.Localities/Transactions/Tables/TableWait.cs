@@ -52,6 +52,20 @@ internal sealed class TableWait(GatewayServices core, LockHolder? holder)
     public static IEnumerable<long> LinkedTo(TableInfo table) =>
         table.Spec.ForeignKeys.Select(static key => key.Link!.Parent).Concat(table.Referrers.Select(static one => one.Table));
 
+    /// <summary>Returns the ids of some tables, and of all that a write to them may use through foreign keys and their cascades.</summary>
+    public static List<long> WithLinked(SystemView view, IEnumerable<TableInfo> written)
+    {
+        var changed = written.ToList();
+        var seen = changed.Select(static table => table.Id).ToHashSet();
+        for (var i = 0; i < changed.Count; i++)
+        {
+            var children = changed[i].Referrers.Select(static one => one.Table).Where(seen.Add);
+            changed.AddRange(children.Select(id => view.TableOf(id)?.Info).OfType<TableInfo>());
+        }
+
+        return [.. changed.SelectMany(static table => LinkedTo(table).Prepend(table.Id)).Distinct()];
+    }
+
     /// <summary>Waits until the catalog of this node changes, or for a time that grows with the round.</summary>
     public static async Task PauseAsync(GatewayServices core, RequestState scope, int round = int.MaxValue)
     {

@@ -118,6 +118,62 @@ public sealed class JobDeadlockTests
         Assert.Null(_story.Finish(defined).Error);
     }
 
+    [Long]
+    [Theory]
+    [InlineData("lock_timeout", "CREATE INDEX ON items (n)", "55P03")]
+    [InlineData("lock_timeout", Build, "55P03")]
+    [InlineData("statement_timeout", Build, "57014")]
+    public void A_timeout_cancels_an_index_build_that_a_transaction_holds_up(string setting, string build, string state)
+    {
+        var indexes = Host.TableOf("items").Spec.Indexes.Length;
+        var (writer, builder) = (_story.Begin(1, ReadCommitted, Insert), _story.Connect(2));
+        _story.Send(builder, $"SET {setting} = 600");
+
+        var built = _story.Start(builder, build);
+
+        Host.RunUntil(() => built.IsCompleted, 3_000, "the timeout is ignored");
+        Assert.Equal((state, ""), (_story.Finish(built).State, _story.Send(writer, "COMMIT")));
+        Host.RunFor(10_000);
+        Assert.Equal(OperationState.Cancelled, Assert.Single(Host.Cluster.View.Operations.Values).State);
+        Assert.Equal(indexes, Host.TableOf("items").Spec.Indexes.Length);
+    }
+
+    [Long]
+    [Fact]
+    public void A_new_column_behind_a_build_that_a_transaction_holds_up_gets_its_lock_timeout()
+    {
+        var (writer, migrator) = (_story.Begin(1, ReadCommitted, Insert), _story.Connect(4));
+        _story.StartWaiting(_story.Connect(2), Build);
+        _story.Send(migrator, "SET lock_timeout = 600");
+
+        Assert.Equal(("55P03", ""), (_story.Send(migrator, "ALTER TABLE items ADD extra int"), _story.Send(writer, "COMMIT")));
+        Assert.Equal(-1, Host.TableOf("items").IndexOf("extra"));
+    }
+
+    [Long]
+    [Theory]
+    [InlineData("items", "INSERT INTO child VALUES (2, 1)")]
+    [InlineData("child", "DELETE FROM items")]
+    [InlineData("grandchild", "DELETE FROM items")]
+    [InlineData("grandchild", "BEGIN; DELETE FROM items")]
+    public void A_write_that_reaches_a_locked_table_by_a_foreign_key_has_a_lock_timeout_and_deadlocks(string locked, string write)
+    {
+        Ok(Host.Define("""
+            CREATE TABLE child (id int PRIMARY KEY, item bigint REFERENCES items ON DELETE CASCADE); INSERT INTO child VALUES (1, 1);
+            CREATE TABLE grandchild (id int REFERENCES child ON DELETE CASCADE); INSERT INTO grandchild VALUES (1)
+            """));
+        var options = SqlHost.Patient with { Link = new(0, static () => { }, static () => { }) };
+        var writer = new SimSqlConnection(Host.StoreOf(new(2))!, SqlHost.Database) { Options = options };
+        _story.Send(writer, "SELECT pg_advisory_lock(1); SET lock_timeout = 600");
+        var locker = _story.Begin(1, ReadCommitted, $"LOCK TABLE {locked}");
+
+        Assert.Equal("55P03", _story.Send(writer, write));
+
+        _story.Send(writer, "ROLLBACK; RESET lock_timeout");
+        Task<SimSqlAnswer>[] replies = [_story.StartWaiting(writer, write), _story.Start(locker, "SELECT pg_advisory_xact_lock(1)")];
+        Host.RunUntil(() => Array.Exists(replies, static one => one.IsCompleted && one.Result.State == SqlStates.Deadlock), 5_000, Unfound);
+    }
+
     private void AskForTable(string job, string statement)
     {
         var writer = _story.Begin(1, ReadCommitted, Insert);
