@@ -99,7 +99,11 @@ public sealed class NameClientTests(ShopCluster shop) : IClassFixture<ShopCluste
         string[] names = ["**", "x*", "xy", "x/y", "x%2Fy", "x.y", "x,read:shop", "X"];
         using var keys = new KeyFile();
         var secrets = names.Select((name, i) => keys.Add($"k{i}", $"read:{Uri.EscapeDataString(name).Replace(".", "%2e")}")).ToArray();
-        await DefineAsync("shop", string.Concat(names.Select(static name => $"CREATE DATABASE {QuotedNames.Quote(name)};")));
+        foreach (var name in names)
+        {
+            await DefineAsync("shop", $"CREATE DATABASE {QuotedNames.Quote(name)}");
+        }
+
         await using var node = await LoopbackNode.StartAsync(Store, keys.Path);
 
         foreach (var (own, secret) in names.Zip(secrets))
