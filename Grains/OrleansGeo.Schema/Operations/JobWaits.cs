@@ -47,7 +47,7 @@ internal sealed class JobWaits(GatewayServices core, LockHolder? waiter)
     /// <param name="lockTimeout">How long they may hold it up; null for no limit.</param>
     public async Task<GeoError?> AwaitEndAsync(RequestState scope, string operation, TimeSpan? lockTimeout)
     {
-        var (time, freeAt, overdue) = (core.Host.Time, core.Host.Time.GetTimestamp(), default(GeoError));
+        var (time, heldUpAt, overdue) = (core.Host.Time, default(long?), default(GeoError));
         await new TableWait(core, holder: null).RunAsync(scope, async () =>
         {
             if (TableOf(operation) is not { } table)
@@ -55,11 +55,9 @@ internal sealed class JobWaits(GatewayServices core, LockHolder? waiter)
                 return null;
             }
 
-            if (lockTimeout is null || !await IsHeldUpAsync(scope, table))
-            {
-                freeAt = time.GetTimestamp();
-            }
-            else if (time.GetElapsedTime(freeAt) >= lockTimeout)
+            var isHeldUp = lockTimeout is not null && await IsHeldUpAsync(scope, table);
+            heldUpAt = isHeldUp ? heldUpAt ?? time.GetTimestamp() : null;
+            if (heldUpAt is { } since && time.GetElapsedTime(since) >= lockTimeout)
             {
                 overdue = LockErrors.TableTimedOut(table.Spec.Name);
                 return null;

@@ -15,6 +15,9 @@ internal sealed class OperationWait(SqlServices sql, DefinitionRequest request, 
 {
     private static readonly TimeSpan s_cancelTimeout = TimeSpan.FromSeconds(2);
 
+    // A timer may end a wait this long before its deadline.
+    private static readonly TimeSpan s_timerError = TimeSpan.FromMilliseconds(50);
+
     // An undoing that takes longer continues in the background.
     private static readonly TimeSpan s_undoTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_heldUpUndoTime = TimeSpan.FromMilliseconds(500);
@@ -29,7 +32,8 @@ internal sealed class OperationWait(SqlServices sql, DefinitionRequest request, 
     // To undo the drop of an index would be to build it again.
     private bool CanBeUndone => step.Call is not WorkOnIndex { Work: IndexWork.Drop };
 
-    private bool HasTimedOut => _scope.Options.Link?.Ending is null && !_scope.Cancellation.IsCancellationRequested
+    private bool HasTimedOut => _scope.Remaining < s_timerError
+        && _scope.Options.Link?.Ending is null && !_scope.Cancellation.IsCancellationRequested
         && request.Connection is { } connection && SessionSettings.StatementTimeoutOf(connection.Settings) is not null;
 
     /// <summary>True if the client has cancelled a request.</summary>
@@ -41,8 +45,9 @@ internal sealed class OperationWait(SqlServices sql, DefinitionRequest request, 
     public async Task<SqlException?> RunAsync()
     {
         // The operation may wait for a transaction that waits for a lock of this session. The search for deadlocks must see that.
-        if ((_scope.Options.Link is { HasAdvisoryLocks: true } || request.LockTimeout is not null)
-            && await _jobs.AwaitEndAsync(_scope, begun.Id, request.LockTimeout) is { } overdue)
+        var lockTimeout = CanBeUndone ? request.LockTimeout : null;
+        if ((_scope.Options.Link is { HasAdvisoryLocks: true } || lockTimeout is not null)
+            && await _jobs.AwaitEndAsync(_scope, begun.Id, lockTimeout) is { } overdue)
         {
             return await CancelAsync(SqlStates.LockNotAvailable, overdue.Detail);
         }
@@ -121,5 +126,5 @@ internal sealed class OperationWait(SqlServices sql, DefinitionRequest request, 
     private StoreFailedException Continues() => StepErrors.Unknown(
         $"the request has ended, but the operation {begun.Id} continues ({begun.What}); "
         + (IsLastStep ? "watch the operation" : $"{PlanRun.Partly}, and its later steps will not run; check the table")
-        + (_scope.IdempotencyKey is null ? "" : ", or repeat the request with the same idempotency key"), begun.Id);
+        + (_scope.IdempotencyKey is null ? "" : ", or retry the request with the same idempotency key"), begun.Id);
 }

@@ -150,7 +150,7 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
         throw StepErrors.IsRefusal(result.Error) ? StepErrors.Of(result.Error, step.Offset) : new StoreFailedException(result.Error);
     }
 
-    // Such a change is written at once, and then waits for the transactions that already hold up a job of its table.
+    // A new column is written at once, and then waits for the transactions that already hold up a job of its table.
     private async Task AwaitJobsAsync(DefinitionStep step)
     {
         if (request.LockTimeout is { } timeout && step.Request is ChangeTable add)

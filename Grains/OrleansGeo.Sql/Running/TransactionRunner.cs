@@ -133,9 +133,10 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
         var settings = request.Whole.Sql.Connection?.Settings ?? SqlSession.NoSettings;
         var timeout = SessionSettings.DurationOf(settings, SessionSettings.LockTimeout);
         var wait = new TableWait(core, request.Advisory?.Holder) { Timeout = timeout };
-        var tables = plan.FirstWritten is null
-            ? [.. plan.Tables.Select(static one => one.Id)]
-            : TableWait.WithLinked(core.View, plan.Tables);
+        var written = plan is { FirstWritten: not null, Routines: not null }
+            ? plan.Tables
+            : plan.Queries.SelectMany(static query => query.WrittenTables).Select(StoreCatalog.InfoOf);
+        long[] tables = [.. plan.Tables.Select(static one => one.Id).Union(TableWait.WithLinked(core.View, written))];
         return wait.FindClosed(request.Scope, tables) is null ? null
             : await wait.AwaitOpenAsync(request.Scope, tables) ?? GatewayServices.Outdated;
     }

@@ -52,14 +52,14 @@ internal sealed class TableUsers(GatewayServices core)
         });
     }
 
-    /// <summary>Returns such transactions, as far as their nodes answer.</summary>
+    /// <summary>Returns the open transactions that use tables below their fences, as far as their nodes answer.</summary>
     public async Task<IEnumerable<TableUser>> FindAsync(RequestState scope, ImmutableArray<TableFence> fences)
     {
         var found = await scope.InParallelAsync([.. core.View.Nodes.Keys], (part, node) => AskAsync(part, node, fences, needed: default));
         return found.SelectMany(static some => some ?? []);
     }
 
-    /// <summary>Returns the uses by those of them that wait for a lock.</summary>
+    /// <summary>Returns the uses of tables below their fences by transactions that wait for a lock.</summary>
     public async Task<IEnumerable<RowLock>> FindWaitingAsync(RequestState scope, ImmutableArray<TableFence> fences) =>
         (await FindAsync(scope, fences)).Where(static user => user.Waiter is not null)
             .Select(static user => new RowLock(TableObstacle.KeyOf(user.Table, isHold: false), user.Waiter!));

@@ -124,9 +124,12 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
     public (TableSpec Table, ColumnSpec Column)? SerialOf(string name) =>
         Objects.OwnersOf(ObjectId.OfSerial(name)).FirstOrDefault() is { } owner ? (owner.Record.Spec, owner.Column) : null;
 
-    public bool HasUnfinishedUniqueIndex(string name) => OwnersOf(name).Any(table =>
-        RowLayout.Of(InfoOf(table.Name)).IndexOf(QualifiedNames.LocalOf(name))
-            is { Spec.Unique: true, State.Phase: not IndexPhase.Ready });
+    /// <summary>True if an index is being removed, or if it is unique and still being built. IF NOT EXISTS cannot rely on it.</summary>
+    public bool HasUnreliableIndex(string name) => OwnersOf(name).Any(table =>
+        RowLayout.Of(InfoOf(table.Name)).IndexOf(QualifiedNames.LocalOf(name)) is { } index
+        && (index is { Spec.Unique: true, State.Phase: not IndexPhase.Ready }
+            || view.Operations.Values.Any(one => one is { HasEnded: false, Index: { IsWanted: false, Work: not IndexWork.Verify } job }
+                && job.IndexId == index.State.Id)));
 
     /// <summary>Returns the tables that have an index or primary key with a name. REST and the SDK can create several.</summary>
     public IEnumerable<TableSpec> OwnersOf(string index) => Objects.TablesOfIndex(index).Select(SpecOf)

@@ -183,10 +183,10 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         {
             steps.AddIndex(steps.Table.IndexOf(create.Index));
         }
-        else if (catalog.HasUnfinishedUniqueIndex(QualifiedNames.Beside(steps.Table.Spec.Name, name.Text)))
+        else if (catalog.HasUnreliableIndex(QualifiedNames.Beside(steps.Table.Spec.Name, name.Text)))
         {
             throw new SqlException(
-                SqlStates.ObjectInUse, $"the unique index \"{name.Text}\" is being built or removed; wait for its operation", name.Offset);
+                SqlStates.ObjectInUse, $"the index \"{name.Text}\" is being built or removed; wait for its operation", name.Offset);
         }
         else if (catalog.HasRelation(QualifiedNames.Beside(steps.Table.Spec.Name, name.Text)))
         {

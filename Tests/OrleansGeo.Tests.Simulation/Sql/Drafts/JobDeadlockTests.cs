@@ -140,6 +140,22 @@ public sealed class JobDeadlockTests
 
     [Long]
     [Fact]
+    public void A_retry_with_IF_NOT_EXISTS_does_not_take_a_cancelled_build_for_its_index()
+    {
+        const string Create = "CREATE INDEX IF NOT EXISTS by_n ON items (n)";
+        var (writer, builder) = (_story.Begin(1, ReadCommitted, Insert), _story.Connect(2));
+        _story.Send(builder, "SET lock_timeout = 600");
+        Assert.Equal("55P03", _story.Send(builder, Create));
+
+        Assert.Equal((SqlStates.ObjectInUse, ""), (_story.Send(builder, Create), _story.Send(writer, "COMMIT")));
+
+        Host.RunFor(10_000);
+        Assert.Equal("", _story.Send(builder, Create));
+        Assert.Contains(Host.TableOf("items").Spec.Indexes, static index => index.Name == "by_n");
+    }
+
+    [Long]
+    [Fact]
     public void A_new_column_behind_a_build_that_a_transaction_holds_up_gets_its_lock_timeout()
     {
         var (writer, migrator) = (_story.Begin(1, ReadCommitted, Insert), _story.Connect(4));
