@@ -44,7 +44,7 @@ internal sealed partial class Replica
     // An idle range sends no message only to allow the truncation of fewer entries.
     private const int IdleEntriesMax = 64;
 
-    // The voters of one region do not fail at exactly the same entry.
+    // The voters of one region do not fail at exactly the same entry. One that lags further behind the majority gets a snapshot.
     private const int LaggingEntriesMax = 4_096;
 
     private LogIndex _maxWitnessTruncateIndex;
@@ -62,7 +62,11 @@ internal sealed partial class Replica
     public bool IsLogOnly { get; private set; }
 
     /// <summary>True if the leader decides how far this replica may truncate its log. That can change without a new entry.</summary>
-    public bool KeepsLogForVoters => IsWitness || (Configuration is { Witnesses.IsEmpty: false } && !PlantedBug.Is(BugVotersKeepNoLog));
+    public bool KeepsLogForVoters => IsWitness
+        || (Configuration is { Witnesses.IsEmpty: false } && !MayHaveOlderLeader && !PlantedBug.Is(BugVotersKeepNoLog));
+
+    /// <summary>True below cluster version 4. Older leaders tell only the witness how far it may truncate its log.</summary>
+    public bool MayHaveOlderLeader { get; set; }
 
     /// <summary>True if the oldest entries of the log are only in storage.</summary>
     public bool HasUnloadedEntries => _log.Unloaded > _log.Truncated;
@@ -125,10 +129,11 @@ internal sealed partial class Replica
         var lowest = held;
         foreach (var peer in _peers)
         {
-            lowest = Configuration!.IsVoter(peer.Peer) ? LogIndex.Min(lowest, peer.Match) : lowest;
+            var isAwaited = Configuration!.IsVoter(peer.Peer) && !peer.IsLogOnly && held.Value - peer.Match.Value <= LaggingEntriesMax;
+            lowest = isAwaited ? LogIndex.Min(lowest, peer.Match) : lowest;
         }
 
-        return new(Math.Max(lowest.Value, held.Value - LaggingEntriesMax));
+        return lowest;
     }
 
     // The voters may catch up after the last write. Without a message, a peer would keep the log of the whole outage until the next.

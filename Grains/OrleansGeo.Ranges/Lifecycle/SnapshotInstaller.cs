@@ -75,7 +75,7 @@ internal sealed class SnapshotInstaller(Node node, RangeReplica replica, MonoTim
         {
             Perform(_receiver.Gone(from, part.Snapshot, now, rttMicros), null);
         }
-        else if (!node.Space.HasRoomForSnapshot(replica, (_staged?.Bytes ?? 0) + part.Bytes, _staged?.IsOnDisk == true))
+        else if (!node.Space.HasRoomForSnapshot(replica, part.Descriptor!, (_staged?.Bytes ?? 0) + part.Bytes, _staged?.IsOnDisk == true))
         {
             NoteNoRoom();
             Perform(_receiver.Refused(from, part.Snapshot), null);

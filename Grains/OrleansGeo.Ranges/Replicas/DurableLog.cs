@@ -157,6 +157,7 @@ internal sealed class DurableLog
     // index. Keeping a log that is longer than the largest range would cost more than another snapshot.
     public void Compact(LogIndex? neededFrom, GroupCommitBatch turn)
     {
+        Core.MayHaveOlderLeader = _host.Version < ClusterVersion.Fourth;
         var keepBytes = _host.Options.LogKeepBytes;
         var snapshotBytesMax = Math.Max(4 * keepBytes, _host.Options.SplitBytes);
         var upTo = LogIndex.Min(Applied, Core.CompactableIndex(keepBytes, snapshotBytesMax, neededFrom, _host.Clock.Mono(), MustHalve));

@@ -7,6 +7,8 @@ internal interface IReplicaHost
 {
     NodeOptions Options { get; }
 
+    ClusterVersion Version { get; }
+
     NodeClock Clock { get; }
 
     NodeCounters Counters { get; }
@@ -41,6 +43,8 @@ internal sealed class ReplicaHost(Node node, RangeReplica replica) : IReplicaHos
     public const string BugTrustsOldCatalog = "garbage.trusts-old-catalog";
 
     public NodeOptions Options => node.Options;
+
+    public ClusterVersion Version => node.Version.Current;
 
     public NodeClock Clock => node.Clock;
 

@@ -110,7 +110,7 @@ internal sealed class DiskSpace(Node node)
         var replica = node.Replicas.GetValueOrDefault(message.Range);
         if (message.Kind == MessageKind.SnapshotOffer)
         {
-            return !IsWitness(replica);
+            return !IsWitness(replica?.Core.Configuration);
         }
 
         // A node that has just started has not heard the other voters yet, so it cannot tell whether the majority needs it.
@@ -130,8 +130,8 @@ internal sealed class DiskSpace(Node node)
     /// True if a replica may continue to fetch a snapshot that has reached this size. One that is on the disk may fill it, but may take
     /// only half of the space that was left: it may replace much more.
     /// </summary>
-    public bool HasRoomForSnapshot(RangeReplica replica, long bytes, bool isOnDisk) => replica.Id == SystemKeys.RangeId
-        || (IsWitness(replica) && !isOnDisk)
+    public bool HasRoomForSnapshot(RangeReplica replica, RangeDescriptor range, long bytes, bool isOnDisk) =>
+        replica.Id == SystemKeys.RangeId || (IsWitness(range.Configuration) && !isOnDisk)
         || (_shrinking.BytesMaxOf(replica) is { } bytesMax ? bytes <= bytesMax
             : isOnDisk ? FreeBytes >= Math.Min(bytes, LimitBytes / 4)
             : !_isFull);
@@ -147,7 +147,7 @@ internal sealed class DiskSpace(Node node)
     public static bool AddsData(KeyWrite write) => write is { Kind: not WriteKind.Delete, IsSharedLock: false, Value.IsEmpty: false };
 
     // The snapshot of a witness has no rows, and replaces its log. So it frees space.
-    private bool IsWitness(RangeReplica? replica) => replica?.Core.Configuration?.IsWitness(node.Id) == true;
+    private bool IsWitness(Configuration? configuration) => configuration?.IsWitness(node.Id) == true;
 
     private bool HasRoom(Configuration configuration) =>
         HasRoom(configuration.Voters) && (!configuration.IsJoint || HasRoom(configuration.OutgoingVoters));
