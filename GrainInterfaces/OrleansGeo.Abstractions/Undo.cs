@@ -14,7 +14,10 @@ public sealed record DroppedDatabase(string Name, DatabaseInfo Database, HlcTime
 [Encoded]
 public sealed record UndroppedTable([EncodedAs("TableWithHistory")] TableInfo Table, ImmutableArray<UndroppedForeignKey> ForeignKeys)
 {
-    /// <summary>The triggers and defaults that it has lost because it has another name, such as "trigger audit".</summary>
+    /// <summary>
+    /// The triggers and defaults that it has lost because it has another name, such as "trigger audit". Also "survival goal region", if its
+    /// database no longer has the regions for that.
+    /// </summary>
     [Since(4)]
     public ImmutableArray<string> LeftOut { get; init; } = [];
 }

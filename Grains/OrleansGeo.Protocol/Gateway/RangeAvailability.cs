@@ -56,11 +56,17 @@ internal sealed class RangeAvailability(IGatewayHost host)
         return !blocked ? RangeLoss.None : isCertain || HearsMajorityOfCluster() ? RangeLoss.NoQuorum : RangeLoss.Unreachable;
     }
 
-    /// <summary>Returns why the range does not meet its survival goal now; null when it does.</summary>
-    public string? Shortfall(RangeDescriptor range) => Shortfall(range, voters => FitPlaces(range.Id, voters));
+    /// <summary>Returns the goal of a range, or the higher one that its table has been given and that it has not yet reached.</summary>
+    public SurvivalGoal GoalOf(RangeDescriptor range) =>
+        range.Goal != SurvivalGoal.Region && PlacementCheck.NeedsOf(host.System, range) is { Goal: SurvivalGoal.Region }
+            ? SurvivalGoal.Region
+            : range.Goal;
 
-    /// <summary>Returns the same as <see cref="Shortfall(RangeDescriptor)"/>, but counts every voter whose node is live.</summary>
-    public string? ShortfallOfLiveNodes(RangeDescriptor range) => Shortfall(range, Places);
+    /// <summary>Returns why the range does not meet its survival goal now; null when it does.</summary>
+    public string? Shortfall(RangeDescriptor range) => Shortfall(range, GoalOf(range), voters => FitPlaces(range.Id, voters));
+
+    /// <summary>Returns why the range does not meet the goal that it has reached before, counting every voter whose node is live.</summary>
+    public string? ShortfallOfLiveNodes(RangeDescriptor range) => Shortfall(range, range.Goal, Places);
 
     /// <summary>Describes a range that has lost its quorum, for users.</summary>
     public LostRange Lost(RangeDescriptor range, string table) => new(
@@ -116,11 +122,11 @@ internal sealed class RangeAvailability(IGatewayHost host)
         return unfit;
     }
 
-    private static string? Shortfall(RangeDescriptor range, Func<ImmutableArray<NodeId>, List<VoterPlace>> places)
+    private static string? Shortfall(RangeDescriptor range, SurvivalGoal goal, Func<ImmutableArray<NodeId>, List<VoterPlace>> places)
     {
-        var shortfall = GoalCheck.Evaluate(places(range.Configuration.Voters), range.Goal);
-        shortfall ??= range.Configuration.IsJoint ? GoalCheck.Evaluate(places(range.Configuration.OutgoingVoters), range.Goal) : null;
-        return shortfall ?? (range is { IsWitnessLogTruncated: true, Goal: SurvivalGoal.Region } ? RangePlanner.WitnessLogTruncated : null);
+        var shortfall = GoalCheck.Evaluate(places(range.Configuration.Voters), goal);
+        shortfall ??= range.Configuration.IsJoint ? GoalCheck.Evaluate(places(range.Configuration.OutgoingVoters), goal) : null;
+        return shortfall ?? (range.IsWitnessLogTruncated && goal == SurvivalGoal.Region ? RangePlanner.WitnessLogTruncated : null);
     }
 
     private (int Lost, int Dead) Count(ImmutableArray<NodeId> voters)

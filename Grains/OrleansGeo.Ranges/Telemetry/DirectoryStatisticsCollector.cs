@@ -15,7 +15,8 @@ internal sealed class DirectoryStatisticsCollector(Node node, RangeAvailability 
         _counts.Clear();
         foreach (var (_, range) in node.System.RangesByStart)
         {
-            CollectionsMarshal.GetValueRefOrAddDefault(_counts, new(range, availability.UnfitVoters(range)), out _)++;
+            var group = new PlacementGroup(range, availability.GoalOf(range), availability.UnfitVoters(range));
+            CollectionsMarshal.GetValueRefOrAddDefault(_counts, group, out _)++;
         }
 
         var (without, unreachable) = (0, 0);
@@ -27,7 +28,7 @@ internal sealed class DirectoryStatisticsCollector(Node node, RangeAvailability 
             var loss = availability.LossOf(configuration);
             without += loss == RangeLoss.NoQuorum ? count : 0;
             unreachable += loss == RangeLoss.Unreachable ? count : 0;
-            goals[group.Range.Goal] += availability.Shortfall(group.Range) is null ? 0 : count;
+            goals[group.Goal] += availability.Shortfall(group.Range) is null ? 0 : count;
             if (loss == RangeLoss.None)
             {
                 AddLosses(domains, group.Range, count);
@@ -77,15 +78,15 @@ internal sealed class DirectoryStatisticsCollector(Node node, RangeAvailability 
         && (domain.Zone == DirectoryStatistics.WholeRegion || string.Equals(record.Zone, domain.Zone, StringComparison.Ordinal));
 
     // A survival goal and a set of voters, represented by the first range that has them.
-    private readonly record struct PlacementGroup(RangeDescriptor Range, long UnfitVoters)
+    private readonly record struct PlacementGroup(RangeDescriptor Range, SurvivalGoal Goal, long UnfitVoters)
     {
         public static IEqualityComparer<PlacementGroup> Comparer { get; } = EqualityComparer<PlacementGroup>.Create(
-            static (a, b) => a.Range.Goal == b.Range.Goal && a.UnfitVoters == b.UnfitVoters
+            static (a, b) => a.Goal == b.Goal && a.UnfitVoters == b.UnfitVoters
                 && a.Range.Configuration.Voters.AsSpan().SequenceEqual(b.Range.Configuration.Voters.AsSpan())
                 && a.Range.Configuration.OutgoingVoters.AsSpan().SequenceEqual(b.Range.Configuration.OutgoingVoters.AsSpan()),
             static group =>
             {
-                var hash = (int)group.Range.Goal;
+                var hash = (int)group.Goal;
                 foreach (var voter in group.Range.Configuration.Voters)
                 {
                     hash = (hash * 31) + voter.Value;

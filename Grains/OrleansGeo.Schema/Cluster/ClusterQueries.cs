@@ -338,7 +338,7 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
             leader.IsSome ? core.View.NameOf(leader) : null,
             local?.Term.Value,
             [.. range.Configuration.Members().Select(member => Replica(range, member))],
-            range.PartitionId == 0 ? "system" : range.Goal.ToString().ToLowerInvariant(),
+            range.PartitionId == 0 ? "system" : core.Availability.GoalOf(range).ToString().ToLowerInvariant(),
             shortfall is null,
             shortfall,
             local?.SizeBytes,

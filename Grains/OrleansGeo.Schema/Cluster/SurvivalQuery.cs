@@ -14,8 +14,9 @@ internal sealed class SurvivalQuery(GatewayServices core)
         // Many ranges have the same voters. Check them together.
         var ranges = core.Router.All(view)
             .GroupBy(range => (
-                DatabaseOf(range), range.Goal, range.IsWitnessLogTruncated, string.Join(',', range.Configuration.Voters),
-                string.Join(',', range.Configuration.OutgoingVoters), core.Availability.UnfitVoters(range)))
+                DatabaseOf(range), core.Availability.GoalOf(range), range.IsWitnessLogTruncated,
+                string.Join(',', range.Configuration.Voters), string.Join(',', range.Configuration.OutgoingVoters),
+                core.Availability.UnfitVoters(range)))
             .Select(same => (Database: same.Key.Item1, Range: Describe(same.First()) with { Count = same.Count() })).ToList();
         var regions = view.Nodes.Values.Select(node => node.Region).ToImmutableSortedSet(StringComparer.Ordinal);
         SurvivalReport Of(string name, Func<string?, bool> isIncluded) => SurvivalCheck.Evaluate(
@@ -32,7 +33,7 @@ internal sealed class SurvivalQuery(GatewayServices core)
     private SurvivalRange Describe(RangeDescriptor range) => new(
         range.Id,
         core.View.OwnerNameOf(range),
-        range.Goal,
+        core.Availability.GoalOf(range),
         core.Availability.FitPlaces(range.Id, range.Configuration.Voters),
         range.Configuration.IsJoint ? core.Availability.FitPlaces(range.Id, range.Configuration.OutgoingVoters) : [])
     {

@@ -216,6 +216,38 @@ public sealed class RecoveredTableTests
         Assert.Equal("1", Host.Define("TABLE k").Text());
     }
 
+    [Fact]
+    [Long]
+    public void A_view_that_is_restored_with_its_table_under_other_names_loses_its_triggers()
+    {
+        Ok(Host.Define("""
+            CREATE TABLE k (id int PRIMARY KEY); INSERT INTO k VALUES (1); CREATE VIEW t AS TABLE k;
+            CREATE FUNCTION remove() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN DELETE FROM k; RETURN OLD; END';
+            CREATE TRIGGER remove INSTEAD OF DELETE ON t FOR EACH ROW EXECUTE FUNCTION remove()
+            """));
+        _story.BackUp(Spec("b"));
+
+        var restore = _story.End(Ok(_story.Try((store, options) => store.RestoreBackupAsync(
+            new(new("main", "b"), Database) { Tables = Pairs(("t", "old"), ("k", "old_k")) }, options, default))));
+
+        Ok(Host.Define("DELETE FROM old"));
+        Assert.Equal("1 0", Host.Define("SELECT count(*), (SELECT count(*) FROM old_k) FROM k").Text());
+        Assert.EndsWith("without trigger remove", restore.What, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Long]
+    public void A_table_whose_goal_needs_more_regions_than_are_left_reports_that_it_has_lost_it()
+    {
+        Ok(Host.Define("CREATE TABLE t (id int PRIMARY KEY) SURVIVE REGION FAILURE"));
+        _story.BackUp(Spec("b"));
+        Ok(Host.Define("DROP TABLE t, regional"));
+        Ok(Host.Define($"ALTER DATABASE {Database} DROP REGION \"europe-west1\""));
+
+        Assert.Equal(["survival goal region"], Ok(Undrop(name: null)).LeftOut);
+        Assert.EndsWith("without survival goal region of t", _story.End(Ok(Restore("old"))).What, StringComparison.Ordinal);
+    }
+
     private void AssertDetached()
     {
         Ok(Host.Define("INSERT INTO old VALUES (2, 2); DELETE FROM old"));

@@ -22,6 +22,10 @@ internal sealed class LeftOutParts
         return indexes.Select(index => table.IndexStates[table.Spec.Indexes.IndexOf(index)].Id).Aggregate(table, IndexSteps.Removed);
     }
 
+    /// <summary>Names the survival goal of a table if its new record lacks it.</summary>
+    public void NoteGoal(TableInfo original, TableInfo table) => _names.AddRange(
+        DetachedTables.LostGoal(original.Spec, table.Spec).Select(goal => $"{goal} of {original.Spec.Name}"));
+
     /// <summary>Returns the end of the description of the operation.</summary>
     public string Describe(List<string> foreignKeys) =>
         (foreignKeys.Count == 0 ? "" : $", without the foreign keys to other tables ({ListOf(foreignKeys)})")

@@ -230,6 +230,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             return leaving;
         }
 
+        plan.LeftOut.NoteGoal(original, table);
         plan.Tables.Add(name);
         plan.Records.Add(new(original, table, name));
         var sources = original.Partitions.ToLookup(partition => RestoredTables.PartitionFor(table, partition, plan.Regions));

@@ -14,8 +14,8 @@ internal static class DetachedTables
     /// <param name="along">The ids of the records that are restored with it.</param>
     public static TableInfo Detach(TableInfo table, IReadOnlyCollection<long> along)
     {
-        // A view has no rows of its own. Without its INSTEAD OF triggers, it would write those that they protect.
-        if (table.Spec.Kind == RecordKind.View)
+        // A view has no rows of its own. Without its INSTEAD OF triggers, it would write the tables in use that they protect.
+        if (table.Spec.Kind == RecordKind.View && !ShowsAny(table, along))
         {
             return table;
         }
@@ -28,11 +28,19 @@ internal static class DetachedTables
             : column with { OwnedSequence = null };
     }
 
-    /// <summary>Names the triggers and defaults that a table has lost, such as "trigger audit".</summary>
+    /// <summary>Names the triggers and defaults that a table has lost, such as "trigger audit", and its own survival goal.</summary>
     public static IEnumerable<string> LeftOut(TableSpec before, TableSpec after) =>
         before.Triggers.ExceptBy(after.Triggers.Select(static one => one.Id), static one => one.Id)
             .Select(static one => $"trigger {one.Name}")
             .Concat(before.Columns.Zip(after.Columns)
                 .Where(static pair => pair is { First.UsedSequence: not null, Second.UsedSequence: null })
-                .Select(static pair => $"default of column {pair.First.Name}"));
+                .Select(static pair => $"default of column {pair.First.Name}"))
+            .Concat(LostGoal(before, after));
+
+    /// <summary>Names the goal of a table if its database no longer has the regions for it.</summary>
+    public static IEnumerable<string> LostGoal(TableSpec before, TableSpec after) =>
+        (before.Survive, after.Survive) is (SurvivalGoal.Region, null) ? ["survival goal region"] : [];
+
+    private static bool ShowsAny(TableInfo view, IReadOnlyCollection<long> records) =>
+        view.Spec.Uses.Any(use => use.User == UserKind.Record && records.Contains(use.Record));
 }

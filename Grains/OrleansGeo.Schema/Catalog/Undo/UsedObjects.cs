@@ -43,8 +43,8 @@ internal static class UsedObjects
             {
                 return DefinitionErrors.Of(
                     SqlStates.WrongObjectState, present.Spec.Kind == RecordKind.Routines ? "function-changed" : "type-changed",
-                    $"{ObjectUses.DescribeUser(record, use)} needs {ObjectUses.Describe(present, use.Part)}, which has got another type, "
-                    + "label or signature; change that back first", "table");
+                    $"{ObjectUses.DescribeUser(record, use)} needs {ObjectUses.Describe(present, use.Part)}, whose type, label or "
+                    + "signature has changed; change that back first", "table");
             }
         }
 
@@ -70,9 +70,9 @@ internal static class UsedObjects
             : (then.Type, then.SqlType) == (now.Type, now.SqlType);
 
     // The id of a dropped routine can be given to another overload.
-    private static IEnumerable<string?> SignatureOf(TableInfo record, int routine)
+    private static IEnumerable<object> SignatureOf(TableInfo record, int routine)
     {
         var syntax = StoredRoutines.In(record.Spec).First(one => one.Id == routine).Syntax;
-        return syntax.Parameters.Select(static one => one.Type.Text).Append(syntax.Result?.Text);
+        return syntax.Parameters.Select(static one => (one.Mode, one.Type.Text) as object).Append((syntax.ReturnsSet, syntax.Result?.Text));
     }
 }
