@@ -22,7 +22,7 @@ internal sealed class StatementRun(QueryLimits limits) : IRowSource, IAsyncDispo
     /// <summary>The work to move a row without looking at its values.</summary>
     public const int LightWorkBytes = 16;
 
-    private const long SliceWorkBytes = 1 << 20;
+    public const long SliceWorkBytes = 1 << 20;
 
     private readonly List<IAsyncDisposable> _kept = [];
     private readonly List<IRunState> _states = [];

@@ -1,5 +1,6 @@
 using OrleansGeo.Protocol;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Execution;
 
 namespace OrleansGeo.Tests.Sql.Execution;
 
@@ -221,7 +222,9 @@ public sealed class SpillTests
 
         Assert.Equal(expected, await RowsAsync());
         Assert.Equal(1, _engine.Disk.FilesCreated);
-        Assert.InRange(_engine.PeakBytes, 1, 2 * MemoryBytes);
+
+        // Each statement also reports one slice for the batches between its operators.
+        Assert.InRange(_engine.PeakBytes - StatementRun.SliceWorkBytes, 1, 2 * MemoryBytes);
 
         async Task<List<string>> RowsAsync()
         {
