@@ -84,6 +84,9 @@ internal sealed class NodeHost : IDisposable
 
     public Node Node => _node;
 
+    /// <summary>The budget for what clients make the node hold; null if it has none.</summary>
+    public NodeMemory? Memory => _node.Options.Memory;
+
     /// <summary>The node's store, for callers on any thread.</summary>
     public IGeoStore Store => _gateway.Dispatcher;
 

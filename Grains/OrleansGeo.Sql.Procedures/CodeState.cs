@@ -6,12 +6,10 @@ internal sealed class CodeState(EvaluationContext context)
 {
     public const long BytesMax = 128L << 20;
 
-    private const int MessageCharsMax = 1 << 20;
-    private const int CharsOfEachMessage = 32;
     private const long StepWorkBytes = 256;
     private const long SliceWorkBytes = 1 << 20;
 
-    private long _messageChars;
+    private readonly MessageCount _messages = new(earlierBytes: 0);
     private long _yieldAt = context.WorkBytes + SliceWorkBytes;
 
     public EvaluationContext Context => context;
@@ -20,6 +18,9 @@ internal sealed class CodeState(EvaluationContext context)
 
     /// <summary>The memory of the variables and the rows that the running calls hold.</summary>
     public long Bytes { get; private set; }
+
+    /// <summary>That memory, and that of the messages.</summary>
+    public long BytesWithMessages => Bytes + _messages.Bytes;
 
     public List<string> Notices { get; } = [];
 
@@ -65,15 +66,13 @@ internal sealed class CodeState(EvaluationContext context)
             return;
         }
 
-        var hadRoom = _messageChars <= MessageCharsMax;
-        _messageChars += message.Length + CharsOfEachMessage;
-        if (_messageChars <= MessageCharsMax)
+        if (_messages.TryAdd(message))
         {
             (isWarning ? Warnings : Notices).Add(message);
         }
-        else if (hadRoom)
+        else if (Warnings is not [.., MessageCount.TooMany])
         {
-            Warnings.Add("the statement has too many messages, so the later ones are left out");
+            Warnings.Add(MessageCount.TooMany);
         }
     }
 }

@@ -14,10 +14,12 @@ namespace OrleansGeo.Api.Changes;
 /// <param name="store">The store.</param>
 /// <param name="feed">The request of the first page.</param>
 /// <param name="options">The options of each request to the store.</param>
-/// <param name="first">The first page; or an error that is to be sent as an event, if the request has a cursor.</param>
+/// <param name="held">Has the first page, unless there is an error.</param>
+/// <param name="first">The cost of the first page; and an error that is to be sent as an event, if the request has a cursor.</param>
 /// <param name="until">The stream ends when this timestamp is resolved; null if it does not end.</param>
 internal sealed class ChangeStream(
-    IGeoStore store, ChangeRequest feed, RequestOptions options, GeoResult<ChangePage> first, HlcTimestamp? until) : IResult
+    IGeoStore store, ChangeRequest feed, RequestOptions options, HeldPage held, (ResponseMeta Meta, GeoError? Error) first,
+    HlcTimestamp? until) : IResult
 {
     /// <summary>A client that takes no bytes for this long is disconnected. Each event that it has received has its cursor.</summary>
     public static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(30);
@@ -47,7 +49,7 @@ internal sealed class ChangeStream(
         try
         {
             await response.StartAsync(httpContext.RequestAborted);
-            await (first.IsOk ? SendPagesAsync(httpContext, events) : SendFirstErrorAsync(httpContext, events));
+            await (first.Error is null ? SendPagesAsync(httpContext, events) : SendFirstErrorAsync(httpContext, events));
         }
         catch (Exception ended) when (ended is OperationCanceledException or TimeoutException)
         {
@@ -66,7 +68,7 @@ internal sealed class ChangeStream(
     {
         var time = http.RequestServices.GetRequiredService<TimeProvider>();
         var stopping = http.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
-        var (page, resolved, hasUnresolved, sentAt) = (first.Value!, HlcTimestamp.Zero, true, time.GetTimestamp());
+        var (page, resolved, hasUnresolved, sentAt) = (held.Page!, HlcTimestamp.Zero, true, time.GetTimestamp());
         var trace = Activity.Current?.Id ?? http.TraceIdentifier;
 
         // A trace would otherwise get a span for every page, without end.
@@ -92,7 +94,7 @@ internal sealed class ChangeStream(
             var next = stopping.IsCancellationRequested ? new(null, s_stopping, first.Meta)
                 : await store.ReadChangesAsync(feed with { Start = new ChangeStart.After(page.Cursor) }, options, http.RequestAborted);
             var problem = !ApiKeyAuthentication.IsStillAllowed(http) ? s_revoked
-                : ApiKeyAuthentication.Expiry(http) ?? (next.IsOk ? null : new GeoProblem(next.Error));
+                : ApiKeyAuthentication.Expiry(http) ?? (held.Replace(next) is { } error ? new GeoProblem(error) : null);
             if (problem is not null)
             {
                 events.WriteProblem(http.Response.BodyWriter, problem, page.Cursor, trace);

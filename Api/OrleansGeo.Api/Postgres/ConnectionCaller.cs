@@ -135,7 +135,7 @@ internal sealed class ConnectionCaller : IDisposable
         {
             foreach (var result in command.Items)
             {
-                bytes += ResultCursor.SizeOf(result);
+                bytes += ResultSizes.Of(result);
             }
         }
 

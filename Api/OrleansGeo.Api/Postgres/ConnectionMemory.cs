@@ -9,7 +9,7 @@ internal sealed class ConnectionMemory(NodeMemory node, object? caller) : IDispo
     private readonly MemoryShare _inTransit = node.OpenBrief(caller);
     private long _receivedBytes;
 
-    /// <summary>The share of the prepared statements, portals and cursors.</summary>
+    /// <summary>The share of the prepared statements, portals, cursors and settings.</summary>
     public MemoryShare Kept { get; } = node.OpenKept(caller);
 
     /// <summary>Counts a message, of which only the header may have arrived. Returns an error if it must be refused.</summary>

@@ -147,9 +147,8 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
     private async Task<QueryOutcome> DescribeAsync(PreparedStatement statement)
     {
         var described = await session.DescribeAsync(statement.Text, statement.ParameterTypes);
-        statement.Description ??= described.Value;
+        steps.Describe(statement, described.Value, described.Value?.Columns ?? []);
         _fetch = described.Value is { IsFetch: true } ? described.Value : null;
-        statement.FixResultTypes(described.Value?.Columns ?? []);
         return described.IsOk ? default : await RefuseAsync(described.Error);
     }
 
@@ -278,7 +277,7 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
                 WriteColumns(description.ReturnsRows ? description.Columns : null, []);
                 break;
             case { Portal: { Results.Items: [{ Encoded: { Copy: null } } result] } portal }:
-                portal.Statement.FixResultTypes(result.Columns);
+                steps.Describe(portal.Statement, description: null, result.Columns);
                 writer.RowDescription(result.Columns, portal.Bind.BinaryColumns);
                 break;
             case { Portal.Results: not null }:

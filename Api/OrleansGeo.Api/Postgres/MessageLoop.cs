@@ -78,7 +78,7 @@ internal sealed class MessageLoop : IDisposable
     private GeoError? CountMemory()
     {
         var link = _session.Link;
-        _caller.Memory.Kept.Record(_steps.KeptBytes + link.PreparedBytes + (link.Cursors?.Bytes ?? 0));
+        _caller.Memory.Kept.Record(_steps.KeptBytes + link.PreparedBytes + (link.Cursors?.Bytes ?? 0) + _session.SettingsBytes);
         return _caller.Memory.Receive(_steps.PendingBytes + (_copy?.HeldBytes ?? 0), _reader.MessageBytes, _reader.HasContent);
     }
 

@@ -170,6 +170,15 @@ internal sealed partial class PendingSteps(PostgresLimits limits, MemoryShare ke
     /// <summary>Counts the rows that a portal keeps.</summary>
     public void Grow(Portal portal, long bytes) => _portals.Grow(portal, bytes);
 
+    /// <summary>Gives a statement its first description and result types, and counts their memory.</summary>
+    public void Describe(PreparedStatement statement, SqlDescription? description, ImmutableArray<SqlResultColumn> columns)
+    {
+        var before = statement.DescribedBytes;
+        statement.Description ??= description;
+        statement.FixResultTypes(columns);
+        _statements.Grow(statement, statement.DescribedBytes - before);
+    }
+
     public static GeoError NoPortal(string name) => PostgresError.Of(PostgresError.UndefinedPortal, $"portal \"{name}\" does not exist");
 
     private static GeoError NoStatement(string name) => PostgresError.Of(

@@ -23,6 +23,8 @@ internal abstract class PreparedObject(string name, long bytes)
 internal sealed class PreparedStatement(string name, string text, ImmutableArray<int> parameterTypes)
     : PreparedObject(name, (sizeof(char) * (name.Length + text.Length)) + (sizeof(int) * parameterTypes.Length))
 {
+    private const int ColumnBytes = 100;
+
     public string Text => text;
 
     /// <summary>The types as given, or as inferred once the statement was described.</summary>
@@ -36,6 +38,9 @@ internal sealed class PreparedStatement(string name, string text, ImmutableArray
 
     /// <summary>True once an Execute has named it. Then its execution finds mistakes in the text, and Parse need not.</summary>
     public bool IsExecuted { get; set; }
+
+    /// <summary>The approximate memory of its description and result types.</summary>
+    public long DescribedBytes => (sizeof(int) * ResultTypes.Length) + (ColumnBytes * (Description?.Columns.Length ?? 0));
 
     public void FixResultTypes(ImmutableArray<SqlResultColumn> columns) =>
         ResultTypes = ResultTypes.IsEmpty ? ImmutableArray.CreateRange(columns, static column => column.TypeOid) : ResultTypes;

@@ -35,18 +35,6 @@ internal sealed class ResultCursor(StoreSession session, SqlResult first)
     /// <summary>True while the store runs the query for further pieces.</summary>
     public bool IsStreaming => _piece.Encoded is { Rest.IsEmpty: false };
 
-    /// <summary>Returns the size of the rows of a result.</summary>
-    public static long SizeOf(SqlResult result)
-    {
-        var bytes = 0L;
-        foreach (var row in result.Encoded?.Messages ?? [])
-        {
-            bytes += row.Length;
-        }
-
-        return bytes;
-    }
-
     /// <summary>Writes the next rows, and the message that ends them. The caller must write an error instead of that message.</summary>
     /// <param name="writer">The connection.</param>
     /// <param name="rowsMax">The number of rows after which the portal is suspended; 0 for no limit.</param>
@@ -126,7 +114,7 @@ internal sealed class ResultCursor(StoreSession session, SqlResult first)
     private CursorState Suspend(MessageWriter writer)
     {
         writer.PortalSuspended();
-        Bytes = Bytes > 0 ? Bytes : SizeOf(_piece);
+        Bytes = Bytes > 0 ? Bytes : ResultSizes.Of(_piece);
         return CursorState.Suspended;
     }
 

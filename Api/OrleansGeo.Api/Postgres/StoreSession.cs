@@ -14,6 +14,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     private const int ResetCharsMax = 256;
 
     private readonly Lock _lock = new();
+    private readonly SettingsMemory _settingsMemory = new();
     private RequestOptions _options = new(TimeSpan.FromMilliseconds(GeoRequest.TimeoutMsMax)) { Source = caller.Source };
     private SqlSession _session = start with { IsInProcess = true };
     private ImmutableSortedDictionary<string, string> _reported = ImmutableSortedDictionary<string, string>.Empty;
@@ -32,6 +33,9 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     public required Action<ClientEncoding?> OnEncoding { get; set; }
 
     public SqlSessionStatus Status => _session.Status;
+
+    /// <summary>The approximate memory of its settings.</summary>
+    public long SettingsBytes => _settingsMemory.BytesOf(_session);
 
     /// <summary>True if its node is in this process, and so gets the properties of a batch that are not encoded.</summary>
     public bool IsBesideNode => Link.Pid != 0;

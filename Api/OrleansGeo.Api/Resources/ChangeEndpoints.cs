@@ -65,9 +65,12 @@ internal static class ChangeEndpoints
         }
 
         var first = await store.ReadChangesAsync(feed, request.Options, http.RequestAborted);
-        return first.IsOk || MustReconnect(http, first.Error)
-            ? new ChangeStream(store, feed, request.Options, first, until)
-            : new GeoProblem(first.Error, first.Meta);
+        var held = new HeldPage(http.RequestServices.GetRequiredService<NodeMemory>(), GeoRequest.SourceOf(http).Caller);
+        http.Response.RegisterForDispose(held);
+        var error = held.Replace(first);
+        return error is null || MustReconnect(http, error)
+            ? new ChangeStream(store, feed, request.Options, held, (first.Meta, error), until)
+            : new GeoProblem(error, first.Meta);
     }
 
     // A browser gives up after any status but 200, and connects again after a stream has ended.

@@ -47,6 +47,9 @@ internal sealed class NodeMemory(long bytesMax, Func<bool>? isHeapFull = null)
     /// <summary>The error for work in which an allocation has failed, and which has committed nothing.</summary>
     public static GeoError AllocationFailed { get; } = Refusal("overloaded", "this node could not allocate a value");
 
+    /// <summary>The error for a read that the node of a replica has refused.</summary>
+    public static GeoError ReplicaIsFull { get; } = Refusal("overloaded", "the node that has the rows is holding too many for others");
+
     /// <summary>The error for a failed allocation that may have interrupted a commit, or come after one.</summary>
     public static GeoError OutcomeUnknown { get; } = new(
         GeoErrorKind.OutcomeUnknown, "outcome-unknown", "the node ran out of memory; the last changes may have committed");

@@ -66,6 +66,11 @@ public interface IFrameReceiver
         connection.Flush();
     }
 
+    /// <summary>The transport has taken all frames that were written. Called on any thread.</summary>
+    void Sent()
+    {
+    }
+
     /// <summary>The connection has ended. Called once, after the last frame.</summary>
     void Ended();
 }
@@ -236,6 +241,8 @@ public sealed class FrameConnection(IDuplexPipe transport, IFrameReceiver receiv
                     Close();
                 }
             }
+
+            receiver.Sent();
         }
         catch (Exception)
         {

@@ -29,6 +29,9 @@ internal abstract class IncomingStream : IFrameReceiver
     /// <summary>The maximum number of requests that are executed at the same time.</summary>
     protected abstract int RequestsMax { get; }
 
+    /// <summary>Null if the peer limits the memory of its requests.</summary>
+    protected virtual StreamMemory? Memory => null;
+
     /// <summary>Completes when the peer of a draining node sends no more requests.</summary>
     public Task Left => _left.Task;
 
@@ -69,9 +72,12 @@ internal abstract class IncomingStream : IFrameReceiver
         }
     }
 
+    void IFrameReceiver.Sent() => Memory?.CountUnsent(_connection);
+
     void IFrameReceiver.Ended()
     {
         _left.TrySetResult();
+        Memory?.CountUnsent(_connection);
         CancellationTokenSource[] requests;
         lock (_requests)
         {
@@ -99,10 +105,10 @@ internal abstract class IncomingStream : IFrameReceiver
 
     private void Execute(long id, ReadOnlySpan<byte> request)
     {
-        var cancellation = new CancellationTokenSource();
+        var (cancellation, bytes) = (new CancellationTokenSource(), request.Length);
         lock (_requests)
         {
-            if (_requests.Count >= RequestsMax)
+            if (_requests.Count >= RequestsMax || Memory?.TryBegin(bytes) == false)
             {
                 Post(() => Respond(FrameKind.Busy, id, []));
                 return;
@@ -129,6 +135,7 @@ internal abstract class IncomingStream : IFrameReceiver
             lock (_requests)
             {
                 _requests.Remove(id);
+                Memory?.End(bytes);
             }
 
             Respond(kind, id, kind == FrameKind.Response ? response : []);
@@ -158,6 +165,7 @@ internal abstract class IncomingStream : IFrameReceiver
     {
         _mustFlush = false;
         _connection.Flush();
+        Memory?.CountUnsent(_connection);
     }
 }
 
@@ -179,6 +187,8 @@ internal sealed class IncomingPeerStream(NodeHost node, StreamChannel channel, I
 internal sealed class IncomingClientStream(NodeHost node, IDuplexPipe transport, StreamCaller caller) : IncomingStream(node, transport)
 {
     protected override int RequestsMax => ClientRequestsMax;
+
+    protected override StreamMemory? Memory { get; } = node.Memory is { } memory ? new(memory, caller) : null;
 
     protected override void Post(Action work) => Node.PostToGateway(work);
 

@@ -330,10 +330,11 @@ internal sealed class GatewayServices
 
     public static GeoError Deadline(string detail) => new(GeoErrorKind.DeadlineExceeded, "deadline-exceeded", detail, RetryAfterMs: 500);
 
-    /// <summary>Returns the error of a range whose queue or disk is full, or that is too large.</summary>
+    /// <summary>Returns the error of a range whose queue, memory or disk is full, or that is too large.</summary>
     public static GeoError TooBusy(RangeOutcome.Overloaded overloaded) =>
         overloaded.IsDiskFull ? StorageFull
             : overloaded.IsRangeTooLarge ? RangeTooLarge
+            : overloaded.IsOutOfMemory ? NodeMemory.ReplicaIsFull
             : new(GeoErrorKind.Overloaded, "overloaded", $"a queue is full: {overloaded.Queue}; nothing was done", RetryAfterMs: 100);
 
     private static GeoError RangeTooLarge { get; } = new(

@@ -68,6 +68,9 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
     /// <summary>The memory of its open transaction that has a share of its own, and so is not charged to the statements.</summary>
     public long TransactionBytesCounted { get; set; }
 
+    /// <summary>The memory of the notices and warnings of its finished statements.</summary>
+    public long MessageBytes { get; set; }
+
     public int Retries { get; set; }
 
     public bool HasChargedArrival { get; set; }

@@ -118,6 +118,9 @@ internal abstract partial record RangeOutcome
         /// <summary>The outcome of a write that would have to wait too long for its turn in a range that is too large.</summary>
         public static Overloaded RangeTooLarge { get; } = new("writes to an oversized range") { IsRangeTooLarge = true };
 
+        /// <summary>The outcome of a read for whose rows the node has no memory.</summary>
+        public static Overloaded OutOfMemory { get; } = new("large reads of the node") { IsOutOfMemory = true };
+
         /// <summary>True if disks are full, and not a queue.</summary>
         [Since(2)]
         internal bool IsDiskFull { get => field || Queue == ReleasedTexts.DiskSpace; init; }
@@ -125,6 +128,10 @@ internal abstract partial record RangeOutcome
         /// <summary>True if the range slows its writers, because it is too large.</summary>
         [Since(2)]
         internal bool IsRangeTooLarge { get; init; }
+
+        /// <summary>True if the node lacks memory.</summary>
+        [Since(4)]
+        internal bool IsOutOfMemory { get; init; }
     }
 
     /// <summary>The deadline passed at the range. <paramref name="Ambiguous"/> as for <see cref="NotLeaseholder"/>.</summary>

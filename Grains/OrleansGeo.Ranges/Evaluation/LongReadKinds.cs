@@ -41,6 +41,8 @@ internal sealed class LongLookup(
 
     public override KeySpan Span => range.Span;
 
+    public override long Bytes => _bytes;
+
     public override bool IsDone => values.Count == keys.Length || _bytes > bytesMax;
 
     public override (KeySpan Span, long Work)? Missed => _storageWork == 0 ? null : (KeyOrder.SpanOf(keys.AsSpan()), _storageWork);

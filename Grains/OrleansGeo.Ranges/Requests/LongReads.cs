@@ -32,9 +32,11 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
             var micros = caller.MicrosLeft(now);
             var isScan = read.Scan is not null;
             var hasRoom = _running < (isScan ? Math.Min(ScansMax, micros / 2 / PieceMicros) : RunningMax);
-            if (hasRoom)
+            using var memory = node.Options.Memory?.OpenBrief(caller: null);
+            var hasMemory = memory?.Set(read.Bytes) is null;
+            if (hasRoom && hasMemory)
             {
-                await ReadAsync(read, now.AddMicros(isScan ? micros / 2 : micros));
+                hasMemory = await ReadAsync(read, now.AddMicros(isScan ? micros / 2 : micros), memory);
                 node.IncomingRequests.ColumnLoader.Note(read.Range, read.Missed);
             }
             else
@@ -45,10 +47,16 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
 
             var answer = read.HasLargeAnswer ? await scheduler.ScanBesideAsync(read.Answer)
                 : isScan || read.IsDone ? read.Answer()
+                : !hasMemory ? RangeOutcome.Overloaded.OutOfMemory
                 : hasRoom ? new RangeOutcome.Expired(false)
                 : new RangeOutcome.Overloaded("long reads of the node");
             LoadMeter.CountLongAnswer(node, read.Range, caller, answer);
             node.Reply(caller, answer);
+        }
+        catch (OutOfMemoryException)
+        {
+            // A read changes nothing, so the replica is intact.
+            node.Reply(caller, RangeOutcome.Overloaded.OutOfMemory);
         }
         catch (Exception failure) when (!node.IsStopped && node.Replicas.TryGetValue(read.Range, out var replica) && !replica.Stopped)
         {
@@ -60,7 +68,8 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
         }
     }
 
-    private async Task ReadAsync(LongRead read, MonoTime until)
+    // Returns false if the node has no memory for the rows.
+    private async Task<bool> ReadAsync(LongRead read, MonoTime until, MemoryShare? memory)
     {
         using var readers = new ScanReaders(node, scheduler, read);
         _running++;
@@ -69,14 +78,19 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
             if (read.Scan is { } scan)
             {
                 await ScanAsync(scan, readers, until);
-                return;
+                return true;
             }
 
             do
             {
                 await readers.ContinueAsync();
+                if (memory?.Set(read.Bytes) is not null)
+                {
+                    return false;
+                }
             }
             while (!read.IsDone && HasTime(until));
+            return true;
         }
         finally
         {

@@ -59,13 +59,21 @@ internal sealed class CallStack(EvaluationContext context)
         Taken = Join(Taken, result.Sequences);
     }
 
-    /// <summary>Moves them to the result for the client.</summary>
-    public SqlResult Finish(SqlResult result) => result with
+    /// <summary>Moves them to the result for the client, as far as its request has room for further messages.</summary>
+    public SqlResult Finish(SqlResult result, WholeRequest request)
     {
-        Notices = [.. Code.Notices, .. result.Notices],
-        Warnings = [.. Code.Warnings, .. result.Warnings],
-        Sequences = Join(Taken, result.Sequences),
-    };
+        var count = new MessageCount(request.MessageBytes);
+        ImmutableArray<string> notices = [.. Code.Notices.Where(count.TryAdd)];
+        ImmutableArray<string> warnings = [.. Code.Warnings.Where(count.TryAdd)];
+        request.MessageBytes = count.Bytes;
+        var isCut = notices.Length + warnings.Length < Code.Notices.Count + Code.Warnings.Count;
+        return result with
+        {
+            Notices = [.. notices, .. result.Notices],
+            Warnings = [.. isCut ? warnings.Add(MessageCount.TooMany) : warnings, .. result.Warnings],
+            Sequences = Join(Taken, result.Sequences),
+        };
+    }
 
     /// <summary>Returns the error of the client's statement with the messages before it; null if it needs none.</summary>
     public GeoError? WithMessages(Exception failure, SqlConnection? connection)

@@ -59,12 +59,13 @@ internal sealed class DoRun : ICallSite
         }
 
         var result = new SqlResult([], []) { Command = code.Command, Settings = [.. run._settings] };
-        return request.Part.Inner is null ? stack.Finish(result) : result;
+        return request.Part.Inner is null ? stack.Finish(result, request.Scope.Whole) : result;
     }
 
     public GeoError? Obstacle() => Request.Scope.IsOver ? SqlErrors.OutOfTime : ChargeMemory();
 
-    public GeoError? ChargeMemory() => _memory.Set(Stack.Code.Bytes, isLasting: Stack.HasWaited);
+    public GeoError? ChargeMemory() =>
+        _memory.Set(Stack.Code.BytesWithMessages + Request.Scope.Whole.MessageBytes, isLasting: Stack.HasWaited);
 
     public void CheckBeside(PartPlan plan)
     {

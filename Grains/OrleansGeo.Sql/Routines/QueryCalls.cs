@@ -137,7 +137,7 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
     public GeoError? WithMessages(Exception failure) =>
         Request.Part.Inner is null ? Stack.WithMessages(failure, Request.Whole.Sql.Connection) : null;
 
-    public SqlResult Finish(SqlResult result) => Request.Part.Inner is null ? Stack.Finish(result) : result;
+    public SqlResult Finish(SqlResult result) => Request.Part.Inner is null ? Stack.Finish(result, Request.Scope.Whole) : result;
 
     public GeoError? Obstacle() => outer.Obstacle();
 

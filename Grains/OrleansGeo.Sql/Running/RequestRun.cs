@@ -47,8 +47,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     ITriggerHost IQueryHost.Triggers => _routines!.Triggers!;
 
     // The memory that it shares with the statements of its routines.
-    private long SharedBytes =>
-        Math.Max(0, (_transaction?.Bytes ?? 0) - run.Scope.Whole.TransactionBytesCounted) + (_routines?.Stack.Code.Bytes ?? 0);
+    private long SharedBytes => Math.Max(0, (_transaction?.Bytes ?? 0) - run.Scope.Whole.TransactionBytesCounted)
+        + (_routines?.Stack.Code.BytesWithMessages ?? 0) + run.Scope.Whole.MessageBytes;
 
     private SpillSettings Spilling => run.Core.SpillQuota.Settings;
 

@@ -34,10 +34,7 @@ internal sealed class BatchResults(SqlBatch batch)
     {
         Reach(command);
         _results.Add((command, result.Columns.All(static column => Ascii.IsValid(column.Name)) ? result : WithEncoding(result, settings)));
-        foreach (var row in result.Encoded?.Messages ?? [])
-        {
-            _bytes += row.Length;
-        }
+        _bytes += ResultSizes.Of(result);
     }
 
     /// <summary>Adds the outcomes of statements that were executed together.</summary>

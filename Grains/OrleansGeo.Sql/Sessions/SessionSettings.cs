@@ -120,6 +120,16 @@ internal static class SessionSettings
 
     public static string DisplayName(string name) => ByName.GetValueOrDefault(name)?.Name ?? name;
 
+    /// <summary>Counts a new value against the memory of its connection. A savepoint may keep the earlier one.</summary>
+    /// <exception cref="SqlException">The node has no memory for it.</exception>
+    public static void Reserve(MemoryShare? memory, string name, string? value)
+    {
+        if (value is not null && memory?.Grow(sizeof(char) * Math.Min(CharsMax, name.Length + value.Length)) is { } refusal)
+        {
+            throw new SqlException(SqlStates.OutOfMemory, refusal.Detail);
+        }
+    }
+
     /// <summary>Returns the usual form of a value, or null for the default. A name with a dot is the application's own.</summary>
     /// <exception cref="SqlException">The setting is unknown, or cannot have the value.</exception>
     public static string? Read(string name, string? value)

@@ -113,6 +113,20 @@ public sealed class ChangeStreamTests
         Assert.Contains("\"status\":403", text, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_page_that_does_not_fit_into_memory_ends_the_stream_before_it()
+    {
+        var (memory, large) = (new NodeMemory(1 << 20), PageOf(new string('x', 400_000)));
+        await using var api = await ApiFixture.StartAsync(services: services => services.AddSingleton(memory));
+        api.Store.Feed = _ => (large, null);
+        (await api.SendAsync("GET", $"{Path}?until=now", null as string, s_lines)).Is(429);
+
+        api.Store.Feed = request => (request.Start is ChangeStart.After ? large : PageOf(new string('x', 100_000)), null);
+        var lines = (await api.SendAsync("GET", Path, null as string, s_lines)).Is(200).Text.TrimEnd().Split('\n');
+        Assert.Matches("""^{"event":"problem","problem":{.*"status":429.*},"cursor":"page"}$""", lines[2]);
+        await Eventually.HoldsAsync("the memory is free", () => memory.UsedBytes == 0);
+    }
+
     private static ChangePage PageOf(string name) => new(
         [new("city", ChangeKind.Insert, [Datum.FromInt64(1)], new(5), new([new("name", Datum.FromString(name))]), null, "change")],
         new(9), "page");

@@ -61,5 +61,37 @@ public sealed class ConnectionMemoryTests(ShopCluster shop) : IClassFixture<Shop
         await Eventually.HoldsAsync("the memory is free", () => _memory.UsedBytes == 0);
     }
 
+    [Fact]
+    public async Task Descriptions_of_prepared_statements_count()
+    {
+        var query = $"SELECT {string.Join(',', Enumerable.Repeat(1, 1_000))}";
+        await using var host = await StartAsync();
+        await using var client = await host.ConnectAsync();
+        var answers = "";
+        for (var i = 0; i < 20 && !answers.Contains("ERROR", StringComparison.Ordinal); i++)
+        {
+            answers = await client.Parse(query, $"s{i}").Describe('S', $"s{i}").Sync().ReadAsync();
+        }
+
+        Assert.Equal("ERROR 53200, ready I", answers);
+    }
+
+    [Fact]
+    public async Task Settings_that_savepoints_keep_count_until_the_transaction_ends()
+    {
+        await using var host = await StartAsync();
+        await using var client = await host.ConnectAsync();
+        var answers = await client.Query("BEGIN").ReadAsync();
+        for (var i = 0; i < 40 && !answers.Contains("ERROR", StringComparison.Ordinal); i++)
+        {
+            var settings = Enumerable.Range(0, 20).Select(name => $"SET LOCAL app.v{name} = '{i,900}';");
+            answers = await client.Query($"{string.Concat(settings)} SAVEPOINT s").ReadAsync();
+        }
+
+        Assert.EndsWith("ERROR 53200, ready E", answers, StringComparison.Ordinal);
+        Assert.Equal("ROLLBACK, ready I", await client.Query("ROLLBACK").ReadAsync());
+        await Eventually.HoldsAsync("the memory is free", () => _memory.UsedBytes == 0);
+    }
+
     private Task<PostgresHost> StartAsync() => PostgresHost.StartAsync(shop, services => services.AddSingleton(_memory));
 }

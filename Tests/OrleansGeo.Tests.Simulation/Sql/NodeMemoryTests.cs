@@ -105,6 +105,36 @@ public sealed class NodeMemoryTests
     }
 
     [Fact]
+    public void Replica_refuses_a_long_read_when_its_node_holds_too_many_rows_for_others()
+    {
+        Assert.Null(Ask("modest", "INSERT INTO items (id, region) SELECT g, repeat('x', 200) FROM generate_series(10, 909) g").State);
+        var keys = Enumerable.Range(10, 900).Select(static id => ImmutableArray.Create(Datum.FromInt64(id))).ToImmutableArray();
+        var options = SqlHost.Patient with { Source = new("modest", null, null, null) };
+        using (var others = _memory.OpenBrief(caller: null))
+        {
+            others.Record(BudgetBytes / 16 * 13);
+            Assert.True(Read() is { } refusal && NodeMemory.IsRefusal(refusal));
+        }
+
+        Assert.Null(Read());
+        Assert.Equal(0, _memory.UsedBytes);
+
+        GeoError? Read() =>
+            _host.Ask(7, store => store.ReadRowsAsync(new(SqlHost.Database, "items"), keys, ReadBound.Strong, options, default)).Error;
+    }
+
+    [Fact]
+    public void Notices_of_a_request_have_one_limit()
+    {
+        const string Chatter = "DO $$ BEGIN FOR i IN 1..40 LOOP RAISE NOTICE '%', repeat('x', 10000); END LOOP; END $$;";
+
+        var results = Ask("modest", string.Concat(Enumerable.Repeat(Chatter, 4))).Results.ToList();
+
+        Assert.Equal([40, 40, 24, 0], results.Select(static result => result.Notices.Length));
+        Assert.Equal([0, 0, 1, 1], results.Select(static result => result.Warnings.Length));
+    }
+
+    [Fact]
     public void Full_heap_and_failed_allocation_end_only_the_large_statement()
     {
         const string Large = "SELECT length(repeat('x', 1500000 + id::int)) FROM items WHERE id = 1";

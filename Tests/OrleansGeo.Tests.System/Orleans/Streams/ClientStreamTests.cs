@@ -128,6 +128,36 @@ public sealed class ClientStreamTests : IDisposable
     }
 
     [Fact]
+    public async Task Large_request_is_refused_when_the_node_has_no_memory()
+    {
+        await using var cluster = await TcpCluster.StartAsync("us-east1-a");
+        using var services = new ServiceCollection().BuildServiceProvider();
+        using var lifetime = new CancellationTokenSource();
+        var (client, memory) = (new SlowClient(), cluster.Services.Single().GetRequiredService<NodeMemory>());
+        var dialer = new StreamDialer(services, static _ => { }, lifetime.Token);
+        var greeting = new StreamGreeting(cluster.Id, "", StreamGreeting.StoreChannel);
+        var (stream, _) = await dialer.OpenAsync(cluster.Gateways[0], greeting, client, Cancellation);
+        using (var others = memory.OpenBrief("others"))
+        {
+            others.Record(memory.BytesMax);
+            Assert.Equal((FrameKind.Busy, 1), await AskAsync(1, keyChars: 100_000));
+            Assert.Equal((FrameKind.Response, 2), await AskAsync(2, keyChars: 10));
+        }
+
+        Assert.Equal((FrameKind.Response, 3), await AskAsync(3, keyChars: 100_000));
+        Assert.Equal(0, memory.UsedBytes);
+        await lifetime.CancelAsync();
+
+        Task<(FrameKind, long)> AskAsync(long id, int keyChars)
+        {
+            var read = new ReadRow(City, [Datum.FromString(new string('x', keyChars))], ReadBound.Strong);
+            stream.Write(FrameKind.Request, id, StoreWire.EncodeRequest(read, Options));
+            stream.Flush();
+            return client.NextAsync();
+        }
+    }
+
+    [Fact]
     public async Task Ports_accept_only_their_own_streams_of_the_same_cluster()
     {
         await using var cluster = await TcpCluster.StartAsync("us-east1-a", "us-east1-b");
