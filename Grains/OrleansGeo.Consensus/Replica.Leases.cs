@@ -137,7 +137,7 @@ internal sealed partial class Replica
         StartPeers();
         AppendOwn(EntryKind.LeaderStart, default);
         _leaderStart = LastIndex;
-        _maxWitnessTruncateIndex = LastIndex;
+        _truncation.Highest = LastIndex;
         _leaseCheckAt = now.AddMicros(_settings.SupportMicros);
         foreach (var peer in _peers)
         {

@@ -9,14 +9,9 @@ namespace OrleansGeo.Consensus;
 /// <para>
 /// <b>A majority of every half, not counting the witness, holds the entries that a witness has truncated.</b> Any voters that can elect a
 /// leader then include one that has them. The leader computes this index (<see cref="QuorumHeldIndex"/>) and sends it to the witness with
-/// its appends. All indexes that it or earlier leaders may have sent are at or below <see cref="_maxWitnessTruncateIndex"/>: voters change
+/// its appends. All indexes that it or earlier leaders may have sent are at or below <see cref="WitnessTruncation.Highest"/>: voters change
 /// only to a set in which a majority holds the log up to there. A witness that was away for long gets a new start of its log; it was not
 /// needed to commit the entries before that.
-/// </para>
-/// <para>
-/// While too many voters are away, the log of the witness grows, and only its end stays in memory (<see cref="UnloadLog"/>). The full
-/// replicas keep that log too, so that the voters catch up without a snapshot. A snapshot would skip the splits of the outage: it would
-/// remove the older rows of the new ranges from the voter, and let the witness truncate their writes, before their own snapshots arrive.
 /// </para>
 /// <para>
 /// The configuration says which members should be witnesses. Each replica knows whether it has applied state, and says so in every reply. A
@@ -44,13 +39,7 @@ internal sealed partial class Replica
     // An idle range sends no message only to allow the truncation of fewer entries.
     private const int IdleEntriesMax = 64;
 
-    // The voters of one region do not fail at exactly the same entry. One that lags further behind the majority gets a snapshot.
-    private const int LaggingEntriesMax = 4_096;
-
-    private LogIndex _maxWitnessTruncateIndex;
-    private LogIndex _witnessTruncateIndex;
-    private LogIndex _allowedTruncateIndex;
-    private MonoTime _truncatePausedUntil = MonoTime.Never;
+    private readonly WitnessTruncation _truncation = new();
 
     private readonly struct HeldValues(Replica replica, Configuration configuration) : INodeValue
     {
@@ -72,7 +61,7 @@ internal sealed partial class Replica
     public bool HasUnloadedEntries => _log.Unloaded > _log.Truncated;
 
     /// <summary>At a leader: true if enough other voters hold all entries that a witness may have truncated.</summary>
-    public bool IsWitnessLogCovered => IsLeader && QuorumHeldIndex() >= _maxWitnessTruncateIndex;
+    public bool IsWitnessLogCovered => IsLeader && QuorumHeldIndex() >= _truncation.Highest;
 
     private bool IsWitness => (IsLogOnly || (Configuration?.IsWitness(Self) ?? false)) && !PlantedBug.Is(BugLeads);
 
@@ -113,28 +102,13 @@ internal sealed partial class Replica
             return default;
         }
 
-        if (now >= _truncatePausedUntil)
-        {
-            _witnessTruncateIndex = LogIndex.Max(_witnessTruncateIndex, PlantedBug.Is(BugLetsGoEarly) ? _commit : QuorumHeldIndex());
-            _maxWitnessTruncateIndex = LogIndex.Max(_maxWitnessTruncateIndex, _witnessTruncateIndex);
-        }
-
-        var forVoters = TruncateIndexOfVoters(_witnessTruncateIndex);
-        _allowedTruncateIndex = LogIndex.Max(_allowedTruncateIndex, forVoters);
-        return peer.SentTruncateIndex = isWitness ? _witnessTruncateIndex : forVoters;
+        _truncation.Advance(PlantedBug.Is(BugLetsGoEarly) ? _commit : QuorumHeldIndex(), now);
+        var forVoters = TruncateIndexOfVoters(_truncation.OfWitness);
+        _truncation.Allow(forVoters);
+        return peer.SentTruncateIndex = isWitness ? _truncation.OfWitness : forVoters;
     }
 
-    private LogIndex TruncateIndexOfVoters(LogIndex held)
-    {
-        var lowest = held;
-        foreach (var peer in _peers)
-        {
-            var isAwaited = Configuration!.IsVoter(peer.Peer) && !peer.IsLogOnly && held.Value - peer.Match.Value <= LaggingEntriesMax;
-            lowest = isAwaited ? LogIndex.Min(lowest, peer.Match) : lowest;
-        }
-
-        return lowest;
-    }
+    private LogIndex TruncateIndexOfVoters(LogIndex held) => WitnessTruncation.OfVoters(held, Configuration!, _peers);
 
     // The voters may catch up after the last write. Without a message, a peer would keep the log of the whole outage until the next.
     private bool IsTruncationDue(PeerProgress peer) => !Configuration!.Witnesses.IsEmpty && QuorumHeldIndex() == _commit
@@ -145,12 +119,12 @@ internal sealed partial class Replica
     private bool HoldsTruncatedEntries(Configuration target, MonoTime now)
     {
         if (!target.Voters.Any(voter => KeepsOnlyLog(voter, target))
-            || Quorum.Reached(target, new HeldValues(this, target)) >= _maxWitnessTruncateIndex.Value)
+            || Quorum.Reached(target, new HeldValues(this, target)) >= _truncation.Highest.Value)
         {
             return true;
         }
 
-        _truncatePausedUntil = now.AddMicros(_settings.SupportMicros);
+        _truncation.Pause(now.AddMicros(_settings.SupportMicros));
         return false;
     }
 
@@ -160,7 +134,7 @@ internal sealed partial class Replica
         if (peer.IsLogOnly && peer.State != ProgressState.Replicate)
         {
             // The peer's log may begin here.
-            _maxWitnessTruncateIndex = LogIndex.Max(_maxWitnessTruncateIndex, reply.Index);
+            _truncation.Highest = LogIndex.Max(_truncation.Highest, reply.Index);
         }
 
         peer.StateChecked(peer.IsLogOnly == Configuration!.IsWitness(peer.Peer), now);
@@ -185,8 +159,8 @@ internal sealed partial class Replica
 
     private void ApplyTruncateIndex(Message append)
     {
-        _allowedTruncateIndex = LogIndex.Max(_allowedTruncateIndex, append.Hint);
-        if (!IsLogOnly && Configuration!.IsWitness(Self) && _commit >= _log.ConfigurationIndex && _allowedTruncateIndex >= _log.Truncated)
+        _truncation.Allow(append.Hint);
+        if (!IsLogOnly && Configuration!.IsWitness(Self) && _commit >= _log.ConfigurationIndex && _truncation.Allowed >= _log.Truncated)
         {
             IsLogOnly = true;
             Effects.DropsState = true;

@@ -295,7 +295,7 @@ internal sealed partial class Replica
             return _log.Truncated;
         }
 
-        var limit = KeepsLogForVoters ? LogIndex.Min(_applied, _allowedTruncateIndex) : _applied;
+        var limit = KeepsLogForVoters ? LogIndex.Min(_applied, _truncation.Allowed) : _applied;
         if (neededFrom is { } needed && bytes <= snapshotBytesMax)
         {
             limit = LogIndex.Min(limit, needed.Previous);
