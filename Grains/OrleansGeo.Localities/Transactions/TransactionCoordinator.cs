@@ -482,9 +482,7 @@ internal sealed class TransactionCoordinator(
         return scope.Ok(result, "strong", result.CommitTimestamp);
     }
 
-    // An error of a lock says that nothing was written, which is not known while an earlier write may still be executed.
-    private GeoResult<TransactionResult> Fail(GeoError error) => scope.Fail<TransactionResult>(
-        scope.HasOpenWrite && (LockErrors.IsDeadlock(error) || LockErrors.IsUnavailable(error)) ? TransactionRefusals.Unknown : error);
+    private GeoResult<TransactionResult> Fail(GeoError error) => scope.Fail<TransactionResult>(TransactionRefusals.Report(scope, error));
 
     // The caller may make a new body from the current rows, and run it with the same age.
     private GeoResult<TransactionResult> Refused(RangeOutcome.Refused refusal)

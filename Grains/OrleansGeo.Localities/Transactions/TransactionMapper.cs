@@ -320,6 +320,13 @@ internal static class TransactionRefusals
         "outcome-unknown",
         "the outcome of the transaction is not known; retry with the same idempotency key to find out");
 
+    /// <summary>
+    /// Returns the error for the client. One of a lock says that nothing was written, which is not known while an earlier write may still
+    /// be executed.
+    /// </summary>
+    public static GeoError Report(RequestState scope, GeoError error) =>
+        scope.HasOpenWrite && (LockErrors.IsDeadlock(error) || LockErrors.IsUnavailable(error)) ? Unknown : error;
+
     /// <summary>The answer to a repeated request that has taken effect, but whose rows cannot be reached or are no longer kept.</summary>
     public static GeoError CommittedWithoutResult(HlcTimestamp at) => new(
         GeoErrorKind.OutcomeUnknown,
