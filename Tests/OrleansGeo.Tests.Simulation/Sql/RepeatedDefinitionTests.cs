@@ -38,21 +38,28 @@ public sealed class RepeatedDefinitionTests
         Assert.Equal(GeoErrorKind.IdempotencyMismatch, _host.Define("DROP TABLE t", options: options, node: 4).Error?.Kind);
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
     [Long]
-    [ShowsPlantedBug(SchemaFences.BugAwaitsRemoved, "the repeat has no answer")]
-    public void A_repeat_is_answered_after_its_table_was_purged()
+    [ShowsPlantedBug(SchemaFences.BugAwaitsRemoved, "the repeat has no answer", false)]
+    public void A_repeat_is_answered_after_its_table_was_purged(bool isSql)
     {
+        var table = new TableRef(SqlHost.Database, "t");
         Ok(_host.Define("CREATE TABLE t (a int PRIMARY KEY); ALTER TABLE t ADD b int DEFAULT 2"));
-        Ok(_host.Define("ALTER TABLE t DROP b", options: s_keyed));
-        Ok(_host.Ask(1, store => store.PurgeTableAsync(new(SqlHost.Database, "t"), SqlHost.Patient, default)));
+        Assert.Null(DropColumn(node: 1));
+        Ok(_host.Ask(1, store => store.PurgeTableAsync(table, SqlHost.Patient, default)));
         _host.Crash([new(8)]);
         _host.Restart([new(8)]);
         _host.RunFor(15_000);
 
-        var again = _host.Define("ALTER TABLE t DROP b", options: s_keyed, node: 8);
+        var again = DropColumn(node: 8);
 
-        Assert.True(again.IsOk, $"the repeat has no answer: {again.Error}");
+        Assert.True(again is null, $"the repeat has no answer: {again}");
+
+        GeoError? DropColumn(int node) => isSql
+            ? _host.Define("ALTER TABLE t DROP b", options: s_keyed, node: node).Error
+            : _host.Ask(node, store => store.AlterTableAsync(table, new TableAlteration.DropColumn("b"), s_keyed, default)).Error;
     }
 
     [Fact]

@@ -159,7 +159,7 @@ public sealed class JobDeadlockTests
     public void A_new_column_behind_a_build_that_a_transaction_holds_up_gets_its_lock_timeout()
     {
         var (writer, migrator) = (_story.Begin(1, ReadCommitted, Insert), _story.Connect(4));
-        _story.StartWaiting(_story.Connect(2), Build);
+        _ = _story.StartWaiting(_story.Connect(2), Build);
         _story.Send(migrator, "SET lock_timeout = 600");
 
         Assert.Equal(("55P03", ""), (_story.Send(migrator, "ALTER TABLE items ADD extra int"), _story.Send(writer, "COMMIT")));
