@@ -63,7 +63,10 @@ internal sealed class RangeAvailability(IGatewayHost host)
             : range.Goal;
 
     /// <summary>Returns why the range does not meet its survival goal now; null when it does.</summary>
-    public string? Shortfall(RangeDescriptor range) => Shortfall(range, GoalOf(range), voters => FitPlaces(range.Id, voters));
+    public string? Shortfall(RangeDescriptor range) => Shortfall(range, GoalOf(range));
+
+    /// <summary>Returns why the range does not meet a goal now; null when it does.</summary>
+    public string? Shortfall(RangeDescriptor range, SurvivalGoal goal) => Shortfall(range, goal, voters => FitPlaces(range.Id, voters));
 
     /// <summary>Returns why the range does not meet the goal that it has reached before, counting every voter whose node is live.</summary>
     public string? ShortfallOfLiveNodes(RangeDescriptor range) => Shortfall(range, range.Goal, Places);

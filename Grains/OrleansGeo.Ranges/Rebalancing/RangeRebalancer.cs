@@ -236,7 +236,7 @@ internal sealed class RangeRebalancer(Node node)
 
     private int Urgency(RangeReplica replica) =>
         replica.Id == SystemKeys.RangeId ? 0
-        : _availability.Shortfall(replica.Descriptor!) is not null ? 1
+        : _availability.Shortfall(replica.Descriptor!, replica.Descriptor!.Goal) is not null ? 1
         : _moves.ContainsKey(replica.Id) ? 3
         : 2;
 
