@@ -237,6 +237,25 @@ public sealed class RecoveredTableTests
 
     [Fact]
     [Long]
+    public void A_view_keeps_its_triggers_if_its_table_is_restored_for_use()
+    {
+        Ok(Host.Define("""
+            CREATE TABLE k (id int PRIMARY KEY); INSERT INTO k VALUES (1); CREATE VIEW t AS TABLE k;
+            CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+            CREATE TRIGGER keep INSTEAD OF DELETE ON t FOR EACH ROW EXECUTE FUNCTION keep()
+            """));
+        _story.BackUp(Spec("b"));
+        Ok(Host.Define("DROP TABLE k CASCADE"));
+
+        _story.End(Ok(_story.Try((store, options) => store.RestoreBackupAsync(
+            new(new("main", "b"), Database) { Tables = Pairs(("t", "old"), ("k", "k")) }, options, default))));
+
+        Ok(Host.Define("DELETE FROM old"));
+        Assert.Equal("1", Host.Define("TABLE k").Text());
+    }
+
+    [Fact]
+    [Long]
     public void A_table_whose_goal_needs_more_regions_than_are_left_reports_that_it_has_lost_it()
     {
         Ok(Host.Define("CREATE TABLE t (id int PRIMARY KEY) SURVIVE REGION FAILURE"));

@@ -8,9 +8,9 @@ internal sealed class LeftOutParts
     private readonly List<string> _names = [];
 
     /// <inheritdoc cref="DetachedTables.Detach"/>
-    public TableInfo Detach(TableInfo table, IReadOnlyCollection<long> along)
+    public TableInfo Detach(TableInfo table, IReadOnlyCollection<long> along, bool showsCopies = false)
     {
-        var detached = DetachedTables.Detach(table, along);
+        var detached = DetachedTables.Detach(table, along, showsCopies);
         _names.AddRange(DetachedTables.LeftOut(table.Spec, detached.Spec));
         return detached;
     }

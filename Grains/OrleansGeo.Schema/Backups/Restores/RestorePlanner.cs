@@ -138,7 +138,9 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
     private static List<TableInfo> Complete(Plan plan, List<TableInfo> chosen, Func<TableInfo, bool> isCopy, out GeoError? error)
     {
         var along = chosen.Select(static one => one.Id).ToHashSet();
-        var records = plan.Uses.Complete(chosen.ConvertAll(one => isCopy(one) ? plan.LeftOut.Detach(one, along) : one));
+        var copies = chosen.Where(isCopy).Select(static one => one.Identity).ToHashSet();
+        var records = plan.Uses.Complete(
+            chosen.ConvertAll(one => isCopy(one) ? plan.LeftOut.Detach(one, along, plan.Uses.ShowsOnly(one, copies)) : one));
         error = records.Where(one => !isCopy(one))
             .SelectMany(plan.Uses.FindOutdatedIndexes, static (one, index) => IndexedFunctions.Refusal(one.Spec, index)).FirstOrDefault();
         return records.ConvertAll(one => plan.LeftOut.RemoveIndexes(one, plan.Uses.FindOutdatedIndexes(one)));

@@ -33,6 +33,14 @@ internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnum
     public IndexSpec[] FindOutdatedIndexes(TableInfo record) =>
         IndexedFunctions.FindOutdated(record.Spec, FindSaved, identity => _present.GetValueOrDefault(identity) ?? FindSaved(identity));
 
+    /// <summary>True if the query of a view reads tables or views, and all of them have one of some identities.</summary>
+    public bool ShowsOnly(TableInfo record, HashSet<long> identities)
+    {
+        var shown = record.Spec.Uses.Where(static use => use.User == UserKind.Record).Select(static use => use.Record)
+            .Where(identity => FindSaved(identity)?.Spec.Kind is RecordKind.Table or RecordKind.View).ToList();
+        return shown.Count > 0 && identities.IsSupersetOf(shown);
+    }
+
     /// <summary>Returns null if each of these records will have what it needs.</summary>
     public GeoError? Check(List<RestoredTable> tables)
     {

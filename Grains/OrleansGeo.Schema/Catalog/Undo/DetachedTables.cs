@@ -12,10 +12,11 @@ internal static class DetachedTables
     /// <summary>Returns a table without these parts.</summary>
     /// <param name="table">The table.</param>
     /// <param name="along">The ids of the records that are restored with it.</param>
-    public static TableInfo Detach(TableInfo table, IReadOnlyCollection<long> along)
+    /// <param name="showsCopies">True for a view all of whose tables get other names too.</param>
+    public static TableInfo Detach(TableInfo table, IReadOnlyCollection<long> along, bool showsCopies = false)
     {
         // A view has no rows of its own. Without its INSTEAD OF triggers, it would write the tables in use that they protect.
-        if (table.Spec.Kind == RecordKind.View && !ShowsAny(table, along))
+        if (table.Spec.Kind == RecordKind.View && !showsCopies)
         {
             return table;
         }
@@ -40,7 +41,4 @@ internal static class DetachedTables
     /// <summary>Names the goal of a table if its database no longer has the regions for it.</summary>
     public static IEnumerable<string> LostGoal(TableSpec before, TableSpec after) =>
         (before.Survive, after.Survive) is (SurvivalGoal.Region, null) ? ["survival goal region"] : [];
-
-    private static bool ShowsAny(TableInfo view, IReadOnlyCollection<long> records) =>
-        view.Spec.Uses.Any(use => use.User == UserKind.Record && records.Contains(use.Record));
 }
