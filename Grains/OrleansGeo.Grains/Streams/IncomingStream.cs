@@ -82,6 +82,7 @@ internal abstract class IncomingStream : IFrameReceiver
         lock (_requests)
         {
             requests = [.. _requests.Values];
+            Memory?.EndAll();
         }
 
         foreach (var request in requests)

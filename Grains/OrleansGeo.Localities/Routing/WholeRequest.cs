@@ -68,8 +68,10 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
     /// <summary>The memory of its open transaction that has a share of its own, and so is not charged to the statements.</summary>
     public long TransactionBytesCounted { get; set; }
 
-    /// <summary>The memory of the notices and warnings of its finished statements.</summary>
-    public long MessageBytes { get; set; }
+    /// <summary>The memory of the messages of its finished statements. A transaction that begins again drops them.</summary>
+    public (long Notices, long Warnings) Messages { get; set; }
+
+    public long MessageBytes => Messages.Notices + Messages.Warnings;
 
     public int Retries { get; set; }
 

@@ -117,6 +117,7 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
 
             _core.Host.Metrics?.Retried("transaction");
             request.Scope.AddRetry();
+            request.Scope.Whole.Messages = default;
             await _core.BackOffAsync(scope, round);
         }
     }

@@ -62,10 +62,11 @@ internal sealed class CallStack(EvaluationContext context)
     /// <summary>Moves them to the result for the client, as far as its request has room for further messages.</summary>
     public SqlResult Finish(SqlResult result, WholeRequest request)
     {
-        var count = new MessageCount(request.MessageBytes);
-        ImmutableArray<string> notices = [.. Code.Notices.Where(count.TryAdd)];
-        ImmutableArray<string> warnings = [.. Code.Warnings.Where(count.TryAdd)];
-        request.MessageBytes = count.Bytes;
+        // The session may hide the notices, so they must not take the room of warnings.
+        var (ofNotices, ofWarnings) = (new MessageCount(request.Messages.Notices), new MessageCount(request.Messages.Warnings));
+        ImmutableArray<string> notices = [.. Code.Notices.Where(ofNotices.TryAdd)];
+        ImmutableArray<string> warnings = [.. Code.Warnings.Where(ofWarnings.TryAdd)];
+        request.Messages = (ofNotices.Bytes, ofWarnings.Bytes);
         var isCut = notices.Length + warnings.Length < Code.Notices.Count + Code.Warnings.Count;
         return result with
         {

@@ -30,6 +30,7 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
 
             core.Host.Metrics?.Retried("transaction");
             scope.AddRetry();
+            scope.Whole.Messages = default;
             await (round < RoundsWithoutPause ? Task.CompletedTask : core.BackOffAsync(scope, round - RoundsWithoutPause));
         }
     }

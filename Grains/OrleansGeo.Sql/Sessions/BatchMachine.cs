@@ -222,6 +222,8 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
                 ? new SessionAction.LockTables(TextOf(_at.Command.Text), new(_at.Index, _at.Start, TextOf(_at.Text), alone), locking)
                 : new SessionAction.Parse(_at.Text),
             SessionStatement.RollBackTo back => RollBackTo(back),
+            SessionStatement.Set { Value: not null } or SessionStatement.Savepoint
+                when SessionSettings.Reserve(State.Session.Link, _at.Statement) is { } refusal => throw refusal,
             SessionStatement.Set set when Version < ClusterVersion.Third => SetBesideOlderNodes(set),
             SessionStatement.Execute when _at.Query is { } bound => Queue(bound.Part),
             SessionStatement.Execute or SessionStatement.Fetch when _results.IsFull =>

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using OrleansGeo.Sql.Planning.Syntax;
 using static OrleansGeo.Sql.SettingForms;
 
 namespace OrleansGeo.Sql;
@@ -120,14 +121,14 @@ internal static class SessionSettings
 
     public static string DisplayName(string name) => ByName.GetValueOrDefault(name)?.Name ?? name;
 
-    /// <summary>Counts a new value against the memory of its connection. A savepoint may keep the earlier one.</summary>
-    /// <exception cref="SqlException">The node has no memory for it.</exception>
-    public static void Reserve(MemoryShare? memory, string name, string? value)
+    /// <summary>
+    /// Returns null if a connection has the memory for SET or SAVEPOINT. The values of set_config arrive after the commit of their
+    /// statement, so they are refused only when a savepoint would keep them.
+    /// </summary>
+    public static SqlException? Reserve(SqlSessionLink? link, SqlStatement statement)
     {
-        if (value is not null && memory?.Grow(sizeof(char) * Math.Min(CharsMax, name.Length + value.Length)) is { } refusal)
-        {
-            throw new SqlException(SqlStates.OutOfMemory, refusal.Detail);
-        }
+        var chars = statement is SessionStatement.Set { Value: { } value } set ? Math.Min(CharsMax, set.Name.Length + value.Length) : 0;
+        return link?.KeptMemory?.Grow(sizeof(char) * chars) is { } refusal ? new(SqlStates.OutOfMemory, refusal.Detail) : null;
     }
 
     /// <summary>Returns the usual form of a value, or null for the default. A name with a dot is the application's own.</summary>

@@ -320,7 +320,6 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
                     Execute(earlier);
                 }
 
-                SessionSettings.Reserve(Session.Link?.KeptMemory, set.Name, set.Value);
                 return Set(set.Tag, set.IsLocal, (set.Name, set.Value));
             case SessionStatement.SetModes { Modes: var (level, isReadOnly), IsDefault: var isDefault }:
                 (string Name, string? Value)[] modes =

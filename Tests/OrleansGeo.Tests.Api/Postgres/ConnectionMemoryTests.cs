@@ -93,5 +93,22 @@ public sealed class ConnectionMemoryTests(ShopCluster shop) : IClassFixture<Shop
         await Eventually.HoldsAsync("the memory is free", () => _memory.UsedBytes == 0);
     }
 
+    [Fact]
+    public async Task Write_that_changes_settings_is_not_refused_after_its_commit()
+    {
+        var table = await shop.NewTableAsync();
+        await using var host = await StartAsync();
+        await using var client = await host.ConnectAsync();
+        using var others = _memory.OpenBrief("others");
+        others.Record(_memory.BytesMax);
+
+        var answers = await client.Query($"""
+            DELETE FROM {table}; SELECT count(set_config('app.v' || g, repeat('x', 900), false)) FROM generate_series(1, 20) g
+            """).ReadAsync();
+
+        Assert.EndsWith("SELECT 1, ready I", answers, StringComparison.Ordinal);
+        Assert.Equal("BEGIN, ERROR 53200, ready E", await client.Query("BEGIN; SAVEPOINT s").ReadAsync());
+    }
+
     private Task<PostgresHost> StartAsync() => PostgresHost.StartAsync(shop, services => services.AddSingleton(_memory));
 }

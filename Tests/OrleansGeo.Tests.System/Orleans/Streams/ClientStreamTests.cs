@@ -196,7 +196,13 @@ public sealed class ClientStreamTests : IDisposable
 
         public async Task<(FrameKind Kind, long Id)> NextAsync() => await _frames.Reader.ReadAsync(Cancellation);
 
-        public void Receive(FrameKind kind, long id, ReadOnlySpan<byte> payload) => _frames.Writer.TryWrite((kind, id));
+        public void Receive(FrameKind kind, long id, ReadOnlySpan<byte> payload)
+        {
+            if (kind != FrameKind.Receiving)
+            {
+                _frames.Writer.TryWrite((kind, id));
+            }
+        }
 
         public void Ended() => _frames.Writer.Complete();
     }
