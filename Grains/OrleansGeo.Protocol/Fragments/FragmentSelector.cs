@@ -13,6 +13,9 @@ internal sealed class FragmentSelector : IRowSelector
     private const int WorkBytesPerKey = 128;
     private const int ShortProgramBytes = 2 << 10;
 
+    // One has the stored row, and one its projection.
+    private const long BuffersOfRow = 2;
+
     private readonly ScanFragment _fragment;
     private readonly HlcTimestamp _at;
     private readonly MvccScanLimits _limits;
@@ -26,6 +29,7 @@ internal sealed class FragmentSelector : IRowSelector
     private FragmentRun<MvccRow>? _run;
     private bool _isCompiled;
     private int _skipped;
+    private int _largestRowBytes;
     private HlcTimestamp _lastExpired;
     private ExpiringRow? _firstToExpire;
 
@@ -44,6 +48,9 @@ internal sealed class FragmentSelector : IRowSelector
 
     public bool IsFull => _skipped >= _fragment.SkippedMax || _run?.Bytes >= _limits.BytesMax
         || (_batches is { } batches && (batches.Rows >= _limits.RowsMax || batches.Bytes >= _limits.BytesMax));
+
+    /// <summary>The memory of the rows that it keeps, and of its buffers.</summary>
+    public long Bytes => (_run?.Bytes ?? 0) + (_batches?.Bytes ?? 0) + (BuffersOfRow * _largestRowBytes);
 
     /// <summary>The share of its limits that the answer has reached; 1 or more if it is full.</summary>
     public double Fill => Math.Max(
@@ -67,6 +74,7 @@ internal sealed class FragmentSelector : IRowSelector
     public bool Takes(scoped in ScannedRow row, out ReadOnlySpan<byte> value, scoped ref long work)
     {
         _columns.Load(row);
+        _largestRowBytes = Math.Max(_largestRowBytes, row.Stored.Length);
         work *= _weight;
         var decision = _conditions?.Holds() == false ? RowDecision.Drop
             : _expiry is null ? Evaluate(ref work) : EvaluateIfAlive(row, ref work);

@@ -22,7 +22,7 @@ internal abstract class LongRead(RangeId range)
     /// <summary>The keys that it has read, and the work that batches of columns would have spared it; null if it can use none.</summary>
     public virtual (KeySpan Span, long Work)? Missed => Scan?.Missed;
 
-    /// <summary>The size of the rows that it has collected. Zero for a scan, whose memory the number of running scans limits.</summary>
+    /// <summary>The memory of the rows that it has collected.</summary>
     public virtual long Bytes => 0;
 
     /// <summary>True if the read must not push other data out of a cache.</summary>

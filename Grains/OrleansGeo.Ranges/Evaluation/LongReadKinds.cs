@@ -16,6 +16,8 @@ internal sealed class LongScan(RangeId range, RowScan scan, KeySpan asked, bool 
 
     public override RowScan Scan => scan;
 
+    public override long Bytes => scan.Bytes + ((scan.Selector as FragmentSelector)?.Bytes ?? 0);
+
     // A scan that has begun on the node's thread has shown that it is not short.
     public override bool IsBulk { get; } = scan.Selector is FragmentSelector { Reduces: true } && scan.Rest != scan.Whole;
 

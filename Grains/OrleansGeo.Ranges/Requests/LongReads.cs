@@ -28,28 +28,9 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
     {
         try
         {
-            var now = node.Clock.Mono();
-            var micros = caller.MicrosLeft(now);
-            var isScan = read.Scan is not null;
-            var hasRoom = _running < (isScan ? Math.Min(ScansMax, micros / 2 / PieceMicros) : RunningMax);
+            // The first piece may hold a large row already. Many of these would fill the heap before any could be answered.
             using var memory = node.Options.Memory?.OpenBrief(caller: null);
-            var hasMemory = memory?.Set(read.Bytes) is null;
-            if (hasRoom && hasMemory)
-            {
-                hasMemory = await ReadAsync(read, now.AddMicros(isScan ? micros / 2 : micros), memory);
-                node.IncomingRequests.ColumnLoader.Note(read.Range, read.Missed);
-            }
-            else
-            {
-                // A caller on this node would ask again at once, and never leave the thread.
-                await Task.Yield();
-            }
-
-            var answer = read.HasLargeAnswer ? await scheduler.ScanBesideAsync(read.Answer)
-                : isScan || read.IsDone ? read.Answer()
-                : !hasMemory ? RangeOutcome.Overloaded.OutOfMemory
-                : hasRoom ? new RangeOutcome.Expired(false)
-                : new RangeOutcome.Overloaded("long reads of the node");
+            var answer = Fits(read, memory) ? await AnswerAsync(caller, read, memory) : RangeOutcome.Overloaded.OutOfMemory;
             LoadMeter.CountLongAnswer(node, read.Range, caller, answer);
             node.Reply(caller, answer);
         }
@@ -68,8 +49,34 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
         }
     }
 
-    // Returns false if the node has no memory for the rows.
-    private async Task<bool> ReadAsync(LongRead read, MonoTime until, MemoryShare? memory)
+    private static bool Fits(LongRead read, MemoryShare? memory) => memory?.Set(read.Bytes) is null;
+
+    private async Task<RangeOutcome> AnswerAsync(Caller caller, LongRead read, MemoryShare? memory)
+    {
+        var now = node.Clock.Mono();
+        var micros = caller.MicrosLeft(now);
+        var isScan = read.Scan is not null;
+        var hasRoom = _running < (isScan ? Math.Min(ScansMax, micros / 2 / PieceMicros) : RunningMax);
+        if (hasRoom)
+        {
+            await ReadAsync(read, now.AddMicros(isScan ? micros / 2 : micros), memory);
+            node.IncomingRequests.ColumnLoader.Note(read.Range, read.Missed);
+        }
+        else
+        {
+            // A caller on this node would ask again at once, and never leave the thread.
+            await Task.Yield();
+        }
+
+        return read.HasLargeAnswer ? await scheduler.ScanBesideAsync(read.Answer)
+            : isScan || read.IsDone ? read.Answer()
+            : !hasRoom ? new RangeOutcome.Overloaded("long reads of the node")
+            : HasTime(now.AddMicros(micros)) ? RangeOutcome.Overloaded.OutOfMemory
+            : new RangeOutcome.Expired(false);
+    }
+
+    // It ends early if it has no time or no memory left.
+    private async Task ReadAsync(LongRead read, MonoTime until, MemoryShare? memory)
     {
         using var readers = new ScanReaders(node, scheduler, read);
         _running++;
@@ -77,20 +84,15 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
         {
             if (read.Scan is { } scan)
             {
-                await ScanAsync(scan, readers, until);
-                return true;
+                await ScanAsync(scan, readers, until, () => Fits(read, memory));
+                return;
             }
 
             do
             {
                 await readers.ContinueAsync();
-                if (memory?.Set(read.Bytes) is not null)
-                {
-                    return false;
-                }
             }
-            while (!read.IsDone && HasTime(until));
-            return true;
+            while (!read.IsDone && HasTime(until) && Fits(read, memory));
         }
         finally
         {
@@ -100,7 +102,7 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
 
     private bool HasTime(MonoTime until) => node.Clock.Mono() < until && !node.IsStopped;
 
-    private async Task ScanAsync(RowScan scan, ScanReaders readers, MonoTime until)
+    private async Task ScanAsync(RowScan scan, ScanReaders readers, MonoTime until, Func<bool> fits)
     {
         do
         {
@@ -113,7 +115,7 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
                 return;
             }
         }
-        while (!scan.IsDone && HasTime(until));
+        while (!scan.IsDone && HasTime(until) && fits());
     }
 
     // After a failure it still waits for the other parts, which use the cursors.

@@ -92,6 +92,9 @@ internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, Mvc
     /// <summary>The keys that it has read, and the work that batches of columns would have spared it; null if it can use none.</summary>
     public (KeySpan Span, long Work)? Missed => Selector is null ? null : (Read, StorageWork);
 
+    /// <summary>The size of the rows that it has taken.</summary>
+    public long Bytes => _bytes;
+
     /// <summary>The share of its limits that <see cref="Rows"/> has reached.</summary>
     public double Fill => Math.Max((double)Rows.Count / limits.RowsMax, (double)_bytes / limits.BytesMax);
 

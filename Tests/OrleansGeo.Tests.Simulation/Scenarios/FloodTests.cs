@@ -80,6 +80,28 @@ public sealed class FloodTests
         Assert.True(versions.Count(version => version < put) is var before && before <= 2, $"{before} writes went before the put");
     }
 
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(OperationAdmission.BugAdmitsLargeRows, "went before the put")]
+    public void A_put_passes_scans_of_large_rows()
+    {
+        Ok(_host.Ask(1, store => WriteAsync(store, 0, rows: 2, bytes: 1_200_000)));
+        _host.RunFor(1_000);
+        var gateway = ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != _leader);
+        var times = new List<HlcTimestamp?>();
+        _host.Cluster.Pause(_leader, 100_000);
+        Flood(gateway, 10, async (store, _) =>
+        {
+            var page = await store.ScanAsync(s_table, s_all with { Limit = 2 }, ReadBound.Strong, s_flood, default);
+            times.Add(page.Meta.ReadTimestamp);
+            return page;
+        });
+        _host.RunFor(50);
+        var put = Ok(_host.Write(gateway.Value, s_table, "other", "v", s_other)).Version;
+        _host.RunUntil(() => _running == 0, 5_000, "the scans did not end");
+        Assert.True(times.Count(time => time < put) is var before && before <= 2, $"{before} scans went before the put");
+    }
+
     // The entries are committed together, because the leader's disk is slow and the other follower is paused.
     [Fact]
     [ShowsPlantedBug(ApplyPacer.BugAppliesAll, "in one piece")]

@@ -124,6 +124,21 @@ public sealed class NodeMemoryTests
     }
 
     [Fact]
+    public void Replica_refuses_a_scan_of_large_rows_when_its_node_holds_too_many_rows_for_others()
+    {
+        const string Scan = "SELECT count(*) FROM items WHERE id >= 2 AND region > 'a'";
+        Assert.Null(Ask("modest", "INSERT INTO items (id, region) VALUES (3, 'b')").State);
+        using (var others = _memory.OpenBrief(caller: null))
+        {
+            others.Record(BudgetBytes / 16 * 13);
+            Assert.Equal("53200", Ask("modest", Scan).Text);
+        }
+
+        Assert.Equal("2", Ask("modest", Scan).Text);
+        Assert.Equal(0, _memory.UsedBytes);
+    }
+
+    [Fact]
     public void Notices_of_a_request_have_one_limit()
     {
         const string Chatter = "DO $$ BEGIN FOR i IN 1..40 LOOP RAISE NOTICE '%', repeat('x', 10000); END LOOP; END $$;";

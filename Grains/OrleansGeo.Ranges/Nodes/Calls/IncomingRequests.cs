@@ -113,6 +113,7 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
     {
         if (outcome.Rest is { } read)
         {
+            Operations.NoteStart(read);
             _ = _longReads.ContinueAsync(caller, read);
             return;
         }

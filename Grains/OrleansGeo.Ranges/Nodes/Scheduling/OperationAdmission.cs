@@ -12,7 +12,16 @@ internal sealed class OperationAdmission(Node node, NodeScheduler scheduler)
     /// <summary>Test builds only: all reads that have waited for one write are evaluated in one piece.</summary>
     public const string BugRunsAllWoken = "scheduler.runs-all-woken-reads";
 
+    /// <summary>Test builds only: scans of large rows enter their range at once.</summary>
+    public const string BugAdmitsLargeRows = "scheduler.admits-scans-of-large-rows";
+
+    private const long LargeStartBytes = 1 << 20;
+    private const long LargeRowsMicros = 1_000_000;
+
     private readonly LargeWrites _largeWrites = new(node, scheduler);
+
+    // The ranges in which a scan has just begun with a large row, and until when their scans count as bulk work.
+    private readonly Dictionary<RangeId, MonoTime> _largeRowsUntil = [];
 
     // The operations that the running piece has brought. Those for a few keys count only in bulk work.
     private PieceWeight _admitted;
@@ -36,7 +45,7 @@ internal sealed class OperationAdmission(Node node, NodeScheduler scheduler)
         {
             _largeWrites.Add(new(scheduler.BulkCaller ?? sender, range, caller, operation));
         }
-        else if (isPieceLong)
+        else if (isPieceLong || (_largeRowsUntil.Count > 0 && ScansLargeRows(range, operation)))
         {
             Postpone(new(scheduler.BulkCaller ?? sender, range, caller, operation));
         }
@@ -70,6 +79,23 @@ internal sealed class OperationAdmission(Node node, NodeScheduler scheduler)
         ContinueLater(replica, read, replica.Core.Term);
         return true;
     }
+
+    /// <summary>
+    /// Notes what the first piece of a read has found. A scan reads at least one row on the node's thread, however large that is.
+    /// </summary>
+    public void NoteStart(LongRead read)
+    {
+        if (read is { Scan: not null, Bytes: >= LargeStartBytes } && !PlantedBug.Is(BugAdmitsLargeRows))
+        {
+            var now = node.Clock.Mono();
+            _largeRowsUntil.Where(one => one.Value <= now).ToList().ForEach(ended => _largeRowsUntil.Remove(ended.Key));
+            _largeRowsUntil[read.Range] = now.AddMicros(LargeRowsMicros);
+        }
+    }
+
+    private bool ScansLargeRows(RangeId range, RangeOperation operation) =>
+        operation.Unwrapped is RangeOperation.Scan or RangeOperation.TransactionalScan
+        && _largeRowsUntil.TryGetValue(range, out var until) && node.Clock.Mono() < until;
 
     private void ContinueLater(RangeReplica replica, PendingRead read, Term term) =>
         scheduler.PostBulkStep(read.Caller.From, _ => node.Enter(replica, 0, (_, _) => Continue(replica, read, term)), null);
