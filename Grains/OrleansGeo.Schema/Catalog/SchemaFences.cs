@@ -15,9 +15,6 @@ internal sealed class SchemaFences(GatewayServices core)
     /// <summary>Test builds only: the same for the tables of a dropped database.</summary>
     public const string BugReusesDatabaseName = "dropping.reuses-database-name-early";
 
-    /// <summary>Test builds only: a repeated change waits for the ranges of a table that was removed since.</summary>
-    public const string BugAwaitsRemoved = "schema.awaits-removed-ranges";
-
     /// <summary>Test builds only: a change outside a draft waits for no open transaction.</summary>
     public const string BugSparesNone = "schema.fence-aborts-users";
 
@@ -158,7 +155,7 @@ internal sealed class SchemaFences(GatewayServices core)
         var isDone = true;
         var error = await SpansByRange.AskAsync(
             core, scope,
-            table.Partitions.Where(one => !IsUnknown(one) || PlantedBug.Is(BugAwaitsRemoved)).Select(static one => TableKeys.Span(one.Id)),
+            table.Partitions.Where(one => !IsUnknown(one)).Select(static one => TableKeys.Span(one.Id)),
             span => new RangeOperation.Fence(span, version),
             end =>
             {

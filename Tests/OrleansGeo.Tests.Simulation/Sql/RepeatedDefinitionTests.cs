@@ -42,7 +42,6 @@ public sealed class RepeatedDefinitionTests
     [InlineData(true)]
     [InlineData(false)]
     [Long]
-    [ShowsPlantedBug(SchemaFences.BugAwaitsRemoved, "the repeat has no answer", false)]
     public void A_repeat_is_answered_after_its_table_was_purged(bool isSql)
     {
         var table = new TableRef(SqlHost.Database, "t");
