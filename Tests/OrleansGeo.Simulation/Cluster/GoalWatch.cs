@@ -100,7 +100,8 @@ internal sealed class GoalWatch
 
     private string PlaceOf(NodeId node, SurvivalGoal goal)
     {
-        var record = _cluster.Cluster.Nodes[node].Record;
+        // The cluster may have admitted a node that has not got its answer yet.
+        var record = _cluster.Cluster.Nodes.GetValueOrDefault(node)?.Record ?? _cluster.View.Nodes[node];
         return goal == SurvivalGoal.Region ? $"region {record.Region}" : $"zone {record.Zone} of {record.Region}";
     }
 }
