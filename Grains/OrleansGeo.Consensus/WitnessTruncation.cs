@@ -4,8 +4,8 @@ namespace OrleansGeo.Consensus;
 /// How far the replicas of a range with a witness may truncate their logs. The leader decides that, and sends it with its appends.
 /// <para>
 /// While too many voters are away, the log of the witness grows, and only its end stays in memory. The full replicas keep that log too, so
-/// that the voters catch up without a snapshot. A snapshot would skip the splits of the outage: it would remove the older rows of the new
-/// ranges from the voter, and let the witness truncate their writes, before their own snapshots arrive.
+/// returning voters can replay it. A snapshot would skip the splits of the outage. The voter would then lose the older rows of the new
+/// ranges, and the witness would truncate their writes, before the snapshots of those ranges arrive.
 /// </para>
 /// </summary>
 internal sealed class WitnessTruncation

@@ -19,7 +19,7 @@ internal sealed class CodeState(EvaluationContext context)
     /// <summary>The memory of the variables and the rows that the running calls hold.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>That memory, and that of the messages.</summary>
+    /// <summary>The sum of <see cref="Bytes"/> and the memory of the notices and warnings.</summary>
     public long BytesWithMessages => Bytes + _messages.Bytes;
 
     public List<string> Notices { get; } = [];

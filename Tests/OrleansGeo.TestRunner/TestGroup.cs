@@ -2,7 +2,7 @@ namespace OrleansGeo.TestRunner;
 
 /// <summary>
 /// The names of the units that <c>./geo check</c> chooses. A group is either the tests of one class in the default tier, with the full name
-/// of the class, or one method of the long tier, as <c>Class/Method</c>. So a slow method does not keep out the others of its class.
+/// of the class, or one method of the long tier, as <c>Class/Method</c>. The check can then skip a slow method and run the others.
 /// </summary>
 internal static class TestGroup
 {

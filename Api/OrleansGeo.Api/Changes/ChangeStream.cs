@@ -49,7 +49,14 @@ internal sealed class ChangeStream(
         try
         {
             await response.StartAsync(httpContext.RequestAborted);
-            await (first.Error is null ? SendPagesAsync(httpContext, events) : SendFirstErrorAsync(httpContext, events));
+            if (first.Error is null)
+            {
+                await SendPagesAsync(httpContext, events);
+            }
+            else
+            {
+                await SendFirstErrorAsync(httpContext, events);
+            }
         }
         catch (Exception ended) when (ended is OperationCanceledException or TimeoutException)
         {

@@ -30,7 +30,12 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
         {
             // The first piece may hold a large row already. Many of these would fill the heap before any could be answered.
             using var memory = node.Options.Memory?.OpenBrief(caller: null);
-            var answer = Fits(read, memory) ? await AnswerAsync(caller, read, memory) : RangeOutcome.Overloaded.OutOfMemory;
+            RangeOutcome answer = RangeOutcome.Overloaded.OutOfMemory;
+            if (Fits(read, memory))
+            {
+                answer = await AnswerAsync(caller, read, memory);
+            }
+
             LoadMeter.CountLongAnswer(node, read.Range, caller, answer);
             node.Reply(caller, answer);
         }
@@ -68,8 +73,12 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
             await Task.Yield();
         }
 
-        return read.HasLargeAnswer ? await scheduler.ScanBesideAsync(read.Answer)
-            : isScan || read.IsDone ? read.Answer()
+        if (read.HasLargeAnswer)
+        {
+            return await scheduler.ScanBesideAsync(read.Answer);
+        }
+
+        return isScan || read.IsDone ? read.Answer()
             : !hasRoom ? new RangeOutcome.Overloaded("long reads of the node")
             : HasTime(now.AddMicros(micros)) ? RangeOutcome.Overloaded.OutOfMemory
             : new RangeOutcome.Expired(false);
