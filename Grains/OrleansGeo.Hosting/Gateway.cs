@@ -238,9 +238,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         }
         else if (session > _host.Clock && !_host.TryObserve(session))
         {
-            error = new(
-                GeoErrorKind.Invalid, "session-ahead",
-                $"the session's timestamp {session} is too far ahead of this node's clock {_host.Clock}", "Geo-Session");
+            error = FutureTimestamps.OfSession(_host, session);
         }
         else if (options.Region is { } region && !HasNodesIn(region))
         {

@@ -127,8 +127,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         var (at, error) = start is ChangeStart.Since since ? (since.Timestamp, null) : await LatestAsync(scope, feed);
         if (error is null && IsFarAhead(at))
         {
-            error = new(
-                GeoErrorKind.Invalid, "timestamp-in-future", $"{at} is ahead of this node's clock, which is at {core.Host.Clock}", "start");
+            error = FutureTimestamps.OfRead(core.Host, at, "start");
         }
 
         var cursor = ChangeCursor.At(feed.IdOn(core.Host), at);

@@ -70,9 +70,7 @@ internal sealed class FixedTimestampReads(GatewayServices core)
                 var text = ConsistencyText($"exact;ms={exact.StalenessMs}", exact.LocalOnly);
                 return (new(at, exact.LocalOnly, text, ageMicros, now.WallMillis), null);
             case ReadBound.At fixedTime when fixedTime.Timestamp > now:
-                return (default, new(
-                    GeoErrorKind.Invalid, "timestamp-in-future", $"{fixedTime.Timestamp} is ahead of this node's clock, which is at {now}",
-                        "Geo-Consistency"));
+                return (default, FutureTimestamps.OfRead(core.Host, fixedTime.Timestamp, "Geo-Consistency"));
             case ReadBound.At fixedTime when fixedTime.Timestamp < scope.Session:
                 return (default, new(
                     GeoErrorKind.Invalid, "timestamp-before-session",

@@ -23,9 +23,12 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
     {
         if (given is { } moment)
         {
-            return moment <= core.Host.Clock ? await ReadGivenAsync(scope, database, tables, moment) : (null, new(
-                GeoErrorKind.Invalid, "timestamp-in-future", $"{moment} is ahead of this node's clock, which is at {core.Host.Clock}",
-                    "at"));
+            if (moment > core.Host.Clock)
+            {
+                return (null, FutureTimestamps.OfRead(core.Host, moment, "at"));
+            }
+
+            return await ReadGivenAsync(scope, database, tables, moment);
         }
 
         var spans = new List<KeySpan>();

@@ -173,6 +173,30 @@ public sealed class WrongClockTests
         Assert.False(host.Read(alone.Value, s_zonal, "k", new ReadBound.Bounded(60_000)).IsOk);
     }
 
+    [Fact]
+    public void A_node_that_does_not_know_the_time_yet_calls_no_timestamp_wrong()
+    {
+        var (host, late) = (new ScenarioHost(810_008, syncMicros: 200), new NodeId(8));
+        host.Crash([late]);
+        host.Nodes.ToList().ForEach(node => host.Cluster.JumpClock(node, DayMs));
+        host.RunFor(6_000);
+        var written = host.Write(1, s_zonal, "k", "v", s_patient);
+        host.Cluster.Network.Partition(WanSide.Nodes(late), CutDirection.Both);
+        host.Restart([late]);
+        host.RunFor(1_000);
+        Assert.All(Read(), static read => Assert.Equal("deadline-exceeded", read.Error?.Code));
+
+        host.Cluster.Network.HealAll();
+        host.RunFor(5_000);
+        Assert.All(Read(), static read => Ok(read));
+
+        GeoResult<VersionedRow>[] Read() =>
+        [
+            host.Read(late.Value, s_zonal, "k", options: s_patient with { Session = written.Meta.Session }),
+            host.Read(late.Value, s_zonal, "k", new ReadBound.At(Ok(written).Version)),
+        ];
+    }
+
     private static void PutSession(ScenarioHost host, long lifeMs)
     {
         ImmutableArray<ColumnSpec> columns = [new("k", DatumType.String), new("until", DatumType.Timestamp)];
